@@ -69,6 +69,7 @@ let rooms: [Room] = [
     Room(0, "Native/CBTree", .c, links: ["stdc++"]),
     Room(0, "Native/CCompress", .c, links: ["z", "zstd"]),
     Room(0, "Native/CDecompress", .c, links: ["z", "zstd"]),
+    Room(0, "Native/CWorkbook", .c, links: ["zip", "expat"]),
     Room(0, "Native/CHTTP2", .c, links: ["nghttp2"]),
     Room(0, "Native/CLeibrix", .c),
     Room(0, "Native/CRSA", .c, links: ["crypto"]),
@@ -116,7 +117,7 @@ let rooms: [Room] = [
     Room(3, "Storage/Workspace", uses: ["Base", "Platform", "Catalog", "ControlStore"]),
     Room(3, "Datasets/Residency"),
     Room(3, "Datasets/TextFiles", uses: [
-        "CDecompress", "Base", "Platform", "Columnar", "PostgresInput", "DuckDBKit", "Catalog",
+        "CDecompress", "CWorkbook", "Base", "Platform", "Columnar", "PostgresInput", "DuckDBKit", "Catalog",
     ]),
     Room(3, "Datasets/LakeFormats", uses: [
         "Base", "Platform", "Columnar", "HTTPClient", "AWSSigning", "DuckDBKit", "Catalog", "ControlStore",

@@ -12,6 +12,10 @@ struct Cell {
         case boolean
         /// An object or array, as JSON.
         case nested
+        /// Of a workbook: elapsed time, as `36:00:00` or `-01:30:00`.
+        case duration
+        /// A number that had a percent sign, and means its hundredth.
+        case percentage
     }
 
     var start: Int

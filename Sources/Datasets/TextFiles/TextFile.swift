@@ -12,8 +12,8 @@ public struct TextFile: Sendable, Hashable {
     let version: String
     /// Its folders that name columns: `day=2024-01-31`.
     let partitionFolders: [String]
-    /// nil for a workbook's first sheet.
-    public var sheet: String?
+    /// Of a workbook.
+    public var sheet = ""
     /// When a local file was last written. An object in a bucket is never seen half written.
     public var modifiedNanos: Int64?
     /// Each JSON object is one value, in the column `json`.
@@ -38,10 +38,15 @@ enum TextFileLimits {
     static let fieldsMax = 200
     /// Different sets of columns among the files of one table.
     static let headersMax = 1_000
-    /// Headers that are repeated inside one file.
+    /// Totals and repeated headers inside one file.
     static let skippedRowsMax = 100_000
     /// Of one part of a workbook, unpacked.
     static let workbookPartBytesMax = 2 << 30
+    static let sheetRowBytesMax = 64 << 20
+    /// Sheets, relationships or styles of a workbook.
+    static let workbookItemsMax = 100_000
+    static let xmlTagBytesMax = 1 << 20
+    static let xmlDepthMax = 256
     /// Records from which the delimiter and the header are guessed.
     static let sampleRecords = 200
     /// Columns of files whose profiles a process remembers.

@@ -7,7 +7,7 @@
 struct lbx_decompressor {
 	bool is_complete;
 	z_stream zlib;
-	// NULL for gzip and deflate.
+	// NULL for gzip.
 	ZSTD_DCtx *zstd;
 };
 
@@ -19,7 +19,7 @@ lbx_decompressor *lbx_decompressor_new(int codec) {
 		made->zstd = ZSTD_createDCtx();
 		if (made->zstd)
 			return made;
-	} else if (inflateInit2(&made->zlib, codec == LBX_CODEC_GZIP ? MAX_WBITS + 16 : -MAX_WBITS) == Z_OK) {
+	} else if (inflateInit2(&made->zlib, MAX_WBITS + 16) == Z_OK) {
 		return made;
 	}
 	free(made);

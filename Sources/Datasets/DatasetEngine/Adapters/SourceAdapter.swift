@@ -53,6 +53,15 @@ extension SourceAdapter {
         try tables(connection).filter { $0.dropLast().starts(with: namespace) }
     }
 
+    /// One snapshot, which can be read more than once.
+    func readable(
+        _ table: [String], _ poll: SourcePoll, for record: DatasetRecord, nowMS: Int64, _ connection: Connection
+    ) throws(LeibrixError) -> SourceTable {
+        var found = try fetched(describe(table, poll, for: SourceUse(record), connection), table, poll, connection)
+        if let remote = found.remote { found.relation = try remote.copy(of: record.spec, nowMS: nowMS, connection) }
+        return found
+    }
+
     func setup(table: [String]) -> [String] { [] }
     var needsOwnInstance: Bool { false }
     func negotiated(_ connection: Connection) -> any SourceAdapter { self }
@@ -75,6 +84,7 @@ struct SourceUse: Sendable {
     var widensColumns = false
     /// Of the files that it serves already.
     var fileNotes: [FileNote] = []
+    var sheets = SheetBindings()
 
     init(timeColumn: String?, columns: [ColumnDefinition] = []) {
         self.timeColumn = timeColumn
@@ -88,6 +98,7 @@ struct SourceUse: Sendable {
         dialect = record.spec.dialect
         spec = record.spec
         (widensColumns, fileNotes) = (record.spec.selection.widensColumns, record.fileNotes)
+        sheets = record.sheets
     }
 }
 
@@ -182,6 +193,9 @@ struct SourceTable: Sendable {
     /// The types hold every value and are no narrower than those served, so they may take their place whatever they are.
     var hasWidenedColumns = false
     var fileNotes: [FileNote] = []
+    var sheets = SheetBindings()
+    /// The columns that the table's metadata says identify a row.
+    var identifierColumns: [String] = []
 }
 
 /// How many rows there are of each combination of partition values, by the source's metadata.

@@ -58,6 +58,7 @@ extension DatasetEngine {
         if let next = plan.replacement { record.spec = record.spec.replaced(by: next, revision: next.revision) }
         record.columns = plan.columns
         record.fileNotes = plan.fileNotes ?? record.fileNotes
+        record.sheets = plan.sheets ?? record.sheets
         record.snapshotID = plan.snapshotID
         record.sourceMark = plan.mark
         if !plan.isEmpty && !plan.isEviction || record.flippedMicros == nil { record.flippedMicros = nowMicros }

@@ -109,7 +109,7 @@ extension FilesAdapter {
         return found
     }
 
-    private func textFile(_ file: SourceFile, of table: [String], sheet: String?) throws(LeibrixError) -> TextFile {
+    private func textFile(_ file: SourceFile, of table: [String]) throws(LeibrixError) -> TextFile {
         let name = DataFileName(file.name)
         if let codec = name.codec, !["gz", "gzip", "zst", "zstd"].contains(codec) || file.isWorkbook {
             throw LeibrixError(
@@ -122,40 +122,40 @@ extension FilesAdapter {
         var text = TextFile(
             member(file, of: table), pattern: SQLText.pattern(file.uri), format: format,
             version: "\(catalog.key)|\(file.mark)", partitionFolders: folders)
-        (text.sheet, text.modifiedNanos) = (sheet, SourceAdapters.isLocal(file.uri) ? file.age : nil)
+        text.modifiedNanos = SourceAdapters.isLocal(file.uri) ? file.age : nil
         return text
     }
 
-    /// A workbook with several sheets is a namespace. One that gains a sheet goes on serving its first.
-    private func checkSheets(_ table: [String], _ poll: SourcePoll, _ use: SourceUse, _ connection: Connection)
-        throws(LeibrixError) -> [FileNote]
-    {
-        try lakes.load(["excel"], for: catalog, connection)
-        var notes: [FileNote] = []
-        for file in poll.files where file.bytes != 0 {
-            let sheets = try sheets(of: file, connection)
-            if let sheet = poll.sheet {
-                guard sheets.contains(sheet) else {
-                    throw SourceAdapters.noTable(table, catalog, sheets.map { table.dropLast() + [$0] })
-                }
-            } else if sheets.count > 1 {
-                guard !use.columns.isEmpty else { throw Self.severalTables(table, catalog, "it has several sheets") }
-                notes.append(
-                    FileNote(
-                        .leftOut, "the sheets after the first, \(sqlIdentifier(sheets[0])), are not read",
-                        file: file.uri))
+    /// To a new dataset, a workbook with several sheets is a namespace.
+    private func sheet(
+        of file: SourceFile, _ table: [String], _ poll: SourcePoll, _ use: SourceUse, _ choice: inout SheetChoice,
+        _ connection: Connection
+    ) throws(LeibrixError) -> String {
+        let sheets = try sheets(of: file, connection)
+        if let named = poll.sheet {
+            guard sheets.filled.contains(named) else {
+                throw SourceAdapters.noTable(table, catalog, sheets.filled.map { table.dropLast() + [$0] })
             }
+            return named
         }
-        return notes
+        if sheets.filled.count > 1, use.columns.isEmpty, use.sheets.byPath.isEmpty {
+            throw Self.severalTables(table, catalog, "it has several sheets")
+        }
+        guard let sheet = try choice.choose(among: sheets, of: file.uri) else {
+            throw LeibrixError(.invalidValue, "\(file.uri): the workbook has only empty sheets", hint: "Fill a sheet.")
+        }
+        return sheet
     }
 
     private func describeText(
         _ table: [String], _ poll: SourcePoll, _ use: SourceUse, _ options: FileOptions, _ served: ServedTable,
         _ connection: Connection
     ) throws(LeibrixError) -> SourceTable {
-        let notes = poll.files[0].isWorkbook ? try checkSheets(table, poll, use, connection) : []
-        let texts = try poll.files.filter { $0.bytes != 0 }.map { file throws(LeibrixError) in
-            try textFile(file, of: table, sheet: poll.sheet)
+        var (texts, choice): ([TextFile], SheetChoice) = ([], SheetChoice(use))
+        for file in poll.files where file.bytes != 0 {
+            var text = try textFile(file, of: table)
+            if file.isWorkbook { text.sheet = try sheet(of: file, table, poll, use, &choice, connection) }
+            texts.append(text)
         }
         let scratch = try LoaderDatabase.notes(of: connection)
         guard let text = try TextTable(texts, options: options, served: served, scratch: scratch, connection) else {
@@ -179,6 +179,6 @@ extension FilesAdapter {
             isReadByParts: true, rowsTotal: files.reduce(0) { $0 + ($1.rows ?? 0) },
             rowsTotalOrigin: "the first pass over the files", hasCountedRows: true,
             partitionColumns: Set(files.flatMap { text.partitions(of: $0.uri) }), hasWidenedColumns: use.widensColumns,
-            fileNotes: notes + text.notes)
+            fileNotes: choice.notes + text.notes, sheets: choice.bindings)
     }
 }

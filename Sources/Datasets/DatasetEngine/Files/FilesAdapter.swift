@@ -35,7 +35,7 @@ struct FilesAdapter: SourceAdapter {
     {
         // A workbook that cannot be read is one table, whose import says why.
         func sheets(_ file: SourceFile) -> [String] {
-            let names = file.isWorkbook ? (try? self.sheets(of: file, connection)) ?? [] : []
+            let names = file.isWorkbook ? (try? self.sheets(of: file, connection))?.filled ?? [] : []
             return names.count > 1 ? names : []
         }
         if let file = try rootFile(connection) {
@@ -66,7 +66,7 @@ struct FilesAdapter: SourceAdapter {
         return (tables.sorted { $0.lexicographicallyPrecedes($1) }, skipped)
     }
 
-    func sheets(of file: SourceFile, _ connection: Connection) throws(LeibrixError) -> [String] {
+    func sheets(of file: SourceFile, _ connection: Connection) throws(LeibrixError) -> SheetNames {
         try Workbook.sheets(of: file.uri, version: "\(catalog.key)|\(file.mark)", connection)
     }
 
@@ -156,7 +156,9 @@ struct FilesAdapter: SourceAdapter {
         try SourceAdapters.refuseSnapshot(pinned, catalog)
         // A table in a format that is not read is worth a new report, and a writer's temporary file is not.
         let tables = skipped.filter { DataFileName($0.name).mayBeTable }.prefix(Self.skippedFilesMax).map(\.uri)
-        let mark = MarkHash.of(files.map(\.mark) + [FileOptions(catalog.options).fingerprint] + tables)
+        // The marks of releases that kept no sheet's name differ, so their datasets are loaded once more, and get one.
+        let binding = files.contains(where: \.isWorkbook) ? ["sheets by name"] : []
+        let mark = MarkHash.of(files.map(\.mark) + [FileOptions(catalog.options).fingerprint] + tables + binding)
         return SourcePoll(mark: mark, snapshotID: mark, files: files, sheet: sheet, skippedFiles: tables)
     }
 

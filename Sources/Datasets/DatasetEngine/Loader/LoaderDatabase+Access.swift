@@ -8,7 +8,7 @@ internal import DuckDBKit
 internal import Platform
 
 extension LoaderDatabase {
-    static let forFiles = ["httpfs", "avro", "iceberg", "delta", "sqlite_scanner", "excel"]
+    static let forFiles = ["httpfs", "avro", "iceberg", "delta", "sqlite_scanner"]
     static let forServers = ["httpfs", "postgres_scanner", "mysql_scanner"]
 
     /// Loads the extensions that are installed, then shuts the instance in.

@@ -32,6 +32,7 @@ struct LoadOutline: Sendable {
     var skipped: [(epoch: PlannedEpoch, bytes: Int64)] = []
     /// nil where the source was not read.
     var fileNotes: [FileNote]?
+    var sheets: SheetBindings?
 
     /// Rows to write.
     var rows: Int64 { loads.reduce(0) { $0 + $1.expected.rows } }
@@ -44,7 +45,7 @@ extension LoadPlan {
             dataset: dataset, snapshotID: table.snapshotID, mark: SpreadMark(source: table.mark, sinceMS: sinceMS).text,
             timeColumn: keys.timeColumn, columns: columns, loads: loads,
             kept: kept.map(\.versionKey), retired: retired.map { ($0.record.versionKey, $0.reason) }, bytes: roughBytes,
-            reusesRows: !kept.isEmpty || append != nil, fileNotes: table.fileNotes)
+            reusesRows: !kept.isEmpty || append != nil, fileNotes: table.fileNotes, sheets: table.sheets)
     }
 }
 
@@ -54,7 +55,7 @@ extension LoadOutline {
             "tenant": .string(dataset.tenant), "dataset": .string(dataset.name), "snapshot": .optional(snapshotID), "mark": .string(mark),
             "time_column": .optional(timeColumn), "columns": .array(columns.map(\.json)), "loads": .array(loads.map(\.json)),
             "kept": .array(kept.map(\.json)), "bytes": .integer(bytes), "reuses": .bool(reusesRows),
-            "file_notes": .array((fileNotes ?? []).map(\.json)),
+            "file_notes": .array((fileNotes ?? []).map(\.json)), "sheets": (sheets ?? SheetBindings()).json,
             "retired": .array(retired.map { .object([JSON.Member("epoch", $0.version.json), JSON.Member("reason", .string($0.reason))]) }),
         ]
     }
@@ -71,6 +72,7 @@ extension LoadOutline {
             dataset: TenantName(tenant, name), snapshotID: json["snapshot"]?.string, mark: mark, timeColumn: json["time_column"]?.string,
             columns: columns, loads: loads, kept: kept, retired: retired, bytes: bytes, reusesRows: json["reuses"]?.bool ?? false)
         fileNotes = json["file_notes"]?.all { FileNote(json: $0) }
+        sheets = json["sheets"].map { SheetBindings(json: $0) }
     }
 }
 

@@ -2,11 +2,11 @@ internal import Base
 internal import CDecompress
 internal import DuckDBKit
 
-/// The bytes of a file, or of a part of it, unpacked and a chunk at a time.
+/// The bytes of a file, unpacked and a chunk at a time.
 final class ByteInput {
     enum Codec: Int32 {
         case gzip = 1
-        case zstd, deflate
+        case zstd
     }
 
     let codec: Codec?
@@ -17,17 +17,13 @@ final class ByteInput {
     private let decompressor: Decompressor?
 
     /// The content tells how it is compressed: names are often wrong.
-    convenience init(_ file: ReadableFile) throws(LeibrixError) {
+    init(_ file: ReadableFile) throws(LeibrixError) {
         let head = try file.read(TextFileLimits.chunkBytes, at: 0)
         let isZstd = head.starts(with: [0x28, 0xB5, 0x2F, 0xFD]) || head.starts(with: [0x50, 0x2A, 0x4D, 0x18])
         let codec: Codec? = head.starts(with: [0x1F, 0x8B]) ? .gzip : isZstd ? .zstd : nil
-        try self.init(file, head.count..<file.size, codec: codec, head: head)
-    }
-
-    init(_ file: ReadableFile, _ range: Range<Int>, codec: Codec?, head: [UInt8] = []) throws(LeibrixError) {
         self.file = file
         self.codec = codec
-        unread = range
+        unread = head.count..<file.size
         packed = head
         decompressor = try codec.map { codec throws(LeibrixError) in try Decompressor(codec) }
     }

@@ -69,7 +69,7 @@ struct JSONShape: Sendable {
             kinds.insert(isReal ? .real : .integer)
             numbers.add(traits)
             if isReal, traits.has(.exceedsDouble) { hasLongReal = true }
-        case .string, .text:
+        case .string, .text, .duration, .percentage:
             guard !kinds.contains(.string) else { return }
             let isUUID =
                 range.count == 36

@@ -32,8 +32,9 @@ struct FileLayout: Sendable {
             let input = try TextInput(file.path, codePage: codePage, connection)
             (source, unread) = (.json(try JSONLayout(input, isLines: file.format == .jsonLines, options)), nil)
         case .workbook:
-            let survey = try Workbook(file.path, connection).survey(sheet: file.sheet)
-            var scanner = try SheetScanner(file.pattern, survey, skipping: options.skip ?? 0, connection)
+            let workbook = try Workbook(file.path, connection)
+            let survey = try SheetSurvey(workbook, sheet: file.sheet)
+            var scanner = try SheetScanner(workbook, survey, skipping: options.skip ?? 0)
             let sample = SampleTable(try SampleRecord.take(from: &scanner), options)
             (source, unread) = (.sheet(survey, HeaderGuess(sample, options)), nil)
         }
@@ -69,7 +70,7 @@ struct FileLayout: Sendable {
         case .json(let json):
             return JSONScanner(try input(), arrayPath: json.arrayPath, keepsObjectsWhole: file.keepsObjectsWhole)
         case .sheet(let survey, _):
-            return try SheetScanner(file.pattern, survey, skipping: options.skip ?? 0, connection)
+            return try SheetScanner(Workbook(file.path, connection), survey, skipping: options.skip ?? 0)
         }
     }
 

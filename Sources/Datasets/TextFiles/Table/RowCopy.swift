@@ -41,7 +41,7 @@ struct RowCopy: ~Copyable {
             case .date: .date
             case .timestamp, .timestampNanos: .timestamp
             case .timestampTZ: .zoned
-            case .time: .time
+            case .time, .interval: .time
             default: .number
             }
         }
@@ -112,7 +112,9 @@ struct RowCopy: ~Copyable {
         switch form {
         case .number:
             if let number = NumberText(bytes, range, isNative: cell.kind == .number) {
+                let start = output.count
                 number.write(bytes, range, hasDecimalComma: rule.hasDecimalComma, to: &output)
+                if cell.kind == .percentage { divideByHundred(from: start) }
             } else {
                 writeText(bytes, range)
             }
@@ -120,6 +122,7 @@ struct RowCopy: ~Copyable {
             let isTrue = Self.truths.contains { bytes.spells($0, in: range, ignoringCase: true) }
             output.append(UInt8(ascii: isTrue ? "t" : "f"))
             return isTrue || Self.untruths.contains { bytes.spells($0, in: range, ignoringCase: true) }
+        case .time where cell.kind == .duration: output += bytes[range]
         case .time:
             guard let clock = ClockText(bytes, range) else { return false }
             clock.write(bytes, to: &output)
@@ -131,6 +134,15 @@ struct RowCopy: ~Copyable {
             if form == .zoned, !date.traits.has(.zonedTimestamp) { output += "+00".utf8 }
         }
         return true
+    }
+
+    /// Moves the point of the number that was written last. DuckDB would refuse `12e-2` for a DECIMAL(5,4).
+    private mutating func divideByHundred(from start: Int) {
+        let first = output[start] == Byte.minus ? start + 1 : start
+        let point = output[first...].firstIndex(of: Byte.point) ?? output.count
+        if point < output.count { output.remove(at: point) }
+        output.insert(contentsOf: repeatElement(Byte.zero, count: 3), at: first)
+        output.insert(Byte.point, at: point + 1)
     }
 
     private mutating func writeText(_ bytes: [UInt8], _ range: Range<Int>) {

@@ -4,8 +4,8 @@ internal import Base
 internal import Catalog
 
 struct RowLedger {
-    private static let totalLabels = ["total", "totals", "grand total", "sum", "summe", "gesamt", "totale", "totaal"]
-        .map { Array($0.utf8) }
+    /// Totals of nested groups that stand together.
+    private static let candidatesMax = 16
 
     private let header: HeaderGuess
     private let dialect: CSVDialect?
@@ -13,16 +13,20 @@ struct RowLedger {
     private let context: ValueContext
     private let width: Int
     private let allowsShortRows: Bool
-    /// Whether `quote` and `skip_footer` are left to be guessed.
+    /// Whether `quote` is left to be guessed.
     private let checksQuotes: Bool
-    private let seeksTotal: Bool
+    private let seeksTotals: Bool
     private var headerRowsLeft: Int
     private var headerCells: [[UInt8]] = []
     /// The last records, which are the footer unless more follow.
     private var footer: [Record] = []
-    /// A total, if it turns out to be the last row.
-    private var total: Record?
-    private var firstTotalLine: Int?
+    /// Remarks below a blank line, which are the footer unless a row follows.
+    private var remarks: [Record] = []
+    private var totals: TotalRows
+    /// Rows that may be totals, until the row below them is known.
+    private var candidates: [Record] = []
+    private var hasReportedDoubt = false
+    private var lastFilledLine = 0
     private var lastRowLine: Int?
     private var hasReportedBlank = false
 
@@ -41,7 +45,8 @@ struct RowLedger {
     init(_ header: HeaderGuess, _ dialect: CSVDialect?, _ options: FileOptions, _ context: ValueContext) {
         (self.header, self.dialect, self.options, self.context) = (header, dialect, options, context)
         (width, allowsShortRows) = (header.names.count, options.allowsShortRows)
-        (checksQuotes, seeksTotal) = (options.quote == nil, options.skipFooter == nil)
+        (checksQuotes, seeksTotals) = (options.quote == nil, options.skipsTotals != false)
+        totals = TotalRows(width: header.names.count)
         headerRowsLeft = header.hasHeader ? options.headerRows ?? 1 : 0
         amounts = Amounts(header.names, options)
         columns = header.names.map { _ in ColumnProfile() }
@@ -49,27 +54,54 @@ struct RowLedger {
 
     mutating func read(_ scanner: inout some RecordScanner) throws(LeibrixError) {
         var record = Record()
-        let footerRows = options.skipFooter ?? 0
+        let footerRows = options.skipFooter
         while try scanner.read(into: &record) {
-            if record.isBlank {
+            guard !record.isBlank else {
                 isRegular = false
-            } else if record.line < header.line {
+                continue
+            }
+            let isBelowBlank = exchange(&lastFilledLine, with: record.lastLine) + 1 < record.line
+            if record.line < header.line {
                 // A stray quote may have made a title of the first rows.
                 if record.flaw != nil, record.lastLine > record.line { try check(record) }
                 note(record, "a title above the header", option: "skip = \(header.line - 1)")
             } else if headerRowsLeft > 0 {
                 try readHeader(record)
-            } else if footerRows == 0 {
-                try readRow(&record)
-            } else {
+            } else if let footerRows, footerRows > 0 {
                 footer.append(record.detached)
                 guard footer.count > footerRows else { continue }
                 var row = footer.removeFirst()
                 try readRow(&row)
+            } else if footerRows == nil, isBelowBlank || !remarks.isEmpty, isRemark(record) {
+                remarks.append(record.detached)
+            } else {
+                while !remarks.isEmpty {
+                    var row = remarks.removeFirst()
+                    try readRow(&row)
+                }
+                try readRow(&record)
             }
         }
-        for record in footer { try skip(record, "the footer", option: "skip_footer = \(footerRows)") }
-        try finishTotal()
+        try settleCandidates(next: nil, isAtEnd: true)
+        for record in footer { try skip(record, "the footer", option: "skip_footer = \(footerRows ?? 0)") }
+        for record in remarks { try skip(record, "a remark below the table", option: "skip_footer = 0") }
+    }
+
+    /// Text alone in a line. The first must be more than a name: `Source: our shop`, `* estimated`, a sentence, or
+    /// text below a column that has none.
+    private func isRemark(_ record: Record) -> Bool {
+        let filled = record.cells.filter { !record.isBlank($0) }
+        guard width > 1, rows > 0, record.flaw == nil, remarks.count < FileOptions.skipMax, let first = filled.first,
+            first.column < width, filled.count < width
+        else { return false }
+        // A comma in a sentence is followed by a space.
+        let isProse = !header.isPadded && filled.dropFirst().allSatisfy { record.bytes[$0.start] == Byte.space }
+        let text = record.text(first).trimmed
+        guard filled.count == 1 || isProse, ColumnProfile.traits(of: text).has(.text) else { return false }
+        let words = text.split(separator: " ")
+        let isMarked = words.contains { $0.hasSuffix(":") } || ["*", "©", "†", "# "].contains(where: text.hasPrefix)
+        let isBelowValues = columns[first.column].count > 0 && columns[first.column].textCount == 0
+        return !remarks.isEmpty || isMarked || words.count > 4 || isBelowValues && words.count > 1
     }
 
     private mutating func readHeader(_ record: Record) throws(LeibrixError) {
@@ -84,15 +116,50 @@ struct RowLedger {
         if repeatsHeader(record) { return try skip(record, "a repetition of the header", option: nil) }
         if amounts.rewrite(&record) { isRegular = false }
         if width == 1 { reportBlank(before: record) }
-        if let held = exchange(&total, with: nil) {
-            if hasTotalLabel(held) { firstTotalLine = firstTotalLine ?? held.line }
-            add(held)
+        guard seeksTotals, totals.isCandidate(record) else {
+            if !candidates.isEmpty { try settleCandidates(next: record) }
+            return addData(record)
         }
-        if seeksTotal, rows > 1, hasTotalLabel(record) || record.isBlank(record.cells[0]) && columns[0].count == rows {
-            total = record.detached
-        } else {
-            add(record)
+        if candidates.count == Self.candidatesMax { try settleCandidates(next: nil) }
+        candidates.append(record.detached)
+    }
+
+    private mutating func settleCandidates(next: Record?, isAtEnd: Bool = false) throws(LeibrixError) {
+        let held = exchange(&candidates, with: [])
+        for record in held {
+            let isLast = isAtEnd && record.line == held.last?.line
+            switch totals.judge(record, columns, next: next) {
+            case .data: addData(record)
+            case .doubtful:
+                if !exchange(&hasReportedDoubt, with: true) {
+                    let option = isLast && options.skipFooter == nil ? "skip_footer = 1" : nil
+                    warn(record, "this row looks like a total, and is read as data", option: option)
+                }
+                addData(record)
+            case .total(let isSum, let isLabelled):
+                let before = columns
+                try readTotal(record, isSole: isLast && totals.count == 0, isProven: isSum && isLabelled)
+                totals.addTotal(before: before, after: columns)
+            }
         }
+    }
+
+    /// Without an option, a total is skipped only where it is the last row and the only total, and has both a label
+    /// and a column's sum.
+    private mutating func readTotal(_ record: Record, isSole: Bool, isProven: Bool) throws(LeibrixError) {
+        if options.skipsTotals == true { return try skip(record, "a total", option: "skip_totals = true") }
+        if isSole, isProven, options.skipFooter == nil {
+            return try skip(record, "the total of the rows above", option: "skip_footer = 0")
+        }
+        if !isSole || options.skipFooter != 0 {
+            warn(record, "this row is a total, and is read as data, so sums are too high", option: "skip_totals = true")
+        }
+        add(record)
+    }
+
+    private mutating func addData(_ record: Record) {
+        if seeksTotals { totals.addData(record) }
+        add(record)
     }
 
     /// In a table of one column, a missing value looks like a blank line.
@@ -163,52 +230,11 @@ struct RowLedger {
         return true
     }
 
-    private func hasTotalLabel(_ record: Record) -> Bool {
-        guard let cell = record.cells.first(where: { !record.isBlank($0) }) else { return false }
-        let range = record.bytes.trimmed(cell)
-        guard record.bytes[range.lowerBound].isLetter else { return false }
-        for label in Self.totalLabels where label.count <= range.count {
-            let end = range.lowerBound + label.count
-            guard record.bytes.spells(label, in: range.lowerBound..<end, ignoringCase: true) else { continue }
-            if end == range.upperBound || record.bytes[end] == Byte.colon || record.bytes[end] == Byte.space {
-                return true
-            }
-        }
-        return false
-    }
-
-    /// A last row is skipped only where it is the one total, and has the sum of a column.
-    private mutating func finishTotal() throws(LeibrixError) {
-        if let held = total {
-            let sums = zip(held.cells, columns).count { Self.isSum($0, of: $1, in: held) }
-            if firstTotalLine == nil, sums > 0, hasTotalLabel(held) {
-                return try skip(held, "the total of the rows above", option: "skip_footer = 0")
-            }
-            if sums > 0 || hasTotalLabel(held) { firstTotalLine = firstTotalLine ?? held.line }
-            add(held)
-        }
-        guard let line = firstTotalLine else { return }
-        let option = line == total?.line ? "skip_footer = 1" : nil
-        notes.append(FileNote(.warning, "this row looks like a total, and is read as data", line: line, option: option))
-    }
-
-    private static func isSum(_ cell: Cell, of column: ColumnProfile, in record: Record) -> Bool {
-        let range = record.bytes.trimmed(cell)
-        guard column.count > 1, !range.isEmpty,
-            let number = NumberText(record.bytes, range, isNative: cell.kind == .number)
-        else { return false }
-        let readings =
-            [number.value] + (number.traits.has([.pointOrThousands, .commaOrThousands]) ? [number.decimal.value] : [])
-        return [true, false].map { column.digits(hasDecimalComma: $0).sum }.contains { sum in
-            sum != 0 && readings.contains { abs($0 - sum) <= max(0.011, abs(sum) * 1e-9) }
-        }
-    }
-
     private mutating func skip(_ record: Record, _ what: String, option: String?) throws(LeibrixError) {
         guard skippedLines.count < TextFileLimits.skippedRowsMax else {
             throw LeibrixError(
-                .limitExceeded, "the header is repeated more than \(TextFileLimits.skippedRowsMax) times, the limit",
-                hint: "Remove the repetitions."
+                .limitExceeded, "more than \(TextFileLimits.skippedRowsMax) rows are totals or headers, the limit",
+                hint: "Remove them from the file."
             ).at(line: record.line)
         }
         skippedLines.insert(record.line)
@@ -219,6 +245,11 @@ struct RowLedger {
         isRegular = false
         guard notes.count <= TextFileLimits.notesMax else { return }
         notes.append(FileNote(.skipped, what, line: record.line, value: Self.text(record), option: option))
+    }
+
+    private mutating func warn(_ record: Record, _ message: String, option: String?) {
+        guard notes.count <= TextFileLimits.notesMax else { return }
+        notes.append(FileNote(.warning, message, line: record.line, value: Self.text(record), option: option))
     }
 
     private static func text(_ record: Record) -> String {

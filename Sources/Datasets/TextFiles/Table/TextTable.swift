@@ -54,7 +54,8 @@ public final class TextTable: Sendable {
     /// Changes when a file is read differently, which another file's values may cause.
     public func interpretation(of path: String) -> [String] {
         guard let reading = readings[path] else { return [] }
-        return [reading.profile.layout.options.fingerprint] + reading.profile.names
+        let sheet = reading.profile.file.format == .workbook ? [reading.profile.file.sheet] : []
+        return [reading.profile.layout.options.fingerprint] + sheet + reading.profile.names
             + reading.rules.map { "\($0.hasDecimalComma ? "," : ".")\($0.order.rawValue)" }
     }
 
@@ -136,6 +137,7 @@ private struct DirectScan: Hashable {
             case .boolean: Traits.kinds.subtracting(.boolean)
             case .date: .clock
             case .timestampTZ: .date
+            case .interval: .kinds
             default: rule.hasDecimalComma ? .pointOrThousands : []
             }
         return type == .varchar || type != .json && !traits.has(unwanted.union([.needsRewrite, .code]))

@@ -1,15 +1,18 @@
-// Money as spreadsheets and ledgers print it: `$1,234.50`, `1,50 €`, `(12.00)`, `12.00-`. Inference keeps such values as
-// text. In a column that is declared a number they are rewritten, before anything else looks at them.
+// Numbers as spreadsheets and ledgers print them: `$1,234.50`, `1,50 €`, `(12.00)`, `12.00-`, `12%`. Inference keeps such
+// values as text. In a column that is declared a number they are rewritten, before anything else looks at them.
 internal import Base
 internal import Catalog
 internal import Columnar
 
-/// A number with a currency sign, or with another mark for negatives than a leading minus.
+/// A number with a currency or percent sign, or with another mark for negatives than a leading minus.
 struct AmountText {
     /// The number itself, without any sign.
     let digits: Range<Int>
     let isNegative: Bool
+    /// The percent sign counts as one, since a column cannot have both.
     let currency: Unicode.Scalar?
+
+    var isPercentage: Bool { currency == "%" }
 
     init?(_ bytes: [UInt8], _ range: Range<Int>) {
         let isBare = { (index: Int) in bytes[index].isDigit || bytes[index] == Byte.point }
@@ -19,17 +22,18 @@ struct AmountText {
         digits = first..<last + 1
         let around = String(
             decoding: bytes[range.lowerBound..<first] + [Byte.zero] + bytes[last + 1..<range.upperBound], as: UTF8.self)
-        let currencies = around.unicodeScalars.filter { $0.properties.generalCategory == .currencySymbol }
-        let signs = around.filter { !$0.isWhitespace && !$0.isCurrencySymbol }
-        (isNegative, currency) = (signs != "0", currencies.first)
+        let currencies = around.unicodeScalars.filter { $0.properties.generalCategory == .currencySymbol || $0 == "%" }
+        let signs = around.filter { !$0.isWhitespace && !$0.isCurrencySymbol && $0 != "%" }
+        (isNegative, currency) = (signs != "0" && signs != "+0", currencies.first)
         guard currencies.count <= 1,
-            signs == "(0)" || signs == "0-" || currency != nil && ["0", "-0", "\u{2212}0"].contains(signs)
+            signs == "(0)" || signs == "0-" || currency != nil && ["0", "-0", "+0", "\u{2212}0"].contains(signs),
+            currency != "%" || !bytes[digits].contains(where: \.isLetter)
         else { return nil }
     }
 
-    static func isAmount(_ text: String) -> Bool {
+    init?(_ text: String) {
         let bytes = Array(text.utf8)
-        return AmountText(bytes, bytes.indices) != nil
+        self.init(bytes, bytes.indices)
     }
 }
 
@@ -73,6 +77,7 @@ struct Amounts {
             let end = range.lowerBound + plain.count
             record.bytes.replaceSubrange(range.lowerBound..<end, with: plain)
             (record.cells[column].start, record.cells[column].end, hasAmounts) = (range.lowerBound, end, true)
+            if amount.isPercentage { record.cells[column].kind = .percentage }
         }
         return hasAmounts
     }

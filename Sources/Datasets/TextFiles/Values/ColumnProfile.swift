@@ -6,6 +6,10 @@ struct ValueContext: Sendable {
     private static let usualNulls = ["NA", "N/A", "n/a", "n.a.", "N.A.", "#N/A", "NULL", "null", "None", "\\N", "-"]
     private static let notFinite = ["nan", "inf", "-inf", "infinity", "-infinity"].map { Array($0.utf8) }
     private static let truths = ["true", "false"].map { Array($0.utf8) }
+    private static let formulaErrors = [
+        "#DIV/0!", "#VALUE!", "#REF!", "#NAME?", "#NUM!", "#NULL!", "#SPILL!", "#CALC!",
+    ]
+    .map { Array($0.utf8) }
     static let plain = ValueContext(FileOptions(), year: 2000)
 
     /// The last year of two digits that is of this century without a doubt.
@@ -22,8 +26,14 @@ struct ValueContext: Sendable {
     @inline(__always) func isMissing(_ bytes: [UInt8], _ range: Range<Int>) -> Bool {
         if range.isEmpty { return true }
         for word in ownNulls where bytes.spells(word, in: range) { return true }
+        if Self.isFormulaError(bytes, range) { return true }
         guard range.count <= 4, !bytes[range.upperBound - 1].isDigit else { return false }
         return otherNulls.contains { bytes.spells($0, in: range) }
+    }
+
+    @inline(__always) static func isFormulaError(_ bytes: [UInt8], _ range: Range<Int>) -> Bool {
+        range.count > 4 && bytes[range.lowerBound] == UInt8(ascii: "#")
+            && formulaErrors.contains { bytes.spells($0, in: range) }
     }
 
     static func word(_ bytes: [UInt8], _ range: Range<Int>) -> Traits {
@@ -46,6 +56,8 @@ struct ColumnProfile: Sendable {
     /// Values that are not missing, and those of them that are text.
     private(set) var count = 0
     private(set) var textCount = 0
+    /// Whether those texts differ from each other.
+    private(set) var hasVariedText = false
     /// The values with the most digits before and after the separator.
     private(set) var widest: Example?
     private(set) var finest: Example?
@@ -85,7 +97,10 @@ struct ColumnProfile: Sendable {
             shape.add(bytes, range)
             return note(Traits.nested.union(.needsRewrite), bytes, range, line)
         }
-        guard !context.isMissing(bytes, range) else { return traits.add(.needsRewrite, if: cell.end > cell.start) }
+        guard !context.isMissing(bytes, range) else {
+            if ValueContext.isFormulaError(bytes, range) { note(.formulaError, bytes, range, line) }
+            return traits.add(.needsRewrite, if: cell.end > cell.start)
+        }
         count += 1
         // Nothing can change the type of a column that is mostly text.
         if textCount > 100, textCount * 2 > count {
@@ -93,9 +108,12 @@ struct ColumnProfile: Sendable {
             return
         }
         var found: Traits
-        if let number = NumberText(bytes, range, isNative: cell.kind == .number) {
+        if cell.kind == .duration {
+            found = Traits.time.union(.duration)
+            found.add(.exceedsDay, if: ClockText(bytes, range) == nil)
+        } else if let number = NumberText(bytes, range, isNative: cell.kind == .number) {
             found = number.traits
-            add(number, bytes, range, line)
+            add(number, isPercentage: cell.kind == .percentage, bytes, range, line)
         } else if let date = DateText(bytes, range, nearYear: context.nearYear) {
             found = date.traits
         } else if let clock = ClockText(bytes, range), !clock.traits.has(.zonedTimestamp) {
@@ -105,23 +123,30 @@ struct ColumnProfile: Sendable {
         } else {
             found = ValueContext.word(bytes, range)
             if found == .text { textCount += 1 }
+            if found == .text, !hasVariedText, let first = examples[.text] {
+                hasVariedText = !bytes[range].elementsEqual(first.value.utf8)
+            }
         }
         found.add(.code, if: cell.kind == .string && found.has(Traits.number.union(.boolean).union(.notFinite)))
         found.add(.needsRewrite, if: range.count < cell.end - cell.start)
         note(found, bytes, range, line)
     }
 
-    private mutating func add(_ number: NumberText, _ bytes: [UInt8], _ range: Range<Int>, _ line: Int) {
+    private mutating func add(
+        _ written: NumberText, isPercentage: Bool, _ bytes: [UInt8], _ range: Range<Int>, _ line: Int
+    ) {
+        let number = isPercentage ? written.hundredth : written
         if number.traits.has(Traits.pointOrThousands.union(.commaOrThousands)) {
             let isPoint = number.traits.has(.pointOrThousands)
-            withPoint.add(isPoint ? number.decimal : number)
-            withComma.add(isPoint ? number : number.decimal)
+            let decimal = isPercentage ? written.decimal.hundredth : written.decimal
+            withPoint.add(isPoint ? decimal : number)
+            withComma.add(isPoint ? number : decimal)
             return
         }
         if number.wholeDigits > certain.whole { widest = Self.example(bytes, range, line) }
         if number.scale - number.trailingZeros > certain.neededScale { finest = Self.example(bytes, range, line) }
         certain.add(number)
-        guard !hasUnlikelyVersion, number.traits.has(.decimalPoint) else { return }
+        guard !hasUnlikelyVersion, !isPercentage, number.traits.has(.decimalPoint) else { return }
         hasUnlikelyVersion = number.value < 0 || number.scale == 2 && bytes[range.upperBound - 2] == Byte.zero
         guard number.mantissa < 1_280 else { return }
         if number.scale == 1, number.mantissa < 128 { tenths |= 1 << UInt128(number.mantissa) }

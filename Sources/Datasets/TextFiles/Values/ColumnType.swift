@@ -19,6 +19,12 @@ struct ColumnType {
 
     init(_ evidence: ColumnEvidence, declared: DataType?, served: DataType?) throws(LeibrixError) {
         self.evidence = evidence
+        try choose(declared: declared, served: served)
+        guard type != .varchar, type != .json, let found = evidence.first(.formulaError) else { return }
+        notes.append(found.note(.warning, evidence.name, "errors of formulas are NULL", option: nil))
+    }
+
+    private mutating func choose(declared: DataType?, served: DataType?) throws(LeibrixError) {
         if let declared {
             guard let misfit = try adopt(declared, isDeclared: true) else { return }
             throw misfit.error(
@@ -61,7 +67,8 @@ struct ColumnType {
         case .varchar, .json: return nil
         // Copying the rows reads `yes` and `0`, and names the line of anything else.
         case .boolean: return isDeclared ? nil : other(than: .boolean)
-        case .time: return other(than: .time, or: nanoseconds)
+        case .time: return other(than: .time, or: nanoseconds.union(.exceedsDay))
+        case .interval: return other(than: .time, or: nanoseconds)
         case .list, .structure, .map:
             if let scalar = other(than: .nested) { return scalar }
             type = shape.type(served: wanted)
@@ -119,7 +126,7 @@ struct ColumnType {
         case _ where traits.has(.code): break
         case .boolean: type = .boolean
         case .nested: type = shape.losesDigits ? .json : shape.type(served: nil)
-        case .time where !hasNanoseconds: type = .time
+        case .time where !hasNanoseconds: type = traits.has(.duration) ? .interval : .time
         case .number, [.number, .notFinite]: if served != nil || !isIdentifier { try inferNumber(served: served) }
         case .date where !isVersion, .zonedTimestamp where !hasNanoseconds:
             rules = try evidence.dateRules(&notes)
@@ -170,27 +177,30 @@ struct ColumnType {
         notes.append(padded.note(.guess, evidence.name, message, option: evidence.declaration("text")))
     }
 
-    private static func isPercentage(_ text: String) -> Bool {
-        text.hasSuffix("%") && ColumnProfile.traits(of: String(text.dropLast())).has(.number)
+    /// Only one word that recurs stands for "no value". Among postcodes, `WA1 1DP` is as right as `10115`.
+    private func isPlaceholder(_ text: String) -> Bool {
+        !text.contains { $0.isNumber || $0 == "," } && text.utf8.count < 40
+            && evidence.parts.allSatisfy { part in
+                !part.profile.hasVariedText && part.profile.examples[.text]?.value ?? text == text
+            }
     }
 
     /// Says why a column that is mostly numbers or dates is text.
     private mutating func noteText() {
         let (count, texts) = evidence.parts.reduce((0, 0)) { ($0.0 + $1.profile.count, $0.1 + $1.profile.textCount) }
-        if type == .varchar, let found = evidence.first(.text), AmountText.isAmount(found.example.value) {
-            let option = evidence.parts.contains(where: \.isJSON) ? nil : evidence.declaration("numeric(18,2)")
-            let message = "the column is text because of a currency sign or the way that it writes negatives"
-            return notes.append(found.note(.warning, evidence.name, message, option: option))
-        }
-        if type == .varchar, texts * 2 > count, let found = evidence.first(.text),
-            Self.isPercentage(found.example.value)
-        {
-            let message = "the column is text because its numbers have a percent sign"
-            notes.append(found.note(.warning, evidence.name, message, option: nil))
+        if type == .varchar, let found = evidence.first(.text), let amount = AmountText(found.example.value) {
+            let declaration = evidence.declaration(amount.isPercentage ? "numeric(18,6)" : "numeric(18,2)")
+            let cause =
+                amount.isPercentage
+                ? "its numbers have a percent sign" : "of a currency sign or the way that it writes negatives"
+            let option = evidence.parts.contains(where: \.isJSON) ? nil : declaration
+            return notes.append(
+                found.note(.warning, evidence.name, "the column is text because \(cause)", option: option))
         }
         guard type == .varchar, count > 0, texts * 2 <= count else { return }
         if let found = evidence.first(.text) {
-            let option = "null_values = \(sqlString(found.example.value))"
+            let value = found.example.value
+            let option = isPlaceholder(value) ? "null_values = \(sqlString(value))" : evidence.declaration("text")
             return notes.append(
                 found.note(.warning, evidence.name, "the column is text because of this value", option: option))
         }

@@ -57,6 +57,9 @@ struct DateText {
         traits.add(.needsRewrite, if: !isISO)
         guard at < end else { return }
         if bytes[at] == Byte.comma, at + 1 < end { (at, traits) = (at + 1, traits.union(.needsRewrite)) }
+        while at + 2 < end, bytes[at] == Byte.space, bytes[at + 1] == Byte.space {
+            (at, traits) = (at + 1, traits.union(.needsRewrite))
+        }
         guard bytes[at] == Byte.space || bytes[at] == UInt8(ascii: "T"), let clock = ClockText(bytes, at + 1..<end)
         else { return nil }
         self.clock = clock
@@ -191,7 +194,9 @@ struct ClockText {
             fraction = start..<at
             guard fraction.count <= 10 else { return nil }
         }
-        if at + 1 < end, bytes[at] == Byte.space { (at, traits) = (at + 1, traits.union(.needsRewrite)) }
+        while at + 1 < end, bytes[at] == Byte.space { (at, traits) = (at + 1, traits.union(.needsRewrite)) }
+        // Newer systems write a narrow no-break space before AM and PM.
+        if at + 5 == end, bytes[at..<end].starts(with: "\u{202F}".utf8) { at += 3 }
         let isAfternoon = bytes.spells(Self.pm, in: at..<end, ignoringCase: true)
         if isAfternoon || bytes.spells(Self.am, in: at..<end, ignoringCase: true) {
             guard (1...12).contains(hour) else { return nil }

@@ -1,6 +1,6 @@
 /// A number as it is written: `-1,234.50`, `1.234,5`, `1 234,5`, `1e-05`.
 struct NumberText {
-    private static let powers = (0...64).map { Double("1e\($0)") ?? 1 }
+    private static let powers = (0...66).map { Double("1e\($0)") ?? 1 }
 
     private(set) var traits = Traits.number
     /// Digits before and after the decimal separator. `1.234` counts as four and none until it is `decimal`.
@@ -22,6 +22,13 @@ struct NumberText {
     var decimal: NumberText {
         var number = self
         (number.wholeDigits, number.scale) = (wholeDigits - 3, 3)
+        return number
+    }
+
+    /// What it means before a percent sign.
+    var hundredth: NumberText {
+        var number = self
+        (number.wholeDigits, number.scale) = (max(wholeDigits - 2, 0), scale + 2)
         return number
     }
 

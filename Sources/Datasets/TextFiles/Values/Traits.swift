@@ -40,6 +40,8 @@ struct Traits: OptionSet, Sendable, Hashable {
     static var trailingZero: Traits { Traits(rawValue: 1 << 21) }
     /// `3.1`
     static var oneDecimal: Traits { Traits(rawValue: 1 << 22) }
+    /// `#DIV/0!`, which counts as missing.
+    static var formulaError: Traits { Traits(rawValue: 1 << 23) }
 
     static var clock: Traits { Traits(rawValue: 1 << 24) }
     static var notMidnight: Traits { Traits(rawValue: 1 << 25) }
@@ -59,6 +61,9 @@ struct Traits: OptionSet, Sendable, Hashable {
     /// `10.11.12`, and `01.02.24`, which unlike it is no version.
     static var dottedPairs: Traits { Traits(rawValue: 1 << 36) }
     static var paddedPairs: Traits { Traits(rawValue: 1 << 37) }
+    /// A time that is formatted as elapsed, and one of those that is no time of day.
+    static var duration: Traits { Traits(rawValue: 1 << 38) }
+    static var exceedsDay: Traits { Traits(rawValue: 1 << 39) }
 
     /// Each trait by itself.
     var each: [Traits] { (0..<64).map { Traits(rawValue: 1 << $0) }.filter { has($0) } }

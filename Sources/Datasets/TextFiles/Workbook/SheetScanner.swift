@@ -1,69 +1,72 @@
 internal import Base
 internal import Columnar
-internal import DuckDBKit
 internal import Platform
 
-/// A sheet's rows from DuckDB's extension, with dates and truth values written out. It occupies the connection.
-final class SheetScanner: RecordScanner {
-    private let survey: SheetSurvey
-    private let skip: Int
-    private var result: QueryResult
-    private var batch: Batch?
-    private var next = 0
-    private var row = 0
-    private var typedCount = 0
-    /// Those that are not passed yet.
-    private var filledRows: ArraySlice<Range<Int>>
-    /// For each column, how many of its changes of kind are passed.
-    private var passed: [Int]
+/// A sheet's rows that have values, with dates and truth values written out.
+struct SheetScanner: RecordScanner {
+    private static let dayMS = 86_400_000
+    /// Of 9999-12-31, since 1970.
+    private static let lastDay = 2_932_896
 
-    init(_ pattern: String, _ survey: SheetSurvey, skipping skip: Int, _ connection: Connection) throws(LeibrixError) {
-        let (first, last) = (survey.columns.lowerBound, max(survey.columns.upperBound - 1, 0))
-        let range = "\(SheetSurvey.letters(first))1:\(SheetSurvey.letters(last))\(max(survey.lastRow, 1))"
-        result = try connection.query(
-            """
-            FROM read_xlsx(\(sqlString(pattern)), sheet = \(sqlString(survey.name)), range = '\(range)', header = false,
-              all_varchar = true, stop_at_empty = false)
-            """, streaming: true)
-        self.survey = survey
-        self.skip = skip
-        filledRows = survey.filledRows[...]
-        passed = survey.kinds.map { _ in 0 }
+    private let columns: Range<Int>
+    private let skip: Int
+    private let formats: [CellFormat]
+    private let strings: SharedStrings
+    private let countsFrom1904: Bool
+    private var cells: SheetCells
+    /// Whether `cells` is at the first cell of the next row.
+    private var hasMore: Bool
+
+    init(_ workbook: Workbook, _ survey: SheetSurvey, skipping skip: Int) throws(LeibrixError) {
+        (columns, self.skip, countsFrom1904) = (survey.columns, skip, workbook.countsFrom1904)
+        formats = try workbook.formats()
+        strings = try workbook.sharedStrings()
+        var cells = try workbook.cells(of: survey.name)
+        hasMore = try cells.next()
+        self.cells = cells
     }
 
-    func read(into record: inout Record) throws(LeibrixError) -> Bool {
-        repeat {
-            try advanceToFilledRow()
-            guard let values = batch?.row(next) else {
-                guard typedCount != survey.typedCount else { return false }
+    mutating func read(into record: inout Record) throws(LeibrixError) -> Bool {
+        while hasMore, cells.row <= skip { hasMore = try cells.next() }
+        guard hasMore else { return false }
+        let row = cells.row
+        record = Record(cells: (0..<columns.count).map { Cell(start: 0, end: 0, column: $0) }, line: row, lastLine: row)
+        while hasMore, cells.row == row {
+            // The file may have been replaced since its survey.
+            guard columns.contains(cells.column) else { throw WorkbookArchive.damaged }
+            let (place, start) = (cells.column - columns.lowerBound, record.bytes.count)
+            let (text, kind) = try currentValue()
+            record.bytes += text.utf8
+            record.cells[place] = Cell(start: start, end: record.bytes.count, column: place, kind: kind)
+            guard record.bytes.count <= TextFileLimits.sheetRowBytesMax else {
                 throw LeibrixError(
-                    .invalidValue,
-                    "the sheet has \(survey.typedCount) numbers and dates, but reading finds \(typedCount)",
-                    hint: "Save the workbook again, or the sheet as CSV.")
+                    .limitExceeded, "the row is longer than \(TextFileLimits.sheetRowBytesMax >> 20) MB, the limit",
+                    hint: "Shorten its texts."
+                ).at(line: row)
             }
-            (next, row) = (next + 1, row + 1)
-            record = Record(line: row, lastLine: row)
-            for (column, value) in zip(survey.columns, values) {
-                guard case .string(let text) = value, !text.isEmpty else {
-                    record.append("")
-                    continue
-                }
-                append(text, kind(in: column), to: &record)
-            }
-        } while row <= skip
+            hasMore = try cells.next()
+        }
         return true
     }
 
-    /// One stray cell at the bottom of a sheet has a million empty rows above it.
-    private func advanceToFilledRow() throws(LeibrixError) {
-        if filledRows.first?.upperBound == row + 1 { filledRows.removeFirst() }
-        let wanted = filledRows.first?.lowerBound ?? 0
-        repeat {
-            if next == batch?.rowCount ?? 0 { (batch, next) = (try result.next(), 0) }
-            guard let count = batch?.rowCount else { return }
-            let empty = min(max(wanted - (row + 1), 0), count - next)
-            (next, row) = (next + empty, row + empty)
-        } while next == batch?.rowCount
+    private func currentValue() throws(LeibrixError) -> (String, Cell.Kind) {
+        let text = String(decoding: cells.value, as: UTF8.self)
+        if cells.storage == .text { return (Self.unescaped(text), .text) }
+        if cells.storage == .sharedString {
+            guard let index = Int(text) ?? Int(text.trimmed), let shared = strings[index] else {
+                throw WorkbookArchive.damaged
+            }
+            return (Self.unescaped(String(decoding: shared, as: UTF8.self)), .text)
+        }
+        guard let number = Double(text), number.isFinite else { return (text, .text) }
+        if cells.storage == .boolean { return (number == 0 ? "false" : "true", .text) }
+        let format = formats.indices.contains(cells.style) ? formats[cells.style] : .number
+        if let moment = moment(number, format) { return (moment, format == .duration ? .duration : .text) }
+        // Excel computes with 15 digits, and saves 1.1 as 1.1000000000000001.
+        let isExact = text.utf8.allSatisfy {
+            $0.isDigit || $0 == Byte.minus || $0 == Byte.point && text.utf8.count <= 16
+        }
+        return (isExact ? text : (Double(number.scientific(digits: 15)) ?? number).description, .number)
     }
 
     /// XML cannot hold control characters, so a carriage return is saved as `_x000D_`, and the first underscore of text
@@ -81,34 +84,17 @@ final class SheetScanner: RecordScanner {
         return String(decoding: units, as: UTF16.self)
     }
 
-    private func kind(in column: Int) -> SheetSurvey.Kind {
-        let changes = survey.kinds[column]
-        while passed[column] < changes.count, changes[passed[column]].row <= row { passed[column] += 1 }
-        return passed[column] == 0 ? .text : changes[passed[column] - 1].kind
-    }
-
-    private func append(_ text: String, _ kind: SheetSurvey.Kind, to record: inout Record) {
-        guard kind != .text else { return record.append(Self.unescaped(text)) }
-        typedCount += 1
-        guard let number = Double(text), number.isFinite else { return record.append(text) }
-        if kind == .boolean { return record.append(number == 0 ? "false" : "true") }
-        if kind != .number, number >= 0, number < 2_900_000 { return record.append(moment(number, kind)) }
-        // Excel computes with 15 digits, and saves 1.1 as 1.1000000000000001.
-        let isExact = text.utf8.allSatisfy {
-            $0.isDigit || $0 == Byte.minus || $0 == Byte.point && text.utf8.count <= 16
-        }
-        record.append(isExact ? text : (Double(number.scientific(digits: 15)) ?? number).description, kind: .number)
-    }
-
-    /// Dates are saved as days, and times as their fractions.
-    private func moment(_ serial: Double, _ kind: SheetSurvey.Kind) -> String {
-        let total = Int((serial * 86_400_000).rounded())
-        let (days, ms) = kind == .duration ? (0, total) : total.quotientAndRemainder(dividingBy: 86_400_000)
+    /// Dates are saved as days, and times as their fractions. nil for a number that is neither.
+    private func moment(_ serial: Double, _ format: CellFormat) -> String? {
+        guard format != .number, abs(serial) < 3_000_000, serial >= 0 || format == .duration else { return nil }
+        let total = Int((abs(serial) * Double(Self.dayMS)).rounded())
+        let (days, ms) = format == .duration ? (0, total) : total.quotientAndRemainder(dividingBy: Self.dayMS)
         let seconds = padded(ms / 1_000 % 60, 2) + (ms % 1_000 == 0 ? "" : "." + padded(ms % 1_000, 3))
         let clock = "\(padded(ms / 3_600_000, 2)):\(padded(ms / 60_000 % 60, 2)):\(seconds)"
-        if days == 0, kind != .date { return clock }
+        if days == 0, format != .date { return serial < 0 && ms > 0 ? "-" + clock : clock }
         // Excel's calendar has a 29 February 1900.
-        let epochDays = survey.countsFrom1904 ? days - 24_107 : days - (days < 61 ? 25_568 : 25_569)
-        return CivilDate(daysSinceEpoch: epochDays).iso + (kind == .date && ms == 0 ? "" : " " + clock)
+        let epochDays = countsFrom1904 ? days - 24_107 : days - (days < 61 ? 25_568 : 25_569)
+        guard epochDays <= Self.lastDay else { return nil }
+        return CivilDate(daysSinceEpoch: epochDays).iso + (format == .date && ms == 0 ? "" : " " + clock)
     }
 }

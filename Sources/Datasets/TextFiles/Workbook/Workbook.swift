@@ -1,27 +1,36 @@
-// What DuckDB's extension does not tell about an .xlsx file (ECMA-376, part 1, section 18): the names of its sheets, how
-// far their values reach, and which numbers are dates. Left to itself, the extension takes a table's width from its
-// title and each column's type from its first cell.
+// An .xlsx file (ECMA-376, part 1, section 18): its sheets, and the styles and strings that their cells refer to.
 public import Base
 public import DuckDBKit
 internal import Platform
 
+/// The names of a workbook's sheets, in their order.
+public struct SheetNames: Sendable {
+    /// Those that have values.
+    public var filled: [String] = []
+    public var empty: [String] = []
+}
+
 public struct Workbook {
-    private static let sheetNames = Lock<[String: [String]]>([:])
+    private static let sheetNames = Lock<[String: SheetNames]>([:])
     private static let rememberedMax = 10_000
 
-    private let archive: ZipArchive
+    private let archive: WorkbookArchive
+    private let links: [WorkbookArchive.Relationship]
     private var sheets: [(name: String, part: String)] = []
-    private var countsFrom1904 = false
+    private(set) var countsFrom1904 = false
 
-    /// The sheets that have values, in their order. `version` changes when the file does. Blocks.
+    /// `version` changes when the file does. Blocks.
     public static func sheets(of path: String, version: String, _ connection: Connection) throws(LeibrixError)
-        -> [String]
+        -> SheetNames
     {
         if let known = sheetNames.withLock({ $0[version] }) { return known }
-        var names: [String] = []
+        var names = SheetNames()
         do throws(LeibrixError) {
             let workbook = try Workbook(path, connection)
-            for sheet in workbook.sheets where try workbook.hasValues(sheet.part) { names.append(sheet.name) }
+            for (name, _) in workbook.sheets {
+                var cells = try workbook.cells(of: name)
+                if try cells.next() { names.filled.append(name) } else { names.empty.append(name) }
+            }
         } catch { throw error.located(in: path) }
         sheetNames.withLock { [names] known in
             if known.count >= rememberedMax { known = [:] }
@@ -31,84 +40,68 @@ public struct Workbook {
     }
 
     init(_ path: String, _ connection: Connection) throws(LeibrixError) {
-        archive = try ZipArchive(ReadableFile(path, connection))
-        try archive.checkSizes()
-        guard var book = try archive.tags(of: "xl/workbook.xml"),
-            var links = try archive.tags(of: "xl/_rels/workbook.xml.rels")
-        else { throw ZipArchive.damaged }
-        var parts: [String: String] = [:]
-        while try links.next() {
-            guard let id = links["Id"], let target = links["Target"], links["Type"]?.hasSuffix("/worksheet") == true
-            else { continue }
-            parts[id] = target.hasPrefix("/") ? String(target.dropFirst()) : "xl/" + target
+        archive = try WorkbookArchive(ReadableFile(path, connection))
+        let main = try archive.relationships(of: "").first { $0.type == "officeDocument" }?.part ?? "xl/workbook.xml"
+        links = try archive.relationships(of: main)
+        guard let xml = try archive.reader(of: main) else { throw WorkbookArchive.damaged }
+        // Sheets that are charts have no cells.
+        let worksheets = links.filter { $0.type == "worksheet" }
+        let parts = Dictionary(worksheets.map { ($0.id, $0.part) }) { first, _ in first }
+        while try xml.next() {
+            if xml.starts("workbookPr"), ["1", "true"].contains(xml["date1904"]) { countsFrom1904 = true }
+            guard xml.starts("sheet"), let name = xml["name"], let part = parts[xml["id"] ?? ""] else { continue }
+            guard sheets.count < TextFileLimits.workbookItemsMax else { throw XMLReader.tooComplex }
+            sheets.append((name, part))
         }
-        while try book.next() {
-            if book.name == "workbookPr", ["1", "true"].contains(book["date1904"]) { countsFrom1904 = true }
-            if book.name == "sheet", let name = book["name"], let part = parts[book["id"] ?? ""] {
-                sheets.append((name, part))
-            }
-        }
+        guard !sheets.isEmpty else { throw WorkbookArchive.damaged }
     }
 
-    private func hasValues(_ part: String) throws(LeibrixError) -> Bool {
-        guard var tags = try archive.tags(of: part) else { throw ZipArchive.damaged }
-        while try tags.next() {
-            if tags.hasText, tags.name == "v" || tags.name == "t" { return true }
+    func cells(of sheet: String) throws(LeibrixError) -> SheetCells {
+        guard let part = sheets.first(where: { $0.name == sheet })?.part, let xml = try archive.reader(of: part) else {
+            throw WorkbookArchive.damaged
         }
-        return false
+        return SheetCells(xml)
     }
 
-    /// Without a name, of the first sheet that has values.
-    func survey(sheet name: String?) throws(LeibrixError) -> SheetSurvey {
-        for sheet in sheets where name ?? sheet.name == sheet.name {
-            guard let tags = try archive.tags(of: sheet.part) else { throw ZipArchive.damaged }
-            let survey = try SheetSurvey(sheet.name, tags, styles: styles(), countsFrom1904: countsFrom1904)
-            if name != nil || survey.lastRow > 0 { return survey }
-        }
-        throw LeibrixError(.invalidValue, "the workbook has no such sheet, or only empty ones", hint: "Fill a sheet.")
+    /// Some writers leave out the relationship, and rely on the usual name.
+    private func reader(ofType type: String) throws(LeibrixError) -> XMLReader? {
+        try archive.reader(of: links.first { $0.type == type }?.part ?? "xl/\(type).xml")
     }
 
-    /// How each cell style shows a number.
-    private func styles() throws(LeibrixError) -> [SheetSurvey.Kind] {
-        guard var tags = try archive.tags(of: "xl/styles.xml") else { return [] }
-        var (formats, styles, isInCellStyles): ([Int: SheetSurvey.Kind], [SheetSurvey.Kind], Bool) = ([:], [], false)
-        while try tags.next(), tags.name != "/cellXfs" {
-            let id = tags["numFmtId"].flatMap { Int($0) } ?? 0
-            if tags.name == "numFmt" { formats[id] = Self.kind(ofFormat: tags["formatCode"] ?? "") }
-            if tags.name == "cellXfs" { isInCellStyles = true }
-            if tags.name == "xf", isInCellStyles { styles.append(formats[id] ?? Self.kind(ofBuiltIn: id)) }
+    /// The format of each cell style.
+    func formats() throws(LeibrixError) -> [CellFormat] {
+        guard let xml = try reader(ofType: "styles") else { return [] }
+        var (custom, styles, isInCellStyles): ([Int: CellFormat], [CellFormat], Bool) = ([:], [], false)
+        while try xml.next(), !xml.ends("cellXfs") {
+            let id = xml["numFmtId"].flatMap { Int($0) } ?? 0
+            if xml.starts("numFmt") { custom[id] = CellFormat(code: xml["formatCode"] ?? "") }
+            if xml.starts("cellXfs") { isInCellStyles = true }
+            if xml.starts("xf"), isInCellStyles { styles.append(custom[id] ?? CellFormat(builtIn: id)) }
+            guard max(custom.count, styles.count) <= TextFileLimits.workbookItemsMax else { throw XMLReader.tooComplex }
         }
+        // The checksum comes last.
+        while try xml.next() {}
         return styles
     }
 
-    private static func kind(ofBuiltIn id: Int) -> SheetSurvey.Kind {
-        switch id {
-        case 14...17, 27...31, 36, 50...58: .date
-        case 18...21, 32...35, 45, 47: .time
-        case 22: .timestamp
-        case 46: .duration
-        default: .number
+    func sharedStrings() throws(LeibrixError) -> SharedStrings { try SharedStrings(reader(ofType: "sharedStrings")) }
+}
+
+/// The texts that cells refer to by number.
+struct SharedStrings {
+    private var bytes: [UInt8] = []
+    /// Where each begins in `bytes`, and where the last ends.
+    private var bounds: [Int] = [0]
+
+    init(_ xml: XMLReader?) throws(LeibrixError) {
+        while let xml, try xml.next() {
+            guard xml.starts("si") else { continue }
+            try xml.readString("si", into: &bytes)
+            bounds.append(bytes.count)
         }
     }
 
-    private static func kind(ofFormat code: String) -> SheetSurvey.Kind {
-        let code = code.lowercased()
-        if ["[h", "[m]", "[mm]", "[s"].contains(where: { code.contains($0) }) { return .duration }
-        var (letters, closing, isLiteral): (Set<Character>, Character?, Bool) = ([], nil, false)
-        for character in code {
-            if exchange(&isLiteral, with: false) { continue }
-            if closing != nil {
-                if character == closing { closing = nil }
-            } else if character == "\"" || character == "[" {
-                closing = character == "[" ? "]" : character
-            } else {
-                isLiteral = "\\_*".contains(character)
-                letters.insert(character)
-            }
-        }
-        guard !letters.contains("#") else { return .number }
-        let hasTime = !letters.isDisjoint(with: "hs")
-        if !letters.isDisjoint(with: "dy") { return hasTime ? .timestamp : .date }
-        return hasTime ? .time : letters.contains("m") ? .date : .number
+    subscript(index: Int) -> ArraySlice<UInt8>? {
+        index >= 0 && index < bounds.count - 1 ? bytes[bounds[index]..<bounds[index + 1]] : nil
     }
 }

@@ -1,4 +1,4 @@
-// Streaming gzip, deflate and zstd that tell a complete stream from one that is cut.
+// Streaming gzip and zstd that tell a complete stream from one that is cut.
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -6,7 +6,7 @@
 
 typedef struct lbx_decompressor lbx_decompressor;
 
-enum lbx_codec { LBX_CODEC_GZIP = 1, LBX_CODEC_ZSTD = 2, LBX_CODEC_DEFLATE = 3 };
+enum lbx_codec { LBX_CODEC_GZIP = 1, LBX_CODEC_ZSTD = 2 };
 
 // NULL when there is no memory.
 lbx_decompressor *lbx_decompressor_new(int codec);

@@ -149,8 +149,10 @@ extension DatasetRecord: ControlRecordCoding {
             "source_mark": .optional(sourceMark), "created_micros": .integer(createdMicros),
             "flipped_micros": .optional(flippedMicros),
         ]
-        guard !fileNotes.isEmpty else { return always }
-        return .object((always.members ?? []) + [JSON.Member("file_notes", .array(fileNotes.map(\.json)))])
+        var members = always.members ?? []
+        if !fileNotes.isEmpty { members.append(JSON.Member("file_notes", .array(fileNotes.map(\.json)))) }
+        if !sheets.byPath.isEmpty { members.append(JSON.Member("sheets", sheets.json)) }
+        return .object(members)
     }
 
     package init?(json: JSON) {
@@ -163,6 +165,7 @@ extension DatasetRecord: ControlRecordCoding {
             spec: spec, columns: definitions, snapshotID: json["snapshot_id"]?.string,
             sourceMark: json["source_mark"]?.string, createdMicros: created, flippedMicros: json["flipped_micros"]?.integer)
         fileNotes = (json["file_notes"]?.array ?? []).compactMap { FileNote(json: $0) }
+        sheets = SheetBindings(json: json["sheets"] ?? .null)
     }
 }
 

@@ -12,6 +12,8 @@ public struct DatasetRecord: Sendable, Hashable {
     public var flippedMicros: Int64?
     /// How the files of the READY set were read.
     public var fileNotes: [FileNote] = []
+    /// Of a dataset whose source names no sheet.
+    package var sheets = SheetBindings()
 
     public init(
         spec: DatasetSpec, columns: [ColumnDefinition] = [], snapshotID: String? = nil, sourceMark: String? = nil,

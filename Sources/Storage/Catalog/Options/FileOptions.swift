@@ -6,7 +6,7 @@ public struct FileOptions: Sendable, Hashable {
     private static let firstNames = ["delimiter", "header", "skip", "encoding", "decimal_separator", "date_order"]
     private static let laterNames = [
         "header_rows", "skip_footer", "quote", "escape", "short_rows", "first_year", "null_values", "records",
-        "union_files", "types",
+        "union_files", "types", "skip_totals",
     ]
     public static let names = firstNames + laterNames
     public static let skipMax = 100
@@ -32,6 +32,8 @@ public struct FileOptions: Sendable, Hashable {
     public var skip: Int? { number("skip") }
     /// Rows after the table.
     public var skipFooter: Int? { number("skip_footer") }
+    /// Whether rows of totals and subtotals are left out.
+    public var skipsTotals: Bool? { flag("skip_totals") }
     public var allowsShortRows: Bool { flag("short_rows") ?? false }
     /// Of files that are not Unicode.
     public var encoding: String? { values["encoding"]?.lowercased() }
@@ -53,6 +55,21 @@ public struct FileOptions: Sendable, Hashable {
 
     public func overridden(by other: FileOptions) -> FileOptions { FileOptions(values.merging(other.values) { $1 }) }
 
+    /// An empty value removes the option. `types` and `null_values` are lists, which the value adds to.
+    package mutating func amend(_ name: String, with value: String) {
+        let added = FileOptions([name: value])
+        var kept: [String] = []
+        if name == "types" {
+            let replaced = Set(added.types.map(\.foldedName))
+            if !replaced.isEmpty, Set(added.types).isSubset(of: types) { return }
+            kept = types.filter { !replaced.contains($0.foldedName) }.map { "\(sqlIdentifier($0.name)) \($0.type)" }
+        } else if name == "null_values", values[name] != nil {
+            if !value.isEmpty, Set(added.nullValues).isSubset(of: nullValues) { return }
+            kept = nullValues.filter { !added.nullValues.contains($0) }
+        }
+        values[name] = value.isEmpty ? nil : (kept + [value]).joined(separator: ", ")
+    }
+
     private func flag(_ name: String) -> Bool? { values[name].flatMap { Bool($0) } }
     private func number(_ name: String) -> Int? { values[name].flatMap { Int($0) } }
 
@@ -68,6 +85,7 @@ public struct FileOptions: Sendable, Hashable {
             ("header_rows", (1...Self.skipMax).contains(headerRows ?? 0) && hasHeader == true, "1 to 100 rows"),
             ("skip", (0...Self.skipMax).contains(skip ?? -1), "0 to \(Self.skipMax) lines"),
             ("skip_footer", (0...Self.skipMax).contains(skipFooter ?? -1), "0 to \(Self.skipMax) rows"),
+            ("skip_totals", skipsTotals != nil, "true or false"),
             ("quote", ["\"", "'", ""].contains(quote), "a double quote, a single quote or 'none'"),
             ("escape", ["\\", quote ?? "\""].contains(escape), "the quote, where it is doubled, or a backslash"),
             ("short_rows", flag("short_rows") != nil, "true or false"),

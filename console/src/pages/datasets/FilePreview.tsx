@@ -58,6 +58,7 @@ const MORE_OPTIONS: typeof OPTIONS = [
   ["escape", "Escape", ['"', "\\"]],
   ["header_rows", "Rows of the header"],
   ["skip_footer", "Rows of the footer"],
+  ["skip_totals", "Leave out totals", ["true", "false"]],
   ["short_rows", "Allow short rows", ["true", "false"]],
   ["first_year", "Two-digit years from"],
   ["null_values", "Texts that mean NULL"],
