@@ -34,6 +34,15 @@ def grouped_at_shards(key):
     assert "partial" in stages and "where the session is" not in stages, stages
 
 
+@checked
+def _():
+    """a primary key is validated across shards"""
+    equal(refusal(admin, "ALTER DATASET spread ADD PRIMARY KEY (units)").sqlstate, "23505")
+    admin.execute("ALTER DATASET spread ADD PRIMARY KEY (price)")
+    equal(value(admin, "SELECT units FROM spread WHERE id = 20 GROUP BY price"), 7)
+    admin.execute("ALTER DATASET spread DROP PRIMARY KEY")
+
+
 for key in [
     "units / 5",
     "date_trunc('hour', sold)",

@@ -1,4 +1,4 @@
-// What pg_catalog tells of datasets beyond their columns: the keys of their sources, and who may read them.
+// What pg_catalog tells of datasets beyond their columns: their keys, and who may read them.
 internal import Base
 internal import Catalog
 internal import ControlStore
@@ -6,28 +6,40 @@ internal import PostgresCatalog
 internal import Session
 
 struct DatasetDescription {
+    /// What a foreign key references.
+    private struct Target {
+        let path: [String]
+        let oid: UInt32
+        let indexOID: UInt32
+        let columns: [String]
+        /// Of `columns`, counted from 1.
+        let places: [Int]
+    }
+
+    /// Those with a primary key, by their table in its catalog and by their own schema and name.
     private let bySource: [[String]: DatasetRecord]
+    private let byName: [[String]: DatasetRecord]
     private let principals: PrincipalDirectory
     private let catalog: TableCatalog
 
     init(_ datasets: [DatasetRecord], _ principals: PrincipalDirectory, _ catalog: TableCatalog) {
         self.catalog = catalog
-        let keyed = datasets.filter { $0.spec.sourceSchema?.primaryKey != nil }.sorted {
+        let keyed = datasets.filter { $0.primaryKey != nil }.sorted {
             $0.createdMicros < $1.createdMicros
         }
-        let paths = keyed.map(\.spec.source).map { $0.count == 2 ? [$0[0], "public", $0[1]] : $0 }
-        bySource = Dictionary(zip(paths, keyed)) { first, _ in first }
+        bySource = Dictionary(keyed.map { (Self.qualified($0.spec.source), $0) }) { first, _ in first }
+        byName = Dictionary(keyed.map { (Self.path($0), $0) }) { first, _ in first }
         self.principals = principals
     }
 
     func complete(_ relation: CatalogSnapshot.Relation, _ dataset: DatasetRecord) -> CatalogSnapshot.Relation {
         var relation = relation
-        for key in dataset.spec.sourceSchema?.keys ?? [] {
-            guard let places = Self.places(key.columns, dataset) else { continue }
-            if key.referencedTable.isEmpty {
-                addPrimary(key, places, dataset, to: &relation)
-            } else if let constraint = foreign(key, places, dataset) {
-                relation.constraints.append(constraint)
+        if let key = dataset.primaryKey { addPrimary(key, dataset, to: &relation) }
+        let declared = dataset.spec.constraints.map { ($0, declaredTarget($0)) }
+        let imported = dataset.spec.importedConstraints.map { ($0, importedTarget($0, of: dataset)) }
+        for case (let key, let target?) in declared + imported where !key.isPrimary {
+            if let key = key.resolved(in: dataset.knownColumns) {
+                relation.constraints.append(foreign(key, dataset, target))
             }
         }
         let access = dataset.spec.access
@@ -54,13 +66,11 @@ struct DatasetDescription {
     }
 
     private func addPrimary(
-        _ key: SourceSchema.Key, _ places: [Int], _ dataset: DatasetRecord, to relation: inout CatalogSnapshot.Relation
+        _ key: DatasetConstraint, _ dataset: DatasetRecord, to relation: inout CatalogSnapshot.Relation
     ) {
-        // Several datasets may come from one table, and an index's name is unique in its schema.
-        let (name, list) = ("\(relation.name)_pkey", Self.list(key.columns))
+        let (name, list, places) = (key.name, Self.list(key.columns), Self.places(key.columns, dataset))
         var constraint = CatalogSnapshot.Constraint(
-            oid: Self.oid("key", dataset), name: name, kind: .primary, columns: places,
-            definition: "PRIMARY KEY (\(list))")
+            oid: Self.oid("key", dataset), name: name, kind: .primary, columns: places, definition: key.definition)
         constraint.indexOID = Self.oid("index", dataset)
         relation.constraints.append(constraint)
         let table = [relation.schema, relation.name].map(sqlIdentifierIfNeeded).joined(separator: ".")
@@ -73,25 +83,54 @@ struct DatasetDescription {
         for place in places { relation.columns[place - 1].isNotNull = true }
     }
 
-    /// nil where no dataset has the referenced table.
-    private func foreign(_ key: SourceSchema.Key, _ places: [Int], _ dataset: DatasetRecord) -> CatalogSnapshot
-        .Constraint?
+    private func foreign(_ key: DatasetConstraint, _ dataset: DatasetRecord, _ target: Target)
+        -> CatalogSnapshot.Constraint
     {
-        guard let parent = bySource[[dataset.spec.source[0]] + key.referencedTable],
-            let referenced = Self.places(key.referencedColumns, parent)
-        else { return nil }
-        let path = parent.spec.relationPath
-        let table = (path.schema == "public" ? [path.name] : [path.schema, path.name]).map(sqlIdentifierIfNeeded)
-            .joined(separator: ".")
+        var shown = key
+        (shown.referencedTable, shown.referencedColumns) = (target.path, target.columns)
         var constraint = CatalogSnapshot.Constraint(
-            oid: Self.oid("foreign key " + key.name, dataset), name: key.name, kind: .foreign, columns: places,
-            definition:
-                "FOREIGN KEY (\(Self.list(key.columns))) REFERENCES \(table)(\(Self.list(key.referencedColumns)))")
-        (constraint.referencedOID, constraint.referencedColumns) = (Self.oid("relation", parent), referenced)
-        if parent.spec.sourceSchema?.primaryKey?.columns == key.referencedColumns {
-            constraint.indexOID = Self.oid("index", parent)
-        }
+            oid: Self.oid("foreign key " + key.name, dataset), name: key.name, kind: .foreign,
+            columns: Self.places(key.columns, dataset), definition: shown.definition)
+        (constraint.referencedOID, constraint.referencedColumns) = (target.oid, target.places)
+        constraint.indexOID = target.indexOID
         return constraint
+    }
+
+    /// nil while no dataset or table of that name has the referenced key.
+    private func declaredTarget(_ key: DatasetConstraint) -> Target? {
+        if let parent = byName[key.referencedTable] {
+            return target(key, parent).flatMap { $0.indexOID == 0 ? nil : $0 }
+        }
+        guard key.referencedTable.count == 2,
+            let table = catalog.table(schema: key.referencedTable[0], name: key.referencedTable[1]),
+            let unique = table.key(on: key.referencedColumns)
+        else { return nil }
+        return Target(
+            path: key.referencedTable, oid: table.id.rawValue, indexOID: unique.index.rawValue,
+            columns: key.referencedColumns,
+            places: key.referencedColumns.compactMap { table.position(ofColumn: $0, isExact: true).map { $0 + 1 } })
+    }
+
+    /// nil where no dataset has the referenced table.
+    private func importedTarget(_ key: DatasetConstraint, of dataset: DatasetRecord) -> Target? {
+        bySource[Self.qualified([dataset.spec.source[0]] + key.referencedTable)].flatMap { target(key, $0) }
+    }
+
+    private func target(_ key: DatasetConstraint, _ parent: DatasetRecord) -> Target? {
+        let referenced = DatasetConstraint(name: key.name, columns: key.referencedColumns)
+        guard let columns = referenced.resolved(in: parent.knownColumns)?.columns else { return nil }
+        let isPrimary = parent.primaryKey?.columns.sorted() == columns.sorted()
+        return Target(
+            path: Self.path(parent), oid: Self.oid("relation", parent),
+            indexOID: isPrimary ? Self.oid("index", parent) : 0, columns: columns, places: Self.places(columns, parent))
+    }
+
+    private static func qualified(_ source: [String]) -> [String] {
+        source.count == 2 ? [source[0], "public", source[1]] : source
+    }
+
+    private static func path(_ dataset: DatasetRecord) -> [String] {
+        [dataset.spec.relationPath.schema, dataset.spec.relationPath.name]
     }
 
     private static func oid(_ kind: String, _ dataset: DatasetRecord) -> UInt32 {
@@ -100,9 +139,8 @@ struct DatasetDescription {
 
     private static func list(_ names: [String]) -> String { names.map(sqlIdentifierIfNeeded).joined(separator: ", ") }
 
-    /// Counted from 1; nil where one is missing.
-    private static func places(_ names: [String], _ dataset: DatasetRecord) -> [Int]? {
-        let places = names.compactMap { name in dataset.knownColumns.firstIndex { $0.name == name }.map { $0 + 1 } }
-        return places.count == names.count ? places : nil
+    /// Counted from 1.
+    private static func places(_ names: [String], _ dataset: DatasetRecord) -> [Int] {
+        names.compactMap { name in dataset.knownColumns.firstIndex { $0.name == name }.map { $0 + 1 } }
     }
 }

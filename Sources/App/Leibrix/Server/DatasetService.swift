@@ -83,10 +83,21 @@ final class DatasetService: DatasetDefinitions {
         engine.noteFailedImport(tenant: tenant, source: source, dataset: name, error)
     }
 
-    func fileNotice(of name: String) -> LeibrixError? { engine.record(TenantName(tenant, name))?.fileNotice }
+    func fileNotice(of name: String) -> LeibrixError? {
+        engine.record(TenantName(tenant, name)).flatMap { $0.spec.droppedKeyNotice ?? $0.fileNotice }
+    }
 
     func renameDataset(_ name: String, to new: String) async throws(LeibrixError) {
         try await engine.renameDataset(TenantName(tenant, name), to: new, keepsEpochs: cluster == nil, check: check)
+        try await DatasetConstraints(engine).follow(TenantName(tenant, name), to: new)
+    }
+
+    func addConstraint(_ constraint: DatasetConstraint, to dataset: String) async throws(LeibrixError) {
+        try await DatasetConstraints(engine, check: check).add(constraint, to: TenantName(tenant, dataset))
+    }
+
+    func dropConstraint(_ name: String, of dataset: String) async throws(LeibrixError) {
+        try await DatasetConstraints(engine).drop(name, of: TenantName(tenant, dataset))
     }
 
     func comment(on name: String, column: String?, text: String?) async throws(LeibrixError) {

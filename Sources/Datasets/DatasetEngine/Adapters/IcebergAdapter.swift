@@ -92,6 +92,7 @@ struct IcebergAdapter: SourceAdapter {
         var table = try manifests.table(mark: poll.mark, timeColumn: use.timeColumn, connection)
         table.origins = IcebergSchema.origins(metadata, snapshot: poll.snapshotID)
         table.partitionColumns = IcebergSchema.partitionColumns(metadata)
+        table.identifierColumns = IcebergSchema.identifierColumns(metadata, snapshot: poll.snapshotID)
         if table.hasDeletions, let extract, let relation = try IcebergEqualityDeletes.relation(metadata, extract, isPinned ? snapshot : nil, table.columns, connection) {
             table.relation = relation
             table.part = nil

@@ -41,10 +41,21 @@ enum IcebergSchema {
         return (snapshot == nil ? nil : written?["schema-id"]?.integer) ?? metadata["current-schema-id"]?.integer
     }
 
-    private static func fields(_ metadata: JSON, snapshot: String?) -> [JSON] {
+    /// The identifier fields; none if one of them is inside a structure.
+    static func identifierColumns(_ metadata: JSON, snapshot: String?) -> [String] {
+        let paths = paths(metadata, snapshot: snapshot)
+        let ids = schema(metadata, snapshot: snapshot)?["identifier-field-ids"]?.array ?? []
+        let found = ids.map { paths[$0.integer ?? -1] ?? [] }
+        return found.allSatisfy { $0.count == 1 } ? found.map { $0[0] } : []
+    }
+
+    private static func schema(_ metadata: JSON, snapshot: String?) -> JSON? {
         let wanted = number(metadata, snapshot: snapshot)
-        let schema = metadata["schemas"]?.array?.first { $0["schema-id"]?.integer == wanted } ?? metadata["schema"]
-        return schema?["fields"]?.array ?? []
+        return metadata["schemas"]?.array?.first { $0["schema-id"]?.integer == wanted } ?? metadata["schema"]
+    }
+
+    private static func fields(_ metadata: JSON, snapshot: String?) -> [JSON] {
+        schema(metadata, snapshot: snapshot)?["fields"]?.array ?? []
     }
 
     /// A field's id with the names and ids of what is inside it.

@@ -1,4 +1,4 @@
-// What a dataset in PostgreSQL's dialect keeps of a PostgreSQL table beyond what the scanner gives: types and keys.
+// What a dataset in PostgreSQL's dialect keeps of PostgreSQL's types beyond what the scanner gives.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -29,31 +29,5 @@ extension DataType {
     /// Lists as deep as this one's, of another type.
     func withElements(_ type: DataType) -> DataType {
         if case .list(let inner) = self { .list(inner.withElements(type)) } else { type }
-    }
-}
-
-extension ServerAdapter {
-    /// A PostgreSQL table's primary and foreign keys.
-    func keys(of table: [String], _ connection: Connection) throws(LeibrixError) -> [SourceSchema.Key] {
-        guard dialect == .postgres else { return [] }
-        func names(_ numbers: String, of relation: String) -> String {
-            """
-            ARRAY(SELECT attname FROM unnest(\(numbers)) WITH ORDINALITY AS u(number, place)
-              JOIN pg_attribute ON attrelid = \(relation) AND attnum = number ORDER BY place)
-            """
-        }
-        let (schema, name) = parts(table)
-        let sql = """
-            SELECT json_build_object('name', conname, 'columns', \(names("conkey", of: "conrelid")),
-              'references', \(names("confkey", of: "confrelid")),
-              'table', (SELECT ARRAY[nspname, relname] FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
-                WHERE c.oid = confrelid))::text AS found
-            FROM pg_constraint
-            WHERE conrelid = \(sqlString(SQLText.names([schema, name])))::regclass AND contype IN ('p', 'f')
-            ORDER BY conname
-            """
-        return try remote(sql, connection).compactMap {
-            (try? JSON.parse($0[0].text ?? "")).flatMap { SourceSchema.Key(json: $0) }
-        }
     }
 }

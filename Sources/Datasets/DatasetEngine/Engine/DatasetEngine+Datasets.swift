@@ -33,7 +33,8 @@ extension DatasetEngine {
         try await ddlPool.run { [self] () throws(LeibrixError) in
             var complete = try DatasetSpec.make(
                 tenant: tenant, name: name, source: source, options: options + found.epochOptions)
-            (complete.dialect, complete.sourceSchema) = (asked.dialect, found.schema)
+            complete.dialect = asked.dialect
+            complete.adopt(found.schema)
             complete.selection.widensColumns = asked.selection.widensColumns
             try committing { () throws(LeibrixError) in try admit(complete) }
             announceDescriptions(of: tenant)

@@ -22,7 +22,7 @@ extension DatasetEngine {
         try recordVersions.withLock { _ in Self.caught(body) }.get()
     }
 
-    private func save(_ spec: DatasetSpec) throws(LeibrixError) {
+    func save(_ spec: DatasetSpec) throws(LeibrixError) {
         guard try requireDataset(spec.key).replacement == nil else { throw Self.beingReplaced(spec.key) }
         var writes: [ControlWrite] = []
         for spec in [spec] + spec.shards {
@@ -83,7 +83,8 @@ extension DatasetEngine {
         let checked = try await loader.call(check: check) { [self] (call) throws(LeibrixError) -> DatasetSpec in
             var spec = spec
             spec.dialect = spec.dialect ?? old.dialect
-            spec.sourceSchema = try loader.check(spec, requireCatalog(spec.catalog), call).schema
+            let schema = try loader.check(spec, requireCatalog(spec.catalog), call).schema
+            spec.adopt(schema)
             return spec
         }
         try await ddlPool.run { [self, definition] () throws(LeibrixError) in
@@ -131,24 +132,33 @@ extension DatasetEngine {
             }
             return request(target, isForced: false, waiter: nil)
         }
-        while try !holdLane(key) {
-            try? await waitForRefresh(tenant: key.tenant, name: key.name, check: check)
-            try check()
-        }
+        try await holdLane(key, check: check)
         try await ddlPool.run { [self] () throws(LeibrixError) in
             var holder = key
-            defer {
-                let waiters = state.withLock { $0.datasets[holder]?.lane.abandoned() } ?? []
-                for waiter in waiters { request(holder, isForced: false, waiter: waiter) }
-            }
+            defer { releaseLane(holder) }
             try committing { () throws(LeibrixError) in try move(key, to: target) }
             holder = target
             announceDescriptions(of: key.tenant)
         }
     }
 
-    /// Keeps refreshes from starting; false while one runs.
-    private func holdLane(_ key: TenantName) throws(LeibrixError) -> Bool {
+    /// Waits until no refresh runs, and keeps others from starting.
+    func holdLane(_ key: TenantName, check: @escaping @Sendable () throws(LeibrixError) -> Void)
+        async throws(LeibrixError)
+    {
+        while try !tryHoldLane(key) {
+            try? await waitForRefresh(tenant: key.tenant, name: key.name, check: check)
+            try check()
+        }
+    }
+
+    /// Starts the refreshes that were asked for meanwhile.
+    func releaseLane(_ key: TenantName) {
+        let waiters = state.withLock { $0.datasets[key]?.lane.abandoned() } ?? []
+        for waiter in waiters { request(key, isForced: true, waiter: waiter) }
+    }
+
+    private func tryHoldLane(_ key: TenantName) throws(LeibrixError) -> Bool {
         _ = try requireWhole(key)
         return state.withLock { state in
             state.datasets[key]?.lane.isRunning == false

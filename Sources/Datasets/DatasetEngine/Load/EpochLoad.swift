@@ -23,6 +23,8 @@ final class EpochLoad {
     private(set) var epochs: [Int64: Epoch] = [:]
     /// Why the rows are not the source's, by the loader, which has its statistics; nil when they agree.
     private(set) var disagreement: String?
+    /// Of the primary key that the loader was told of.
+    private(set) var keyViolation: LeibrixError?
     private let counted = LoadCounters()
     private let folder: String
 
@@ -72,6 +74,7 @@ final class EpochLoad {
             guard let written = message["written"]?.array else { continue }
             for item in written { try self.written(item) }
             disagreement = message["disagreement"]?.string
+            keyViolation = message["violation"].flatMap { $0.isNull ? nil : LeibrixError(message: $0) }
             break
         }
         for key in epochs.keys where epochs[key]?.planned.expected.rows == 0 { written(key, []) }

@@ -151,7 +151,7 @@ struct RefreshRun: Sendable {
             let epochs = plan.loads.count + plan.kept.count
             if epochs > dataset.ready.count { try engine.configuration.admitEpochs?(key, epochs) }
             try cut(&plan, loader)
-            return try perform(plan, loadID, loader)
+            return try perform(plan, loadID, loader, primaryKey: dataset.spec.primaryKey)
         }
     }
 
@@ -183,7 +183,9 @@ struct RefreshRun: Sendable {
         }
     }
 
-    private func perform(_ plan: LoadOutline, _ loadID: Int64, _ loader: LoaderWorker) throws(LeibrixError) -> Bool {
+    private func perform(_ plan: LoadOutline, _ loadID: Int64, _ loader: LoaderWorker, primaryKey: DatasetConstraint?)
+        throws(LeibrixError) -> Bool
+    {
         if plan.isEmpty {
             _ = try loader.ask(["do": "end"])
             try engine.revising { () throws(LeibrixError) in try engine.keep(plan) }
@@ -200,6 +202,8 @@ struct RefreshRun: Sendable {
                 return false
             }
             try engine.revising { () throws(LeibrixError) in
+                var plan = plan
+                try settlePrimaryKey(primaryKey, violation: load.keyViolation, &plan)
                 try engine.flip(plan, fresh: load.resident() + load.skipped(), committed: load.handOver)
             }
         } catch {

@@ -22,8 +22,7 @@ struct LoadWork {
         let renewal = CredentialRenewal(adapter, table, poll, service.database)
         defer { renewal?.stop() }
         if adapter.readsInTransaction { try connection.execute("BEGIN TRANSACTION READ ONLY") }
-        var found = try adapter.fetched(adapter.describe(table, poll, for: SourceUse(record), connection), table, poll, connection)
-        if let remote = found.remote { found.relation = try remote.copy(of: record.spec, nowMS: nowMS, connection) }
+        let found = try adapter.readable(table, poll, for: record, nowMS: nowMS, connection)
         let usual = (threads: service.configuration.loaderThreads, bytes: service.configuration.loaderMemoryBytes)
         let (threads, bytes) = Self.resources(columns: found.columns.count, usual)
         if (threads, bytes) != usual { try setResources(threads: threads, bytes: bytes) }
@@ -49,13 +48,37 @@ struct LoadWork {
             plan: plan, threads: threads, memoryBytes: bytes, directory: folder, isConfined: isConfined,
             engine: EngineLine(service.link))
         let files = try writer.write(connection)
+        let violation = try keyViolation(plan, files, record)
         try recheck(found, poll, record)
         let reason = try disagreement(plan, files)
         if adapter.readsInTransaction { try connection.execute("COMMIT") }
         return [
             "written": .array(files.map { .array([.integer($0.key), .array($0.value.map(Self.json))]) }),
-            "disagreement": .optional(reason),
+            "disagreement": .optional(reason), "violation": violation?.asMessage ?? .null,
         ]
+    }
+
+    /// Of the primary key, among all rows that the dataset will have.
+    private func keyViolation(_ plan: LoadPlan, _ files: [Int64: [SegmentSummary]], _ record: DatasetRecord)
+        throws(LeibrixError) -> LeibrixError?
+    {
+        let spec = record.spec
+        // An earlier release has imported keys of columns that the dataset leaves out.
+        guard let key = spec.primaryKey, key.resolved(in: plan.columns) != nil else { return nil }
+        let check = try PrimaryKeyCheck(key, of: spec, columns: plan.columns, service)
+        // Equal keys are in one shard if the rows are sharded by a column of the key.
+        let isLocal = spec.sharding.map { sharding in
+            !spec.isSpread
+                && key.columns.map(ColumnDefinition.folded).contains(ColumnDefinition.folded(sharding.column))
+        }
+        guard plan.isPartial || isLocal == false else {
+            let kept = plan.kept.flatMap(\.segments).map { "\(service.configuration.dataDirectory)/\($0.path)" }
+            defer { service.begin(connection) }
+            return try check.violation(inSegments: kept + files.values.joined().map(\.path))
+        }
+        // Epochs move in and out of memory at a snapshot that has been validated.
+        if adapter.marksAreExact, record.polledMark == plan.table.mark { return nil }
+        return try check.violation(atSourceOf: plan, spec, connection)
     }
 
     /// Each thread has vectors of all columns, however few rows there are. So a wide table gets fewer threads, and up to

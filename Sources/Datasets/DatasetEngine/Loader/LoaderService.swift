@@ -9,7 +9,8 @@
 //   polls    catalog, tables                          polls: the same of each, or null
 //   check    catalog, spec, suggests                  schema; time_column and granularity, for a large table
 //   load     catalog, dataset, ready, now_ms, all     plan; bytes if the engine says `estimate`; then it says `write` with a folder, or ends the request;
-//                                                     rows and reserve while it writes; written, and disagreement
+//                                                     rows and reserve while it writes; written, disagreement and violation
+//   check_key  catalog, dataset, segments             violation: the error of its primary key, or null
 //   shapes   reads (catalog, table, dataset of each)  shapes: name and columns of each
 //   answer   reads, sql, parameters, time_zone, scope, folder  columns, and files of the rows
 //
@@ -60,6 +61,7 @@ final class LoaderService: Sendable {
     private func answer(_ request: JSON) throws(LeibrixError) -> JSON {
         switch request["do"]?.string {
         case "greet": return [:]
+        case "check_key": return try checkPrimaryKey(request)
         case "shapes": return try SourceAnswer(request, self).shapes()
         case "answer": return try SourceAnswer(request, self).run()
         default: return try answerOfOne(request)
@@ -107,9 +109,14 @@ final class LoaderService: Sendable {
         let keys = try EpochKeys(spec: spec, filter: spec.filter, columns: found.columns)
         if let start = spec.filter.startMS, let end = spec.filter.endMS { _ = try keys.keys(from: start, to: end) }
         try keys.encodedTime?.check(found, connection)
+        for key in spec.constraints { try key.requireColumns(in: columns) }
         var schema = JSON.null
         if spec.dialect == .postgres {
-            let sourceKeys = try (adapter as? ServerAdapter)?.keys(of: table, connection) ?? []
+            var sourceKeys = try (adapter as? ServerAdapter)?.keys(of: table, connection) ?? []
+            // Shards have no imported keys, so nothing would validate it.
+            if !found.identifierColumns.isEmpty, spec.sharding == nil {
+                sourceKeys.append(DatasetConstraint(name: "identifier", columns: found.identifierColumns))
+            }
             schema = SourceSchema(columns: columns, keys: sourceKeys).json
         }
         guard request["suggests"]?.bool == true, let advice = try EpochAdvice(found, columns, connection) else {

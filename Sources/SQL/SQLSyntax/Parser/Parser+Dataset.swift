@@ -32,7 +32,7 @@ extension Parser {
         return true
     }
 
-    /// name [(column, …)] FROM source [WHERE condition] [WITH (…)]
+    /// name [(column | key, …)] FROM source [WHERE condition] [WITH (…)]
     ///
     /// The list and the condition become the options `columns` and `where`.
     mutating func datasetDefinition(ifNotExists: Bool, of kind: String = "dataset") throws(LeibrixError)
@@ -44,8 +44,11 @@ extension Parser {
             let name = Identifier(name, position: position)
             options.append(StatementOption(name: name, value: value, position: position))
         }
+        var keys: [ConstraintSyntax] = []
         if token.kind == .leftParen {
-            add("columns", at: position, .list(try nameList("a column").map { .string($0.name) }))
+            let start = position
+            let columns = try kind == "dataset" ? datasetColumns(keys: &keys) : nameList("a column")
+            if !columns.isEmpty { add("columns", at: start, .list(columns.map { .string($0.name) })) }
         }
         if isAt("as") {
             let verb = "CREATE \(kind.uppercased())"
@@ -63,10 +66,10 @@ extension Parser {
             add("where", at: start, .string(text.string(text.span(first, index))))
         }
         options += try withOptions(required: false)
-        return CreateDataset(name: name, ifNotExists: ifNotExists, source: source, options: options)
+        return CreateDataset(name: name, ifNotExists: ifNotExists, source: source, options: options, keys: keys)
     }
 
-    /// name RENAME TO name | name SET SCHEMA schema | name SET (…)
+    /// name RENAME TO name | name SET SCHEMA schema | name SET (…) | name ADD … | name DROP …
     mutating func datasetAlteration() throws(LeibrixError) -> AdministrationStatement {
         let name = try objectName("a dataset")
         let statement: DatasetStatement
@@ -75,6 +78,8 @@ extension Parser {
             statement = .rename(name, to: try identifier("a dataset"))
         } else if accept("set", "schema") {
             statement = .move(name, toSchema: try identifier("a schema"))
+        } else if let change = try datasetKeyChange() {
+            statement = .changeKey(name, change)
         } else {
             return .alterDataset(name, options: try setOptions())
         }

@@ -9,6 +9,13 @@ public enum DatasetStatement: Sendable, Hashable {
         public var options: [StatementOption] = []
     }
 
+    public enum KeyChange: Sendable, Hashable {
+        /// A primary or foreign key.
+        case add(ConstraintSyntax)
+        /// Without a name, the primary key.
+        case drop(Identifier?, ifExists: Bool)
+    }
+
     case showTables(from: ObjectName)
     case showCreate(ObjectName)
     case importDatasets(Import)
@@ -18,6 +25,7 @@ public enum DatasetStatement: Sendable, Hashable {
     case replace(CreateDataset)
     case rename(ObjectName, to: Identifier)
     case move(ObjectName, toSchema: Identifier)
+    case changeKey(ObjectName, KeyChange)
     case comment(ObjectName, column: Identifier?, text: String?)
 
     public var tag: String {
@@ -28,7 +36,7 @@ public enum DatasetStatement: Sendable, Hashable {
         case .alterCatalog: "ALTER CATALOG"
         case .replaceCatalog: "CREATE CATALOG"
         case .replace: "CREATE DATASET"
-        case .rename, .move: "ALTER DATASET"
+        case .rename, .move, .changeKey: "ALTER DATASET"
         case .comment: "COMMENT"
         }
     }

@@ -352,4 +352,6 @@ public struct CreateDataset: Sendable, Hashable {
     /// catalog.namespace….table
     public var source: ObjectName
     public var options: [StatementOption]
+    /// Primary and foreign keys.
+    public var keys: [ConstraintSyntax] = []
 }

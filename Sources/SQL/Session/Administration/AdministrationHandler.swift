@@ -69,10 +69,11 @@ struct AdministrationHandler: StatementWork {
             let name = Identifier(try context.names.createdDataset(create.name).key, position: create.name.position)
             if create.ifNotExists, datasets.datasetNames.contains(name.name) { return exists("dataset", name) }
             try context.names.requireTail(create.options)
+            let options = try DatasetKeyHandler(context: context).options(of: create)
             try await located(create.source.parts[0]) { () async throws(LeibrixError) in
                 try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
                     try await datasets.stoppable(by: check).createDataset(
-                        name.name, source: create.source.parts.map(\.name), options: create.options.map(\.spec),
+                        name.name, source: create.source.parts.map(\.name), options: options,
                         tenant: context.user.tenant)
                 }
             }

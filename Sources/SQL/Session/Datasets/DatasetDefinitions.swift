@@ -15,6 +15,8 @@ public protocol DatasetDefinitions: DatasetAdministration {
     func comment(on name: String, column: String?, text: String?) async throws(LeibrixError)
     func createIndex(_ name: String, on dataset: String, column: String) async throws(LeibrixError)
     func dropIndex(_ name: String, of dataset: String) async throws(LeibrixError)
+    func addConstraint(_ constraint: DatasetConstraint, to dataset: String) async throws(LeibrixError)
+    func dropConstraint(_ name: String, of dataset: String) async throws(LeibrixError)
     /// For leibrix.imports. `source` begins with the catalog's name.
     func noteFailedImport(of source: [String], as name: DatasetName, _ error: LeibrixError)
     /// What a user should know of how the dataset's files were read.

@@ -33,6 +33,10 @@ struct DatasetHandler: StatementWork {
         let columns = Self.columns(of: statement)
         guard !columns.isEmpty else {
             return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in
+                if case .changeKey(let name, let change) = statement {
+                    return try await DatasetKeyHandler(context: context).alter(
+                        name, change, definitions(for: statement))
+                }
                 try await apply(statement)
                 return []
             }
@@ -101,7 +105,9 @@ struct DatasetHandler: StatementWork {
             try await datasets.alterCatalog(name.name, options: options.map(\.spec), replacesAll: true)
         case .replace(let create):
             let key = try context.names.createdDataset(create.name).key
-            let (source, options) = (create.source.parts.map(\.name), create.options.map(\.spec))
+            let (source, options) = (
+                create.source.parts.map(\.name), try DatasetKeyHandler(context: context).options(of: create)
+            )
             try context.names.requireTail(create.options)
             if datasets.definition(of: key) == nil {
                 try await datasets.createDataset(key, source: source, options: options, tenant: context.user.tenant)
@@ -117,7 +123,7 @@ struct DatasetHandler: StatementWork {
             if new != old { try await rename(old, to: new, at: schema.position, datasets) }
         case .comment(let name, let column, let text):
             try await datasets.comment(on: context.names.requireDataset(name).key, column: column?.name, text: text)
-        case .showTables, .showCreate, .importDatasets, .importMirrors: break
+        case .showTables, .showCreate, .importDatasets, .importMirrors, .changeKey: break
         }
     }
 

@@ -33,7 +33,7 @@ extension QueryPlanner {
             guard case .dataset(let record)? = resolver.resolve(schema, name) else {
                 return namespace.keyedColumns(schema: schema, name: name)
             }
-            return (record.spec.sourceSchema?.primaryKey?.columns ?? [], record.knownColumns.map(\.name))
+            return (record.primaryKey?.columns ?? [], record.knownColumns.map(\.name))
         }
     }
 }

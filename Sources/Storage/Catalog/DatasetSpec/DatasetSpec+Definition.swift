@@ -26,7 +26,9 @@ extension DatasetSpec {
             names.map(sqlIdentifierIfNeeded).joined(separator: separator)
         }
         var clauses = ["CREATE DATASET " + list([qualifiedName.schema, qualifiedName.name], ".")]
-        if !selection.columns.isEmpty { clauses.append("(\(list(selection.columns, ", ")))") }
+        let keys = constraints.map { "CONSTRAINT \(sqlIdentifierIfNeeded($0.name)) \($0.definition)" }
+        let elements = selection.columns.map(sqlIdentifierIfNeeded) + keys
+        if !elements.isEmpty { clauses.append("(\(elements.joined(separator: ", ")))") }
         clauses.append("FROM " + list(source, "."))
         if let filter = selection.filter { clauses.append("WHERE " + filter) }
         return (clauses + ["WITH (\(options.joined(separator: ", ")))"]).joined(separator: " ")
@@ -39,6 +41,7 @@ extension DatasetSpec {
         next.comments = comments
         next.rollups = rollups
         next.indexes = indexes
+        if definition.constraints.isEmpty { next.constraints = constraints }
         next.access = access
         // private = true closes a dataset that was open. No definition opens one.
         next.access.revoked.formUnion(definition.access.revoked)
@@ -59,6 +62,7 @@ extension DatasetSpec {
             "comments": comments.isEmpty ? .null : CatalogSpec.json(comments),
             "revision": revision == 0 ? .null : .integer(revision), "tail": .optional(tail?.text),
             "indexes": indexes.isEmpty ? .null : CatalogSpec.json(indexes),
+            "constraints": constraints.isEmpty ? .null : .array(constraints.map(\.json)),
         ]
         return (all.members ?? []).filter { !$0.value.isNull }
     }
@@ -71,6 +75,7 @@ extension DatasetSpec {
         selection.widensColumns = json["widens_columns"]?.bool ?? false
         comments = CatalogSpec.strings(json["comments"])
         indexes = CatalogSpec.strings(json["indexes"])
+        constraints = (json["constraints"]?.array ?? []).compactMap { DatasetConstraint(json: $0) }
         revision = json["revision"]?.integer ?? 0
         tail = json["tail"]?.string.map(DatasetTail.init)
     }

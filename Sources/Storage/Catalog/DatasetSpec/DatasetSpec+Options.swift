@@ -28,6 +28,7 @@ extension DatasetSpec {
         if try reader.boolean("private") == true { spec.access.revoked = [PrivilegeGrant.everybody] }
         try spec.takeUpkeep(&reader)
         spec.selection = try SourceSelection(&reader, of: spec)
+        try spec.takeConstraints(&reader)
         try reader.finish(allowed: optionNames + SourceSelection.optionNames)
         return spec
     }
