@@ -4,66 +4,24 @@
 """
 import datetime as dt
 import gzip
-import io
 import json
 import os
 import sqlite3
 import subprocess
 import sys
-import zipfile
 from decimal import Decimal as D
 
 from check import check, checked, done, equal
 from cloud import until
 from imports import Up, catalog, count, ids, load, refused, rows, write
 from own_server import Server
+from workbooks import sheet, workbook
 
 import pyarrow as pa
 import zstandard
 
 program, folder = sys.argv[1:]
 lake = f"{folder}/lake"
-
-
-def sheet(table, first_column=0):
-    """A cell is text, a number, a truth value, or a number with the index of its style."""
-    def cell(value, reference):
-        if isinstance(value, str):
-            return f'<c r="{reference}" t="inlineStr"><is><t>{value}</t></is></c>'
-        number, style = value if isinstance(value, tuple) else (value, 0)
-        kind = 't="b"' if isinstance(value, bool) else f's="{style}"'
-        return f'<c r="{reference}" {kind}><v>{number + 0:.17g}</v></c>'
-
-    return "<worksheet><sheetData>" + "".join(
-        f'<row r="{line}">'
-        + "".join(cell(v, f"{chr(65 + first_column + i)}{line}") for i, v in enumerate(row) if v is not None)
-        + "</row>" for line, row in enumerate(table, 1) if row) + "</sheetData></worksheet>"
-
-
-def workbook(sheets, date1904=0):
-    office = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
-    kind = "application/vnd.openxmlformats-officedocument.spreadsheetml"
-    places = range(len(sheets))
-    parts = {
-        "[Content_Types].xml": f'<Types><Override PartName="/xl/workbook.xml" ContentType="{kind}.sheet.main+xml"/>'
-        + "".join(f'<Override PartName="/xl/worksheets/s{i}.xml" ContentType="{kind}.worksheet+xml"/>' for i in places)
-        + "</Types>",
-        "xl/workbook.xml": f'<workbook xmlns:r="{office}"><workbookPr date1904="{date1904}"/><sheets>'
-        + "".join(f'<sheet name="{name}" sheetId="{i + 1}" r:id="r{i}"/>' for i, name in enumerate(sheets))
-        + "</sheets></workbook>",
-        "xl/_rels/workbook.xml.rels": "<Relationships>" + "".join(
-            f'<Relationship Id="r{i}" Type="{office}/worksheet" Target="worksheets/s{i}.xml"/>' for i in places)
-        + "</Relationships>",
-        "xl/styles.xml": '<styleSheet><numFmts><numFmt numFmtId="164" formatCode="dd\\.mm\\.yyyy\\ hh:mm"/>'
-        '<numFmt numFmtId="165" formatCode="[Red]0.00 &quot;days&quot;"/></numFmts><cellXfs>'
-        + "".join(f'<xf numFmtId="{number}"/>' for number in (0, 14, 164, 165)) + "</cellXfs></styleSheet>",
-    } | {f"xl/worksheets/s{i}.xml": xml for i, xml in enumerate(sheets.values())}
-    with zipfile.ZipFile(data := io.BytesIO(), "w", zipfile.ZIP_DEFLATED) as archive:
-        for name, text in parts.items():
-            archive.writestr(name, text)
-    return data.getvalue()
-
-
 TEA = [(1, "tea", 5), (2, "pot", 6), (3, "cup", 7)]
 TABLE = "id,item,qty\n1,tea,5\n2,pot,6\n3,cup,7\n"
 LONG = "note\n" + "".join(f"{i}\n" for i in range(50_000))
@@ -104,6 +62,8 @@ READ = {
                                          [None, "<![CDATA[z]]>"]])}), [(1, "it's <v>"), (None, "z")]),
     "gaps.xlsx": (workbook({"A": sheet([["n"], [1]] + [[]] * 2_045 + [[2], [3]] + [[]] * 200_000 + [[4]])}),
                   [(1,), (2,), (3,), (4,)]),
+    "phonetic.xlsx": (workbook({"A": sheet([["a"], ['東京</t><rPh sb="0" eb="2"><t>トウキョウ</t></rPh><t>']])}),
+                      [("東京",)]),
     "padded.csv": ('a, b\n"x", "y"\n"z", "u, v"\n', [("x", "y"), ("z", "u, v")]),
 }
 # A file, the place that its error names, the option in the hint, and the rows with that option.
@@ -127,7 +87,6 @@ REFUSED = {
     "cut.csv.gz": (gzip.compress(LONG.encode())[:50_000], "cut"),
     "cut.csv.zst": (zstandard.compress(LONG.encode())[:-9], "cut"),
     "cut.json": ('[{"a":1},\n{"a":2},\n', "cut"), "cut.xlsx": (workbook({"A": SALES})[:-30], "cut"),
-    "phonetic.xlsx": (workbook({"A": sheet([["a"], ['東京</t><rPh sb="0" eb="2"><t>トウキョウ</t></rPh><t>']])}), "A2"),
     "page.csv": ("<!DOCTYPE html>\n<p>Not found</p>\n", "HTML"),
     "pandas.json": ('{"a":{"0":1,"1":2},"b":{"0":3,"1":4}}', "orient"),
     "deep.json": ('{"a":' + "[" * 200_000 + "]" * 200_000 + "}", "1024 levels"),
@@ -348,7 +307,8 @@ def _():
                                           "book.xlsx": READ["mac.xlsx"][0]})
     with Up(program, f"{folder}/up", source, "--refresh", "1s") as up:
         until(lambda: "datasets are READY" in up.output())
-        for text in "--with date_order=dmy", "old.xls", "2 of 3 datasets are READY", "1 failed; 1 file is not read":
+        for text in ("--with days.date_order=dmy", "old.xls", "2 of 3 datasets are READY",
+                     "1 failed; 1 file is not read"):
             assert text in up.output(), up.output()
         up.execute("DROP DATASET book")
         write(source, {"days.csv": "d\n31/01/2024\n", "New Table.csv": TABLE})

@@ -19,23 +19,24 @@ struct LoadReport {
     }
 
     private static func line(_ problem: ImportProblem) -> String {
-        problem.dataset.map { "  \($0) FAILED: \(text(problem.error))" }
+        problem.dataset.map { "  \($0) FAILED: \(text(problem.error, of: $0.description))" }
             ?? "  skipped \(problem.file ?? ""): \(problem.error.message)"
     }
 
-    private static func text(_ error: LeibrixError) -> String {
-        error.message + (error.hint.map { ". " + asFlags($0) } ?? "")
+    /// A hint about one table's files must not change how others are read, so its flags name the table.
+    private static func text(_ error: LeibrixError, of table: String) -> String {
+        error.message + (error.hint.map { ". " + TableOptions.asFlags($0, of: table) } ?? "")
     }
 
-    /// `date_order = 'dmy'` as `--with date_order=dmy`.
-    static func asFlags(_ hint: String) -> String {
-        hint.replacing(/\b([a-z_]+) = (?:'((?:[^']|'')*)'|(\w+))/.wordBoundaryKind(.simple)) { match in
-            guard FileOptions.names.contains(String(match.1)) else { return String(match.0) }
-            let pair = "\(match.1)=\(match.2.map { $0.replacing("''", with: "'") } ?? match.3 ?? "")"
-            let isPlain = pair.allSatisfy { $0.isLetter || $0.isNumber || "=_-.,".contains($0) }
-            return "--with "
-                + (isPlain && pair.last?.isPunctuation == false ? pair : "'\(pair.replacing("'", with: #"'\''"#))'")
+    /// Tables that did not get their options. Returns the number of those that count as no other failure.
+    @discardableResult
+    func showOptions(refused: [(table: String, error: LeibrixError)], pending: [String] = []) -> Int {
+        for (table, error) in refused {
+            progress.line("  \(table) keeps its options, since the new ones FAILED: \(Self.text(error, of: table))")
         }
+        let unknown = Set(pending).subtracting(problems.compactMap(\.dataset?.description)).sorted()
+        for table in unknown { progress.line("  \(table) FAILED: --with names it, but the source has no such table") }
+        return refused.count + unknown.count
     }
 
     /// Failed imports and skipped files, each once. Returns whether there were any.
@@ -71,26 +72,29 @@ struct LoadReport {
 
     /// False while it loads.
     private func show(_ spec: DatasetSpec, _ name: String) -> Bool {
-        let failure = engine.failure(of: spec.key)
+        let (failure, table) = (engine.failure(of: spec.key), spec.qualifiedName.description)
         switch engine.readiness(tenant: spec.tenant, name: spec.name) {
         case .unknown: break
         case .notReady:
             guard let failure else { return false }
-            progress.line("  \(name) FAILED: \(Self.text(failure))")
+            progress.line("  \(name) FAILED: \(Self.text(failure, of: table))")
         case .ready:
             let epochs = (try? engine.epochs(tenant: spec.tenant, dataset: spec.name)) ?? []
             let rows = epochs.reduce(0) { $0 + ($1.state == .ready ? Int($1.rows) : 0) }
-            let state = failure.map { "READY, but its refresh FAILED: \(Self.text($0))" } ?? "READY"
+            let state = failure.map { "READY, but its refresh FAILED: \(Self.text($0, of: table))" } ?? "READY"
             progress.line("  \(name) \(padLeft(grouped(rows), 13)) rows  \(state)")
-            let notes = engine.record(spec.key)?.notableFileNotes ?? []
-            show(notes.map(Self.line), more: "    leibrix.file_notes has more")
+            let record = engine.record(spec.key)
+            if let notice = record?.spec.droppedKeyNotice { progress.line("    warning: \(notice.message)") }
+            show(
+                (record?.notableFileNotes ?? []).map { Self.line($0, of: table) },
+                more: "    leibrix.file_notes has more")
         }
         return true
     }
 
-    private static func line(_ note: FileNote) -> String {
+    private static func line(_ note: FileNote, of table: String) -> String {
         let value = note.value.map { ": '\(String($0.map { $0.isNewline ? " " : $0 }))'" } ?? ""
-        let option = note.option.map { " (\(asFlags($0)))" } ?? ""
+        let option = note.option.map { " (\(TableOptions.asFlags($0, of: table)))" } ?? ""
         return "    \(note.summary)\(value)\(option)"
     }
 

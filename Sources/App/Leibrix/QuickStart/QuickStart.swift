@@ -13,18 +13,25 @@ public struct QuickStart: Sendable {
 
     private let configuration: Configuration
     private let source: SourceLocation
+    private let tableOptions: TableOptions
     private let directory: String
     private let refresh: String
     private let isLive: Bool
     private let progress: DemoProgress
 
-    /// `options` are the catalog's, as NAME=VALUE. With `isLive` the tables become mirrors. `say` gets what people
-    /// read.
+    /// `options` are the catalog's, as NAME=VALUE, and single tables', as TABLE.NAME=VALUE. With `isLive` the tables
+    /// become mirrors. `say` gets what people read.
     public init(
         _ location: String, options: [String], refresh: String, isLive: Bool = false, _ configuration: Configuration,
         say: @escaping @Sendable (String) -> Void
     ) throws(LeibrixError) {
+        var options = options
+        tableOptions = try TableOptions(taking: &options)
         var source = try SourceLocation(location, given: options, environment: Environment.variables)
+        guard tableOptions.pending.isEmpty || source.options["type"] == "files" else {
+            throw LeibrixError(
+                .configuration, "--with TABLE.NAME=VALUE is for files", hint: "Change this source's datasets in SQL.")
+        }
         if isLive { try source.prepareForMirrors(Environment.variables) }
         (self.source, self.isLive) = (source, isLive)
         let usual = source.defaultDataDirectory(Environment.variables) + (isLive ? "-live" : "")
@@ -58,8 +65,9 @@ public struct QuickStart: Sendable {
                     return
                 }
                 var watch = SourceWatch(server.parts.datasets, catalog: Self.catalog, namespace: source.namespace)
-                let failures = try await bringUp(server, once: once, &watch)
-                if once { end.yield(.success(failures == 0 ? 0 : 1)) } else { await follow(server, &watch) }
+                var options = tableOptions
+                let failures = try await bringUp(server, once: once, &watch, &options)
+                if once { end.yield(.success(failures == 0 ? 0 : 1)) } else { await follow(server, &watch, &options) }
             } catch { end.yield(.failure(error)) }
         }
         let result = await ends.first { _ in true }
@@ -86,7 +94,9 @@ public struct QuickStart: Sendable {
     }
 
     /// Returns the number of failures.
-    private func bringUp(_ server: Server, once: Bool, _ watch: inout SourceWatch) async throws(LeibrixError) -> Int {
+    private func bringUp(_ server: Server, once: Bool, _ watch: inout SourceWatch, _ options: inout TableOptions)
+        async throws(LeibrixError) -> Int
+    {
         let earlier = Files.exists(marker) ? datasets(server) : []
         let isServing = !earlier.isEmpty
         if isServing { try announce(server, once: once) }
@@ -96,6 +106,8 @@ public struct QuickStart: Sendable {
             progress.line("Serving what was loaded before: \(error.message)")
             hasFailed = true
         }
+        let refused = await apply(&options, server)
+        let unapplied = report.showOptions(refused: refused, pending: Array(options.pending.keys))
         report.showImports()
         guard !datasets(server).isEmpty else {
             throw LeibrixError(
@@ -106,7 +118,14 @@ public struct QuickStart: Sendable {
         if !isServing { try announce(server, once: once) }
         // A database would be read again in full, but files tell at once whether they still load.
         await report.awaitLoads(of: datasets(server), refreshing: source.options["type"] == "files" ? earlier : [])
-        return report.showSummary() + (hasFailed ? 1 : 0)
+        return report.showSummary() + unapplied + (hasFailed ? 1 : 0)
+    }
+
+    private func apply(_ options: inout TableOptions, _ server: Server) async -> [(table: String, error: LeibrixError)]
+    {
+        await options.apply(server.parts.datasets, refresh: refresh) { (sql) async throws(LeibrixError) in
+            _ = try await rows(sql, server)
+        }
     }
 
     /// Returns the number of failures.
@@ -136,7 +155,7 @@ public struct QuickStart: Sendable {
     }
 
     /// Imports the tables that appear, and tries again those that failed, until the task is cancelled.
-    private func follow(_ server: Server, _ watch: inout SourceWatch) async {
+    private func follow(_ server: Server, _ watch: inout SourceWatch, _ options: inout TableOptions) async {
         var report = LoadReport(server.parts.datasets, progress)
         report.markShown()
         let periodMS = CalendarDuration(refresh).map { $0.milliseconds + Int64($0.months) * 30 * 86_400_000 } ?? 10_000
@@ -146,6 +165,7 @@ public struct QuickStart: Sendable {
             let names = due.map { $0.map(sqlIdentifier).joined(separator: ".") }.joined(separator: ", ")
             guard (try? await rows(importStatement(" LIMIT TO (\(names))"), server)) != nil else { continue }
             watch.didImport()
+            report.showOptions(refused: await apply(&options, server))
             let (hasNews, created) = (report.showImports(), datasets(server).filter { !before.contains($0.name) })
             await report.awaitLoads(of: created, refreshing: [])
             if hasNews || !created.isEmpty { report.showSummary() }
@@ -168,7 +188,8 @@ public struct QuickStart: Sendable {
             $0.name == Self.catalog
         }
         let verb = isKnown && Files.exists(marker) ? "ALTER" : "CREATE"
-        _ = try await rows("\(verb) CATALOG \(Self.catalog) WITH \(source.optionList)", server)
+        let options = source.optionList(isAlteration: verb == "ALTER")
+        _ = try await rows("\(verb) CATALOG \(Self.catalog) WITH \(options)", server)
         try Files.replace(marker, with: Array(served.utf8))
     }
 

@@ -94,9 +94,15 @@ struct SourceLocation: Sendable {
         options.merge(found) { given, _ in given }
     }
 
-    /// What follows WITH or SET.
-    var optionList: String {
-        "(" + options.map { "\(sqlIdentifier($0)) = \(sqlString($1))" }.sorted().joined(separator: ", ") + ")"
+    /// What follows WITH or SET. An empty option of files is one to remove, which only an existing catalog needs.
+    func optionList(isAlteration: Bool) -> String {
+        let items = options.compactMap { name, value -> String? in
+            guard value.isEmpty, FileOptions.names.contains(name) else {
+                return "\(sqlIdentifier(name)) = \(sqlString(value))"
+            }
+            return isAlteration ? "\(sqlIdentifier(name)) = NULL" : nil
+        }
+        return "(" + items.sorted().joined(separator: ", ") + ")"
     }
 
     /// One for each source, and outside of it.

@@ -21,6 +21,9 @@ enum UpCommand: Command {
           https://host/api, catalog.db                            an Iceberg REST or SQLite catalog
           postgresql://user@host/db, mysql://, starrocks://       a database
 
+        --with TABLE.NAME=VALUE is an option for the files of one table, such as sales.date_order=dmy. Options are
+        remembered; an empty value, as in --with sales.date_order=, removes one.
+
         Without --data, each source has a directory below ~/.local/share/leibrix. The next run serves from it at once.
         """
 

@@ -4,6 +4,7 @@ import Testing
 @Suite struct LakeClientTests {
     @Test(arguments: [
         "lake_formats", "text_files", "file_faults", "dataset_ddl", "quick_start", "clouds", "engines", "jdbc_source",
+        "spreadsheets", "dataset_keys",
     ])
     func script(name: String) throws {
         let folder = TemporaryFolder(name)
