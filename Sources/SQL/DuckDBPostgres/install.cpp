@@ -1,6 +1,8 @@
 // The C interface of lbx_dialect.h. No C++ exception leaves this file.
 #include "dialect.hpp"
 #include "functions/functions.hpp"
+#include "functions/text/like.hpp"
+#include "functions/time/zone_shifts.hpp"
 #include "passes/passes.hpp"
 #include "rewrites/shapes.hpp"
 #include "Query/DuckDBScan/growth.hpp"
@@ -24,6 +26,8 @@ using namespace lbx;
 using namespace duckdb;
 
 static void AddAll(ClientContext &context, Functions &functions) {
+	SpeedUpCaseFolding(context);
+	SpeedUpZones(context);
 	AddConstants(functions);
 	AddArithmetic(context, functions);
 	AddDivision(functions);

@@ -1,5 +1,6 @@
 #include "functions.hpp"
 #include "../dialect.hpp"
+#include "dictionary_cache.hpp"
 
 #include "duckdb/catalog/catalog.hpp"
 #include "duckdb/catalog/catalog_entry/aggregate_function_catalog_entry.hpp"
@@ -42,6 +43,7 @@ bool IsPostgresFunction(const string &name) {
 // Most of them refuse some value: the engine must not compute them for rows that an earlier condition has taken out.
 void Functions::Add(ScalarFunction function) {
 	function.SetFallible();
+	CacheByDictionary(function);
 	// The optimizer copies a part of a plan by binding its calls anew, to arguments that were cast already: a number would be written into JSON as
 	// a text. It leaves alone what refuses this.
 	if (function.HasBindCallback() && !function.HasSerializationCallbacks()) {

@@ -8,6 +8,7 @@
 #include "duckdb/common/vector_operations/unary_executor.hpp"
 #include "duckdb/function/cast/default_casts.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <string_view>
 
@@ -44,6 +45,10 @@ public:
 		}
 		return false;
 	}
+	// In any row.
+	bool MayHaveNull() const {
+		return std::any_of(formats.begin(), formats.end(), [](auto &format) { return !format.validity.AllValid(); });
+	}
 	idx_t Count() const {
 		return formats.size();
 	}
@@ -54,12 +59,21 @@ private:
 	vector<duckdb::UnifiedVectorFormat> formats;
 };
 
+// Copies bytes for a result. Short ones need no call into the library.
+inline string_t KeepBytes(Vector &result, std::string_view bytes) {
+	string_t value(bytes.data(), duckdb::NumericCast<uint32_t>(bytes.size()));
+	return value.IsInlined() ? value : duckdb::StringVector::AddStringOrBlob(result, value);
+}
+
 template <class T>
 void Store(Vector &result, idx_t row, const T &value) {
 	duckdb::FlatVector::GetData<T>(result)[row] = value;
 }
+inline void Store(Vector &result, idx_t row, std::string_view value) {
+	duckdb::FlatVector::GetData<string_t>(result)[row] = KeepBytes(result, value);
+}
 inline void Store(Vector &result, idx_t row, const string &value) {
-	duckdb::FlatVector::GetData<string_t>(result)[row] = duckdb::StringVector::AddStringOrBlob(result, value);
+	Store(result, row, std::string_view(value));
 }
 inline void Store(Vector &result, idx_t row, const duckdb::Value &value) {
 	result.SetValue(row, value);
@@ -86,9 +100,13 @@ void RunRows(DataChunk &input, Vector &result, const F &body, bool takes_null, E
 	result.SetVectorType(VectorType::FLAT_VECTOR);
 	Row row(input);
 	idx_t count = is_constant ? 1 : input.size();
+	auto context = state && state->HasContext() ? &state->GetContext() : nullptr;
+	bool skips_nulls = !takes_null && row.MayHaveNull();
 	for (row.row = 0; row.row < count; row.row++) {
-		StopIfCancelled(state);
-		if (!takes_null && row.HasNull()) {
+		if (context && context->interrupted) {
+			throw duckdb::InterruptException();
+		}
+		if (skips_nulls && row.HasNull()) {
 			duckdb::FlatVector::SetNull(result, row.row, true);
 		} else {
 			Store(result, row.row, body(row));
@@ -165,6 +183,13 @@ inline idx_t NextCharacter(std::string_view text, idx_t byte) {
 // The byte at which the character `index`, from 0, begins; the size behind the last.
 inline idx_t ByteOf(std::string_view text, int64_t index) {
 	idx_t byte = 0;
+	// Eight at a time while they are ASCII.
+	constexpr uint64_t HIGH_BITS = 0x8080808080808080;
+	for (; index >= 8 && byte + 8 <= text.size(); index -= 8, byte += 8) {
+		if (duckdb::Load<uint64_t>(duckdb::const_data_ptr_cast(text.data() + byte)) & HIGH_BITS) {
+			break;
+		}
+	}
 	while (index-- > 0 && byte < text.size()) {
 		byte = NextCharacter(text, byte);
 	}

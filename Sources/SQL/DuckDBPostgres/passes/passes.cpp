@@ -24,6 +24,8 @@ const Pass PASSES[] = {
 	{"truncation", nullptr, RewriteTruncatedComparisons, nullptr},
 	{"moment_casts", nullptr, CastZonedTexts, nullptr},
 	{"buckets", nullptr, ComputeBucketsAsIntegers, nullptr},
+	{"zone_shifts", nullptr, AvoidCalendarCalls, nullptr},
+	{"wide_decimals", nullptr, UseNativeWideDecimals, nullptr},
 	{"labels", nullptr, CompareEnumLabels, nullptr},
 	{"equal_intervals", nullptr, DistinguishEqualIntervals, nullptr},
 	{"guards", nullptr, KeepGuardOrder, nullptr},

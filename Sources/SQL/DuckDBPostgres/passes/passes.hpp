@@ -18,6 +18,8 @@ PlanPass CompareBySortKeys;
 PlanPass RewriteTruncatedComparisons;
 PlanPass CastZonedTexts;
 PlanPass ComputeBucketsAsIntegers;
+PlanPass AvoidCalendarCalls;
+PlanPass UseNativeWideDecimals;
 PlanPass GuardRowPolicies;
 PlanPass CompareEnumLabels;
 PlanPass DistinguishEqualIntervals;

@@ -2,6 +2,7 @@
 #include "../functions/numeric/bins.cpp"
 #include "../functions/time/local_clock.cpp"
 #include "../functions/time/time_buckets.cpp"
+#include "../functions/time/zone_shifts.cpp"
 #include "../passes/aggregate_outputs.cpp"
 #include "../passes/buckets.cpp"
 #include "../passes/row_policies.cpp"

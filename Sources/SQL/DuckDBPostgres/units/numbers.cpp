@@ -1,4 +1,5 @@
-// One translation unit for the dialect: what counts: reading DuckDB's headers takes ten times as long as compiling one of these files.
+// One translation unit for the dialect: what counts: reading DuckDB's headers takes ten times as long as compiling one
+// of these files.
 #include "../functions/numeric/aggregates.cpp"
 #include "../functions/numeric/angles.cpp"
 #include "../functions/numeric/arithmetic.cpp"
@@ -6,6 +7,7 @@
 #include "../functions/binding.cpp"
 #include "../functions/text/concat.cpp"
 #include "../functions/time/dates.cpp"
+#include "../functions/dictionary_cache.cpp"
 #include "../functions/numeric/division.cpp"
 #include "../functions/time/spans.cpp"
 #include "../functions/functions.cpp"
@@ -13,8 +15,8 @@
 #include "../functions/time/moment_functions.cpp"
 #include "../functions/numeric/number_casts.cpp"
 #include "../functions/numeric/numbers.cpp"
-#include "../functions/numeric/numeric.cpp"
 #include "../functions/numeric/regression.cpp"
 #include "../functions/time/truncation.cpp"
 #include "../functions/numeric/variance.cpp"
 #include "../passes/passes.cpp"
+#include "../passes/wide_decimals.cpp"

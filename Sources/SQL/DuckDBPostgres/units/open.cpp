@@ -1,7 +1,9 @@
-// One translation unit for numeric without a precision, for ranges and for text search: reading DuckDB's headers takes ten times as long as compiling one of these files.
+// One translation unit for numeric without a precision, for ranges and for text search: reading DuckDB's headers takes
+// ten times as long as compiling one of these files.
 #include "../functions/time/fields.cpp"
 #include "../passes/keyed_plans.cpp"
 #include "../functions/numeric/natural.cpp"
+#include "../functions/numeric/numeric.cpp"
 #include "../functions/numeric/open_aggregates.cpp"
 #include "../functions/numeric/open_calls.cpp"
 #include "../functions/numeric/open_casts.cpp"
@@ -10,6 +12,7 @@
 #include "../functions/numeric/open_numeric.cpp"
 #include "../functions/numeric/open_operators.cpp"
 #include "../functions/numeric/open_type.cpp"
+#include "../functions/numeric/packed_numeric.cpp"
 #include "../functions/types/range_functions.cpp"
 #include "../functions/types/range_values.cpp"
 #include "../functions/numeric/rounding.cpp"

@@ -1,4 +1,5 @@
-// One translation unit for the dialect: what reads and writes texts: reading DuckDB's headers takes ten times as long as compiling one of these files.
+// One translation unit for the dialect: what reads and writes texts: reading DuckDB's headers takes ten times as long
+// as compiling one of these files.
 #include "../functions/binary/bits.cpp"
 #include "../functions/binary/bytea.cpp"
 #include "../functions/binary/bytes.cpp"
@@ -10,6 +11,7 @@
 #include "../functions/binary/hashes.cpp"
 #include "../functions/types/hstore.cpp"
 #include "../functions/json/json.cpp"
+#include "../functions/json/json_containment.cpp"
 #include "../functions/json/json_path.cpp"
 #include "../functions/json/json_records.cpp"
 #include "../functions/json/jsonb.cpp"
@@ -17,6 +19,7 @@
 #include "../functions/json/jsonpath_functions.cpp"
 #include "../functions/json/jsonpath_moments.cpp"
 #include "../functions/json/jsonpath_parse.cpp"
+#include "../functions/text/like.cpp"
 #include "../functions/types/network.cpp"
 #include "../functions/time/offset_zones.cpp"
 #include "../functions/types/order.cpp"

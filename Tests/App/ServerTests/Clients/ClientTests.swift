@@ -48,6 +48,13 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
     }
 
+    @Test(.enabled(if: PostgresServer.isInstalled, "PostgreSQL 15 is not installed"))
+    func seededExpressions() throws {
+        let folder = TemporaryFolder("expressions")
+        let arguments = ["\(Self.folder)/datasets/seeded_expressions.py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
+    }
+
     @Test func rowPolicies() throws {
         let folder = TemporaryFolder("policies")
         let arguments = ["\(Self.folder)/tables/row_policies.py", BuiltExecutable.leibrix, folder.path]

@@ -52,6 +52,23 @@ string FittedBits(string digits, const Row &row) {
 	return BitsOf(digits);
 }
 
+// ('x' || md5(…))::bit(64) is how a hash becomes a number, once for each row: whole bytes need no digits.
+string BitsOfText(const Row &row) {
+	auto text = row.Text(0);
+	idx_t width = std::max(row.Get<int32_t>(1), 0);
+	if (width == 0 || width % 8 != 0 || text.size() <= width / 4 || text[0] != 'x' ||
+	    !std::all_of(text.begin() + 1, text.end(), StringUtil::CharacterIsHex)) {
+		return FittedBits(DigitsOfText(text), row);
+	}
+	auto value = [](char digit) { return (digit & 15) + (digit >> 6) * 9; };
+	// The first byte counts the bits of padding.
+	string bits(1 + WidthIn(row) / 8, 0);
+	for (idx_t i = 1; i < bits.size(); i++) {
+		bits[i] = char(value(text[2 * i - 1]) << 4 | value(text[2 * i]));
+	}
+	return bits;
+}
+
 // A number gives its lowest bits, and its sign to those in front.
 string LowestBits(const Row &row) {
 	auto number = row.Get<int64_t>(0);
@@ -65,7 +82,7 @@ string LowestBits(const Row &row) {
 void AddBits(Functions &functions) {
 	const LogicalType bit = LogicalType::BIT;
 	functions.Add(Each("lbx_fitted_bits", {bit, INT4}, bit, [](const Row &row) { return FittedBits(DigitsIn(row, 0), row); }));
-	functions.Add(Each("lbx_fitted_bits", {TEXT, INT4}, bit, [](const Row &row) { return FittedBits(DigitsOfText(row.Text(0)), row); }));
+	functions.Add(Each("lbx_fitted_bits", {TEXT, INT4}, bit, BitsOfText));
 	functions.Add(Each("lbx_fitted_bits", {INT8, INT4}, bit, LowestBits));
 	functions.Add(Each("position", {bit, bit}, INT4, [](const Row &row) { return static_cast<int32_t>(DigitsIn(row, 0).find(DigitsIn(row, 1)) + 1); }));
 	functions.Add(Each("substring", {bit, INT8}, bit, [](const Row &row) { return BitsOf(Section(DigitsIn(row, 0), CountIn(row, 1))); }));

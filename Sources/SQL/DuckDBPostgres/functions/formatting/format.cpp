@@ -21,6 +21,34 @@ static const char *const WORDS[] = {
     "OF",    "PM",    "RM",   "SS",   "TZ",    "US",   "WW",   "YY",   "D",     "I",    "J",    "Q",    "W",
     "Y"};
 
+static int64_t ShownYear(const Moment &moment) {
+	return moment.year <= 0 && !moment.is_interval ? 1 - moment.year : moment.year;
+}
+
+struct NumberWord {
+	const char *word;
+	int width;
+	int64_t (*value)(const Moment &);
+};
+
+static int64_t TwelveHours(const Moment &moment) {
+	return moment.hour % 12 == 0 ? 12 : moment.hour % 12;
+}
+
+// Most templates consist of these, so they are looked up once and not for each row.
+static const NumberWord NUMBER_WORDS[] = {
+	{"YYYY", 4, ShownYear},
+	{"MM", 2, [](const Moment &moment) -> int64_t { return moment.month; }},
+	{"DD", 2, [](const Moment &moment) -> int64_t { return moment.day; }},
+	{"HH24", 2, [](const Moment &moment) -> int64_t { return moment.hour; }},
+	{"HH12", 2, TwelveHours},
+	{"HH", 2, TwelveHours},
+	{"MI", 2, [](const Moment &moment) -> int64_t { return moment.minute; }},
+	{"SS", 2, [](const Moment &moment) -> int64_t { return moment.second; }},
+	{"MS", 3, [](const Moment &moment) -> int64_t { return moment.micros / 1000; }},
+	{"US", 6, [](const Moment &moment) -> int64_t { return moment.micros; }},
+};
+
 static bool Matches(std::string_view text, idx_t at, const char *word) {
 	idx_t size = strlen(word);
 	if (text.size() - at < size) {
@@ -58,6 +86,9 @@ vector<FormatItem> ReadTemplate(std::string_view text) {
 				item.suffix = text[at];
 				at += 2;
 			}
+			for (auto &number : NUMBER_WORDS) {
+				item.number = item.word == number.word ? &number : item.number;
+			}
 			fills = true;
 		} else if (text[at] == '"') {
 			for (at++; at < text.size() && text[at] != '"'; at++) {
@@ -87,41 +118,36 @@ static string Cased(string name, const FormatItem &item, idx_t width) {
 	return name;
 }
 
-static string Number(int64_t value, int width, const FormatItem &item) {
-	auto digits = std::to_string(std::abs(value));
-	if (item.fills && static_cast<int>(digits.size()) < width) {
-		digits.insert(0, width - digits.size(), '0');
+static void AppendNumber(string &result, int64_t value, int width, const FormatItem &item) {
+	char digits[24];
+	auto first = std::end(digits);
+	for (auto rest = std::abs(value); rest > 0 || std::end(digits) - first < (item.fills ? std::max(width, 1) : 1);
+	     rest /= 10) {
+		*--first = char('0' + rest % 10);
 	}
 	if (value < 0) {
-		digits.insert(0, "-");
+		*--first = '-';
 	}
+	std::for_each(first, std::end(digits), [&](char digit) { result.push_back(digit); });
 	if (item.suffix) {
 		auto last = std::abs(value) % 10;
 		bool is_teen = std::abs(value) % 100 / 10 == 1;
 		string ending = is_teen || last == 0 || last > 3 ? "th" : last == 1 ? "st" : last == 2 ? "nd" : "rd";
-		digits += item.suffix == 'T' ? StringUtil::Upper(ending) : ending;
+		result += item.suffix == 'T' ? StringUtil::Upper(ending) : ending;
 	}
-	return digits;
+}
+
+static string Number(int64_t value, int width, const FormatItem &item) {
+	string text;
+	AppendNumber(text, value, width, item);
+	return text;
 }
 
 static const char *const ROMAN[12] = {"I", "II", "III", "IV", "V", "VI", "VII", "VIII", "IX", "X", "XI", "XII"};
 
 static string Clock(const Moment &moment, const FormatItem &item) {
 	auto &word = item.word;
-	auto twelfth = moment.hour % 12 == 0 ? 12 : moment.hour % 12;
-	if (word == "HH24") {
-		return Number(moment.hour, 2, item);
-	} else if (word == "HH" || word == "HH12") {
-		return Number(twelfth, 2, item);
-	} else if (word == "MI") {
-		return Number(moment.minute, 2, item);
-	} else if (word == "SS") {
-		return Number(moment.second, 2, item);
-	} else if (word == "MS" || word == "FF3") {
-		return Number(moment.micros / 1000, 3, item);
-	} else if (word == "US" || word == "FF6") {
-		return Number(moment.micros, 6, item);
-	} else if (word.size() == 3 && word.substr(0, 2) == "FF") {
+	if (word.size() == 3 && word.substr(0, 2) == "FF") {
 		int digits = word[2] - '0';
 		return Number(moment.micros / static_cast<int64_t>(std::pow(10, 6 - digits)), digits, item);
 	} else if (word == "SSSS" || word == "SSSSS") {
@@ -136,19 +162,13 @@ static string Clock(const Moment &moment, const FormatItem &item) {
 
 static string Calendar(const Moment &moment, const FormatItem &item) {
 	auto &word = item.word;
-	auto year = moment.year <= 0 && !moment.is_interval ? 1 - moment.year : moment.year;
-	if (word == "YYYY") {
-		return Number(year, 4, item);
-	} else if (word == "Y,YYY") {
+	auto year = ShownYear(moment);
+	if (word == "Y,YYY") {
 		FormatItem rest = item;
 		rest.fills = true;
 		return std::to_string(year / 1000) + "," + Number(year % 1000, 3, rest);
 	} else if (word == "YYY" || word == "YY" || word == "Y") {
 		return Number(year % static_cast<int64_t>(std::pow(10, word.size())), word.size(), item);
-	} else if (word == "MM") {
-		return Number(moment.month, 2, item);
-	} else if (word == "DD") {
-		return Number(moment.day, 2, item);
 	} else if (word == "CC") {
 		return Number(moment.year > 0 ? (moment.year + 99) / 100 : moment.year / 100 - 1, 2, item);
 	} else if (moment.is_interval) {
@@ -206,11 +226,14 @@ static string Zone(const Moment &moment, const FormatItem &item) {
 }
 
 string Written(const Moment &moment, const vector<FormatItem> &items) {
-	static const std::set<string> clock = {"HH24", "HH12", "HH", "MI", "SS", "MS", "US", "SSSS", "SSSSS", "AM", "PM", "A.M.", "P.M."};
+	static const std::set<string> clock = {"SSSS", "SSSSS", "AM", "PM", "A.M.", "P.M."};
 	string result;
+	result.reserve(items.size() > 8 ? 3 * items.size() : 0);
 	for (auto &item : items) {
-		if (item.word.empty()) {
-			result += item.text;
+		if (item.number) {
+			AppendNumber(result, item.number->value(moment), item.number->width, item);
+		} else if (item.word.empty()) {
+			std::for_each(item.text.begin(), item.text.end(), [&](char letter) { result.push_back(letter); });
 		} else if (clock.count(item.word) || item.word.substr(0, 2) == "FF") {
 			result += Clock(moment, item);
 		} else if (item.word == "TZ" || item.word == "OF" || item.word == "TZH" || item.word == "TZM") {

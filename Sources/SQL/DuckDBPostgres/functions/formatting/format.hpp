@@ -7,12 +7,16 @@
 
 namespace lbx {
 
+struct NumberWord;
+
 // One item of a template. `word` is empty for a text that stands for itself.
 struct FormatItem {
 	string word;       // in upper case, as the table of words has it
 	string text;       // as written
 	bool fills = true; // not after FM
 	char suffix = 0;   // 'T' for TH, 't' for th
+	// Where the word is one of those that only show a field.
+	const NumberWord *number = nullptr;
 };
 
 vector<FormatItem> ReadTemplate(std::string_view text);

@@ -1,4 +1,4 @@
-#include "json.hpp"
+#include "json_text.hpp"
 
 #include <algorithm>
 
@@ -19,6 +19,11 @@ namespace {
 string PlainNumber(const string &text);
 bool IsBefore(const string &a, const string &b);
 void AppendQuoted(string &result, const string &text);
+
+// Whether a string has this byte as it is.
+bool NeedsNoEscape(char letter) {
+	return static_cast<unsigned char>(letter) >= 0x20 && letter != '"' && letter != '\\';
+}
 
 class Parser {
 public:
@@ -114,11 +119,27 @@ private:
 				Write(out, depth + 1);
 			});
 			out += ']';
-		} else {
+		} else if (!CopyPlainString(out)) {
 			auto scalar = Value(depth);
 			out += scalar.kind == Json::NUMBER ? PlainNumber(scalar.text) : scalar.ToText();
 		}
 		RequireAtMost(out.size(), CANONICAL_BYTES_MAX, "bytes");
+	}
+
+	// The end of the bytes from `from` on that need no escape.
+	idx_t PlainEnd(idx_t from) const {
+		return std::find_if_not(text.begin() + from, text.end(), NeedsNoEscape) - text.begin();
+	}
+
+	// A string without escapes is canonical as it stands.
+	bool CopyPlainString(string &out) {
+		auto end = at < text.size() && text[at] == '"' ? PlainEnd(at + 1) : text.size();
+		if (end == text.size() || text[end] != '"') {
+			return false;
+		}
+		out += text.substr(at, end + 1 - at);
+		at = end + 1;
+		return true;
 	}
 
 	// Members are written as they come, and moved afterwards if their keys are out of order.
@@ -128,6 +149,7 @@ private:
 			uint32_t begin, end;
 		};
 		vector<Member> members;
+		members.reserve(8);
 		out += '{';
 		auto start = out.size();
 		bool is_sorted = true;
@@ -143,7 +165,8 @@ private:
 			RequireAtMost(members.size(), VALUES_MAX, "keys in one object");
 		});
 		if (!is_sorted) {
-			std::stable_sort(members.begin(), members.end(), [](auto &a, auto &b) { return IsBefore(a.key, b.key); });
+			std::sort(members.begin(), members.end(),
+			          [](auto &a, auto &b) { return a.key == b.key ? a.begin < b.begin : IsBefore(a.key, b.key); });
 			auto written = out.substr(start);
 			out.resize(start);
 			for (idx_t i = 0; i < members.size(); i++) {
@@ -161,7 +184,7 @@ private:
 	}
 
 	void SkipBlanks() {
-		while (at < text.size() && strchr(" \t\n\r", text[at]) && text[at]) {
+		while (at < text.size() && IsJsonBlank(text[at])) {
 			at++;
 		}
 	}
@@ -294,8 +317,9 @@ private:
 	}
 
 	string Quoted() {
-		string result;
-		for (at++; at < text.size() && text[at] != '"';) {
+		auto end = PlainEnd(++at);
+		string result(text.substr(at, end - at));
+		for (at = end; at < text.size() && text[at] != '"';) {
 			if (static_cast<unsigned char>(text[at]) < 0x20) {
 				Invalid();
 			}
@@ -329,6 +353,10 @@ private:
 
 // A number as numeric writes it: without an exponent.
 string PlainNumber(const string &text) {
+	auto is_exponent = [](char letter) { return (letter | 0x20) == 'e'; };
+	if (text[0] != '-' && std::none_of(text.begin(), text.end(), is_exponent)) {
+		return text;
+	}
 	auto mark = text.find_first_of("eE");
 	auto number = text.substr(0, mark);
 	bool is_negative = number[0] == '-';
@@ -361,7 +389,9 @@ bool IsBefore(const string &a, const string &b) {
 
 void AppendQuoted(string &result, const string &text) {
 	result += '"';
-	for (auto letter : text) {
+	auto plain = std::find_if_not(text.begin(), text.end(), NeedsNoEscape) - text.begin();
+	result.append(text, 0, plain);
+	for (auto letter : std::string_view(text).substr(plain)) {
 		static const char *const from = "\"\\\b\f\n\r\t";
 		static const char *const to = "\"\\bfnrt";
 		auto found = letter ? strchr(from, letter) : nullptr;
@@ -541,42 +571,22 @@ const Json *Json::At(const vector<string> &path) const {
 	return place;
 }
 
-bool Json::operator==(const Json &other) const {
-	if (kind == NUMBER && other.kind == NUMBER && text != other.text) {
-		auto trimmed = [](string number) {
-			if (number.find('.') != string::npos) {
-				number.erase(number.find_last_not_of('0') + 1);
-				number.erase(number.find_last_not_of('.') + 1);
-			}
-			return number;
-		};
-		return trimmed(text) == trimmed(other.text);
-	}
-	return kind == other.kind && text == other.text && keys == other.keys && items == other.items;
+bool AreEqualNumbers(std::string_view a, std::string_view b) {
+	auto trimmed = [](std::string_view number) {
+		if (number.find('.') != string::npos) {
+			number = number.substr(0, number.find_last_not_of('0') + 1);
+			number.remove_suffix(number.back() == '.');
+		}
+		return number;
+	};
+	return trimmed(a) == trimmed(b);
 }
 
-bool Json::Contains(const Json &other, bool is_top) const {
-	if (kind == ARRAY && is_top && other.kind < ARRAY) {
-		return std::find(items.begin(), items.end(), other) != items.end();
+bool Json::operator==(const Json &other) const {
+	if (kind == NUMBER && other.kind == NUMBER) {
+		return AreEqualNumbers(text, other.text);
 	}
-	if (kind != other.kind) {
-		return false;
-	}
-	if (kind == OBJECT) {
-		for (idx_t i = 0; i < other.keys.size(); i++) {
-			auto own = Member(other.keys[i]);
-			if (!own || !own->Contains(other.items[i], false)) {
-				return false;
-			}
-		}
-		return true;
-	}
-	if (kind == ARRAY) {
-		return std::all_of(other.items.begin(), other.items.end(), [&](const Json &wanted) {
-			return std::any_of(items.begin(), items.end(), [&](const Json &item) { return item.Contains(wanted, false); });
-		});
-	}
-	return *this == other;
+	return kind == other.kind && text == other.text && keys == other.keys && items == other.items;
 }
 
 const char *Json::TypeName() const {

@@ -33,12 +33,13 @@ struct Json {
 	const Json *Member(std::string_view key) const;
 	const Json *Element(int64_t index) const;
 	const Json *At(const vector<string> &path) const;
-	bool Contains(const Json &other, bool is_top = true) const;
 	bool operator==(const Json &other) const;
 	const char *TypeName() const;
 };
 
 LogicalType JsonbType();
+// Of canonical numbers, as which 1.0 equals 1.
+bool AreEqualNumbers(std::string_view a, std::string_view b);
 // The canonical text of any JSON text.
 string CanonicalJson(std::string_view text, bool names_fields = false);
 // Members of two objects, or elements of two arrays; anything else counts as an array of itself.

@@ -1,5 +1,5 @@
 // jsonb's operators and functions. Operators that DuckDB's grammar lacks are written behind a backtick (see dialect.cpp).
-#include "json.hpp"
+#include "json_text.hpp"
 
 #include "duckdb/common/types/value.hpp"
 #include "duckdb/function/cast/cast_function_set.hpp"
@@ -234,26 +234,49 @@ static void StripNulls(Json &json) {
 
 // 3. Registration
 
-static void AddOperators(Functions &functions, const LogicalType &jsonb) {
-	functions.Replace(Each("@>", {jsonb, jsonb}, LogicalType::BOOLEAN, [](const Row &row) { return Json::Parse(row.Text(0)).Contains(Json::Parse(row.Text(1))); }));
-	functions.Replace(Each("<@", {jsonb, jsonb}, LogicalType::BOOLEAN, [](const Row &row) { return Json::Parse(row.Text(1)).Contains(Json::Parse(row.Text(0))); }));
-	auto has = [](const Json &json, const string &key) {
-		if (json.kind == Json::ARRAY) {
-			return json.Contains(Json::String(key));
+// The other argument is parsed once if it is a constant.
+template <idx_t DOCUMENT>
+static void RunContains(DataChunk &input, ExpressionState &state, Vector &result) {
+	bool is_constant = input.data[1 - DOCUMENT].GetVectorType() == VectorType::CONSTANT_VECTOR;
+	std::optional<Json> wanted;
+	JsonContainment containment;
+	auto contains = [&](const Row &row) {
+		if (!wanted || !is_constant) {
+			wanted = Json::Parse(row.Text(1 - DOCUMENT));
 		}
-		return json.Member(key) != nullptr || (json.kind == Json::STRING && json.text == key);
+		return containment.Contains(row.Text(DOCUMENT), *wanted);
 	};
-	functions.Add(Each("`!", {jsonb, TEXT}, LogicalType::BOOLEAN, [has](const Row &row) { return has(Json::Parse(row.Text(0)), row.Copy(1)); }));
+	RunRows(input, result, contains, false, &state);
+}
+
+// As a key of an object, as a string in an array, or as the string itself.
+static bool HasKey(std::string_view json, std::string_view key) {
+	auto is_key = [&](std::string_view part) { return part.substr(0, 1) == "\"" && IsStringOf(part, key); };
+	bool is_object = json.substr(0, 1) == "{";
+	if (!is_object && json.substr(0, 1) != "[") {
+		return is_key(json);
+	}
+	bool is_found = false;
+	idx_t place = 0;
+	ForEachPart(json, [&](std::string_view part) { is_found |= (!is_object || place++ % 2 == 0) && is_key(part); });
+	return is_found;
+}
+
+static void AddOperators(Functions &functions, const LogicalType &jsonb) {
+	functions.Replace(ScalarFunction("@>", {jsonb, jsonb}, LogicalType::BOOLEAN, RunContains<0>));
+	functions.Replace(ScalarFunction("<@", {jsonb, jsonb}, LogicalType::BOOLEAN, RunContains<1>));
+	functions.Add(Each("`!", {jsonb, TEXT}, LogicalType::BOOLEAN,
+	                   [](const Row &row) { return HasKey(row.Text(0), row.Text(1)); }));
 	for (bool wants_all : {false, true}) {
-		functions.Add(WithList(wants_all ? "`!&" : "`!|", {jsonb, TEXTS}, LogicalType::BOOLEAN, [has, wants_all](const Row &row, const vector<string> &keys) {
-			auto json = Json::Parse(row.Text(0));
-			for (auto &key : keys) {
-				if (has(json, key) != wants_all) {
-					return !wants_all;
-				}
-			}
-			return wants_all;
-		}));
+		functions.Add(WithList(wants_all ? "`!&" : "`!|", {jsonb, TEXTS}, LogicalType::BOOLEAN,
+		                       [wants_all](const Row &row, const vector<string> &keys) {
+								   for (auto &key : keys) {
+									   if (HasKey(row.Text(0), key) != wants_all) {
+										   return !wants_all;
+									   }
+								   }
+								   return wants_all;
+							   }));
 	}
 	functions.Replace(Each("-", {jsonb, TEXT}, jsonb, [](const Row &row) { return Without(row.Text(0), {row.Copy(1)}); }));
 	functions.Replace(Each("-", {jsonb, LogicalType::INTEGER}, jsonb, [](const Row &row) {

@@ -1,5 +1,5 @@
 // sum and avg with PostgreSQL's types: sum of integers is bigint, avg of whole and decimal numbers is numeric.
-#include "open_type.hpp"
+#include "small_numeric.hpp"
 
 #include "duckdb/common/types/decimal.hpp"
 
@@ -87,7 +87,7 @@ struct Average : public SumBase {
 			return;
 		}
 		int scale = data.input.bind_data ? data.input.bind_data->template Cast<HeldScale>().scale : 0;
-		target = Keep(data.result, OpenOf(state.value, scale) / OpenNumeric::Whole(static_cast<int64_t>(state.count)));
+		target = KeepMean(data.result, {state.value, scale}, static_cast<int64_t>(state.count));
 	}
 };
 
@@ -135,10 +135,11 @@ struct WideAverage {
 			return data.ReturnNull();
 		}
 		int scale = data.input.bind_data ? data.input.bind_data->template Cast<HeldScale>().scale : 0;
-		auto sum = OpenOf(state.value, scale);
-		if (state.carries != 0) {
-			sum = sum + OpenOf(Wide(1) << 126, scale) * OpenNumeric::Whole(4 * state.carries);
+		if (state.carries == 0) {
+			target = KeepMean(data.result, {state.value, scale}, static_cast<int64_t>(state.count));
+			return;
 		}
+		auto sum = OpenOf(state.value, scale) + OpenOf(Wide(1) << 126, scale) * OpenNumeric::Whole(4 * state.carries);
 		target = Keep(data.result, sum / OpenNumeric::Whole(static_cast<int64_t>(state.count)));
 	}
 };

@@ -4,6 +4,7 @@
 // whole lies at least 1 / d from the next whole number, so rounding cannot reach that while n is below 2e16. Larger
 // values take the general arithmetic.
 #include "bins.hpp"
+#include "packed_numeric.hpp"
 #include "../rows.hpp"
 #include "../time/local_clock.hpp"
 
@@ -80,22 +81,27 @@ template <class T, class F>
 static ScalarFunction FromWhole(const char *name, const LogicalType &type, F convert) {
 	return ScalarFunction(name, {INT8}, type, [convert](DataChunk &input, ExpressionState &, Vector &result) {
 		UnaryExecutor::Execute<int64_t, T>(input.data[0], result, input.size(), [&](int64_t value) {
-			return convert(value, value == WHOLE_INFINITY || value == -WHOLE_INFINITY, result);
+			return convert(value, value == WHOLE_INFINITY || value == -WHOLE_INFINITY);
 		});
+	});
+}
+
+static void RunWholeNumeric(DataChunk &input, ExpressionState &state, Vector &result) {
+	NumericWriter write(state, result);
+	UnaryExecutor::Execute<int64_t, string_t>(input.data[0], result, input.size(), [&](int64_t value) {
+		bool is_infinite = value == WHOLE_INFINITY || value == -WHOLE_INFINITY;
+		return is_infinite ? string_t(value > 0 ? "Infinity" : "-Infinity") : write(SmallNumeric{value, 0});
 	});
 }
 
 void AddBins(Functions &functions) {
 	functions.Add(ScalarFunction("lbx_floor_bin", {LogicalType::ANY, TEXT}, INT8, RunBins<1>));
 	functions.Add(ScalarFunction("lbx_ceil_bin", {LogicalType::ANY, TEXT}, INT8, RunBins<-1>));
-	functions.Add(FromWhole<string_t>("lbx_whole_numeric", OpenType(), [](int64_t value, bool is_infinite, Vector &to) {
-		return is_infinite ? string_t(value > 0 ? "Infinity" : "-Infinity") : Keep(to, SmallNumeric{value, 0});
+	functions.Add(Packing(ScalarFunction("lbx_whole_numeric", {INT8}, OpenType(), RunWholeNumeric)));
+	functions.Add(FromWhole<double>("lbx_whole_double", LogicalType::DOUBLE, [](int64_t value, bool is_infinite) {
+		return is_infinite ? double(value) * std::numeric_limits<double>::infinity() : double(value);
 	}));
-	functions.Add(
-		FromWhole<double>("lbx_whole_double", LogicalType::DOUBLE, [](int64_t value, bool is_infinite, Vector &) {
-			return is_infinite ? double(value) * std::numeric_limits<double>::infinity() : double(value);
-		}));
-	functions.Add(FromWhole<int32_t>("lbx_whole_integer", INT4, [](int64_t value, bool is_infinite, Vector &) {
+	functions.Add(FromWhole<int32_t>("lbx_whole_integer", INT4, [](int64_t value, bool is_infinite) {
 		if (is_infinite) {
 			Fail("LBX-0002", "0A000", "cannot convert infinity to integer");
 		}

@@ -1,4 +1,4 @@
-#include "open_type.hpp"
+#include "small_numeric.hpp"
 
 #include "duckdb/common/types/decimal.hpp"
 
@@ -6,45 +6,49 @@ namespace lbx {
 
 using namespace duckdb;
 
-Wide PowerOfTen(int exponent) {
-	static const auto powers = [] {
-		std::array<Wide, NUMERIC_DIGITS + 1> made;
-		made[0] = 1;
-		for (int i = 1; i <= NUMERIC_DIGITS; i++) {
-			made[i] = made[i - 1] * 10;
-		}
-		return made;
-	}();
-	return powers[exponent];
-}
-
-static Wide Absolute(Wide value) {
-	return value < 0 ? -value : value;
-}
-
-[[noreturn]] static void FailNumeric() {
-	Fail(failures::OUT_OF_RANGE, "22003", "value overflows numeric format");
-}
-
-// Halves go away from zero.
-static Wide RoundedQuotient(Wide value, Wide divisor) {
-	Wide quotient = value / divisor;
-	Wide rest = Absolute(value - quotient * divisor);
-	return rest < Absolute(divisor) - rest ? quotient : quotient + ((value < 0) == (divisor < 0) ? 1 : -1);
-}
-
-Wide Rescaled(Wide value, int from, int to) {
-	if (to >= from) {
-		if (Absolute(value) >= PowerOfTen(NUMERIC_DIGITS) / PowerOfTen(to - from)) {
-			FailNumeric();
-		}
-		return value * PowerOfTen(to - from);
+static constexpr auto POWERS_OF_TEN = [] {
+	std::array<Wide, NUMERIC_DIGITS + 1> powers{1};
+	for (int i = 1; i <= NUMERIC_DIGITS; i++) {
+		powers[i] = powers[i - 1] * 10;
 	}
-	return RoundedQuotient(value, PowerOfTen(from - to));
+	return powers;
+}();
+
+Wide PowerOfTen(int exponent) {
+	return POWERS_OF_TEN[exponent];
 }
 
 int ScaleOf(const LogicalType &type) {
 	return type.id() == LogicalTypeId::DECIMAL ? DecimalType::GetScale(type) : 0;
+}
+
+// The divisor is above 0.
+static Wide RoundedQuotient(UnsignedWide value, UnsignedWide divisor, bool is_negative, Rounding rounding) {
+	auto quotient = DivideMagnitudes(value, divisor);
+	auto rest = value - quotient * divisor;
+	if (rounding == Rounding::HALF_AWAY_FROM_ZERO) {
+		quotient += rest >= divisor - rest;
+	} else {
+		quotient += rest != 0 && rounding == (is_negative ? Rounding::DOWN : Rounding::UP);
+	}
+	return is_negative ? -Wide(quotient) : Wide(quotient);
+}
+
+bool TryRound(SmallNumeric &number, int64_t places, Rounding rounding) {
+	if (places < 0 || places > SmallNumeric::DIGITS) {
+		return false;
+	}
+	if (places >= number.scale) {
+		return number.Raise(int(places));
+	}
+	auto unit = PowerOfTen(number.scale - int(places));
+	number = {RoundedQuotient(Magnitude(number.digits), unit, number.digits < 0, rounding), int(places)};
+	return true;
+}
+
+bool TryFit(SmallNumeric &number, int precision, int scale) {
+	return precision > 0 && TryRound(number, scale) &&
+	       (precision > NUMERIC_DIGITS || Magnitude(number.digits) < UnsignedWide(PowerOfTen(precision)));
 }
 
 // Scales of PostgreSQL's division: at least 16 significant digits, told in groups of four.
@@ -56,30 +60,27 @@ struct Weight {
 	int first = 0;  // that group
 };
 
-Weight WeightOf(Wide value, int scale) {
-	value = Absolute(value);
-	Weight result;
+// Of a value above 0. 1233 / 4096 is just below log10(2).
+int CountDigits(UnsignedWide value) {
+	auto high = uint64_t(value >> 64);
+	int bits = high ? 128 - __builtin_clzll(high) : 64 - __builtin_clzll(uint64_t(value));
+	int guess = bits * 1233 >> 12;
+	return guess + (value >= UnsignedWide(PowerOfTen(guess)));
+}
+
+// Groups lie around the point.
+Weight WeightOf(const SmallNumeric &number) {
+	auto value = Magnitude(number.digits);
 	if (value == 0) {
-		return result;
+		return {};
 	}
-	// Groups lie around the point, so the digits behind it are filled up to whole groups.
-	int groups = (scale + 3) / 4;
-	while (scale % 4 != 0 && value < PowerOfTen(NUMERIC_DIGITS) / 10) {
-		value *= 10;
-		scale++;
-	}
-	result.weight = -groups;
-	while (value >= 10000) {
-		value /= 10000;
-		result.weight++;
-	}
-	result.first = static_cast<int>(value);
-	return result;
+	int weight = (CountDigits(value) - 1 - number.scale) >> 2;
+	int below = 4 * weight + number.scale;
+	return {weight, int(below > 0 ? DivideMagnitudes(value, PowerOfTen(below)) : value * PowerOfTen(-below))};
 }
 
 int ShownScale(const SmallNumeric &a, const SmallNumeric &b) {
-	auto left = WeightOf(a.digits, a.scale);
-	auto right = WeightOf(b.digits, b.scale);
+	auto left = WeightOf(a), right = WeightOf(b);
 	int weight = left.weight - right.weight - (left.first <= right.first ? 1 : 0);
 	return std::max({NUMERIC_SCALE - weight * 4, a.scale, b.scale, 0});
 }
@@ -90,19 +91,22 @@ bool SmallQuotient(SmallNumeric &a, const SmallNumeric &b) {
 	if (b.digits == 0) {
 		FailDivision();
 	}
-	// Weights are found with up to three digits more.
-	if (std::max(Absolute(a.digits), Absolute(b.digits)) >= PowerOfTen(NUMERIC_DIGITS - 3)) {
-		return false;
-	}
 	int scale = ShownScale(a, b);
 	int raised = scale + b.scale - a.scale;
-	Wide digits = a.digits;
-	if (raised < 0 || raised > NUMERIC_DIGITS || __builtin_mul_overflow(digits, PowerOfTen(raised), &digits)) {
+	Wide digits;
+	if (scale > SmallNumeric::DIGITS || raised > NUMERIC_DIGITS || !TryMultiply(a.digits, PowerOfTen(raised), digits)) {
 		return false;
 	}
-	a.digits = RoundedQuotient(digits, b.digits);
-	a.scale = scale;
-	return scale <= SmallNumeric::DIGITS;
+	bool is_negative = (digits < 0) != (b.digits < 0);
+	a = {RoundedQuotient(Magnitude(digits), Magnitude(b.digits), is_negative, Rounding::HALF_AWAY_FROM_ZERO), scale};
+	return true;
+}
+
+string_t KeepMean(Vector &result, const SmallNumeric &sum, int64_t count) {
+	if (auto mean = sum; SmallQuotient(mean, {count, 0})) {
+		return Keep(result, mean);
+	}
+	return Keep(result, OpenOf(sum.digits, sum.scale) / OpenNumeric::Whole(count));
 }
 
 } // namespace lbx

@@ -18,8 +18,6 @@ inline duckdb::hugeint_t FromWide(Wide value) {
 
 // 10 to the power of 0 to 38.
 Wide PowerOfTen(int exponent);
-// value at another scale, rounded half away from zero.
-Wide Rescaled(Wide value, int from, int to);
 // The scale that a type brings along: 0 for whole numbers.
 int ScaleOf(const LogicalType &type);
 

@@ -1,5 +1,5 @@
 // Aggregates of numeric without a precision: exact, with as many digits as PostgreSQL shows. As long as sums fit into 128 bits they are kept there.
-#include "open_type.hpp"
+#include "small_numeric.hpp"
 
 namespace lbx {
 
@@ -7,20 +7,44 @@ using namespace duckdb;
 
 namespace {
 
+// A sum of finite numbers. What would overflow `small` is moved to `large`.
+struct Total {
+	SmallNumeric small;
+	std::optional<OpenNumeric> large;
+
+	void Add(const OpenNumeric &value) { large = large ? *large + value : value; }
+	void Add(const SmallNumeric &value) {
+		auto next = small;
+		if (!TryAdd(next, value)) {
+			Add(OpenOf(small.digits, small.scale));
+			next = value;
+		}
+		small = next;
+	}
+	void Add(const Total &other) {
+		Add(other.small);
+		if (other.large) {
+			Add(*other.large);
+		}
+	}
+	OpenNumeric Value() const { return OpenOf(small.digits, small.scale) + large.value_or(OpenNumeric()); }
+};
+
 // The numbers of one group. Infinities and NaN are counted: they decide the result, whatever else there is.
 struct Gathered {
 	int64_t count = 0;
 	int64_t nothing = 0;
 	int64_t above = 0;
 	int64_t below = 0;
-	SmallNumeric small;
-	OpenNumeric sum;
-	OpenNumeric squares;
+	Total sum;
+	Total squares;
 	string extreme;
+	// The same, where it fits.
+	std::optional<SmallNumeric> small_extreme;
 
 	void AddLarge(const OpenNumeric &value) {
 		if (value.IsFinite()) {
-			sum = sum + value;
+			sum.Add(value);
 		} else {
 			nothing += value.kind == OpenNumeric::NOT_A_NUMBER;
 			above += value.kind == OpenNumeric::INFINITE && !value.is_negative;
@@ -29,27 +53,17 @@ struct Gathered {
 	}
 
 	void Add(const string_t &text) {
-		SmallNumeric value;
-		auto next = small;
-		if (value.Read(View(text))) {
-			auto scale = std::max(value.scale, next.scale);
-			if (value.Raise(scale) && next.Raise(scale) && !__builtin_add_overflow(next.digits, value.digits, &next.digits)) {
-				small = next;
-				return;
-			}
+		if (SmallNumeric value; value.Read(View(text))) {
+			sum.Add(value);
+		} else {
+			AddLarge(Stored(text));
 		}
-		AddLarge(Stored(text));
-	}
-
-	OpenNumeric Small() const {
-		auto magnitude = small.digits < 0 ? 0 - static_cast<unsigned __int128>(small.digits) : static_cast<unsigned __int128>(small.digits);
-		return OpenNumeric(Natural(magnitude), small.scale, small.digits < 0);
 	}
 
 	bool IsFinite() const { return nothing + above + below == 0; }
 	OpenNumeric Sum() const {
 		if (IsFinite()) {
-			return sum + Small();
+			return sum.Value();
 		}
 		return nothing > 0 || (above > 0 && below > 0) ? OpenNumeric::NaN() : OpenNumeric::Infinity(below > 0);
 	}
@@ -88,8 +102,8 @@ struct OfNumbers {
 		into.nothing += source.group->nothing;
 		into.above += source.group->above;
 		into.below += source.group->below;
-		into.sum = into.sum + source.group->sum + source.group->Small();
-		into.squares = into.squares + source.group->squares;
+		into.sum.Add(source.group->sum);
+		into.squares.Add(source.group->squares);
 	}
 	template <class INPUT, class STATE, class OP>
 	static void ConstantOperation(STATE &state, const INPUT &input, AggregateUnaryInput &data, idx_t count) {
@@ -112,8 +126,12 @@ struct SumOfNumbers : public OfNumbers {
 		if (!state.group) {
 			return data.ReturnNull();
 		}
-		auto sum = state.group->Sum();
-		target = Keep(data.result, IS_MEAN ? sum / OpenNumeric::Whole(state.group->count) : sum);
+		auto &group = *state.group;
+		if (group.IsFinite() && !group.sum.large) {
+			target = IS_MEAN ? KeepMean(data.result, group.sum.small, group.count) : Keep(data.result, group.sum.small);
+		} else {
+			target = Keep(data.result, IS_MEAN ? group.Sum() / OpenNumeric::Whole(group.count) : group.Sum());
+		}
 	}
 };
 
@@ -122,11 +140,17 @@ struct SpreadOfNumbers : public OfNumbers {
 	template <class INPUT, class STATE, class OP>
 	static void Operation(STATE &state, const INPUT &input, AggregateUnaryInput &) {
 		auto &group = GroupOf(state);
-		auto value = Stored(input);
 		group.count++;
+		if (SmallNumeric value; value.Read(View(input))) {
+			if (auto square = value; TryMultiply(square, value)) {
+				group.sum.Add(value);
+				return group.squares.Add(square);
+			}
+		}
+		auto value = Stored(input);
 		group.AddLarge(value);
 		if (value.IsFinite()) {
-			group.squares = group.squares + value * value;
+			group.squares.Add(value * value);
 		}
 	}
 	template <class T, class STATE>
@@ -136,17 +160,29 @@ struct SpreadOfNumbers : public OfNumbers {
 			return data.ReturnNull();
 		}
 		auto &group = *state.group;
-		target = Keep(data.result, group.IsFinite() ? SpreadOf(count, group.sum, group.squares, IS_SAMPLE, IS_ROOT) : OpenNumeric::NaN());
+		target = Keep(data.result, group.IsFinite()
+		                               ? SpreadOf(count, group.sum.Value(), group.squares.Value(), IS_SAMPLE, IS_ROOT)
+		                               : OpenNumeric::NaN());
 	}
 };
 
 template <bool IS_GREATEST>
 struct ExtremeOfNumbers : public OfNumbers {
+	static int CompareWithExtreme(const Gathered &group, const string_t &value) {
+		if (SmallNumeric number; group.small_extreme && number.Read(View(value))) {
+			if (auto extreme = *group.small_extreme; TryAlign(number, extreme)) {
+				return number.digits < extreme.digits ? -1 : number.digits > extreme.digits;
+			}
+		}
+		return CompareOpen(value, string_t(group.extreme));
+	}
 	static void Take(Gathered &group, const string_t &value) {
-		auto order = group.count++ == 0 ? 0 : CompareOpen(value, string_t(group.extreme.data(), static_cast<uint32_t>(group.extreme.size())));
+		auto order = group.count++ == 0 ? 0 : CompareWithExtreme(group, value);
 		// Of equal numbers the last one, with its scale.
 		if (IS_GREATEST ? order >= 0 : order <= 0) {
-			group.extreme = value.GetString();
+			group.extreme = View(value);
+			SmallNumeric number;
+			group.small_extreme = number.Read(group.extreme) ? std::optional(number) : std::nullopt;
 		}
 	}
 	template <class INPUT, class STATE, class OP>

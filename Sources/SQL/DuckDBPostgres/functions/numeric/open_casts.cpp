@@ -1,7 +1,8 @@
 // Casts to and from numeric without a precision. Texts are read as PostgreSQL reads them; whole numbers are rounded to, halves away from zero.
 #include "../json/json.hpp"
 #include "lbx_dialect.h"
-#include "open_type.hpp"
+#include "packed_numeric.hpp"
+#include "small_numeric.hpp"
 
 #include "duckdb/common/operator/cast_operators.hpp"
 #include "duckdb/common/operator/string_cast.hpp"
@@ -11,6 +12,7 @@
 #include "duckdb/function/cast/default_casts.hpp"
 #include "duckdb/main/config.hpp"
 
+#include <charconv>
 #include <cmath>
 
 namespace lbx {
@@ -38,12 +40,40 @@ static bool FromText(Vector &source, Vector &result, idx_t count, CastParameters
 
 template <class T>
 static bool FromWhole(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
-	return CastEach<T, string_t>(source, result, count, parameters, [&](T value) { return StringCast::Operation<T>(value, result); });
+	NumericWriter write(parameters, result);
+	return CastEach<T, string_t>(source, result, count, parameters, [&](T value) {
+		if constexpr (std::is_integral_v<T>) {
+			return write(SmallNumeric{value, 0});
+		} else {
+			return StringCast::Operation<T>(value, result);
+		}
+	});
+}
+
+// So many significant digits, without zeros at the end.
+static bool ReadFloat(double value, int precision, SmallNumeric &number) {
+	char text[32];
+	*std::to_chars(text, std::end(text) - 1, value, std::chars_format::scientific, precision - 1).ptr = 0;
+	auto mark = strchr(text, 'e');
+	if (!mark) {
+		return false;
+	}
+	auto last = mark;
+	while (last[-1] == '0') {
+		last--;
+	}
+	number.Read(std::string_view(text, last - text));
+	number.scale -= std::atoi(mark + 1);
+	return number.scale <= SmallNumeric::DIGITS && number.Raise(std::max(number.scale, 0));
 }
 
 template <class T, int PRECISION>
 static bool FromFloat(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
-	return CastEach<T, string_t>(source, result, count, parameters, [&](T value) { return Keep(result, OpenNumeric::Of(value, PRECISION)); });
+	NumericWriter write(parameters, result);
+	return CastEach<T, string_t>(source, result, count, parameters, [&](T value) {
+		SmallNumeric number;
+		return ReadFloat(value, PRECISION, number) ? write(number) : write(OpenNumeric::Of(value, PRECISION));
+	});
 }
 
 struct ScaleData final : public BoundCastData {
@@ -64,12 +94,9 @@ static Wide WideOf(hugeint_t value) {
 template <class T>
 static bool FromDecimal(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
 	auto scale = parameters.cast_data->Cast<ScaleData>().scale;
-	return CastEach<T, string_t>(source, result, count, parameters, [&](T value) {
-		SmallNumeric number;
-		number.digits = WideOf(value);
-		number.scale = scale;
-		return Keep(result, number);
-	});
+	NumericWriter write(parameters, result);
+	auto convert = [&](T value) { return write(SmallNumeric{WideOf(value), scale}); };
+	return CastEach<T, string_t>(source, result, count, parameters, convert);
 }
 
 template <template <class> class CAST>
@@ -94,7 +121,8 @@ struct DecimalSource {
 };
 
 static BoundCastInfo BindFromDecimal(BindCastInput &, const LogicalType &source, const LogicalType &) {
-	return BoundCastInfo(ByWidth<DecimalSource>::Of(source.InternalType()), make_uniq<ScaleData>(DecimalType::GetWidth(source), DecimalType::GetScale(source)));
+	return Packing(ByWidth<DecimalSource>::Of(source.InternalType()),
+	               make_uniq<ScaleData>(DecimalType::GetWidth(source), DecimalType::GetScale(source)));
 }
 
 // 2. From numeric
@@ -113,9 +141,8 @@ static Wide DigitsOf(const OpenNumeric &value) {
 }
 
 static Wide WholeOf(const string_t &text, const char *type) {
-	SmallNumeric small;
-	if (small.Read(View(text))) {
-		return small.scale == 0 ? small.digits : Rescaled(small.digits, small.scale, 0);
+	if (SmallNumeric small; ReadSmall(text, small) && TryRound(small, 0)) {
+		return small.digits;
 	}
 	auto value = Stored(text);
 	if (!value.IsFinite()) {
@@ -146,13 +173,22 @@ static bool ToEngineWhole(Vector &source, Vector &result, idx_t count, CastParam
 	return CastEach<string_t, T>(source, result, count, parameters, [&](string_t text) { return Cast::Operation<string_t, T>(text); });
 }
 
+static double NearestDouble(const SmallNumeric &number) {
+	// Both sides are exact in a double, so their quotient is the nearest one.
+	if (Magnitude(number.digits) < uint64_t(1) << 53 && number.scale <= 18) {
+		return double(int64_t(number.digits)) / double(int64_t(PowerOfTen(number.scale)));
+	}
+	char text[48];
+	double nearest = 0;
+	std::from_chars(text, text + number.Write(text), nearest);
+	return nearest;
+}
+
 template <class T>
 static bool ToFloat(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
 	return CastEach<string_t, T>(source, result, count, parameters, [&](string_t text) {
-		// Both sides are exact in a double, so their quotient is the nearest one.
-		SmallNumeric small;
-		if (text.GetSize() <= 18 && small.Read(View(text)) && std::abs(static_cast<int64_t>(small.digits)) < int64_t(1) << 53) {
-			return static_cast<T>(static_cast<double>(static_cast<int64_t>(small.digits)) / static_cast<double>(static_cast<int64_t>(PowerOfTen(small.scale))));
+		if (SmallNumeric small; ReadSmall(text, small)) {
+			return static_cast<T>(NearestDouble(small));
 		}
 		auto value = Stored(text);
 		auto number = value.Double();
@@ -174,7 +210,7 @@ OpenNumeric Fitted(const OpenNumeric &value, int precision, int scale) {
 }
 
 static Wide DecimalOf(const string_t &text, int width, int scale) {
-	auto value = Fitted(Stored(text), width, scale);
+	auto value = Fitted(ReadLarge(text), width, scale);
 	if (!value.IsFinite()) {
 		Fail(failures::OUT_OF_RANGE, "22003", "a numeric with a precision of up to 38 cannot hold NaN\nLeave the precision out.");
 	}
@@ -185,10 +221,8 @@ template <class T>
 struct DecimalTarget {
 	static bool Run(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
 		auto &data = parameters.cast_data->Cast<ScaleData>();
-		auto limit = PowerOfTen(data.width);
 		return CastEach<string_t, T>(source, result, count, parameters, [&](string_t text) {
-			SmallNumeric small;
-			if (small.Read(View(text)) && small.scale <= data.scale && small.Raise(data.scale) && small.digits < limit && small.digits > -limit) {
+			if (SmallNumeric small; ReadSmall(text, small) && TryFit(small, data.width, data.scale)) {
 				return Narrowed(small.digits);
 			}
 			return Narrowed(DecimalOf(text, data.width, data.scale));
@@ -206,7 +240,8 @@ private:
 };
 
 static BoundCastInfo BindToDecimal(BindCastInput &, const LogicalType &, const LogicalType &target) {
-	return BoundCastInfo(ByWidth<DecimalTarget>::Of(target.InternalType()), make_uniq<ScaleData>(DecimalType::GetWidth(target), DecimalType::GetScale(target)));
+	return Packing(ByWidth<DecimalTarget>::Of(target.InternalType()),
+	               make_uniq<ScaleData>(DecimalType::GetWidth(target), DecimalType::GetScale(target)));
 }
 
 // JSON has no numbers for NaN and the infinities.
@@ -221,39 +256,43 @@ static bool ToJson(Vector &source, Vector &result, idx_t count, CastParameters &
 void AddOpenCasts(ClientContext &context) {
 	auto open = OpenType();
 	auto &casts = DBConfig::GetConfig(context).GetCastFunctions();
-	auto into = [&](const LogicalType &type, cast_function_t function) { casts.RegisterCastFunction(type, open, BoundCastInfo(function)); };
-	auto from = [&](const LogicalType &type, cast_function_t function) { casts.RegisterCastFunction(open, type, BoundCastInfo(function)); };
+	auto into = [&](const LogicalType &type, BoundCastInfo cast) {
+		casts.RegisterCastFunction(type, open, std::move(cast));
+	};
+	auto from = [&](const LogicalType &type, BoundCastInfo cast) {
+		casts.RegisterCastFunction(open, type, std::move(cast));
+	};
 	into(TEXT, FromText);
 	into(JsonbType(), FromText);
 	into(LogicalType::JSON(), FromText);
-	into(LogicalType::TINYINT, FromWhole<int8_t>);
-	into(LogicalType::SMALLINT, FromWhole<int16_t>);
-	into(LogicalType::INTEGER, FromWhole<int32_t>);
-	into(LogicalType::BIGINT, FromWhole<int64_t>);
+	into(LogicalType::TINYINT, Packing(FromWhole<int8_t>));
+	into(LogicalType::SMALLINT, Packing(FromWhole<int16_t>));
+	into(LogicalType::INTEGER, Packing(FromWhole<int32_t>));
+	into(LogicalType::BIGINT, Packing(FromWhole<int64_t>));
 	into(LogicalType::HUGEINT, FromWhole<hugeint_t>);
-	into(LogicalType::UTINYINT, FromWhole<uint8_t>);
-	into(LogicalType::USMALLINT, FromWhole<uint16_t>);
-	into(LogicalType::UINTEGER, FromWhole<uint32_t>);
-	into(LogicalType::UBIGINT, FromWhole<uint64_t>);
+	into(LogicalType::UTINYINT, Packing(FromWhole<uint8_t>));
+	into(LogicalType::USMALLINT, Packing(FromWhole<uint16_t>));
+	into(LogicalType::UINTEGER, Packing(FromWhole<uint32_t>));
+	into(LogicalType::UBIGINT, Packing(FromWhole<uint64_t>));
 	into(LogicalType::UHUGEINT, FromWhole<uhugeint_t>);
-	into(LogicalType::FLOAT, FromFloat<float, 6>);
-	into(LogicalType::DOUBLE, FromFloat<double, 15>);
+	into(LogicalType::FLOAT, Packing(FromFloat<float, 6>));
+	into(LogicalType::DOUBLE, Packing(FromFloat<double, 15>));
 	casts.RegisterCastFunction(LogicalType(LogicalTypeId::DECIMAL), open, BindFromDecimal);
 	casts.RegisterCastFunction(open, LogicalType(LogicalTypeId::DECIMAL), BindToDecimal);
 	from(TEXT, DefaultCasts::ReinterpretCast);
-	from(LogicalType::TINYINT, ToWhole<int8_t>);
-	from(LogicalType::SMALLINT, ToWhole<int16_t>);
-	from(LogicalType::INTEGER, ToWhole<int32_t>);
-	from(LogicalType::BIGINT, ToWhole<int64_t>);
+	from(LogicalType::TINYINT, Packing(ToWhole<int8_t>));
+	from(LogicalType::SMALLINT, Packing(ToWhole<int16_t>));
+	from(LogicalType::INTEGER, Packing(ToWhole<int32_t>));
+	from(LogicalType::BIGINT, Packing(ToWhole<int64_t>));
 	from(LogicalType::HUGEINT, ToEngineWhole<hugeint_t>);
 	from(LogicalType::UTINYINT, ToEngineWhole<uint8_t>);
 	from(LogicalType::USMALLINT, ToEngineWhole<uint16_t>);
 	from(LogicalType::UINTEGER, ToEngineWhole<uint32_t>);
 	from(LogicalType::UBIGINT, ToEngineWhole<uint64_t>);
 	from(LogicalType::UHUGEINT, ToEngineWhole<uhugeint_t>);
-	from(LogicalType::FLOAT, ToFloat<float>);
+	from(LogicalType::FLOAT, Packing(ToFloat<float>));
 	// Functions that have no way for such numerics take them as double precision; any other way costs less.
-	casts.RegisterCastFunction(open, LogicalType::DOUBLE, BoundCastInfo(ToFloat<double>), 10000000);
+	casts.RegisterCastFunction(open, LogicalType::DOUBLE, Packing(ToFloat<double>), 10000000);
 	from(LogicalType::JSON(), ToJson);
 	into(LogicalType::BLOB, FromText);
 }

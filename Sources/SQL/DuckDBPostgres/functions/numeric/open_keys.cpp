@@ -6,6 +6,7 @@
 //
 // Keys are made by a cast, which the engine carries into arrays and rows. What gives back one of the values that it has sorted gets them ranked: the
 // key, a blank, and the number's own text.
+#include "../rows.hpp"
 #include "open_type.hpp"
 
 #include "duckdb/catalog/catalog.hpp"
@@ -20,42 +21,63 @@ namespace lbx {
 
 using namespace duckdb;
 
-void WriteOpenKey(std::string_view text, string &key) {
+// Bytes that a key may have beyond those of its text.
+static constexpr size_t KEY_OVERHEAD = 5;
+
+// Returns the end of the key.
+static char *WriteKey(std::string_view text, char *key) {
 	bool is_negative = text[0] == '-';
-	text.remove_prefix(is_negative);
-	auto first = text.find_first_not_of("0.");
-	if (first == string::npos || text[0] > '9') {
-		key.assign(1, first == string::npos ? '\3' : text[0] == 'N' ? '\6' : is_negative ? '\1' : '\5');
-		return;
+	auto begin = text.begin() + is_negative, end = text.end();
+	auto is_significant = [](char letter) { return letter > '0'; };
+	auto first = begin;
+	while (first < end && !is_significant(*first)) {
+		first++;
 	}
-	key.assign(1, is_negative ? '\2' : '\4');
-	auto put = [&](size_t byte) { key += static_cast<char>(is_negative ? ~byte : byte); };
-	auto point = std::min(text.find('.'), text.size());
-	auto place = (1 << 23) + point - first - (first < point);
+	if (first == end || *begin > '9') {
+		*key++ = first == end ? '\3' : *begin == 'N' ? '\6' : is_negative ? '\1' : '\5';
+		return key;
+	}
+	*key++ = is_negative ? '\2' : '\4';
+	auto put = [&](size_t byte) { *key++ = static_cast<char>(is_negative ? ~byte : byte); };
+	auto point = std::find(begin, end, '.');
+	size_t place = (1 << 23) + (point - first) - (first < point);
 	for (int shift = 16; shift >= 0; shift -= 8) {
 		put(place >> shift);
 	}
-	auto last = text.find_last_not_of("0.");
+	while (!is_significant(end[-1])) {
+		end--;
+	}
 	auto next = [&] {
-		first += first == point;
-		return first <= last ? text[first++] - '0' : 0;
+		first += first == point && first < end;
+		return first < end ? *first++ - '0' : 0;
 	};
-	while (first <= last) {
+	while (first < end) {
 		auto tens = next();
 		put(tens * 10 + next() + 1);
 	}
 	put(0);
+	return key;
+}
+
+void WriteOpenKey(std::string_view text, string &key) {
+	key.resize(text.size() + KEY_OVERHEAD);
+	key.resize(WriteKey(text, key.data()) - key.data());
 }
 
 template <bool IS_RANKED>
 static bool ToKey(Vector &source, Vector &result, idx_t count, CastParameters &) {
-	string key;
-	UnaryExecutor::Execute<string_t, string_t>(source, result, count, [&](string_t text) {
-		WriteOpenKey(View(text), key);
-		if (IS_RANKED) {
-			key.append(" ").append(View(text));
+	string buffer;
+	UnaryExecutor::Execute<string_t, string_t>(source, result, count, [&](string_t value) {
+		auto text = View(value);
+		if (auto room = 2 * text.size() + KEY_OVERHEAD + 1; buffer.size() < room) {
+			buffer.resize(room);
 		}
-		return StringVector::AddStringOrBlob(result, key.data(), key.size());
+		auto end = WriteKey(text, buffer.data());
+		if (IS_RANKED) {
+			*end++ = ' ';
+			end = std::copy(text.begin(), text.end(), end);
+		}
+		return KeepBytes(result, std::string_view(buffer.data(), end - buffer.data()));
 	});
 	return true;
 }

@@ -1,6 +1,7 @@
-// + - * / % of numeric without a precision, and its functions. Beside a whole or decimal number both are numeric, beside a floating one both are double
-// precision.
-#include "open_type.hpp"
+// + - * / % of numeric without a precision, and its functions. Beside a whole or decimal number both are numeric,
+// beside a floating one both are double precision.
+#include "packed_numeric.hpp"
+#include "small_numeric.hpp"
 #include "../rows.hpp"
 
 #include "duckdb/common/vector_operations/binary_executor.hpp"
@@ -15,18 +16,12 @@ namespace {
 // 1. What is computed. `Small` says false where 128 bits do not do.
 
 struct PlusOpen {
-	static bool Small(SmallNumeric &a, SmallNumeric &b) {
-		auto scale = std::max(a.scale, b.scale);
-		return a.Raise(scale) && b.Raise(scale) && !__builtin_add_overflow(a.digits, b.digits, &a.digits);
-	}
+	static bool Small(SmallNumeric &a, SmallNumeric &b) { return TryAdd(a, b); }
 	static OpenNumeric Large(const OpenNumeric &a, const OpenNumeric &b) { return a + b; }
 };
 
 struct MinusOpen {
-	static bool Small(SmallNumeric &a, SmallNumeric &b) {
-		auto scale = std::max(a.scale, b.scale);
-		return a.Raise(scale) && b.Raise(scale) && !__builtin_sub_overflow(a.digits, b.digits, &a.digits);
-	}
+	static bool Small(SmallNumeric &a, SmallNumeric &b) { return TryAdd(a, {-b.digits, b.scale}); }
 	static OpenNumeric Large(const OpenNumeric &a, const OpenNumeric &b) { return a - b; }
 };
 
@@ -36,17 +31,13 @@ struct Over {
 };
 
 struct TimesOpen {
-	static bool Small(SmallNumeric &a, SmallNumeric &b) {
-		a.scale += b.scale;
-		return a.scale <= SmallNumeric::DIGITS && !__builtin_mul_overflow(a.digits, b.digits, &a.digits);
-	}
+	static bool Small(SmallNumeric &a, SmallNumeric &b) { return TryMultiply(a, b); }
 	static OpenNumeric Large(const OpenNumeric &a, const OpenNumeric &b) { return a * b; }
 };
 
 struct Rest {
 	static bool Small(SmallNumeric &a, SmallNumeric &b) {
-		auto scale = std::max(a.scale, b.scale);
-		if (b.digits == 0 || !a.Raise(scale) || !b.Raise(scale)) {
+		if (b.digits == 0 || !TryAlign(a, b)) {
 			return false;
 		}
 		a.digits %= b.digits;
@@ -85,28 +76,93 @@ struct AlwaysLarge {
 	static OpenNumeric Large(const OpenNumeric &a, const OpenNumeric &b) { return F(a, b); }
 };
 
+// A constant is read once for all rows.
+class Operand {
+public:
+	explicit Operand(Vector &values) {
+		is_known = values.GetVectorType() == VectorType::CONSTANT_VECTOR && !ConstantVector::IsNull(values) &&
+		           ReadSmall(*ConstantVector::GetData<string_t>(values), known);
+	}
+	bool Read(const string_t &value, SmallNumeric &number) const {
+		number = known;
+		return is_known || ReadSmall(value, number);
+	}
+
+private:
+	SmallNumeric known;
+	bool is_known;
+};
+
 template <class OP>
 void RunTwo(DataChunk &input, ExpressionState &state, Vector &result) {
-	BinaryExecutor::Execute<string_t, string_t, string_t>(input.data[0], input.data[1], result, input.size(), [&](string_t left, string_t right) {
-		SmallNumeric a;
-		SmallNumeric b;
-		if (a.Read(View(left)) && b.Read(View(right)) && OP::Small(a, b)) {
-			return Keep(result, a);
+	NumericWriter write(state, result);
+	Operand first(input.data[0]), second(input.data[1]);
+	auto compute = [&](string_t left, string_t right) {
+		if (SmallNumeric a, b; first.Read(left, a) && second.Read(right, b) && OP::Small(a, b)) {
+			return write(a);
 		}
 		StopIfCancelled(&state);
-		return Keep(result, OP::Large(Stored(left), Stored(right)));
-	});
+		return write(OP::Large(ReadLarge(left), ReadLarge(right)));
+	};
+	BinaryExecutor::Execute<string_t, string_t, string_t>(input.data[0], input.data[1], result, input.size(), compute);
 }
 
-template <class F>
-ScalarFunction OfOne(const char *name, F body) {
-	auto open = OpenType();
-	return ScalarFunction(name, {open}, open, [body](DataChunk &input, ExpressionState &state, Vector &result) {
+// `small` changes its argument, or says false where 128 bits do not do.
+template <class SMALL, class LARGE>
+ScalarFunction OfOne(const string &name, SMALL small, LARGE large) {
+	auto run = [small, large](DataChunk &input, ExpressionState &state, Vector &result) {
+		NumericWriter write(state, result);
 		UnaryExecutor::Execute<string_t, string_t>(input.data[0], result, input.size(), [&](string_t value) {
+			if (SmallNumeric number; ReadSmall(value, number) && small(number)) {
+				return write(number);
+			}
 			StopIfCancelled(&state);
-			return Keep(result, body(Stored(value)));
+			return write(large(ReadLarge(value)));
 		});
-	});
+	};
+	return Packing(ScalarFunction(name, {OpenType()}, OpenType(), run));
+}
+
+template <Rounding ROUNDING>
+bool RoundToWhole(SmallNumeric &number) {
+	return TryRound(number, 0, ROUNDING);
+}
+
+// round(x, places) and trunc(x, places)
+template <Rounding ROUNDING>
+void RunPlaces(DataChunk &input, ExpressionState &state, Vector &result) {
+	NumericWriter write(state, result);
+	auto compute = [&](string_t value, int64_t places) {
+		if (SmallNumeric number; ReadSmall(value, number) && TryRound(number, places, ROUNDING)) {
+			return write(number);
+		}
+		StopIfCancelled(&state);
+		places = std::clamp(places, -OPEN_WHOLE_MAX - 1, OPEN_SCALE_MAX);
+		auto large = ReadLarge(value);
+		return write(ROUNDING == Rounding::TOWARD_ZERO ? large.Cut(places) : large.Rounded(places));
+	};
+	BinaryExecutor::Execute<string_t, int32_t, string_t>(input.data[0], input.data[1], result, input.size(), compute);
+}
+
+// The cast to a numeric(precision, scale) that no DECIMAL holds.
+void RunDigits(DataChunk &input, ExpressionState &state, Vector &result) {
+	NumericWriter write(state, result);
+	auto fit = [&](const Row &row) {
+		auto value = row.Get<string_t>(0);
+		auto precision = row.Get<int32_t>(1), scale = row.Get<int32_t>(2);
+		if (SmallNumeric number; ReadSmall(value, number) && TryFit(number, precision, scale)) {
+			return write(number);
+		}
+		return write(Fitted(ReadLarge(value), precision, scale));
+	};
+	RunRows(input, result, fit, false, &state);
+}
+
+bool DropZeros(SmallNumeric &number) {
+	for (; number.scale > 0 && number.digits % 10 == 0; number.scale--) {
+		number.digits /= 10;
+	}
+	return true;
 }
 
 const std::map<string, scalar_function_t> OPERATORS = {{"+", RunTwo<PlusOpen>},
@@ -127,7 +183,7 @@ const std::map<string, scalar_function_t> OPERATORS = {{"+", RunTwo<PlusOpen>},
 } // namespace
 
 unique_ptr<FunctionData> BindOpenOperator(ClientContext &, ScalarFunction &function, vector<Bound> &) {
-	Become(function, ScalarFunction({OpenType(), OpenType()}, OpenType(), OPERATORS.at(function.name)));
+	Become(function, Packing(ScalarFunction({OpenType(), OpenType()}, OpenType(), OPERATORS.at(function.name))));
 	function.name = OPEN_PREFIX + function.name;
 	function.SetFallible();
 	return nullptr;
@@ -135,7 +191,8 @@ unique_ptr<FunctionData> BindOpenOperator(ClientContext &, ScalarFunction &funct
 
 void AddOpenOperators(Functions &functions) {
 	for (auto &entry : OPERATORS) {
-		functions.Add(ScalarFunction(OPEN_PREFIX + entry.first, {OpenType(), OpenType()}, OpenType(), entry.second));
+		auto open = OpenType();
+		functions.Add(Packing(ScalarFunction(OPEN_PREFIX + entry.first, {open, open}, open, entry.second)));
 	}
 }
 
@@ -143,34 +200,60 @@ void AddOpenOperators(Functions &functions) {
 
 void AddOpenFunctions(Functions &functions) {
 	auto open = OpenType();
-	auto add = [&](const char *name, auto body) { functions.Overload(OfOne(name, body)); };
-	auto add_called = [&](const char *name, auto body) { functions.Add(OfOne((OPEN_PREFIX + string(name)).c_str(), body)); };
-	functions.Add(Each("lbx_digits", {open, INT4, INT4}, open,
-	                   [](const Row &row) { return Fitted(Stored(row.Get<string_t>(0)), row.Get<int32_t>(1), row.Get<int32_t>(2)).Text(); }));
-	add("-", [](const OpenNumeric &value) { return value.Negated(); });
-	add("+", [](const OpenNumeric &value) { return value; });
-	add("abs", [](const OpenNumeric &value) { return value.is_negative ? value.Negated() : value; });
-	add("@", [](const OpenNumeric &value) { return value.is_negative ? value.Negated() : value; });
-	add("round", [](const OpenNumeric &value) { return value.Rounded(0); });
-	add("trunc", [](const OpenNumeric &value) { return value.Cut(0); });
-	add("floor", [](const OpenNumeric &value) { return value.Floor(); });
-	for (auto name : {"ceil", "ceiling"}) {
-		add(name, [](const OpenNumeric &value) { return value.Negated().Floor().Negated(); });
+	auto add = [&](const char *name, auto small, auto large) { functions.Overload(OfOne(name, small, large)); };
+	auto add_exact = [&](const char *name, Wide (*change)(Wide), auto large) {
+		auto small = [change](SmallNumeric &number) {
+			number.digits = change(number.digits);
+			return true;
+		};
+		add(name, small, large);
+	};
+	auto add_called = [&](const char *name, auto large) {
+		functions.Add(OfOne(
+			OPEN_PREFIX + name, [](SmallNumeric &) { return false; }, large));
+	};
+	functions.Add(Packing(ScalarFunction("lbx_digits", {open, INT4, INT4}, open, RunDigits)));
+	add_exact(
+		"-", [](Wide digits) { return -digits; }, [](const OpenNumeric &value) { return value.Negated(); });
+	add_exact(
+		"+", [](Wide digits) { return digits; }, [](const OpenNumeric &value) { return value; });
+	auto absolute = [](const OpenNumeric &value) { return value.is_negative ? value.Negated() : value; };
+	for (auto name : {"abs", "@"}) {
+		add_exact(
+			name, [](Wide digits) { return Wide(Magnitude(digits)); }, absolute);
 	}
-	add("sign", [](const OpenNumeric &value) { return value.kind == OpenNumeric::NOT_A_NUMBER ? value : OpenNumeric::Whole(value.Sign()); });
-	add_called("trim_scale", [](const OpenNumeric &value) { return value.WithoutZeros(); });
+	add("round", RoundToWhole<Rounding::HALF_AWAY_FROM_ZERO>,
+	    [](const OpenNumeric &value) { return value.Rounded(0); });
+	add("trunc", RoundToWhole<Rounding::TOWARD_ZERO>, [](const OpenNumeric &value) { return value.Cut(0); });
+	add("floor", RoundToWhole<Rounding::DOWN>, [](const OpenNumeric &value) { return value.Floor(); });
+	for (auto name : {"ceil", "ceiling"}) {
+		add(name, RoundToWhole<Rounding::UP>,
+		    [](const OpenNumeric &value) { return value.Negated().Floor().Negated(); });
+	}
+	auto sign = [](SmallNumeric &number) {
+		number = {(number.digits > 0) - (number.digits < 0), 0};
+		return true;
+	};
+	add("sign", sign, [](const OpenNumeric &value) {
+		return value.kind == OpenNumeric::NOT_A_NUMBER ? value : OpenNumeric::Whole(value.Sign());
+	});
+	functions.Add(
+		OfOne(OPEN_PREFIX + "trim_scale", DropZeros, [](const OpenNumeric &value) { return value.WithoutZeros(); }));
 	add_called("sqrt", SquareRoot);
 	add_called("exp", Exponential);
 	add_called("ln", NaturalLogarithm);
 	for (auto name : {"log", "log10"}) {
 		add_called(name, [](const OpenNumeric &value) { return Logarithm(OpenNumeric::Whole(10), value); });
 	}
-	auto places = [](const Row &row) { return std::min(std::max<int64_t>(row.Get<int32_t>(1), -OPEN_WHOLE_MAX - 1), OPEN_SCALE_MAX); };
-	functions.Overload(Each("round", {open, INT4}, open, [places](const Row &row) { return Stored(row.Get<string_t>(0)).Rounded(places(row)).Text(); }));
-	functions.Overload(Each("trunc", {open, INT4}, open, [places](const Row &row) { return Stored(row.Get<string_t>(0)).Cut(places(row)).Text(); }));
-	auto scale_of = [](const OpenNumeric &value) { return value.IsFinite() ? std::optional<int32_t>(value.scale) : std::nullopt; };
-	functions.Add(Each("lbx_open_scale", {open}, INT4, [scale_of](const Row &row) { return scale_of(Stored(row.Get<string_t>(0))); }));
-	functions.Add(Each("lbx_open_min_scale", {open}, INT4, [scale_of](const Row &row) { return scale_of(Stored(row.Get<string_t>(0)).WithoutZeros()); }));
+	functions.Overload(Packing(ScalarFunction("round", {open, INT4}, open, RunPlaces<Rounding::HALF_AWAY_FROM_ZERO>)));
+	functions.Overload(Packing(ScalarFunction("trunc", {open, INT4}, open, RunPlaces<Rounding::TOWARD_ZERO>)));
+	auto scale_of = [](const OpenNumeric &value) {
+		return value.IsFinite() ? std::optional<int32_t>(value.scale) : std::nullopt;
+	};
+	functions.Add(Each("lbx_open_scale", {open}, INT4,
+	                   [scale_of](const Row &row) { return scale_of(Stored(row.Get<string_t>(0))); }));
+	functions.Add(Each("lbx_open_min_scale", {open}, INT4,
+	                   [scale_of](const Row &row) { return scale_of(Stored(row.Get<string_t>(0)).WithoutZeros()); }));
 }
 
 } // namespace lbx

@@ -1,4 +1,5 @@
-#include "open_type.hpp"
+#include "../rows.hpp"
+#include "small_numeric.hpp"
 
 namespace lbx {
 
@@ -14,78 +15,91 @@ bool IsOpen(const LogicalType &type) {
 
 // 1. Small numbers
 
+// So many digits always fit into 64 bits.
+static constexpr int DIGITS_A_WORD = 19;
+
 bool SmallNumeric::Read(std::string_view text) {
 	bool is_negative = !text.empty() && text[0] == '-';
 	text.remove_prefix(is_negative);
-	if (text.size() > DIGITS + 1) {
+	if (text.size() > NUMERIC_DIGITS + 2) {
 		return false;
 	}
-	digits = 0;
-	scale = 0;
-	// Eighteen digits at a time fit into a word.
-	uint64_t part = 0;
-	int count = 0;
-	bool has_point = false;
-	for (auto letter : text) {
-		if (letter == '.' && !has_point) {
-			has_point = true;
-			continue;
+	UnsignedWide value = 0;
+	auto point = text.size();
+	for (size_t at = 0; at < text.size();) {
+		uint64_t part = 0;
+		auto begin = at, end = std::min<size_t>(text.size(), at + DIGITS_A_WORD);
+		for (; at < end; at++) {
+			if (uint8_t digit = text[at] - '0'; digit <= 9) {
+				part = part * 10 + digit;
+			} else if (text[at] == '.' && point == text.size()) {
+				point = at;
+			} else {
+				return false;
+			}
 		}
-		if (letter < '0' || letter > '9') {
+		UnsignedWide unit = PowerOfTen(int(end - begin) - (point >= begin && point < end));
+		if (begin == 0) {
+			value = part;
+		} else if (__builtin_mul_overflow(value, unit, &value) || __builtin_add_overflow(value, part, &value)) {
 			return false;
 		}
-		part = part * 10 + static_cast<uint64_t>(letter - '0');
-		scale += has_point;
-		if (++count == 18) {
-			digits = digits * PowerOfTen(18) + part;
-			part = 0;
-			count = 0;
-		}
 	}
-	digits = digits == 0 ? Wide(part) : digits * PowerOfTen(count) + part;
-	digits = is_negative ? -digits : digits;
-	return true;
+	scale = point < text.size() ? int(text.size() - point - 1) : 0;
+	digits = is_negative ? 0 - value : value;
+	return Wide(value) >= 0 && scale <= DIGITS;
 }
 
 bool SmallNumeric::Raise(int to) {
 	if (to == scale) {
 		return true;
 	}
-	if (to - scale > DIGITS || __builtin_mul_overflow(digits, PowerOfTen(to - scale), &digits)) {
+	if (to - scale > DIGITS || !TryMultiply(digits, PowerOfTen(to - scale), digits)) {
 		return false;
 	}
 	scale = to;
 	return true;
 }
 
+// Writes the digits of a word so that they end at `end`, two at a time. Returns their beginning.
+static char *WriteBackwards(uint64_t word, char *end) {
+	static constexpr auto PAIRS = [] {
+		std::array<char, 200> pairs{};
+		for (int i = 0; i < 100; i++) {
+			pairs[2 * i] = char('0' + i / 10);
+			pairs[2 * i + 1] = char('0' + i % 10);
+		}
+		return pairs;
+	}();
+	for (; word >= 10; word /= 100) {
+		memcpy(end -= 2, &PAIRS[word % 100 * 2], 2);
+	}
+	if (word > 0) {
+		*--end = char('0' + word);
+	}
+	return end;
+}
+
 idx_t SmallNumeric::Write(char *buffer) const {
-	auto rest = digits < 0 ? 0 - static_cast<unsigned __int128>(digits) : static_cast<unsigned __int128>(digits);
-	// From the last digit on.
 	char plain[48];
-	int length = 0;
-	while (rest > 0) {
-		static constexpr uint64_t WORD = 1000000000000000000ULL;
-		auto above = rest < WORD ? 0 : rest / WORD;
-		auto part = static_cast<uint64_t>(rest - above * WORD);
+	memset(plain, '0', sizeof(plain));
+	auto end = std::end(plain), point = end - scale, first = end;
+	auto rest = Magnitude(digits);
+	if (rest >> 64 != 0) {
+		auto above = rest / PowerOfTen(DIGITS_A_WORD);
+		WriteBackwards(uint64_t(rest - above * PowerOfTen(DIGITS_A_WORD)), end);
+		first -= DIGITS_A_WORD;
 		rest = above;
-		for (int i = 0; i < 18 && (part > 0 || rest > 0); i++, part /= 10) {
-			plain[length++] = static_cast<char>('0' + part % 10);
-		}
 	}
-	while (length <= scale) {
-		plain[length++] = '0';
+	first = std::min(WriteBackwards(uint64_t(rest), first), point - 1);
+	auto out = buffer;
+	*out = '-';
+	out = std::copy(first, point, out + (digits < 0));
+	if (scale > 0) {
+		*out++ = '.';
+		out = std::copy(point, end, out);
 	}
-	idx_t size = 0;
-	if (digits < 0) {
-		buffer[size++] = '-';
-	}
-	for (int i = length - 1; i >= 0; i--) {
-		buffer[size++] = plain[i];
-		if (i == scale && scale > 0) {
-			buffer[size++] = '.';
-		}
-	}
-	return size;
+	return out - buffer;
 }
 
 // 2. Values
@@ -104,22 +118,18 @@ string_t Keep(Vector &result, const OpenNumeric &value) {
 
 string_t Keep(Vector &result, const SmallNumeric &value) {
 	char buffer[48];
-	return StringVector::AddStringOrBlob(result, buffer, value.Write(buffer));
+	return KeepBytes(result, std::string_view(buffer, value.Write(buffer)));
 }
 
 OpenNumeric OpenOf(Wide value, int scale) {
-	auto magnitude = value < 0 ? 0 - static_cast<unsigned __int128>(value) : static_cast<unsigned __int128>(value);
-	return OpenNumeric(Natural(magnitude), scale, value < 0);
+	return OpenNumeric(Natural(Magnitude(value)), scale, value < 0);
 }
 
 int CompareOpen(const string_t &a, const string_t &b) {
 	SmallNumeric left;
 	SmallNumeric right;
-	if (left.Read(View(a)) && right.Read(View(b))) {
-		auto scale = std::max(left.scale, right.scale);
-		if (left.Raise(scale) && right.Raise(scale)) {
-			return left.digits < right.digits ? -1 : left.digits > right.digits;
-		}
+	if (left.Read(View(a)) && right.Read(View(b)) && TryAlign(left, right)) {
+		return left.digits < right.digits ? -1 : left.digits > right.digits;
 	}
 	return OpenNumeric::Compare(Stored(a), Stored(b));
 }

@@ -1,5 +1,5 @@
-// The engine's type for numeric without a precision: bytes that are PostgreSQL's text of the number, compared by a key of them. Numbers of up to 37
-// digits are computed with as 128 bits, all others as `OpenNumeric`.
+// The engine's type for numeric without a precision: bytes that are PostgreSQL's text of the number, compared by a key
+// of them. Numbers that fit into 128 bits are computed with as such (small_numeric.hpp), all others as `OpenNumeric`.
 #pragma once
 #include "../binding.hpp"
 #include "numeric.hpp"
@@ -18,6 +18,7 @@ bool IsOpen(const LogicalType &type);
 
 // digits / 10^scale
 struct SmallNumeric {
+	// The most behind the point.
 	static constexpr int DIGITS = 37;
 
 	Wide digits = 0;

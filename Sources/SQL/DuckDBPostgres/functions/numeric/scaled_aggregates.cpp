@@ -1,5 +1,5 @@
 // sum, avg, min and max of decimals that are held with one scale and shown each with its own (own_scales.cpp). Only results become texts of digits.
-#include "open_type.hpp"
+#include "small_numeric.hpp"
 
 #include "duckdb/planner/expression/bound_function_expression.hpp"
 
@@ -10,9 +10,9 @@ using namespace duckdb;
 namespace {
 
 // The digits that go are zeros.
-OpenNumeric WithScale(Wide digits, int held, int shown) {
+SmallNumeric WithScale(Wide digits, int held, int shown) {
 	shown = std::clamp(shown, 0, held);
-	return OpenOf(digits / PowerOfTen(held - shown), shown);
+	return {digits / PowerOfTen(held - shown), shown};
 }
 
 enum class Gathering { SUM, MEAN, LEAST, GREATEST };
@@ -59,7 +59,7 @@ struct OverScales {
 			return data.ReturnNull();
 		}
 		auto number = WithScale(state.digits, data.input.bind_data->Cast<HeldScale>().scale, static_cast<int>(state.scale));
-		target = Keep(data.result, KIND == Gathering::MEAN ? number / OpenNumeric::Whole(state.count) : number);
+		target = KIND == Gathering::MEAN ? KeepMean(data.result, number, state.count) : Keep(data.result, number);
 	}
 };
 

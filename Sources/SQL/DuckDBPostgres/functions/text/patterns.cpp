@@ -223,6 +223,32 @@ unique_ptr<Expression> BindMatch(FunctionBindExpressionInput &input) {
 	return EngineCall(input.context, "regexp_matches", Arguments(std::move(input.children[0]), BoundText(known)));
 }
 
+// regexp_replace(x, 'constant', 'constant'): the engine's own, if the replacement names only groups that there are.
+unique_ptr<Expression> BindReplace(FunctionBindExpressionInput &input) {
+	auto &children = input.children;
+	auto text = KnownText(input.context, *children[1]), replacement = KnownText(input.context, *children[2]);
+	if (!text || !replacement || children[0]->IsFoldable() || !children[1]->IsConsistent() ||
+	    !children[2]->IsConsistent()) {
+		return nullptr;
+	}
+	std::optional<idx_t> groups;
+	try {
+		groups = Pattern::Of(*text).GroupsForEngine();
+	} catch (const InvalidInputException &) {
+		// The first row reports it, if there is one.
+	}
+	for (auto at = replacement->find('\\'); groups && at != string::npos; at = replacement->find('\\', at + 1)) {
+		if (auto next = (*replacement)[at + 1]; next < '1' || next > '9' || idx_t(next - '0') > *groups) {
+			return nullptr;
+		}
+	}
+	if (!groups || Pattern::Of(*text).ForEngine().empty()) {
+		return nullptr;
+	}
+	children[1] = BoundText(Pattern::Of(*text).ForEngine());
+	return EngineCall(input.context, "regexp_replace", std::move(children));
+}
+
 // x LIKE p: the backslash is PostgreSQL's escape, whatever the pattern is. Without one the engine's own operators mean the same, and filter by
 // what a pattern begins with.
 struct LikeNames {
@@ -293,7 +319,10 @@ void AddPatterns(Functions &functions) {
 	});
 	AddGrowing(functions, "regexp_substr", {TEXT, TEXT, INT4, INT4, TEXT, INT4}, 2, TEXT, Substring);
 	AddGrowing(functions, "regexp_instr", {TEXT, TEXT, INT4, INT4, INT4, TEXT, INT4}, 2, INT4, Place);
-	AddGrowing(functions, "regexp_replace", {TEXT, TEXT, TEXT, TEXT}, 3, TEXT, Replace);
+	auto replace = Each("regexp_replace", {TEXT, TEXT, TEXT}, TEXT, Replace);
+	replace.SetBindExpressionCallback(BindReplace);
+	functions.Add(replace);
+	functions.Add(Each("regexp_replace", {TEXT, TEXT, TEXT, TEXT}, TEXT, Replace));
 	AddGrowing(functions, "regexp_replace", {TEXT, TEXT, TEXT, INT4, INT4, TEXT}, 4, TEXT, ReplaceFrom);
 	AddGrowing(functions, "regexp_split_to_array", {TEXT, TEXT, TEXT}, 2, LogicalType::LIST(TEXT), Split);
 	functions.Add(Each("substring", {TEXT, TEXT}, TEXT, PatternPart));

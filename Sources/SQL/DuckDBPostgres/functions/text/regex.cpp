@@ -54,6 +54,15 @@ Pattern::Pattern(std::string_view pattern, const RegexFlags &flags) {
 	}
 }
 
+std::optional<idx_t> Pattern::GroupsForEngine() const {
+	duckdb_re2::Match match;
+	if (needs_second || wants_longest ||
+	    !duckdb_re2::RegexMatch(string(), match, duckdb_re2::Regex("(?:" + written + ")|"))) {
+		return std::nullopt;
+	}
+	return match.groups.size() - 1;
+}
+
 void Pattern::CompileSecond() const {
 	if (second) {
 		return;

@@ -48,6 +48,8 @@ public:
 	const string &ForEngine() const {
 		return needs_second ? nothing : written;
 	}
+	// The number of groups, where the engine's first match is PostgreSQL's too.
+	std::optional<idx_t> GroupsForEngine() const;
 
 private:
 	Pattern(std::string_view pattern, const RegexFlags &flags);

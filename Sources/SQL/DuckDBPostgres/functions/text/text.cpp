@@ -149,15 +149,26 @@ static std::optional<Value> Array(const Row &row) {
 	return TextList(items);
 }
 
-static string Field(const Row &row) {
+static std::string_view Field(const Row &row) {
+	auto text = row.Text(0), separator = row.Text(1);
 	auto number = row.Get<int64_t>(2);
 	if (number == 0) {
 		Fail(failures::INVALID_OPTION, "22023", "field position must not be zero");
 	}
-	auto separator = row.Copy(1);
-	auto items = Split(row.Text(0), separator);
-	int64_t place = number > 0 ? number - 1 : static_cast<int64_t>(items.size()) + number;
-	return place >= 0 && place < static_cast<int64_t>(items.size()) ? *items[place] : string();
+	auto end_of = [&](size_t begin) { return separator.empty() ? string::npos : text.find(separator, begin); };
+	// Separators may overlap, so the fields are counted from the left here too.
+	if (number < 0) {
+		number += 2;
+		for (auto end = end_of(0); end != string::npos; end = end_of(end + separator.size())) {
+			number++;
+		}
+	}
+	size_t begin = 0, end = end_of(0);
+	for (; number > 1 && end != string::npos; number--) {
+		begin = end + separator.size();
+		end = end_of(begin);
+	}
+	return number == 1 ? text.substr(begin, end - begin) : std::string_view("");
 }
 
 static string Padded(const Row &row, bool is_left) {
@@ -341,10 +352,10 @@ void AddText(ClientContext &context, Functions &functions) {
 	functions.Add(Each("to_hex", {INT4}, TEXT, [](const Row &row) { return Hexadecimal(static_cast<uint32_t>(row.Get<int32_t>(0))); }));
 	functions.Add(Each("to_hex", {INT8}, TEXT, [](const Row &row) { return Hexadecimal(row.Get<int64_t>(0)); }));
 	for (auto name : {"substring", "substr"}) {
-		functions.Add(Each(name, {TEXT, INT8}, TEXT, [](const Row &row) { return string(Part(row.Text(0), row.Get<int64_t>(1), std::nullopt)); }));
-		functions.Add(Each(name, {TEXT, INT8, INT8}, TEXT, [](const Row &row) {
-			return string(Part(row.Text(0), row.Get<int64_t>(1), row.Get<int64_t>(2)));
-		}));
+		functions.Add(Each(name, {TEXT, INT8}, TEXT,
+		                   [](const Row &row) { return Part(row.Text(0), row.Get<int64_t>(1), std::nullopt); }));
+		functions.Add(Each(name, {TEXT, INT8, INT8}, TEXT,
+		                   [](const Row &row) { return Part(row.Text(0), row.Get<int64_t>(1), row.Get<int64_t>(2)); }));
 	}
 	functions.Add(Each("overlay", {TEXT, TEXT, INT8}, TEXT, [](const Row &row) {
 		return Overlaid(row.Text(0), row.Text(1), row.Get<int64_t>(2), CountCharacters(row.Text(1)));

@@ -1,5 +1,6 @@
 // extract and date_part. There is no year 0, a year of an interval has 365.25 days, and what grows with time is infinite at infinity.
 #include "../numeric/bins.hpp"
+#include "../numeric/packed_numeric.hpp"
 #include "../rows.hpp"
 #include "local_clock.hpp"
 
@@ -97,6 +98,9 @@ Part OfDate(Field field, date_t date) {
 }
 
 Part OfTimestamp(Field field, timestamp_t local, timestamp_t instant) {
+	if (field == Field::EPOCH) {
+		return Number(instant.value, 6);
+	}
 	auto date = Timestamp::GetDate(local);
 	auto micros = local.value - date.days * DAY;
 	if (field == Field::JULIAN_DAY) {
@@ -104,7 +108,7 @@ Part OfTimestamp(Field field, timestamp_t local, timestamp_t instant) {
 		SmallQuotient(part, {DAY, 0});
 		return Number(part.digits + (date.days + JULIAN_1970) * PowerOfTen(part.scale), part.scale);
 	}
-	auto part = field == Field::EPOCH ? Number(instant.value, 6) : OfClock(field, micros);
+	auto part = OfClock(field, micros);
 	part = part ? part : OfOffset(field, (local.value - instant.value) / Interval::MICROS_PER_SEC);
 	return part ? part : OfDate(field, date);
 }
@@ -164,12 +168,14 @@ bool Grows(Field field) {
 	return growing.count(field);
 }
 
-void RunField(DataChunk &input, ExpressionState &, Vector &result) {
+void RunField(DataChunk &input, ExpressionState &state, Vector &result) {
+	NumericWriter write(state, result);
+	bool has_one_unit = input.data[0].GetVectorType() == VectorType::CONSTANT_VECTOR;
 	auto &type = input.data[1].GetType();
 	std::optional<string> name;
 	auto field = Field::INVALID;
 	auto body = [&](const Row &row) -> std::optional<string_t> {
-		if (name != row.Text(0)) {
+		if (!name || (!has_one_unit && *name != row.Text(0))) {
 			name = row.Copy(0);
 			if (!TryGetDatePartSpecifier(*name, field)) {
 				Fail(failures::INVALID_OPTION, "22023", "unit \"" + *name + "\" not recognized\nyear, month, day, hour, minute, second, dow and epoch are units.");
@@ -182,7 +188,7 @@ void RunField(DataChunk &input, ExpressionState &, Vector &result) {
 		if (!part) {
 			Fail("LBX-0002", "0A000", "unit \"" + *name + "\" not supported for type " + StringUtil::Lower(type.ToString()));
 		}
-		return Keep(result, *part);
+		return write(*part);
 	};
 	RunRows(input, result, body, false);
 }
@@ -286,11 +292,12 @@ void AddFields(Functions &functions) {
 	functions.Add(WholeField(LogicalType::DATE, RunWholeField<int32_t, 1>));
 	functions.Add(WholeField(LogicalType::TIMESTAMP, RunWholeField<int64_t, DAY>));
 	for (auto type : {LogicalTypeId::DATE, LogicalTypeId::TIME, LogicalTypeId::TIME_TZ, LogicalTypeId::INTERVAL, LogicalTypeId::TIMESTAMP, LogicalTypeId::TIMESTAMP_TZ}) {
-		ScalarFunction extract("extract", {TEXT, type}, OpenType(), RunField);
+		auto extract = Packing(ScalarFunction("extract", {TEXT, type}, OpenType(), RunField));
 		extract.SetBindExpressionCallback(type == LogicalTypeId::TIMESTAMP_TZ ? BindZoned : nullptr);
 		functions.Add(extract);
 	}
-	functions.Add(ScalarFunction("extract", {TEXT, LogicalType::TIMESTAMP, LogicalType::TIMESTAMP_TZ}, OpenType(), RunField));
+	functions.Add(Packing(
+		ScalarFunction("extract", {TEXT, LogicalType::TIMESTAMP, LogicalType::TIMESTAMP_TZ}, OpenType(), RunField)));
 	functions.Macro("date_part(field, x) AS system.pg_catalog.\"extract\"(field, x)::DOUBLE");
 }
 

@@ -57,10 +57,24 @@ static void AddOverlaps(Functions &functions) {
 	functions.Macro("\"overlaps\"(a, b, c, d) AS lbx_overlaps(a, lbx_period_end(a, b), c, lbx_period_end(c, d))");
 }
 
+// The time of an interval needs no calendar. False near the ends of the range, and for infinities.
+static bool TryAddTime(Vector &moments, Vector &times, int64_t sign, Vector &result, idx_t count) {
+	static constexpr int64_t MICROS_MAX = 100'000'000'000'000'000;
+	bool is_ordinary = true;
+	BinaryExecutor::Execute<int64_t, interval_t, int64_t>(
+		moments, times, result, count, [&](int64_t at, interval_t by) {
+			is_ordinary &= at > -MICROS_MAX && at < MICROS_MAX && by.micros > -MICROS_MAX && by.micros < MICROS_MAX;
+			return is_ordinary ? at + sign * by.micros : 0;
+		});
+	return is_ordinary;
+}
+
 // Months are added first, then days, then the time. The engine has another order for negative parts, which shows at a month's end and where clocks change.
 static ScalarFunction Stepwise(ScalarFunction function) {
 	idx_t side = function.arguments[1] == LogicalType::INTERVAL;
-	function.SetFunctionCallback([side, add = function.GetFunctionCallback()](DataChunk &input, ExpressionState &state, Vector &result) {
+	int64_t sign = function.name == "-" ? -1 : 1;
+	function.SetFunctionCallback([side, sign, add = function.GetFunctionCallback()](
+									 DataChunk &input, ExpressionState &state, Vector &result) {
 		DataChunk step;
 		step.InitializeEmpty(input.GetTypes());
 		step.Reference(input);
@@ -72,7 +86,7 @@ static ScalarFunction Stepwise(ScalarFunction function) {
 				is_needed |= own.months != 0 || own.days != 0;
 				return own;
 			});
-			if (is_needed) {
+			if (is_needed && (part < 2 || !TryAddTime(step.data[1 - side], parts, sign, result, input.size()))) {
 				step.data[side].Reference(parts);
 				add(step, state, part == 2 ? result : sum);
 				step.data[1 - side].Reference(sum);

@@ -42,6 +42,7 @@ struct BucketState final : FunctionLocalState {
 	// In microseconds: see ClockUnit and TemplateUnit.
 	int64_t unit = 0;
 	vector<FormatItem> items;
+	bool names_zone = false;
 	Memo<int64_t> starts;
 	Memo<string> labels;
 };
@@ -154,6 +155,8 @@ void RunLabel(DataChunk &input, ExpressionState &state, Vector &result) {
 		own.Follow(pattern, [&] {
 			own.items = ReadTemplate(own.text);
 			own.unit = TemplateUnit(own.items);
+			own.names_zone =
+				std::any_of(own.items.begin(), own.items.end(), [](auto &item) { return item.word == "TZ"; });
 		});
 		int64_t instant;
 		if constexpr (std::is_same_v<T, date_t>) {
@@ -166,15 +169,15 @@ void RunLabel(DataChunk &input, ExpressionState &state, Vector &result) {
 			StopIfCancelled(&state);
 			auto moment = MomentOf(timestamp_t(local));
 			moment.offset = int32_t((local - instant) / Interval::MICROS_PER_SEC);
-			if (HAS_ZONE && own.unit == 0) {
+			if (HAS_ZONE && own.names_zone) {
 				moment.zone = ZoneAbbreviation(own.zone, FloorDivide(instant, Interval::MICROS_PER_SEC), moment.offset);
 			}
 			return Written(moment, own.items);
 		};
 		if (own.unit == 0) {
-			return StringVector::AddString(result, write());
+			return KeepBytes(result, write());
 		}
-		return StringVector::AddString(result, own.labels.Get(FloorDivide(local, own.unit), write));
+		return KeepBytes(result, own.labels.Get(FloorDivide(local, own.unit), write));
 	};
 	BinaryExecutor::ExecuteWithNulls<T, string_t, string_t>(input.data[0], input.data[1], result, input.size(), label);
 }

@@ -186,8 +186,18 @@ void AddHstore(ClientContext &context, Functions &functions) {
 		casts.RegisterCastFunction(hstore, type, BoundCastInfo(CastHstore<JsonText>));
 	}
 	AddHstoreKeys(functions, hstore);
-	functions.Replace(Each("@>", {hstore, hstore}, LogicalType::BOOLEAN, [](const Row &row) { return PairsOf(row, 0).Contains(PairsOf(row, 1)); }));
-	functions.Replace(Each("<@", {hstore, hstore}, LogicalType::BOOLEAN, [](const Row &row) { return PairsOf(row, 1).Contains(PairsOf(row, 0)); }));
+	auto contains = [](const Json &pairs, const Json &wanted) {
+		for (idx_t i = 0; i < wanted.keys.size(); i++) {
+			if (auto own = pairs.Member(wanted.keys[i]); !own || !(*own == wanted.items[i])) {
+				return false;
+			}
+		}
+		return true;
+	};
+	functions.Replace(Each("@>", {hstore, hstore}, LogicalType::BOOLEAN,
+	                       [contains](const Row &row) { return contains(PairsOf(row, 0), PairsOf(row, 1)); }));
+	functions.Replace(Each("<@", {hstore, hstore}, LogicalType::BOOLEAN,
+	                       [contains](const Row &row) { return contains(PairsOf(row, 1), PairsOf(row, 0)); }));
 	functions.Replace(Each("-", {hstore, hstore}, hstore, [](const Row &row) {
 		auto gone = PairsOf(row, 1);
 		return Kept(PairsOf(row, 0), [&](auto &key, auto &value) { return !gone.Member(key) || !(*gone.Member(key) == value); });

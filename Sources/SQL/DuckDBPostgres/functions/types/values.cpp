@@ -421,7 +421,15 @@ static std::optional<string> GatheredPairs(const vector<LogicalType> &types, con
 static std::optional<string> Joined(const vector<LogicalType> &types, const vector<Values> &values, idx_t row) {
 	string result;
 	for (idx_t i = 0; i < values.size(); i++) {
-		result += WrittenText(types[i], values[i], row).value_or("");
+		// Texts and integers are most of what is joined, and arrive as they are written.
+		auto id = types[i].id();
+		auto &given = values[i].unified;
+		if (types[i].AuxInfo() ||
+		    (id != LogicalTypeId::VARCHAR && id != LogicalTypeId::INTEGER && id != LogicalTypeId::BIGINT)) {
+			result += WrittenText(types[i], values[i], row).value_or("");
+		} else if (auto place = given.sel->get_index(row); given.validity.RowIsValid(place)) {
+			result += View(UnifiedVectorFormat::GetData<string_t>(given)[place]);
+		}
 	}
 	return result;
 }

@@ -1,0 +1,65 @@
+#include "json_text.hpp"
+
+namespace lbx {
+
+bool JsonContainment::Contains(std::string_view document, const Json &wanted) {
+	idx_t at = 0;
+	SkipBlanks(document, at);
+	parts.clear();
+	// An array contains its scalars, but only at the top.
+	if (document.substr(at, 1) == "[" && wanted.kind < Json::ARRAY) {
+		ForEachPart(document, [&](std::string_view part) { parts.push_back(part); });
+		return HasElement(0, wanted);
+	}
+	return Covers(wanted.kind < Json::ARRAY ? TakeValue(document, at) : document.substr(at), wanted);
+}
+
+bool JsonContainment::Covers(std::string_view value, const Json &wanted) {
+	auto opening = value.empty() ? '\0' : value[0];
+	switch (wanted.kind) {
+	case Json::NONE:
+		return opening == 'n';
+	case Json::FALSE_:
+		return opening == 'f';
+	case Json::TRUE_:
+		return opening == 't';
+	case Json::NUMBER:
+		return AreEqualNumbers(value, wanted.text);
+	case Json::STRING:
+		return opening == '"' && IsStringOf(value, wanted.text);
+	default:
+		break;
+	}
+	bool is_array = wanted.kind == Json::ARRAY;
+	if (opening != (is_array ? '[' : '{')) {
+		return false;
+	}
+	auto first = parts.size();
+	ForEachPart(value, [&](std::string_view part) { parts.push_back(part); });
+	bool has_all = true;
+	for (idx_t i = 0; i < wanted.items.size() && has_all; i++) {
+		has_all = is_array ? HasElement(first, wanted.items[i]) : HasMember(first, wanted.keys[i], wanted.items[i]);
+	}
+	parts.resize(first);
+	return has_all;
+}
+
+bool JsonContainment::HasElement(idx_t first, const Json &wanted) {
+	for (auto place = first; place < parts.size(); place++) {
+		if (Covers(parts[place], wanted)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+bool JsonContainment::HasMember(idx_t first, const string &key, const Json &wanted) {
+	for (auto place = first; place + 1 < parts.size(); place += 2) {
+		if (IsStringOf(parts[place], key)) {
+			return Covers(parts[place + 1], wanted);
+		}
+	}
+	return false;
+}
+
+} // namespace lbx
