@@ -1,6 +1,7 @@
 #include "json_text.hpp"
 
 #include <algorithm>
+#include <forward_list>
 
 namespace lbx {
 
@@ -17,13 +18,38 @@ LogicalType JsonbType() {
 namespace {
 
 string PlainNumber(const string &text);
-bool IsBefore(const string &a, const string &b);
+bool IsBefore(std::string_view a, std::string_view b);
 void AppendQuoted(string &result, const string &text);
 
 // Whether a string has this byte as it is.
 bool NeedsNoEscape(char letter) {
 	return static_cast<unsigned char>(letter) >= 0x20 && letter != '"' && letter != '\\';
 }
+
+// A text that grows by a few bytes at a time, without the call into the library that std::string makes for each step.
+class GrowingText {
+public:
+	explicit GrowingText(idx_t expected) : bytes(expected, 0) {}
+
+	idx_t Size() const { return size; }
+	void operator+=(std::string_view more) {
+		if (size + more.size() > bytes.size()) {
+			bytes.resize(size + more.size() + size / 8 + 64);
+		}
+		memcpy(bytes.data() + size, more.data(), more.size());
+		size += more.size();
+	}
+	// Removes the end, and returns it.
+	string CutFrom(idx_t begin) { return bytes.substr(begin, std::exchange(size, begin) - begin); }
+	string Finish() {
+		bytes.resize(size);
+		return std::move(bytes);
+	}
+
+private:
+	string bytes;
+	idx_t size = 0;
+};
 
 class Parser {
 public:
@@ -41,11 +67,10 @@ public:
 
 	// Without a tree, which would take many times the memory of the text.
 	string Canonical() {
-		string out;
-		out.reserve(text.size());
+		GrowingText out(text.size() + 32);
 		Write(out, 0);
 		RequireEnd();
-		return out;
+		return out.Finish();
 	}
 
 private:
@@ -107,76 +132,101 @@ private:
 		return names_fields && key.empty() ? "f" + std::to_string(place + 1) : key;
 	}
 
-	void Write(string &out, idx_t depth) {
+	void Write(GrowingText &out, idx_t depth) {
 		Json::RequireDepth(depth);
 		if (Take('{')) {
 			WriteObject(out, depth);
 		} else if (Take('[')) {
-			out += '[';
-			auto separator = "";
+			out += "[";
+			auto start = out.Size();
 			Items(']', [&] {
-				out += std::exchange(separator, ", ");
+				if (out.Size() > start) {
+					out += ", ";
+				}
 				Write(out, depth + 1);
 			});
-			out += ']';
-		} else if (!CopyPlainString(out)) {
+			out += "]";
+		} else if (auto plain = TakePlainString(); !plain.empty()) {
+			out += plain;
+		} else {
 			auto scalar = Value(depth);
 			out += scalar.kind == Json::NUMBER ? PlainNumber(scalar.text) : scalar.ToText();
 		}
-		RequireAtMost(out.size(), CANONICAL_BYTES_MAX, "bytes");
+		RequireAtMost(out.Size(), CANONICAL_BYTES_MAX, "bytes");
 	}
 
 	// The end of the bytes from `from` on that need no escape.
 	idx_t PlainEnd(idx_t from) const {
-		return std::find_if_not(text.begin() + from, text.end(), NeedsNoEscape) - text.begin();
+		while (from < text.size() && NeedsNoEscape(text[from])) {
+			from++;
+		}
+		return from;
 	}
 
-	// A string without escapes is canonical as it stands.
-	bool CopyPlainString(string &out) {
+	// A string without escapes, which is canonical as it stands, with its quotes. Empty if something else comes next.
+	std::string_view TakePlainString() {
 		auto end = at < text.size() && text[at] == '"' ? PlainEnd(at + 1) : text.size();
 		if (end == text.size() || text[end] != '"') {
-			return false;
+			return {};
 		}
-		out += text.substr(at, end + 1 - at);
-		at = end + 1;
-		return true;
+		auto begin = std::exchange(at, end + 1);
+		return text.substr(begin, at - begin);
+	}
+
+	// Writes a key and its colon. Returns the key, which lies in the text, or in `decoded` if it differs from that.
+	std::string_view WriteKey(GrowingText &out, idx_t place, std::forward_list<string> &decoded) {
+		SkipBlanks();
+		auto begin = at;
+		auto plain = TakePlainString();
+		if (plain.size() > 2 && Take(':')) {
+			out += plain;
+			out += ": ";
+			return plain.substr(1, plain.size() - 2);
+		}
+		at = begin;
+		decoded.push_front(Key(place));
+		out += Json::String(decoded.front()).ToText() + ": ";
+		return decoded.front();
 	}
 
 	// Members are written as they come, and moved afterwards if their keys are out of order.
-	void WriteObject(string &out, idx_t depth) {
+	void WriteObject(GrowingText &out, idx_t depth) {
 		struct Member {
-			string key;
+			std::string_view key;
 			uint32_t begin, end;
 		};
-		vector<Member> members;
+		std::vector<Member> members;
 		members.reserve(8);
-		out += '{';
-		auto start = out.size();
+		std::forward_list<string> decoded;
+		out += "{";
+		auto start = out.Size();
+		auto separate = [&] {
+			if (out.Size() > start) {
+				out += ", ";
+			}
+		};
 		bool is_sorted = true;
 		Items('}', [&] {
-			auto key = Key(members.size());
+			separate();
+			uint32_t begin = out.Size() - start;
+			auto key = WriteKey(out, members.size(), decoded);
 			is_sorted = is_sorted && (members.empty() || IsBefore(members.back().key, key));
-			out += members.empty() ? "" : ", ";
-			uint32_t begin = out.size() - start;
-			AppendQuoted(out, key);
-			out += ": ";
 			Write(out, depth + 1);
-			members.push_back({std::move(key), begin, static_cast<uint32_t>(out.size() - start)});
+			members.push_back({key, begin, static_cast<uint32_t>(out.Size() - start)});
 			RequireAtMost(members.size(), VALUES_MAX, "keys in one object");
 		});
 		if (!is_sorted) {
 			std::sort(members.begin(), members.end(),
 			          [](auto &a, auto &b) { return a.key == b.key ? a.begin < b.begin : IsBefore(a.key, b.key); });
-			auto written = out.substr(start);
-			out.resize(start);
+			auto written = out.CutFrom(start);
 			for (idx_t i = 0; i < members.size(); i++) {
 				if (i + 1 == members.size() || members[i + 1].key != members[i].key) {
-					out += out.size() == start ? "" : ", ";
-					out.append(written, members[i].begin, members[i].end - members[i].begin);
+					separate();
+					out += std::string_view(written).substr(members[i].begin, members[i].end - members[i].begin);
 				}
 			}
 		}
-		out += '}';
+		out += "}";
 	}
 
 	[[noreturn]] void Invalid() {
@@ -383,7 +433,7 @@ string PlainNumber(const string &text) {
 	return (is_negative && !is_zero ? "-" : "") + digits.substr(first, whole - first) + (fraction > 0 ? "." + digits.substr(whole) : "");
 }
 
-bool IsBefore(const string &a, const string &b) {
+bool IsBefore(std::string_view a, std::string_view b) {
 	return a.size() != b.size() ? a.size() < b.size() : a < b;
 }
 
