@@ -61,8 +61,10 @@ private:
 
 // Copies bytes for a result. Short ones need no call into the library.
 inline string_t KeepBytes(Vector &result, std::string_view bytes) {
-	string_t value(bytes.data(), duckdb::NumericCast<uint32_t>(bytes.size()));
-	return value.IsInlined() ? value : duckdb::StringVector::AddStringOrBlob(result, value);
+	if (bytes.size() <= string_t::INLINE_LENGTH) {
+		return string_t(bytes.data(), uint32_t(bytes.size()));
+	}
+	return duckdb::StringVector::AddStringOrBlob(result, bytes.data(), bytes.size());
 }
 
 template <class T>

@@ -56,8 +56,9 @@ string FittedBits(string digits, const Row &row) {
 string BitsOfText(const Row &row) {
 	auto text = row.Text(0);
 	idx_t width = std::max(row.Get<int32_t>(1), 0);
+	auto is_hexadecimal = [](char digit) { return (uint8_t(digit - '0') < 10) | (uint8_t((digit | 0x20) - 'a') < 6); };
 	if (width == 0 || width % 8 != 0 || text.size() <= width / 4 || text[0] != 'x' ||
-	    !std::all_of(text.begin() + 1, text.end(), StringUtil::CharacterIsHex)) {
+	    idx_t(std::count_if(text.begin(), text.end(), is_hexadecimal)) != text.size() - 1) {
 		return FittedBits(DigitsOfText(text), row);
 	}
 	auto value = [](char digit) { return (digit & 15) + (digit >> 6) * 9; };

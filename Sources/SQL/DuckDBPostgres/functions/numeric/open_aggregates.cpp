@@ -52,14 +52,6 @@ struct Gathered {
 		}
 	}
 
-	void Add(const string_t &text) {
-		if (SmallNumeric value; value.Read(View(text))) {
-			sum.Add(value);
-		} else {
-			AddLarge(Stored(text));
-		}
-	}
-
 	bool IsFinite() const { return nothing + above + below == 0; }
 	OpenNumeric Sum() const {
 		if (IsFinite()) {
@@ -113,24 +105,55 @@ struct OfNumbers {
 	}
 };
 
+// Most sums fit here, and their groups need no memory of their own. The engine places states at multiples of eight
+// bytes.
+struct __attribute__((packed, aligned(8))) RunningSum {
+	Wide digits;
+	int64_t count;
+	// What did not fit.
+	Gathered *group;
+	int scale;
+};
+
 template <bool IS_MEAN>
 struct SumOfNumbers : public OfNumbers {
+	template <class STATE>
+	static void Initialize(STATE &state) {
+		state = {};
+	}
+	static void Add(RunningSum &state, const SmallNumeric &value) {
+		if (SmallNumeric sum{state.digits, state.scale}; TryAdd(sum, value)) {
+			state.digits = sum.digits;
+			state.scale = sum.scale;
+		} else {
+			GroupOf(state).sum.Add(value);
+		}
+	}
 	template <class INPUT, class STATE, class OP>
 	static void Operation(STATE &state, const INPUT &input, AggregateUnaryInput &) {
-		auto &group = GroupOf(state);
-		group.count++;
-		group.Add(input);
+		state.count++;
+		if (SmallNumeric value; value.Read(View(input))) {
+			Add(state, value);
+		} else {
+			GroupOf(state).AddLarge(Stored(input));
+		}
+	}
+	template <class STATE, class OP>
+	static void Combine(const STATE &source, STATE &target, AggregateInputData &data) {
+		target.count += source.count;
+		Add(target, {source.digits, source.scale});
+		OfNumbers::Combine<STATE, OP>(source, target, data);
 	}
 	template <class T, class STATE>
 	static void Finalize(STATE &state, T &target, AggregateFinalizeData &data) {
-		if (!state.group) {
-			return data.ReturnNull();
-		}
-		auto &group = *state.group;
-		if (group.IsFinite() && !group.sum.large) {
-			target = IS_MEAN ? KeepMean(data.result, group.sum.small, group.count) : Keep(data.result, group.sum.small);
+		SmallNumeric small{state.digits, state.scale};
+		if (state.count == 0) {
+			data.ReturnNull();
+		} else if (!state.group) {
+			target = IS_MEAN ? KeepMean(data.result, small, state.count) : Keep(data.result, small);
 		} else {
-			target = Keep(data.result, IS_MEAN ? group.Sum() / OpenNumeric::Whole(group.count) : group.Sum());
+			auto sum = state.group->Sum() + OpenOf(small.digits, small.scale);
+			target = Keep(data.result, IS_MEAN ? sum / OpenNumeric::Whole(state.count) : sum);
 		}
 	}
 };
@@ -204,10 +227,10 @@ struct ExtremeOfNumbers : public OfNumbers {
 	}
 };
 
-template <class OP>
+template <class OP, class STATE = GroupState>
 void AddAggregate(Functions &functions, const char *name) {
 	auto open = OpenType();
-	auto function = AggregateFunction::UnaryAggregateDestructor<GroupState, string_t, string_t, OP>(open, open);
+	auto function = AggregateFunction::UnaryAggregateDestructor<STATE, string_t, string_t, OP>(open, open);
 	function.name = name;
 	function.SetOrderDependent(AggregateOrderDependent::NOT_ORDER_DEPENDENT);
 	function.SetBindCallback(BindOverScales);
@@ -217,8 +240,8 @@ void AddAggregate(Functions &functions, const char *name) {
 } // namespace
 
 void AddOpenAggregates(Functions &functions) {
-	AddAggregate<SumOfNumbers<false>>(functions, "sum");
-	AddAggregate<SumOfNumbers<true>>(functions, "avg");
+	AddAggregate<SumOfNumbers<false>, RunningSum>(functions, "sum");
+	AddAggregate<SumOfNumbers<true>, RunningSum>(functions, "avg");
 	AddAggregate<ExtremeOfNumbers<false>>(functions, "min");
 	AddAggregate<ExtremeOfNumbers<true>>(functions, "max");
 	for (auto name : {"stddev", "stddev_samp"}) {

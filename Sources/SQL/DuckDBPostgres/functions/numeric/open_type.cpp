@@ -15,9 +15,18 @@ bool IsOpen(const LogicalType &type) {
 
 // 1. Small numbers
 
-// So many digits always fit into 64 bits.
-static constexpr int DIGITS_A_WORD = 19;
+// Times a byte, that byte in all eight places of a word.
+static constexpr uint64_t EACH_BYTE = 0x0101010101010101;
 
+// One to eight characters, the first in the lowest byte, with zeros in front of them.
+static uint64_t LoadDigits(const char *text, size_t count) {
+	auto at = [&](size_t place) { return const_data_ptr_cast(text + place); };
+	uint64_t word = count >= 4 ? Load<uint32_t>(at(0)) | uint64_t(Load<uint32_t>(at(count - 4))) << 8 * (count - 4)
+	                           : *at(0) | *at(count / 2) << 8 * (count / 2) | *at(count - 1) << 8 * (count - 1);
+	return word << 8 * (8 - count) | ('0' * EACH_BYTE >> 8) >> 8 * (count - 1);
+}
+
+// Eight characters at a time: the lengths of a column's values vary, so a loop over each would be mispredicted.
 bool SmallNumeric::Read(std::string_view text) {
 	bool is_negative = !text.empty() && text[0] == '-';
 	text.remove_prefix(is_negative);
@@ -25,27 +34,35 @@ bool SmallNumeric::Read(std::string_view text) {
 		return false;
 	}
 	UnsignedWide value = 0;
-	auto point = text.size();
-	for (size_t at = 0; at < text.size();) {
-		uint64_t part = 0;
-		auto begin = at, end = std::min<size_t>(text.size(), at + DIGITS_A_WORD);
-		for (; at < end; at++) {
-			if (uint8_t digit = text[at] - '0'; digit <= 9) {
-				part = part * 10 + digit;
-			} else if (text[at] == '.' && point == text.size()) {
-				point = at;
-			} else {
-				return false;
-			}
+	int places = -1;
+	for (size_t at = 0; at < text.size(); at += 8) {
+		auto count = std::min<size_t>(8, text.size() - at);
+		auto word = LoadDigits(text.data() + at, count);
+		int behind = int(text.size() - at - count);
+		// The first point is taken out, and the digits before it move up.
+		auto others = word ^ '.' * EACH_BYTE;
+		if (auto points = (others - EACH_BYTE) & ~others & 0x80 * EACH_BYTE; points != 0 && places < 0) {
+			int point = __builtin_ctzll(points) / 8;
+			auto before = (uint64_t(1) << 8 * point) - 1;
+			word = (word & before) << 8 | '0' | (word & ~before << 8);
+			places = behind + 7 - point;
+			count--;
 		}
-		UnsignedWide unit = PowerOfTen(int(end - begin) - (point >= begin && point < end));
-		if (begin == 0) {
-			value = part;
-		} else if (__builtin_mul_overflow(value, unit, &value) || __builtin_add_overflow(value, part, &value)) {
+		word ^= '0' * EACH_BYTE;
+		if (((word + (0x80 - 10) * EACH_BYTE) | word) & 0x80 * EACH_BYTE) {
+			return false;
+		}
+		word = (word * 10 + (word >> 8)) & 0x00FF00FF00FF00FF;
+		word = (word * 100 + (word >> 16)) & 0x0000FFFF0000FFFF;
+		word = (word * 10000 + (word >> 32)) & 0xFFFFFFFF;
+		auto unit = uint64_t(PowerOfTen(int(count)));
+		if (at < 32) {
+			value = value * unit + word;
+		} else if (__builtin_mul_overflow(value, unit, &value) || __builtin_add_overflow(value, word, &value)) {
 			return false;
 		}
 	}
-	scale = point < text.size() ? int(text.size() - point - 1) : 0;
+	scale = std::max(places, 0);
 	digits = is_negative ? 0 - value : value;
 	return Wide(value) >= 0 && scale <= DIGITS;
 }
@@ -81,6 +98,8 @@ static char *WriteBackwards(uint64_t word, char *end) {
 }
 
 idx_t SmallNumeric::Write(char *buffer) const {
+	// So many always fit into 64 bits.
+	static constexpr int DIGITS_A_WORD = 19;
 	char plain[48];
 	memset(plain, '0', sizeof(plain));
 	auto end = std::end(plain), point = end - scale, first = end;

@@ -60,7 +60,7 @@ public:
 	NumericWriter(duckdb::CastParameters &parameters, Vector &result);
 
 	string_t operator()(const OpenNumeric &number) const { return Keep(result, number); }
-	string_t operator()(const SmallNumeric &number) const {
+	[[gnu::always_inline]] string_t operator()(SmallNumeric number) const {
 		if (!packs || number.scale > SmallNumeric::DIGITS) {
 			return Keep(result, number);
 		}

@@ -12,6 +12,9 @@ inline UnsignedWide Magnitude(Wide value) {
 }
 
 inline UnsignedWide DivideMagnitudes(UnsignedWide value, UnsignedWide divisor) {
+	if ((value | divisor) >> 32 == 0) {
+		return uint32_t(value) / uint32_t(divisor);
+	}
 	return (value | divisor) >> 64 == 0 ? uint64_t(value) / uint64_t(divisor) : value / divisor;
 }
 
