@@ -1,4 +1,3 @@
-internal import Base
 internal import Glibc
 
 /// The proxies and certificate authorities that environment variables name, read as curl reads them.
@@ -18,23 +17,15 @@ package struct HTTPEnvironment: Sendable {
         [variables[name], variables[name.uppercased()]].compactMap(\.self).first { !$0.isEmpty }
     }
 
-    /// `fields` sign in to the proxy.
-    func proxy(for target: HTTPService) throws(LeibrixError) -> (service: HTTPService, fields: [String])? {
+    /// The proxy's address, which may have a login.
+    func proxy(for target: HTTPService) -> String? {
         let exempt = (value("no_proxy") ?? "").lowercased().split { $0 == "," || $0 == " " }
         let host = "." + target.host.lowercased()
         guard let address = value(target.isSecure ? "https_proxy" : "http_proxy") ?? value("all_proxy"),
             !exempt.contains(where: { $0 == "*" || host.hasSuffix("." + $0.drop { $0 == "." }) }),
             !exempt.contains(where: { Self.isInRange(target.host, $0) })
         else { return nil }
-        let rest = address.hasPrefix("http://") ? address.dropFirst("http://".count) : address[...]
-        guard rest.firstRange(of: "://") == nil else {
-            throw LeibrixError(
-                .notSupported, "the proxy for \(target.host) is not an http:// proxy",
-                hint: "Name one that is, or add the host to NO_PROXY.")
-        }
-        guard let at = rest.lastIndex(of: "@") else { return (try HTTPService("http://" + rest), []) }
-        let login = Base64.encode(Self.unescaped(rest[..<at]))
-        return (try HTTPService("http://" + rest[at...].dropFirst()), ["Proxy-Authorization: Basic " + login])
+        return address
     }
 
     /// Whether the host is an address in a range such as 10.0.0.0/8.
@@ -50,13 +41,5 @@ package struct HTTPEnvironment: Sendable {
         let isVersion6 = text.contains(":")
         var bytes = [UInt8](repeating: 0, count: isVersion6 ? 16 : 4)
         return unsafe inet_pton(isVersion6 ? AF_INET6 : AF_INET, text, &bytes) == 1 ? bytes : nil
-    }
-
-    private static func unescaped(_ text: Substring) -> [UInt8] {
-        let pieces = text.split(separator: "%", omittingEmptySubsequences: false)
-        return pieces.dropFirst().reduce(into: Array(pieces[0].utf8)) { bytes, piece in
-            let byte = UInt8(piece.prefix(2), radix: 16)
-            bytes += [byte ?? UInt8(ascii: "%")] + piece.dropFirst(byte == nil ? 0 : 2).utf8
-        }
     }
 }

@@ -1,17 +1,15 @@
 package import Base
-internal import Reactor
 
-/// A server at an http:// or https:// address, for occasional requests. Each request has its own connection.
+/// A server at an http:// or https:// address, reached through libcurl.
 package struct HTTPService: Sendable {
     package struct Response: Sendable {
         package let status: Int
         package let body: [UInt8]
         /// Where a redirect leads.
         package let location: String?
+        /// A kept connection broke, so the server may have had the request twice.
+        package let mayHaveRepeated: Bool
     }
-
-    private static let connectMS = 5_000
-    private static let readMS = 30_000
 
     package let host: String
     package let port: Int
@@ -55,31 +53,18 @@ package struct HTTPService: Sendable {
         return (response.status, response.body)
     }
 
-    /// The same, through the environment's proxy and with its certificate authorities.
+    /// The same, through the environment's proxy and with its certificate authorities. Without `connections` the
+    /// request has a connection of its own.
     package func response(
-        _ method: String, _ path: String, fields: [String], body: [UInt8], _ environment: HTTPEnvironment
+        _ method: String, _ path: String, fields: [String], body: [UInt8], _ environment: HTTPEnvironment,
+        connections: HTTPConnections? = nil
     ) throws(LeibrixError) -> Response {
-        let tls = isSecure ? try TLSClientContext(roots: environment.roots) : nil
-        let proxy = try environment.proxy(for: self)
-        var (target, fields) = (basePath + path, ["Host: " + hostField, "Connection: close"] + fields)
-        do throws(HTTPFailure) {
-            let socket = try HTTPSocket(
-                host: proxy?.service.host ?? host, port: proxy?.service.port ?? port, tls: proxy == nil ? tls : nil,
-                timeoutMS: Self.connectMS, readTimeoutMS: Self.readMS)
-            if let proxy, let tls {
-                try socket.send("CONNECT", authority, fields: ["Host: " + authority] + proxy.fields)
-                let status = try socket.head().status
-                guard status == 200 else { throw .unreachable("the proxy answered \(status) for \(authority)") }
-                try socket.startTLS(host: host, tls)
-            } else if let proxy {
-                (target, fields) = (origin + target, fields + proxy.fields)
-            }
-            try socket.send(method, target, fields: fields, bytes: body)
-            let head = try socket.head()
-            return Response(status: head.status, body: try socket.lastBody(head), location: head.location)
-        } catch {
-            throw LeibrixError(.sourceUnavailable, error.reason, hint: "Check the address, and that the server runs.")
-        }
+        let handle = if let kept = connections?.take() { kept } else { try CurlHandle() }
+        let response = try handle.perform(
+            method, origin + basePath + path, fields: ["Host: " + hostField] + fields, body: body,
+            proxy: environment.proxy(for: self), roots: environment.roots)
+        connections?.keep(handle)
+        return response
     }
 
     /// Percent-encodes all but RFC 3986's unreserved characters and those of `keeping`.

@@ -29,7 +29,6 @@ public final class HTTPSocket: @unchecked Sendable {
     private var tls: TLSClient?
     private var input: [UInt8] = []
     private var position = 0
-    private var isClosedByPeer = false
 
     /// `timeoutMS` bounds connecting, and each wait for bytes; 0 waits for ever for bytes.
     public init(host name: String, port: Int, tls context: TLSClientContext?, timeoutMS: Int, readTimeoutMS: Int) throws(HTTPFailure) {
@@ -64,8 +63,7 @@ public final class HTTPSocket: @unchecked Sendable {
         set(SO_RCVTIMEO, readTimeoutMS)
     }
 
-    /// Also after a proxy has opened a tunnel.
-    func startTLS(host name: String, _ context: TLSClientContext) throws(HTTPFailure) {
+    private func startTLS(host name: String, _ context: TLSClientContext) throws(HTTPFailure) {
         do throws(LeibrixError) { tls = try TLSClient(descriptor: descriptor, host: name, context: context) } catch {
             throw .unreachable(error.message)
         }
@@ -135,8 +133,6 @@ public final class HTTPSocket: @unchecked Sendable {
         public var length: Int?
         public var closes = false
         public var retryAfterSeconds: Int?
-        var statesLength = false
-        var location: String?
     }
 
     public func head() throws(HTTPFailure) -> Head {
@@ -150,8 +146,7 @@ public final class HTTPSocket: @unchecked Sendable {
             guard parts.count == 2 else { continue }
             let value = parts[1].drop { $0 == " " }
             switch parts[0].lowercased() {
-            case "content-length": (head.length, head.statesLength) = (Int(value) ?? 0, true)
-            case "location": head.location = String(value)
+            case "content-length": head.length = Int(value) ?? 0
             case "retry-after": head.retryAfterSeconds = Int(value)
             case "transfer-encoding" where value.lowercased() == "chunked": head.length = nil
             case "connection" where value.lowercased() == "close": head.closes = true
@@ -168,18 +163,6 @@ public final class HTTPSocket: @unchecked Sendable {
             guard all.count <= Self.bodyMax else { throw .lost("\(host) sent more than \(Self.bodyMax) bytes") }
         }
         return all
-    }
-
-    /// For a request that asked to close the connection: a body that states no length ends with it.
-    func lastBody(_ head: Head) throws(HTTPFailure) -> [UInt8] {
-        guard head.length != nil, !head.statesLength, ![204, 304].contains(head.status) else { return try body(head) }
-        while input.count - position <= Self.bodyMax {
-            do throws(HTTPFailure) { try receive() } catch {
-                guard isClosedByPeer else { throw error }
-                break
-            }
-        }
-        return try take(input.count - position)
     }
 
     /// The next chunk; nil after the last.
@@ -239,7 +222,6 @@ public final class HTTPSocket: @unchecked Sendable {
                 count = unsafe space.withUnsafeMutableBytes { unsafe Glibc.recv(descriptor, $0.baseAddress, $0.count, 0) }
             }
             if count < 0 && errno == EINTR { continue }
-            isClosedByPeer = count == 0
             guard count > 0 else { throw .lost(count == 0 ? "\(host) closed the connection" : "\(host): \(Self.lastError())") }
             input += space[..<count]
             return

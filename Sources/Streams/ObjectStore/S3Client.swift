@@ -4,7 +4,7 @@ package import Base
 package import Catalog
 internal import Columnar
 internal import Connectors
-internal import HTTPClient
+package import HTTPClient
 
 package struct S3Client: Sendable {
     private enum Style: String, CaseIterable { case path, vhost }
@@ -14,6 +14,10 @@ package struct S3Client: Sendable {
     private let signer: AWSSigner
     private let endpoint: HTTPService
     private let style: Style
+    /// Clients that are made anew for rotated keys can share these.
+    package var connections = HTTPConnections()
+    /// No proxy unless one is given: behind it a tenant's addresses could not be checked.
+    package var environment = HTTPEnvironment([])
 
     /// nil without a key. The machine's own credentials are never used: they are not the tenant's.
     package init?(_ options: inout OptionReader) throws(LeibrixError) {
@@ -38,11 +42,38 @@ package struct S3Client: Sendable {
             "CREATE OR REPLACE SECRET (TYPE s3, USE_SSL \(endpoint.isSecure), \(texts.map { "\($0) \(sqlString($1))" }.joined(separator: ", ")))"
     }
 
-    /// The response's body; nil for one of the `expected` statuses.
+    /// The response's body; nil for one of the `expected` statuses. Transient failures are retried. Blocks.
     package func request(
         _ method: String, _ location: String, query: [String: String] = [:], fields: [String] = [],
         body: [UInt8] = [], expected: [Int]
     ) throws(LeibrixError) -> [UInt8]? {
+        var (retries, mayHaveHappened) = (S3Retries(), false)
+        while true {
+            let response: HTTPService.Response
+            do throws(LeibrixError) { response = try attempt(method, location, query, fields, body) } catch {
+                guard error.code == .sourceUnavailable, retries.pause() else { throw error }
+                mayHaveHappened = true
+                continue
+            }
+            if response.status == 200 { return response.body }
+            mayHaveHappened = mayHaveHappened || response.mayHaveRepeated || response.status >= 500
+            let code =
+                String(decoding: response.body, as: UTF8.self).enclosed(by: "<Code>", andLast: "</Code>")?.inside ?? ""
+            if S3Retries.isTransient(status: response.status, code: code), retries.pause() { continue }
+            guard expected.contains(response.status) else {
+                throw LeibrixError(
+                    .sourceUnavailable, "\(method) \(location): status \(response.status) \(code)",
+                    hint: Self.hint(method, status: response.status))
+            }
+            // The object that is in the way of a conditional write may be its own earlier attempt's.
+            guard method == "PUT", mayHaveHappened else { return nil }
+            return try request("GET", location, expected: []) == body ? [] : nil
+        }
+    }
+
+    private func attempt(
+        _ method: String, _ location: String, _ query: [String: String], _ fields: [String], _ body: [UInt8]
+    ) throws(LeibrixError) -> HTTPService.Response {
         let query = AWSSigner.query(query)
         var (service, path) = (endpoint, HTTPService.escaped(String(location.dropFirst("s3:/".count)), keeping: "/"))
         if style == .vhost {
@@ -50,17 +81,16 @@ package struct S3Client: Sendable {
             service = try HTTPService("\(endpoint.isSecure ? "https" : "http")://\(bucket).\(endpoint.authority)")
             path.removeFirst(bucket.count + 1)
         }
-        let response = try service.request(
+        return try service.response(
             method, query.isEmpty ? path : path + "?" + query,
             fields: fields + signer.fields(method, host: service.hostField, path: path, query: query, body: body),
-            body: body)
-        if response.status == 200 { return response.body }
-        if expected.contains(response.status) { return nil }
-        let code =
-            String(decoding: response.body, as: UTF8.self).enclosed(by: "<Code>", andLast: "</Code>")?.inside ?? ""
-        throw LeibrixError(
-            .sourceUnavailable, "\(method) \(location): status \(response.status) \(code)",
-            hint: "Check the bucket, the region and the keys.")
+            body: body, environment, connections: connections)
+    }
+
+    private static func hint(_ method: String, status: Int) -> String {
+        if status == 429 || status >= 500 { return "The store is busy or failing: try again later." }
+        guard status == 403, method == "GET" else { return "Check the bucket, the region and the keys." }
+        return "Check the keys. They also need s3:ListBucket, without which a missing object is answered with 403."
     }
 
     /// The names below s3://bucket/folder. Neither they nor the folder may have characters that XML escapes.

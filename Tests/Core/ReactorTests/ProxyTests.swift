@@ -12,6 +12,6 @@ struct ProxyTests {
             "HTTP_PROXY=http://proxy.example:3128", "NO_PROXY=10.0.0.0/8, 172.16.0.0/12,fd00::/8,.corp.example,1/99",
         ])
         let proxy = try environment.proxy(for: HTTPService("http://\(host):8181"))
-        #expect(proxy?.service.host == (usesProxy ? "proxy.example" : nil))
+        #expect(proxy == (usesProxy ? "http://proxy.example:3128" : nil))
     }
 }

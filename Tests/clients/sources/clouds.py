@@ -247,6 +247,14 @@ with cloud.Seaweed(f"{folder}/weed") as weed:
     pathlib.Path(folder, "credentials").write_text(
         "[team]\naws_access_key_id=second\naws_secret_access_key=second-secret\n")
     secure = cloud.RESTCatalog(tables, tls=tls)
+    os.environ["HTTPS_PROXY"] = f"https://{(proxy := cloud.Tunnel(secure, tls)).address}"
+    with Server(program, f"{folder}/proxied") as server:
+        @checked
+        def _():
+            """a REST catalog is reached through a proxy with an https:// address"""
+            name = catalog(server, type="iceberg", uri=secure.uri, **keys())
+            equal((len(rows(server, f"SHOW TABLES FROM {name}")), set(proxy.requests)), (2, {(secure.address, None)}))
+
     os.environ["HTTPS_PROXY"] = f"http://me:p%40ss@{(proxy := cloud.Tunnel(secure)).address}"
     with Up(program, f"{folder}/up", "s3://lake/wh", "--with", f"endpoint={store.uri}", "--refresh", "1h") as server:
         @checked

@@ -116,7 +116,7 @@ class Service:
                 self.end_headers()
                 self.wfile.write(b"" if self.command == "HEAD" else body)
 
-            do_HEAD = do_POST = do_DELETE = do_GET
+            do_HEAD = do_POST = do_PUT = do_DELETE = do_GET
 
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self.address = f"127.0.0.1:{server.server_port}"
@@ -134,7 +134,7 @@ class Request:
         self.body = handler.rfile.read(int(handler.headers.get("Content-Length", 0)))
         self.authorization = handler.headers.get("Authorization", "")
         self.key = self.authorization.partition("Credential=")[2].partition("/")[0]
-        self.time = time.monotonic()
+        self.time, self.client = time.monotonic(), handler.client_address
 
     def is_signed_for(self, service, region):
         """Whether botocore computes the same Signature Version 4."""
@@ -222,7 +222,7 @@ class RESTGateway(RESTCatalog):
 class Tunnel:
     """An HTTP proxy that opens tunnels to one service of the test, and records the requests for them."""
 
-    def __init__(self, service):
+    def __init__(self, service, tls=None):
         requests = self.requests = []
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -237,6 +237,8 @@ class Tunnel:
 
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self.address = f"127.0.0.1:{server.server_port}"
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, daemon=True).start()
 
 

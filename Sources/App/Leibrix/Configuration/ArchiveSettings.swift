@@ -61,8 +61,11 @@ struct ArchiveSettings: Sendable {
         let path = url.parts(between: "/").dropFirst().joined(separator: "/")
         if url.hasPrefix("file:") { return FolderBucket(root: "/" + path) }
         let (endpoint, region, file) = (endpoint, region, credentialsFile ?? "")
+        let connections = HTTPConnections()
         let client: @Sendable () throws(LeibrixError) -> S3Client = { () throws(LeibrixError) in
-            try S3Client.make("archive", endpoint: endpoint, region: region, credentialsFile: file)
+            var client = try S3Client.make("archive", endpoint: endpoint, region: region, credentialsFile: file)
+            client.connections = connections
+            return client
         }
         _ = try client()
         return S3Bucket("s3://" + path, client: client)

@@ -4,6 +4,7 @@ internal import Columnar
 internal import HTTPClient
 internal import ObjectStore
 internal import Platform
+internal import ProcessLink
 
 /// `checkpoint.*`: the object store that a single server copies its checkpoints to.
 public struct CheckpointSettings: Sendable, Hashable {
@@ -60,11 +61,15 @@ extension S3Client {
         (values["endpoint"], values["region"]) = (endpoint, region)
         var options = try OptionReader(
             values.map { SpecOption($0, .string($1)) }, subject: group, code: .configuration)
-        guard (2...3).contains(words.count), let client = try S3Client(&options) else {
+        guard (2...3).contains(words.count), var client = try S3Client(&options) else {
             throw LeibrixError(
                 .configuration, "\(group).credentials_file is malformed",
                 hint: "Write KEY:SECRET or KEY:SECRET:SESSION_TOKEN.")
         }
+        // A proxy would take a loopback address for its own machine.
+        let host = endpoint.flatMap { try? HTTPService(Place.isURL($0) ? $0 : "http://" + $0) }?.host ?? ""
+        let isLocal = ["localhost", "127.0.0.1", "::1"].contains(host)
+        client.environment = HTTPEnvironment((isLocal ? ["no_proxy=*"] : []) + ChildProcess.environment)
         return client
     }
 }
