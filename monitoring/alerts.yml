@@ -45,6 +45,53 @@ groups:
         annotations:
           summary: "Mirror {{ $labels.mirror }} of {{ $labels.tenant }} differs from its source, or cannot be verified"
           description: See verify_error in leibrix.mirrors. VERIFY MIRROR with REPAIR reloads what differs.
+      - alert: LeibrixArchiveFailing
+        expr: leibrix_archive_failing > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot upload to its archive, or follow it"
+          description: leibrix.archive has the reason.
+      - alert: LeibrixArchiveBehind
+        expr: leibrix_archive_lag_seconds > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The archive or follower of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind"
+          description: Later commits cannot be restored yet. See leibrix.archive.
+      - alert: LeibrixArchiveBacklogDropped
+        expr: leibrix_archive_dropped_bytes > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has given up commits that its archive lacks"
+          description: These times may not be restorable. Take a backup, and bring the bucket back.
+      - alert: LeibrixArchiveGap
+        expr: leibrix_archive_gaps > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The archive of {{ $labels.instance }} has times that cannot be restored"
+          description: leibrix verify URL prints them. A gap goes with archive.retain.
+      - alert: LeibrixArchiveDamaged
+        expr: |
+          leibrix_archive_damaged_objects > 0
+            unless leibrix_archive_damaged_objects == leibrix_archive_damaged_objects offset 1h
+        labels: { severity: critical }
+        annotations:
+          summary: "Objects in the archive of {{ $labels.instance }} were missing or damaged"
+          description: The newest state is uploaded again. Run leibrix verify URL, and look for an expiry rule.
+      - alert: LeibrixFenced
+        expr: leibrix_archive_fenced == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} takes no writes, since another server writes its archive"
+          description: Send its clients to that server, and stop this one.
+      - alert: LeibrixRestorePaused
+        expr: leibrix_archive_paused == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} was restored, and is still paused"
+          description: Its mirrors, sources, sinks, uploads and retain wait for leibrix resume.
       - alert: LeibrixTenantCrashed
         expr: increase(leibrix_tenant_crashes_total[15m]) > 0
         labels: { severity: warning }

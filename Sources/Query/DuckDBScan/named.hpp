@@ -1,5 +1,5 @@
-// What a statement asks for by name, which its user must be allowed to read: relations in its text and in the functions that it calls, but not those
-// behind a view. The binder's own lookups tell it, so no way to spell a name is missed.
+// What a statement asks for by name, which its user must be allowed to read: relations in its text and in the functions
+// that it calls, but not those behind a view. The binder's own lookups tell it, so no way to spell a name is missed.
 #pragma once
 #include "engine.hpp" // before any of DuckDB's headers
 
@@ -15,7 +15,8 @@ void MarkBehindView(duckdb::QueryNode &query, idx_t scope = 0);
 idx_t ScopeOf(const duckdb::EntryLookupInfo &lookup);
 idx_t ScopeOf(const duckdb::TableFunction &scan);
 bool IsBehindView(const duckdb::TableFunction &scan);
-void NoteLookup(ClientContext &context, const duckdb::EntryLookupInfo &lookup, const string &schema, const string &relation);
+void NoteLookup(ClientContext &context, const duckdb::EntryLookupInfo &lookup, const string &schema,
+                const string &relation);
 // Has a scan remember whether the lookup that found its relation was such a one. Right after that lookup.
 void MarkScan(duckdb::TableFunction &scan);
 // A column that a statement reads of a dataset, also behind a view; an empty one for the scan itself.

@@ -9,6 +9,12 @@ package struct ArchiveOptions: Sendable, Hashable {
 
     /// Between two signs of life of a writer, and between its checks that it still is the owner.
     var heartbeatMicros: Int64 { Int64(intervalMS) * 5_000 }
+    /// Between two looks at the definitions, and at the backlog.
+    var watchMS: Int { min(intervalMS, 1_000) }
+    /// Between two steps of `ArchiveScrub`.
+    var scrubMicros: Int64 { Int64(intervalMS) * 60_000 }
+    /// How long a promotion waits for the primary's first answer, which is due within a heartbeat.
+    var handoverMS: Int { min(5 * intervalMS, 30_000) + 3_000 }
     /// Between two looks of a follower.
     package var pollMS: Int { max(intervalMS / 4, 10) }
     /// A new base is due after so much log, or after so long with any.
@@ -30,6 +36,12 @@ enum ArchiveLimits {
     static let publishAttemptsMax = 5
     /// After a load that failed, a follower waits so many polls.
     static let reloadPausePolls = 20
+    /// How long a promotion waits for the last commits of a primary that has answered.
+    static let handoverMS = 15_000
+    /// Changes of definitions that wait for the bucket, each with its time. Further ones are merged.
+    static let pendingDefinitionsMax = 64
+    /// A change of definitions whose time is known less exactly leaves a gap.
+    static let definitionsPrecisionMicros: Int64 = 2_500_000
     /// A record may become durable so much later than its time.
     static let durabilityMicros: Int64 = 10_000_000
 }

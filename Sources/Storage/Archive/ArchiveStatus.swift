@@ -17,6 +17,12 @@ package final class ArchiveStatus: Sendable {
         package var failures = 0
         package var error: LeibrixError?
         var isFenced = false
+        /// When the last gap within the retention ended.
+        package var gapMicros: Int64?
+        /// Of the backlog, given up since the last upload.
+        package var droppedBytes = 0
+        /// Found missing or damaged in the archive by this process.
+        package var damagedObjects = 0
         package var lastCommitMicros: Int64?
     }
 
@@ -54,6 +60,11 @@ package final class ArchiveStatus: Sendable {
         Log.info("archive.recovered", subject)
     }
 
+    func noteDamage(_ object: String, count: Int = 1) {
+        update { $0.damagedObjects += count }
+        Log.error("archive.damaged", subject, .text("object", object), .number("objects", count))
+    }
+
     /// A worker's blank copy of a database uploads nothing.
     fileprivate var isShown: Bool { isFollower || !figures.isIdle }
 
@@ -66,7 +77,8 @@ package final class ArchiveStatus: Sendable {
             .string(now.isFenced ? "FENCED" : now.failures > 0 ? "FAILING" : working),
             .optional(now.timeline.map { Int64($0) }), .optional(now.entry.map { Int64($0) }),
             .optional(micros: now.completeMicros), .integer(Int64(lagMS)), .integer(Int64(now.backlogBytes)),
-            .integer(Int64(now.failures)), .optional(now.error?.message),
+            .integer(Int64(now.failures)), .optional(now.error?.message), .optional(micros: now.gapMicros),
+            .integer(Int64(now.droppedBytes)), .integer(Int64(now.damagedObjects)),
         ]
     }
 }
@@ -98,7 +110,8 @@ package final class ArchiveStatuses: Sendable {
             .init("tenant", .varchar), .init("database", .varchar), .init("role", .varchar), .init("state", .varchar),
             .init("timeline", .bigInt), .init("entry", .bigInt), .init("complete_at", .timestampTZ),
             .init("lag_ms", .bigInt), .init("backlog_bytes", .bigInt), .init("failures", .bigInt),
-            .init("error", .varchar),
+            .init("error", .varchar), .init("gap_at", .timestampTZ), .init("dropped_bytes", .bigInt),
+            .init("damaged_objects", .bigInt),
         ]
         return SystemTable(schema: "leibrix", name: "archive", columns: columns) { [self] () throws(LeibrixError) in
             guard isPaused else { return all.filter(\.isShown).map { $0.row(firstDatabase: firstDatabase) } }

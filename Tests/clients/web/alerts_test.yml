@@ -30,3 +30,23 @@ tests:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 30m
         exp_samples: [{ labels: '{instance="sick"}', value: 10 }]
+  - interval: 1m
+    input_series:
+      - { series: 'leibrix_archive_failing{instance="sick"}', values: 1x30 }
+      - { series: 'leibrix_archive_failing{instance="well"}', values: 0x28 1x2 }
+      - { series: 'leibrix_archive_lag_seconds{instance="sick"}', values: 600x30 }
+      - { series: 'leibrix_archive_lag_seconds{instance="well"}', values: 5x30 }
+      - { series: 'leibrix_archive_dropped_bytes{instance="sick"}', values: 9x30 }
+      - { series: 'leibrix_archive_dropped_bytes{instance="well"}', values: 0x30 }
+      - { series: 'leibrix_archive_gaps{instance="sick"}', values: 1x30 }
+      - { series: 'leibrix_archive_gaps{instance="well"}', values: 0x30 }
+      - { series: 'leibrix_archive_damaged_objects{instance="sick"}', values: 0x25 1x5 }
+      - { series: 'leibrix_archive_damaged_objects{instance="well"}', values: 0x30 }
+      - { series: 'leibrix_archive_fenced{instance="sick"}', values: 1x30 }
+      - { series: 'leibrix_archive_fenced{instance="well"}', values: 0x30 }
+      - { series: 'leibrix_archive_paused{instance="sick"}', values: 1x30 }
+      - { series: 'leibrix_archive_paused{instance="well"}', values: 0x25 1x5 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{ labels: '{instance="sick"}', value: 7 }]

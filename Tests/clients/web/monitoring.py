@@ -56,7 +56,9 @@ with Server(program, folder) as server, SmallCluster(program, folder) as cluster
         def _():
             """every metric that an alert names is scraped"""
             # Those of mirrors need a source: connectors/postgres.py checks them.
-            for name in re.findall(r"leibrix_(?!mirror_)\w+", pathlib.Path(root, "monitoring/alerts.yml").read_text()):
+            # Those of archives need a bucket: server/recovery.py and connectors/archive.py do.
+            alerts = pathlib.Path(root, "monitoring/alerts.yml").read_text()
+            for name in re.findall(r"leibrix_(?!mirror_|archive_)\w+", alerts):
                 eventually(lambda: has_data(name), 60)
 
 done()

@@ -15,6 +15,8 @@ extension SQLiteControlStore: ControlSource {
 
 extension WorkerStore: ControlSource {
     package func loadCurrent() throws(LeibrixError) -> ControlState { try loadFromCluster() }
+    /// Each worker's sessions refuse them.
+    package func refuseDefinitions(_ reason: LeibrixError) {}
 }
 
 final class Archiving: Sendable {
@@ -34,6 +36,7 @@ final class Archiving: Sendable {
     let settings: ArchiveSettings
     let directory: String
     let statuses = ArchiveStatuses()
+    private let ledger: UploadLedger
     private let control = Lock<ControlUploader?>(nil)
     private let keeper = Lock<ArchiveKeeper?>(nil)
     private let isPromoted = Lock(false)
@@ -41,11 +44,17 @@ final class Archiving: Sendable {
     /// A follower's copies of the archive's files.
     var cache: String { directory + "/follower" }
     var isFollower: Bool { if case .follow = mode { true } else { false } }
+    var isPaused: Bool { if case .paused = mode { true } else { false } }
+    /// See `Ownership.fence`.
+    var fence: LeibrixError? { if case .upload(_, let ownership) = mode { ownership.fence } else { nil } }
 
     /// nil for a process that has nothing to do with an archive. Before the control store is opened; throws for a
     /// directory that does not fit the settings.
-    init?(_ settings: ArchiveSettings, directory: String, cluster: WorkerStore? = nil) throws(LeibrixError) {
+    init?(_ settings: ArchiveSettings, directory: String, isOnWorker: Bool, cluster: WorkerStore? = nil)
+        throws(LeibrixError)
+    {
         (self.settings, self.directory) = (settings, directory)
+        ledger = UploadLedger(directory: directory, tracksPositions: !isOnWorker)
         let role = try Self.role(of: directory, settings)
         guard role != .paused else {
             mode = .paused
@@ -61,7 +70,7 @@ final class Archiving: Sendable {
         let given = cluster.map { Value.hexadecimal(Digest.sha256(Array("archive \($0.secret)".utf8)).prefix(16)) }
         let isFirst = !Files.exists(directory + "/archive-owner")
         if isFirst, url.hasPrefix("file:") { try Files.createDirectory(String(url.dropFirst("file://".count))) }
-        mode = .upload(bucket, Ownership(bucket, name: try OwnerName.of(directory, given: given)))
+        mode = .upload(bucket, Ownership(bucket, name: try OwnerName.of(directory, given: given), ledger: ledger))
     }
 
     private static func role(of directory: String, _ settings: ArchiveSettings) throws(LeibrixError) -> DirectoryRole? {
@@ -88,12 +97,13 @@ final class Archiving: Sendable {
 
     /// The store that the server is to use. Finishes a promotion. Blocks.
     func prepare(_ store: any ControlStore) throws(LeibrixError) -> any ControlStore {
+        try ledger.forgetVerdict()
         switch (mode, store as? SQLiteControlStore) {
         case (.follow(let bucket), let local?): return try follow(bucket, local)
         case (.upload(let bucket, let ownership), let local?) where try DirectoryRole.of(directory) == .promoting:
             try finishPromotion(bucket, ownership, local)
         case (.paused, _):
-            Log.warning("archive.paused", .text("hint", "leibrix resume starts mirrors, sources, sinks and uploads"))
+            Log.warning("archive.paused", .text("hint", RestoredDirectory.pauseNotice(directory)))
         default: break
         }
         try requireOwnArchive()
@@ -130,7 +140,8 @@ final class Archiving: Sendable {
 
     /// Once the process has its parts. `store` is nil in a tenant's process.
     func start(_ parts: ServerParts, store: (any ControlStore)?) {
-        if case .paused = mode { return }
+        if store != nil { publishGauges(parts) }
+        if isPaused { return }
         if case .upload(let bucket, let ownership) = mode, let source = store as? any ControlSource {
             let made = ControlUploader(
                 source, bucket, ownership, settings.options, statuses.add(nil, isFollower: false))
@@ -138,7 +149,6 @@ final class Archiving: Sendable {
         }
         let made = ArchiveKeeper(parts, self, follower: store as? FollowerStore)
         keeper.withLock { $0 = made }
-        if store != nil { publishGauges(parts) }
     }
 
     /// Before the databases close. Blocks.
@@ -149,12 +159,18 @@ final class Archiving: Sendable {
 
     // MARK: Promotion
 
-    /// Fences the primary. The next start makes the directory a primary's, so a crash at any point does no harm. Blocks.
+    /// Fences the primary, if the archive can be restored. The next start makes the directory a primary's, so a crash at any point does no harm. Blocks.
     func promote() throws(LeibrixError) {
         guard case .follow(let bucket) = mode else { return }
         try isPromoted.withLock { (isPromoted) throws(LeibrixError) in
             if isPromoted { return }
-            try ArchiveRestore(bucket).takeOver(as: Ownership(bucket, name: try OwnerName.of(directory)))
+            do throws(LeibrixError) { try ArchiveCheck(bucket).requireNewest(cache: cache) } catch {
+                throw LeibrixError(
+                    error.code, "the follower was not promoted: " + error.message,
+                    detail: "The primary has not been fenced.", hint: error.hint)
+            }
+            let ownership = Ownership(bucket, name: try OwnerName.of(directory))
+            try ArchiveRestore(bucket).takeOver(as: ownership, awaiting: settings.options)
             try DirectoryRole.promoting.assign(to: directory)
             isPromoted = true
         }
@@ -178,15 +194,13 @@ final class Archiving: Sendable {
 
     var summary: ArchiveSummary {
         statuses.all.reduce(ArchiveSummary()) { sum, status in
-            let figures = status.figures
-            return sum
-                + ArchiveSummary(
-                    lagMS: status.lagMS, failing: min(figures.failures, 1), backlogBytes: figures.backlogBytes)
+            sum + ArchiveSummary(status)
         }
     }
 
     /// It names no tenant, since /ready needs no login.
     var reasonsNotReady: [String] {
+        if fence != nil { return ["the server is fenced, since another writes its archive: see leibrix.archive"] }
         guard isFollower, case let lagMS = summary.lagMS, lagMS > settings.lagMaxMS else { return [] }
         return ["the follower is \(lagMS / 1_000) s behind its primary: see leibrix.archive"]
     }
@@ -204,31 +218,18 @@ final class Archiving: Sendable {
         parts.metrics.computed("leibrix_archive_backlog_bytes", "Bytes kept on disk until they are uploaded.") {
             whole().backlogBytes
         }
-    }
-}
-
-/// Of all databases of a process.
-struct ArchiveSummary: Sendable {
-    var lagMS = 0
-    var failing = 0
-    var backlogBytes = 0
-
-    static func + (left: Self, right: Self) -> Self {
-        Self(
-            lagMS: max(left.lagMS, right.lagMS), failing: left.failing + right.failing,
-            backlogBytes: left.backlogBytes + right.backlogBytes)
-    }
-
-    var json: JSON { .array([lagMS, failing, backlogBytes].map { .integer(Int64($0)) }) }
-}
-
-extension ArchiveSummary {
-    init(json: JSON?) {
-        let numbers = (json?.array ?? []).map { Int($0.integer ?? 0) }
-        if numbers.count == 3 {
-            self.init(lagMS: numbers[0], failing: numbers[1], backlogBytes: numbers[2])
-        } else {
-            self.init()
+        parts.metrics.computed("leibrix_archive_dropped_bytes", "Bytes of backlog given up since the last upload.") {
+            whole().droppedBytes
+        }
+        parts.metrics.computed("leibrix_archive_gaps", "Databases with a gap within the retention.") { whole().gaps }
+        parts.metrics.computed("leibrix_archive_damaged_objects", "Objects found missing or damaged since the start.") {
+            whole().damagedObjects
+        }
+        parts.metrics.computed("leibrix_archive_fenced", "1 if another server writes the archive.") { [self] in
+            fence == nil ? 0 : 1
+        }
+        parts.metrics.computed("leibrix_archive_paused", "1 for a restored server that was not resumed.") { [self] in
+            isPaused ? 1 : 0
         }
     }
 }

@@ -30,6 +30,10 @@ final class DatabaseArchiving: Sendable {
             home == nil && !configuration.cluster.store.isEmpty ? nil : configuration.integrations.archive.running
         var options = options
         if archiving?.isFollower == true { (options.directory, options.isReplica) = (nil, true) }
+        // A restore may have been made to get expired rows back.
+        options.expiresRows = archiving?.isPaused != true
+        // A follower can download the file again, and a home's standby has a copy of its own.
+        options.isolatesDamage = home == nil && !options.isReplica
         let tables = try TableEngine(options)
         (self.tables, self.archiving, self.name) = (tables, archiving, name)
         switch (archiving, archiving?.mode) {
@@ -53,11 +57,14 @@ final class DatabaseArchiving: Sendable {
     func start(_ streams: StreamHost?, _ mirrors: MirrorEngine?, _ sql: SQLServer, _ engine: Database)
         throws(LeibrixError)
     {
-        uploader?.start(streams: streams)
+        uploader?.start(streams: streams) { [weak mirrors, archiving] in
+            if let fence = archiving?.fence { mirrors?.suspend(fence) }
+            mirrors?.close()
+        }
         follower?.start { [weak sql] (old, new) throws(LeibrixError) in
             try sql?.announce(new, after: old, on: try engine.connect())
         }
-        guard archiving?.holdsConnectors == true else { return }
+        guard archiving?.isPaused == true || follower != nil else { return }
         let hint = follower == nil ? "Stop the server, and run leibrix resume." : "Connect to the primary."
         mirrors?.suspend(LeibrixError(.objectInUse, "mirrors do not run on this server", hint: hint, sqlState: "55000"))
     }
@@ -80,7 +87,7 @@ final class DatabaseArchiving: Sendable {
 
 extension Archiving {
     /// The systems that mirrors and connectors name are another server's to use.
-    var holdsConnectors: Bool { if case .upload = mode { false } else { true } }
+    var holdsConnectors: Bool { isFollower || isPaused || fence != nil }
 
     func adjust(_ streams: inout StreamHostConfiguration) {
         streams.suspendsConnectors = holdsConnectors
@@ -93,9 +100,8 @@ extension Archiving {
 
     /// Empty without an archive.
     static func systemTable(_ archiving: Archiving?) -> SystemTable {
-        let isPaused = archiving.map { $0.holdsConnectors && !$0.isFollower } ?? false
-        return (archiving?.statuses ?? ArchiveStatuses())
-            .systemTable(firstDatabase: SQLServerConfiguration.firstDatabase, isPaused: isPaused)
+        (archiving?.statuses ?? ArchiveStatuses())
+            .systemTable(firstDatabase: SQLServerConfiguration.firstDatabase, isPaused: archiving?.isPaused == true)
     }
 }
 

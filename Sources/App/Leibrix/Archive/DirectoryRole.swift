@@ -12,7 +12,7 @@ enum DirectoryRole: String {
     case promoted
     /// `leibrix restore` has not finished.
     case restoring
-    /// Restored: mirrors, sources, sinks and uploads rest until `leibrix resume`.
+    /// Restored: mirrors, sources, sinks, uploads and `retain` rest until `leibrix resume`.
     case paused
 
     private static func path(_ directory: String) -> String { directory + "/archive-role" }
@@ -32,6 +32,11 @@ enum DirectoryRole: String {
         try Files.replace(Self.path(directory), with: Array(rawValue.utf8))
     }
 
+    /// The last step of a restore.
+    static func finishRestore(of directory: String, resumes: Bool) throws(LeibrixError) {
+        if resumes { try remove(from: directory) } else { try paused.assign(to: directory) }
+    }
+
     static func remove(from directory: String) throws(LeibrixError) {
         try Files.remove(path(directory))
         try Files.syncDirectory(of: path(directory))
@@ -47,5 +52,11 @@ enum OwnerName {
             try Files.replace(path, with: Array((given ?? Value.hexadecimal(Random.bytes(16))).utf8))
         }
         return String(decoding: try Files.read(path), as: UTF8.self)
+    }
+
+    /// A name that no copy of the directory has.
+    static func renew(in directory: String) throws(LeibrixError) -> String {
+        try Files.remove(directory + "/archive-owner")
+        return try of(directory)
     }
 }

@@ -1,15 +1,15 @@
-// `leibrix restore URL` and `leibrix resume`.
+// `leibrix restore URL`, `leibrix verify URL` and `leibrix resume`.
 internal import Archive
 package import Base
 internal import ControlStore
 internal import Platform
 
 package enum RestoredDirectory {
-    /// Restores an archive into an empty directory, up to a time in microseconds or to its end, and leaves it paused.
-    /// Returns a line for each database. Changes nothing in the archive. Blocks.
-    package static func make(from url: String, until micros: Int64?, _ configuration: Configuration)
-        throws(LeibrixError) -> [String]
-    {
+    /// Restores an archive into an empty directory, up to a time in microseconds or to its end, and leaves it paused
+    /// unless it `resumes`. Returns a line for each database. Changes nothing in the archive. Blocks.
+    package static func make(
+        from url: String, until micros: Int64?, isPartial: Bool, resumes: Bool, _ configuration: Configuration
+    ) throws(LeibrixError) -> [String] {
         let (directory, bucket) = (try directory(configuration), try configuration.integrations.archive.bucket(at: url))
         try Files.createDirectory(directory)
         guard try Files.list(directory).allSatisfy({ $0.name == "lost+found" }) else {
@@ -19,12 +19,14 @@ package enum RestoredDirectory {
         defer { store.close() }
         do throws(LeibrixError) {
             try DirectoryRole.restoring.assign(to: directory)
-            let restored = try ArchiveRestore(bucket).run(until: micros, into: store) {
+            let restored = try ArchiveRestore(bucket).run(until: micros, isPartial: isPartial, into: store) {
                 TenantParts.folder(of: $0.tenant, database: $0.database, directory)
             }
-            try DirectoryRole.paused.assign(to: directory)
-            return restored.map {
-                "\($0.name.description): restored" + ($0.lastMicros.map { ", last commit at \(timeText($0))" } ?? "")
+            try DirectoryRole.finishRestore(of: directory, resumes: resumes)
+            return restored.map { outcome in
+                if let refusal = outcome.refusal { return "\(outcome.name.description): left out: \(refusal.message)" }
+                let last = outcome.lastMicros.map { ", last commit at \(timeText($0))" } ?? ""
+                return "\(outcome.name.description): restored" + last
             }
         } catch {
             for entry in (try? Files.list(directory)) ?? [] where entry.name != "lost+found" {
@@ -34,14 +36,40 @@ package enum RestoredDirectory {
         }
     }
 
+    package static func pauseNotice(_ directory: String) -> String {
+        "Mirrors, sources, sinks, uploads and retain are paused until leibrix resume --data \(directory)"
+    }
+
+    /// Reads a whole archive. Returns the lines of a report, and how many objects are missing or damaged. Blocks.
+    package static func verify(_ url: String, _ configuration: Configuration) throws(LeibrixError)
+        -> (lines: [String], problems: Int)
+    {
+        let reports = try ArchiveCheck(try configuration.integrations.archive.bucket(at: url)).run()
+        var lines: [String] = []
+        for report in reports {
+            lines.append(report.subject + (report.spans.isEmpty ? ": no time can be restored" : ":"))
+            for (index, span) in report.spans.enumerated() {
+                if index > 0 {
+                    lines.append(
+                        "  gap from \(timeText(report.spans[index - 1].upperBound)) to \(timeText(span.lowerBound))")
+                }
+                lines.append("  restorable from \(timeText(span.lowerBound)) to \(timeText(span.upperBound))")
+            }
+            lines += report.problems.map { "  " + $0 }
+        }
+        return (lines, reports.reduce(0) { $0 + $1.problems.count })
+    }
+
     /// Ends the pause of a directory that no server has. `takesOver`: it becomes the owner of `archive.url`, which
-    /// fences the present one. Blocks.
+    /// fences the present one; so can a primary's directory that was fenced. Blocks.
     package static func resume(_ configuration: Configuration, takesOver: Bool) throws(LeibrixError) {
         let (directory, settings) = (try directory(configuration), configuration.integrations.archive)
-        guard try DirectoryRole.of(directory) == .paused else {
+        let role = try DirectoryRole.of(directory)
+        let isPrimary = (role == nil || role == .promoted) && Files.exists(directory + "/" + ControlStoreCopy.fileName)
+        guard role == .paused || takesOver && isPrimary else {
             throw LeibrixError(
                 .configuration, "\(directory) is not paused",
-                hint: "Give a directory that leibrix restore made of an archive.")
+                hint: "Give a directory that leibrix restore has made.")
         }
         let store = try SQLiteControlStore(directory: directory)
         defer { store.close() }
@@ -51,9 +79,9 @@ package enum RestoredDirectory {
                     .configuration, "--take-over needs archive.url", hint: "Give the archive's settings, as for serve.")
             }
             let bucket = try settings.bucket(at: url)
-            try ArchiveRestore(bucket).takeOver(as: Ownership(bucket, name: try OwnerName.of(directory)))
+            try ArchiveRestore(bucket).takeOver(as: Ownership(bucket, name: try OwnerName.renew(in: directory)))
         }
-        try DirectoryRole.remove(from: directory)
+        if role == .paused { try DirectoryRole.remove(from: directory) }
     }
 
     private static func directory(_ configuration: Configuration) throws(LeibrixError) -> String {

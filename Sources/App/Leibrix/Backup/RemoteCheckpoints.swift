@@ -12,7 +12,7 @@ final class RemoteCheckpoints: Sendable {
     /// Holds the name under which this data directory owns the archive.
     private static let ownerFile = "checkpoint-owner"
     /// The folders of a data directory that a backup reads.
-    private static let folders = ["tables", "wal", "streams", "tenants", "databases"]
+    private static let folders = ["tables", "wal", "streams", "tenants", "databases", "uploads"]
 
     private let settings: CheckpointSettings
     private let directory: String
@@ -43,7 +43,7 @@ final class RemoteCheckpoints: Sendable {
         try Files.removeTree(staging)
         defer { try? Files.removeTree(staging) }
         guard try settings.makeArchive().claim(into: staging + "/backup", owner: try owner()) else { return }
-        _ = try ServerBackup.restore(staging + "/backup", to: .everything, data: staging + "/data")
+        _ = try ServerBackup.restore(staging + "/backup", to: .everything, data: staging + "/data", resumes: true)
         // The control store comes last: with it the directory counts as complete.
         for name in try Files.list(staging + "/data").map(\.name).filter({ $0 != control }) + [control] {
             try Files.rename("\(staging)/data/\(name)", to: "\(directory)/\(name)")

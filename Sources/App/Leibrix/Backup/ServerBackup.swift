@@ -7,9 +7,11 @@
 //   TARGET/tenants/T/…           another tenant's, likewise
 //   TARGET/homes/T/ID/…          of a worker: each tenant whose home it is, likewise, with the definitions of its streams
 //   TARGET/parts/T/PART/ID/…     of a worker: the tables of each database whose own home it is
-//   TARGET/CONTENTS              what belongs to the backup, JSON, written last
+//   TARGET/uploads/T/…           uploaded files
+//   TARGET/CONTENTS              what belongs to the backup (BackupContents), written last
 //
 // The control store is copied first: a tenant that comes later is not in the backup, and one that goes meanwhile comes back empty.
+internal import Archive
 public import Base
 internal import Catalog
 internal import ClusterStore
@@ -24,32 +26,58 @@ public enum ServerBackup {
     /// A tenant's part: its folder in the backup, empty for the default tenant's. The figures are its streams', too.
     public typealias Part = (folder: String, tables: TableBackup.Summary)
 
-    static let contents = "CONTENTS"
+    private static let uploads = "uploads"
 
     /// Backs the data directory up into `target`, which must not hold a backup, while its server runs or not. `base`, an earlier
     /// backup of the same directory, makes it incremental: what the base has is not copied. Blocks.
     public static func make(data: String, to target: String, base: String? = nil, fault: String? = nil) throws(LeibrixError) -> [Part] {
-        guard !Files.exists(target + "/" + contents) else {
+        guard !Files.exists(target + "/" + BackupContents.name) else {
             throw LeibrixError(.duplicateObject, "\(target) holds a backup already", hint: "Give a directory of its own to each backup.")
         }
-        let inherited = try base.map { (base) throws(LeibrixError) in try folders(base) } ?? []
+        let inherited = try base.map { (base) throws(LeibrixError) in try BackupContents(of: base) }
         try ControlStoreCopy.make(of: data, in: target)
+        var files = BackupFiles(in: target)
+        try files.note(ControlStoreCopy.fileName)
+        try addUploads(of: data, to: &files, unlessIn: inherited?.files)
         var parts: [Part] = []
         for folder in try tenants(data) {
-            let from = inherited.contains(folder) ? base.map { join($0, folder) } : nil
+            let from = inherited?.folders.contains(folder) == true ? base.map { join($0, folder) } : nil
             try copyDefinitions(join(data, folder), to: join(target, folder))
             let streams = try StreamBackup.begin(data: join(data, folder), to: join(target, folder), base: from)
             let tables = try TableBackup.make(data: join(data, folder), to: join(target, folder), base: from, fault: fault)
             parts.append((folder, with(try streams.map { (streams) throws(LeibrixError) in try StreamBackup.finish(streams) }, tables)))
+            for name in [TableBackup.name, StreamBackup.folder + "/" + StreamBackup.name, StreamDefinitions.file] {
+                let path = folder.isEmpty ? name : folder + "/" + name
+                if Files.exists(target + "/" + path) { try files.note(path) }
+            }
         }
-        let json: JSON = ["version": 1, "tenants": .array(parts.map { .string($0.folder) })]
-        try Files.replace(target + "/" + contents, with: Array(json.text(indent: true).utf8))
+        try BackupContents(folders: parts.map(\.folder), files: files).write(to: target)
         return parts
+    }
+
+    /// A finished upload is replaced as a whole. The others are hidden files.
+    private static func addUploads(of data: String, to files: inout BackupFiles, unlessIn base: BackupFiles?)
+        throws(LeibrixError)
+    {
+        guard Files.exists(join(data, uploads)) else { return }
+        for tenant in try Files.list(join(data, uploads)) where tenant.isDirectory {
+            let folder = "\(uploads)/\(tenant.name)"
+            for file in try Files.list(join(data, folder)) where !file.isDirectory && !file.name.hasPrefix(".") {
+                let path = "\(folder)/\(file.name)"
+                do throws(LeibrixError) { try files.add(path, try Files.read(join(data, path)), unlessIn: base) } catch
+                {
+                    // It may have been deleted meanwhile.
+                    if Files.exists(join(data, path)) { throw error }
+                }
+            }
+        }
     }
 
     /// Reads a whole backup, its bases included, and changes nothing. Throws for whatever is not what was backed up. Blocks.
     public static func verify(_ directory: String) throws(LeibrixError) -> [Part] {
-        let folders = try folders(directory)
+        let contents = try BackupContents(of: directory)
+        let folders = contents.folders
+        for path in contents.files?.paths ?? [] { _ = try contents.files?.read(path) }
         try ControlStoreCopy.check(directory)
         var parts: [Part] = []
         for folder in folders { parts.append((folder, with(try StreamBackup.verify(join(directory, folder)), try TableBackup.verify(join(directory, folder))))) }
@@ -57,11 +85,14 @@ public enum ServerBackup {
     }
 
     /// Makes a data directory of a backup that passes `verify`. With a `tenant` the goal is that one's, and the others get everything that
-    /// the backup has; a position is one of a tenant's log, so that with tables of several in the backup it needs one. Blocks.
+    /// the backup has; a position is one of a tenant's log, so that with tables of several in the backup it needs one. Throws
+    /// `outOfRange` for a goal that the backup does not hold. The directory is paused unless it `resumes`, since the original
+    /// may still use the same files, topics and slots. Blocks.
     public static func restore(
-        _ directory: String, to goal: TableBackup.Goal, tenant: String? = nil, data: String
+        _ directory: String, to goal: TableBackup.Goal, tenant: String? = nil, data: String, resumes: Bool = false
     ) throws(LeibrixError) -> [(folder: String, end: String)] {
-        let folders = try folders(directory)
+        let contents = try BackupContents(of: directory)
+        let folders = contents.folders
         let chosen = tenant.map { tenant in
             folders.first { $0.hasPrefix(HomeFolder(tenant, in: directory).relativePath("")) }
                 ?? folders.first { isPart($0, of: tenant) }
@@ -75,21 +106,71 @@ public enum ServerBackup {
                 .configuration, "the backup holds tables of \(folders.count) tenants, whose logs have positions of their own",
                 hint: "Name the position's with --tenant, or restore to a time.")
         }
-        try ControlStoreCopy.check(directory)
+        let goals = folders.map { folder -> TableBackup.Goal in
+            if case .time = goal, let tenant, isPart(folder, of: tenant) { return goal }
+            return chosen.map { $0 == folder } ?? true ? goal : .everything
+        }
+        try requireHeld(goals, by: try verify(directory))
+        try beginRestore(into: data)
         try ControlStoreCopy.make(of: directory, in: data)
+        try restoreUploads(contents.files, into: data)
         var ends: [(folder: String, end: String)] = []
-        for folder in folders {
-            var own = chosen.map { $0 == folder } ?? true ? goal : .everything
-            if case .time = goal, let tenant, isPart(folder, of: tenant) { own = goal }
+        for (folder, own) in zip(folders, goals) {
             let extent = try TableBackup.restore(join(directory, folder), to: own, data: join(data, folder))
             var until = Int64.max
             if case .time(let micros) = own { until = micros }
-            _ = try StreamBackup.restore(join(directory, folder), data: join(data, folder), tablesEnd: extent.end, untilMicros: until)
+            let hasStreams = try StreamBackup.restore(
+                join(directory, folder), data: join(data, folder), tablesEnd: extent.end, untilMicros: until)
+            if !hasStreams, Files.exists(join(directory, folder) + "/" + StreamBackup.folder) {
+                let reason = "their checkpoint is later than --to: sources and their views will be empty"
+                Log.warning("streams.anew", .text("folder", folder), .text("reason", reason))
+            }
             try copyDefinitions(join(directory, folder), to: join(data, folder))
             ends.append((folder, extent.end.description))
         }
         for home in try HomeFolder.all(in: data) { try home.setRestoredCopyApart() }
+        try DirectoryRole.finishRestore(of: data, resumes: resumes)
         return ends
+    }
+
+    /// Before anything is written.
+    private static func requireHeld(_ goals: [TableBackup.Goal], by parts: [Part]) throws(LeibrixError) {
+        // Parts are copied in their order, so each is complete at least as far as those before it. Of an earlier release's
+        // backup only the times of its commits are known.
+        var completeMicros: Int64 = 0
+        for (goal, (folder, held)) in zip(goals, parts) {
+            completeMicros = max(completeMicros, held.completeMicros)
+            let subject = "the backup of " + (folder.isEmpty ? "the default tenant" : folder)
+            switch goal {
+            case .position(let position) where position < held.from || position > held.to:
+                throw LeibrixError(
+                    .outOfRange, "\(subject) reaches from \(held.from) to \(held.to), not to \(position)",
+                    hint: "Use another backup.")
+            case .time(let micros) where micros < held.firstMicros ?? .min:
+                throw .outOfReach("\(subject) begins at \(timeText(held.firstMicros ?? 0))")
+            case .time(let micros) where micros > completeMicros:
+                throw .outOfReach("\(subject) ends at \(timeText(completeMicros))")
+            default: break
+            }
+        }
+    }
+
+    /// No server starts on the directory until the restore has finished.
+    private static func beginRestore(into data: String) throws(LeibrixError) {
+        if let found = [ControlStoreCopy.fileName, "tables/CHECKPOINT"].first(where: { Files.exists(join(data, $0)) }) {
+            throw LeibrixError(
+                .duplicateObject, "\(data) holds \(found) already", hint: "Restore into a new directory.")
+        }
+        try Files.createDirectory(data)
+        try DirectoryRole.restoring.assign(to: data)
+    }
+
+    private static func restoreUploads(_ files: BackupFiles?, into data: String) throws(LeibrixError) {
+        for path in files?.paths ?? [] where path.hasPrefix(uploads + "/") {
+            try files?.restore(path, into: data)
+            try Files.syncDirectory(of: join(data, path))
+            try Files.syncDirectory(of: join(data, uploads) + "/.")
+        }
     }
 
     private static func isPart(_ folder: String, of tenant: String) -> Bool {
@@ -133,15 +214,5 @@ public enum ServerBackup {
     private static func tables(in folder: String, _ data: String) throws(LeibrixError) -> [String] {
         guard Files.exists("\(data)/\(folder)") else { return [] }
         return try Files.list("\(data)/\(folder)").filter { $0.isDirectory && Files.exists("\(data)/\(folder)/\($0.name)/tables/CHECKPOINT") }.map { "\(folder)/\($0.name)" }
-    }
-
-    private static func folders(_ backup: String) throws(LeibrixError) -> [String] {
-        guard Files.exists(backup + "/" + contents) else {
-            throw LeibrixError(.undefinedObject, "\(backup) holds no complete backup", hint: "CONTENTS is written last: make the backup again.")
-        }
-        guard let json = try? JSON.parse(String(decoding: Files.read(backup + "/" + contents), as: UTF8.self)), json["version"]?.integer == 1,
-            let folders = json["tenants"]?.array?.compactMap(\.string), folders.allSatisfy({ !$0.contains("..") })
-        else { throw LeibrixError(.corruptSegment, "\(backup)/CONTENTS is damaged", hint: "Use another backup.") }
-        return folders
     }
 }

@@ -54,7 +54,8 @@ final class ServerParts: Sendable {
         try Files.createDirectory(directory)
         let loan = DiskReserve(directory).borrow()
         var configuration = configuration
-        let archiving = try Archiving(configuration.integrations.archive, directory: directory, cluster: cluster)
+        let archiving = try Archiving(
+            configuration.integrations.archive, directory: directory, isOnWorker: cluster != nil, cluster: cluster)
         configuration.integrations.archive.running = archiving
         // Tenants' processes would not hear of a follower's new datasets.
         if archiving?.isFollower == true { configuration.tenantProgram = nil }
@@ -84,7 +85,7 @@ final class ServerParts: Sendable {
         let loan = DiskReserve(directory).borrow()
         var configuration = start.configuration
         configuration.integrations.archive.running = try Archiving(
-            configuration.integrations.archive, directory: directory)
+            configuration.integrations.archive, directory: directory, isOnWorker: cluster != nil)
         try configuration.integrations.archive.running?.requireOwnArchive()
         try self.init(configuration, directory, store, server, cluster, start.tenant)
         archiving?.start(self, store: nil)

@@ -296,6 +296,7 @@ final class TenantParts: Sendable {
         sql.cluster = cluster
         (sql.replicas, sql.isReplica) = (replicas, replicas != nil && cluster == nil)
         sql.follower = configuration.integrations.archive.running?.followerControl(tenant, name)
+        if let archiving = configuration.integrations.archive.running { sql.fence = { archiving.fence } }
         sql.connectionsMax = configuration.maxConnections
         sql.concurrency = max(2, (tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads) * 2)
         sql.productVersion = Version.current

@@ -29,11 +29,22 @@ enum BackupCommand: Command {
 
 enum VerifyCommand: Command {
     static let name = "verify"
-    static let summary = "Read a backup whole, its bases included, and check every checksum."
-    static let usage = "BACKUP"
+    static let summary = "Read a backup or a log archive whole, and check every checksum."
+    static let usage = "BACKUP|URL"
+    static let flags = ArchiveFlags.all
+    static let more = "For an archive it prints the times that can be restored, and the gaps."
 
     static func run(_ arguments: Arguments) throws(LeibrixError) -> Int32 {
-        for part in try ServerBackup.verify(try BackupText.operand(arguments, "a backup's directory")) {
+        let backup = try BackupText.operand(arguments, "a backup's directory")
+        if ArchiveFlags.isArchive(backup) {
+            let (lines, problems) = try RestoredDirectory.verify(backup, try ArchiveFlags.configuration(arguments))
+            for line in lines { Console.write(line + "\n") }
+            guard problems > 0 else { return 0 }
+            throw LeibrixError(
+                .corruptSegment, "objects of \(backup) are missing or damaged: \(problems)",
+                hint: "Recover them from the bucket's versions. A running primary repairs the newest state by itself.")
+        }
+        for part in try ServerBackup.verify(backup) {
             Console.write("\(BackupText.tenant(part.folder)): \(part.tables.files) files are whole\n" + BackupText.range(part.tables))
         }
         return 0
@@ -43,52 +54,51 @@ enum VerifyCommand: Command {
 enum RestoreCommand: Command {
     static let name = "restore"
     static let summary = "Make a data directory of a backup, or of a log archive."
-    static let usage = "BACKUP|URL --data NEW [--to LSN|TIME] [--tenant NAME]"
+    static let usage = "BACKUP|URL --data NEW [--to LSN|TIME] [--tenant NAME] [--partial] [--resume]"
     static let flags = [
         Arguments.Flag("data", placeholder: "NEW", "The directory to make; it must not hold a server's data."),
         Arguments.Flag("to", placeholder: "LSN|TIME", "Stop behind the last commit before: 0/2A001000, or 2026-11-21T14:00:00Z (UTC). [everything]"),
         Arguments.Flag("tenant", placeholder: "NAME", "Whose tables --to is for; the others' are restored whole. [every tenant's, for a time]"),
-        Arguments.Flag("archive-endpoint", placeholder: "URL", "For s3://bucket/folder: the object store. [Amazon S3]"),
-        Arguments.Flag("archive-region", placeholder: "NAME", "The bucket's region. [us-east-1]"),
-        Arguments.Flag("archive-credentials-file", placeholder: "PATH", "File with KEY:SECRET for the bucket."),
-    ]
+            Arguments.Flag("partial", "Leave out the databases that an archive cannot restore, and name them."),
+            Arguments.Flag("resume", "Do not pause mirrors, sources, sinks and retain: the original server is gone."),
+        ] + ArchiveFlags.all
 
     static func run(_ arguments: Arguments) throws(LeibrixError) -> Int32 {
         let backup = try BackupText.operand(arguments, "a backup's directory")
         let data = try BackupText.required(arguments, "data")
-        if backup.hasPrefix("s3://") || backup.hasPrefix("file://") {
-            return try restore(archive: backup, data, arguments)
-        }
-        for part in try ServerBackup.restore(backup, to: try goal(arguments.value("to")), tenant: arguments.value("tenant"), data: data) {
-            Console.write("\(BackupText.tenant(part.folder)): every commit up to \(part.end)\n")
-        }
+        let lines =
+            if ArchiveFlags.isArchive(backup) { try restore(archive: backup, data, arguments) } else {
+                try restore(backup: backup, data, arguments)
+            }
+        if !arguments.has("resume") { Console.write(RestoredDirectory.pauseNotice(data) + "\n") }
+        for line in lines { Console.write(line + "\n") }
         return 0
     }
 
-    private static func restore(archive url: String, _ data: String, _ arguments: Arguments) throws(LeibrixError)
-        -> Int32
+    private static func restore(backup: String, _ data: String, _ arguments: Arguments) throws(LeibrixError) -> [String]
     {
-        let (text, settings) = (
-            arguments.value("to"),
-            ["archive.endpoint", "archive.region", "archive.credentials_file"].compactMap(Setting.named)
-        )
+        guard !arguments.has("partial") else {
+            throw LeibrixError(.configuration, "--partial is for a log archive", hint: "Leave it out.")
+        }
+        return try ServerBackup.restore(
+            backup, to: try goal(arguments.value("to")), tenant: arguments.value("tenant"), data: data,
+            resumes: arguments.has("resume")
+        ).map { "\(BackupText.tenant($0.folder)): every commit up to \($0.end)" }
+    }
+
+    private static func restore(archive url: String, _ data: String, _ arguments: Arguments) throws(LeibrixError)
+        -> [String]
+    {
+        let text = arguments.value("to")
         let micros = text.flatMap(BackupText.micros)
         guard !arguments.has("tenant"), text == nil || micros != nil else {
             throw LeibrixError(
                 .configuration, "an archive is restored whole, and --to must be a time",
                 hint: "Write --to 2026-11-21T14:00:00Z (UTC), and leave --tenant out.")
         }
-        let flags = settings.compactMap { setting in
-            (arguments.value(String(setting.flag.dropFirst(2))) ?? Environment.variables[setting.variable]).map {
-                (name: setting.name, value: $0)
-            }
-        }
-        let loaded = try Configuration.load(flags: flags + [("data", data)], environment: [:], file: nil)
-        for line in try RestoredDirectory.make(from: url, until: micros, loaded.configuration) {
-            Console.write(line + "\n")
-        }
-        Console.write("Mirrors, sources, sinks and uploads are paused until leibrix resume --data \(data)\n")
-        return 0
+        return try RestoredDirectory.make(
+            from: url, until: micros, isPartial: arguments.has("partial"), resumes: arguments.has("resume"),
+            try ArchiveFlags.configuration(arguments, data: data))
     }
 
     private static func goal(_ text: String?) throws(LeibrixError) -> TableBackup.Goal {
@@ -96,6 +106,28 @@ enum RestoreCommand: Command {
         if let position = LSN(text) { return .position(position) }
         if let micros = BackupText.micros(text) { return .time(micros) }
         throw LeibrixError(.configuration, "'\(text)' is no position and no time", hint: "Write 0/2A001000, or 2026-11-21T14:00:00Z.")
+    }
+}
+
+/// How `restore` and `verify` reach an archive's bucket.
+enum ArchiveFlags {
+    static let all = [
+        Arguments.Flag("archive-endpoint", placeholder: "URL", "For s3://bucket/folder: the object store. [Amazon S3]"),
+        Arguments.Flag("archive-region", placeholder: "NAME", "The bucket's region. [us-east-1]"),
+        Arguments.Flag("archive-credentials-file", placeholder: "PATH", "File with KEY:SECRET for the bucket."),
+    ]
+
+    static func isArchive(_ operand: String) -> Bool { operand.hasPrefix("s3://") || operand.hasPrefix("file://") }
+
+    static func configuration(_ arguments: Arguments, data: String? = nil) throws(LeibrixError) -> Configuration {
+        let settings = ["archive.endpoint", "archive.region", "archive.credentials_file"].compactMap(Setting.named)
+        var flags = settings.compactMap { setting in
+            (arguments.value(String(setting.flag.dropFirst(2))) ?? Environment.variables[setting.variable]).map {
+                (name: setting.name, value: $0)
+            }
+        }
+        if let data { flags.append(("data", data)) }
+        return try Configuration.load(flags: flags, environment: [:], file: nil).configuration
     }
 }
 

@@ -3,7 +3,7 @@ internal import Leibrix
 
 enum ResumeCommand: Command {
     static let name = "resume"
-    static let summary = "Let a directory restored from an archive run its mirrors, sources, sinks and uploads."
+    static let summary = "Let a restored directory run its mirrors, sources, sinks, uploads and retain."
     static let usage = "--data DIR [--take-over] [--config FILE] [SETTINGS]"
     static let takesSettings = true
     static let flags =

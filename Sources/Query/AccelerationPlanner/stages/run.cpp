@@ -45,7 +45,8 @@ public:
 		SetEstimatedCardinality(rows->Count());
 	}
 	PhysicalOperator &CreatePlan(ClientContext &, PhysicalPlanGenerator &planner) override {
-		return planner.Make<PhysicalColumnDataScan>(types, PhysicalOperatorType::COLUMN_DATA_SCAN, estimated_cardinality, std::move(rows));
+		return planner.Make<PhysicalColumnDataScan>(types, PhysicalOperatorType::COLUMN_DATA_SCAN,
+		                                            estimated_cardinality, std::move(rows));
 	}
 
 private:
@@ -62,7 +63,8 @@ void Complete(Plan &plan, ClientContext &context, MemoryStream &stream) {
 		auto &get = plan->Cast<LogicalGet>();
 		auto &scan = get.bind_data->Cast<ScanBindData>();
 		if (scan.Hold()->types != get.returned_types) {
-			throw InvalidInputException("LBX-5004: this shard of \"%s\" has other columns than the stage reads", scan.name);
+			throw InvalidInputException("LBX-5004: this shard of \"%s\" has other columns than the stage reads",
+			                            scan.name);
 		}
 	}
 }
@@ -156,7 +158,8 @@ char *Guarded(lbx_stage &stage, const std::function<void()> &body) {
 using namespace lbx;
 
 lbx_stage *lbx_stage_make(duckdb_connection connection, lbx_catalog *catalog) {
-	return new lbx_stage{*reinterpret_cast<Connection *>(connection), *catalog->catalog, nullptr, MemoryStream(Allocator::DefaultAllocator())};
+	return new lbx_stage{*reinterpret_cast<Connection *>(connection), *catalog->catalog, nullptr,
+	                     MemoryStream(Allocator::DefaultAllocator())};
 }
 
 void lbx_stage_bind(lbx_stage *stage, const char *name, const lbx_snapshot *snapshot) {

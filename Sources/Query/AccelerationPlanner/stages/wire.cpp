@@ -51,7 +51,8 @@ RequestKind ApplySettings(MemoryStream &stream, Connection &connection) {
 	reader.Begin();
 	auto engine = reader.ReadProperty<string>(100, "engine");
 	if (engine != DuckDB::LibraryVersion()) {
-		throw InvalidInputException("LBX-5004: the stage was planned by DuckDB %s\nBring all workers to one release.", engine);
+		throw InvalidInputException("LBX-5004: the stage was planned by DuckDB %s\nBring all workers to one release.",
+		                            engine);
 	}
 	Value zone = reader.ReadProperty<Value>(101, "zone"), own_zone;
 	connection.context->TryGetCurrentSetting("TimeZone", own_zone);
@@ -61,7 +62,8 @@ RequestKind ApplySettings(MemoryStream &stream, Connection &connection) {
 			set->ThrowError();
 		}
 	}
-	ClientConfig::GetConfig(*connection.context).SetUserVariable(ScanBudget::VARIABLE, reader.ReadProperty<Value>(102, "rows_max"));
+	ClientConfig::GetConfig(*connection.context)
+		.SetUserVariable(ScanBudget::VARIABLE, reader.ReadProperty<Value>(102, "rows_max"));
 	auto dialect = DialectState::Of(*connection.context);
 	dialect->order = lbx_day_order(reader.ReadProperty<uint8_t>(103, "day_order"));
 	bool is_postgres = reader.ReadPropertyWithExplicitDefault(104, "postgres", false);
@@ -165,7 +167,8 @@ static bool BindsAlike(ClientContext &context, const Expression &expression) {
 }
 
 unique_ptr<Expression> Shipped(ClientContext &context, const Expression &expression) {
-	if (expression.IsVolatile() || !expression.IsConsistent() || expression.HasParameter() || !BindsAlike(context, expression)) {
+	if (expression.IsVolatile() || !expression.IsConsistent() || expression.HasParameter() ||
+	    !BindsAlike(context, expression)) {
 		return nullptr;
 	}
 	try {
@@ -173,7 +176,10 @@ unique_ptr<Expression> Shipped(ClientContext &context, const Expression &express
 		WriteObject(stream, expression);
 		stream.Rewind();
 		auto copy = ReadObject<Expression>(stream, context);
-		return copy->GetExpressionClass() == expression.GetExpressionClass() && copy->return_type == expression.return_type ? std::move(copy) : nullptr;
+		return copy->GetExpressionClass() == expression.GetExpressionClass() &&
+		               copy->return_type == expression.return_type
+		           ? std::move(copy)
+		           : nullptr;
 	} catch (const Exception &) {
 		return nullptr;
 	}

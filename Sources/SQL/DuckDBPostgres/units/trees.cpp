@@ -1,4 +1,5 @@
-// One translation unit for the dialect: what becomes of a parsed tree. Reading DuckDB's headers takes ten times as long as compiling one of these files.
+// One translation unit for the dialect: what becomes of a parsed tree. Reading DuckDB's headers takes ten times as long
+// as compiling one of these files.
 #include "../rewrites/call_shapes.cpp"
 #include "../rewrites/column_names.cpp"
 #include "../rewrites/comparisons.cpp"

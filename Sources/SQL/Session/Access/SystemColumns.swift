@@ -44,7 +44,10 @@ struct SystemColumns: Sendable {
 
     private static let tables: [String: SystemColumns] = [
         "archive": .init(
-            all: "tenant database role state timeline entry complete_at lag_ms backlog_bytes failures",
+            all: """
+                tenant database role state timeline entry complete_at lag_ms backlog_bytes failures gap_at
+                dropped_bytes damaged_objects
+                """,
             administrators: "error"),
         "assignments": .init(all: "tenant dataset worker serving period range_start range_end"),
         "audit": .init(administrators: "time event tenant user role protocol host statement error"),
@@ -146,7 +149,7 @@ struct SystemColumns: Sendable {
                 schema table table_id rows row_groups encoded_row_groups versions ended_versions bytes writers
                 oldest_snapshot_lag checked_at check_rows check time_column retain expired_rows retain_checked_at
                 """,
-            administrators: "retain_error"),
+            administrators: "retain_error damage"),
         "tenants": .init(
             .tenant,
             all: """

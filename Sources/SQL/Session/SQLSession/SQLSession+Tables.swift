@@ -52,11 +52,13 @@ extension SQLSession {
     }
 
     var isReadOnly: Bool {
-        server.defaults.isFollower || (transaction.isBlock ? transaction.isReadOnly : derived.isReadOnly)
+        server.defaults.isFollower || server.defaults.fence?() != nil
+            || (transaction.isBlock ? transaction.isReadOnly : derived.isReadOnly)
     }
 
     func refuseReadOnly(_ command: String) throws(LeibrixError) {
         guard isReadOnly else { return }
+        if let reason = server.defaults.fence?() { throw reason }
         let hint =
             server.defaults.isFollower
             ? "This server is a follower: connect to the primary." : "SET TRANSACTION READ WRITE, or begin another."

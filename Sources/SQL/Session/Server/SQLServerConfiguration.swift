@@ -1,3 +1,4 @@
+package import Base
 internal import SQLSyntax
 
 /// What a deployment may bound.
@@ -34,6 +35,8 @@ public struct SQLServerConfiguration: Sendable {
     public var isReplica = false
     /// nil unless the server follows a log archive.
     package var follower: (any FollowerControl)?
+    /// Why the server takes no more writes, once another has its log archive.
+    package var fence: (@Sendable () -> LeibrixError?)?
 
     public init() {}
 

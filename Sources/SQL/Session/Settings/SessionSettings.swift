@@ -46,6 +46,7 @@ struct SessionSettings: Sendable {
     /// The value of a known or made-up setting; nil if there is none of this name.
     func value(_ name: String) -> String? {
         if defaults.isFollower, name == "transaction_read_only" { return "on" }
+        if defaults.fence?() != nil, name.hasSuffix("transaction_read_only") { return "on" }
         if let value = layers.local[name] ?? layers.session[name] ?? started[name] {
             let isForged =
                 name == TokenIdentity.settingName && value != tokenClaims && !value.isEmpty && !claims.allowsSetting

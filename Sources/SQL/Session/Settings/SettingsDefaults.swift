@@ -1,8 +1,11 @@
+internal import Base
+
 /// What every session starts with: the table's values and those the server knows when it starts.
 struct SettingsDefaults: Sendable {
     var values: [String: String]
     var zones: TimeZoneNames
     let isFollower: Bool
+    let fence: (@Sendable () -> LeibrixError?)?
 
     init(_ configuration: SQLServerConfiguration, zones: TimeZoneNames) {
         values = Dictionary(uniqueKeysWithValues: SettingDefinition.all.map { ($0.name, $0.initial) })
@@ -11,6 +14,7 @@ struct SettingsDefaults: Sendable {
         values["max_connections"] = String(configuration.connectionsMax)
         isFollower = configuration.follower != nil
         if isFollower { (values["in_hot_standby"], values["transaction_read_only"]) = ("on", "on") }
+        fence = configuration.fence
         self.zones = zones
     }
 

@@ -3,6 +3,7 @@ package import Base
 internal import Catalog
 package import ControlStore
 internal import Platform
+internal import WriteAheadLog
 
 package struct ControlSnapshot: Sendable {
     /// Streams are defined in their database's entries, since they must fit its logs.
@@ -10,6 +11,10 @@ package struct ControlSnapshot: Sendable {
 
     var number = 0
     var micros: Int64 = 0
+    /// Where it is not known when the records changed: the last time of the previous snapshot's.
+    var sinceMicros: Int64?
+    var epoch = 0
+    var process: String?
     package private(set) var records: [ControlKey: ControlRecord] = [:]
 
     /// Without what one server has loaded of datasets.
@@ -24,6 +29,14 @@ package struct ControlSnapshot: Sendable {
             .setting(name: $0.key, value: $0.value)
         }
         for record in all { records[record.key] = record }
+    }
+
+    var origin: Origin { Origin(number: number, epoch: epoch, process: process) }
+
+    mutating func remove(_ name: DatabaseName) {
+        guard case .tenant(var tenant)? = records[.tenant(name.tenant)] else { return }
+        tenant.databases.removeAll { $0.name == name.database }
+        records[.tenant(name.tenant)] = .tenant(tenant)
     }
 
     package var databases: [DatabaseName] {
@@ -55,16 +68,25 @@ package struct ControlSnapshot: Sendable {
     var encoded: [UInt8] {
         let json: JSON = [
             "version": 1, "time": .integer(micros), "records": .array(records.values.map { ControlWrite.put($0).json }),
+            "since": .optional(sinceMicros), "epoch": .integer(Int64(epoch)), "process": .optional(process),
         ]
-        return Array(json.text().utf8)
+        return Self.sealed(Array(json.text().utf8.dropLast()))
+    }
+
+    /// Ends the object with a member of fixed length: the checksum of the bytes before it.
+    private static func sealed(_ bytes: [UInt8]) -> [UInt8] {
+        bytes + ",\"crc32c\":\"\(padded(Int(LogChecksum.crc32c(bytes, from: 0)), 10))\"}".utf8
     }
 
     init?(number: Int, decoding bytes: [UInt8]) {
         guard let json = try? JSON.parse(utf8: bytes), json["version"]?.integer == 1,
             let micros = json["time"]?.integer,
-            let items = json["records"]?.array
+            let items = json["records"]?.array,
+            json["crc32c"]?.string == nil && json["epoch"]?.count == nil
+                || bytes == Self.sealed(Array(bytes.dropLast(Self.sealed([]).count)))
         else { return nil }
-        (self.number, self.micros) = (number, micros)
+        (self.number, self.micros, sinceMicros) = (number, micros, json["since"]?.integer)
+        (epoch, process) = (json["epoch"]?.count ?? 0, json["process"]?.string)
         for item in items {
             guard case .put(let record)? = ControlWrite(json: item) else { return nil }
             records[record.key] = record
@@ -118,21 +140,53 @@ package struct ControlSeries: Sendable {
         return snapshot
     }
 
-    /// nil for an empty archive.
-    package func latest() throws(LeibrixError) -> ControlSnapshot? {
-        guard let number = try numbers().last else { return nil }
-        return try snapshot(number)
+    /// nil where it is missing or damaged.
+    func intact(_ number: Int) throws(LeibrixError) -> ControlSnapshot? {
+        try unlessDamaged { () throws(LeibrixError) in try snapshot(number) }
     }
 
-    /// The last of `numbers` that is not later; nil where all are.
+    /// 0 for an empty archive. The head knows of a newest snapshot that has been lost.
+    func lastNumber() throws(LeibrixError) -> Int {
+        let head = try unlessDamaged { () throws(LeibrixError) in try self.head() }
+        return max((head?.next ?? 1) - 1, try numbers().last ?? 0)
+    }
+
+    /// nil for an empty archive.
+    package func latest() throws(LeibrixError) -> ControlSnapshot? {
+        let number = try lastNumber()
+        return number > 0 ? try snapshot(number) : nil
+    }
+
+    /// The last time at which the newest snapshot is known to have been current.
+    func completeMicros(of latest: ControlSnapshot) throws(LeibrixError) -> Int64 {
+        let head = try unlessDamaged { () throws(LeibrixError) in try self.head() }
+        return max(latest.micros, head?.next == latest.number + 1 ? head?.micros ?? 0 : 0)
+    }
+
+    /// The last intact one of `numbers` that is not later; nil where all are.
     func snapshot(at micros: Int64, among numbers: [Int]) throws(LeibrixError) -> ControlSnapshot? {
-        var (low, high, found) = (0, numbers.count, ControlSnapshot?.none)
-        while low < high {
-            let middle = (low + high) / 2
-            let candidate = try snapshot(numbers[middle])
-            if candidate.micros <= micros { (low, found) = (middle + 1, candidate) } else { high = middle }
+        var (numbers, found) = (numbers, ControlSnapshot?.none)
+        while !numbers.isEmpty {
+            let middle = numbers.count / 2
+            guard let candidate = try intact(numbers[middle]) else {
+                numbers.remove(at: middle)
+                continue
+            }
+            if candidate.micros <= micros { found = candidate }
+            numbers = Array(candidate.micros <= micros ? numbers[(middle + 1)...] : numbers[..<middle])
         }
         return found
+    }
+
+    /// Ends the present writer's turn, with a copy of its last snapshot. Returns that.
+    func fence(epoch: Int) throws(LeibrixError) -> ControlSnapshot? {
+        while var copy = try latest() {
+            if copy.epoch >= epoch { return copy }
+            copy.micros = try completeMicros(of: copy)
+            (copy.number, copy.sinceMicros, copy.epoch, copy.process) = (copy.number + 1, nil, epoch, nil)
+            if try bucket.create(name(copy.number), copy.encoded) { return copy }
+        }
+        return nil
     }
 
     func head() throws(LeibrixError) -> Head? { try Head.read(Self.folder, bucket) }
@@ -148,9 +202,10 @@ package struct ControlSeries: Sendable {
         let numbers = try numbers()
         guard let kept = try snapshot(at: cutoff, among: numbers), kept.number != numbers.first else { return }
         var dropped = Set<DatabaseName>()
-        for number in numbers where number < kept.number { dropped.formUnion(try snapshot(number).databases) }
+        for number in numbers where number < kept.number { dropped.formUnion(try intact(number)?.databases ?? []) }
         for number in numbers where number >= kept.number && !dropped.isEmpty {
-            dropped.subtract(try snapshot(number).databases)
+            // A damaged one may have named any of them.
+            dropped.subtract(try intact(number)?.databases ?? Array(dropped))
         }
         for database in dropped {
             let series = Series(bucket, database)

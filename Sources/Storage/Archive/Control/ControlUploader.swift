@@ -1,7 +1,11 @@
 // Uploads the definitions when they have changed. Every worker of a cluster does: each reads the archive's newest
 // snapshot before it reads the cluster's store, so that whichever gets the next number is not the older one.
+//
+// A single server also notes changes while the bucket is away (ControlHistory). Where the time of a change is not
+// known, its snapshot says since when, and a restore to a time in between is refused.
 package import Base
 internal import Catalog
+internal import Columnar
 package import ControlStore
 internal import Platform
 
@@ -11,6 +15,8 @@ package protocol ControlSource: ControlStore {
     func revision() throws(LeibrixError) -> Int64
     /// As `load`, never from a copy that may lag.
     func loadCurrent() throws(LeibrixError) -> ControlState
+    /// For a fenced server. A cluster's store is not one server's to close.
+    func refuseDefinitions(_ reason: LeibrixError)
 }
 
 package final class ControlUploader: Sendable {
@@ -21,6 +27,9 @@ package final class ControlUploader: Sendable {
         var number = 0
         var sourceMarks: [String: String] = [:]
         var heartbeatMicros: Int64 = 0
+        /// When that snapshot was last seen to be current.
+        var completeMicros: Int64 = 0
+        var hasHandedOver = false
     }
 
     private let series: ControlSeries
@@ -28,6 +37,9 @@ package final class ControlUploader: Sendable {
     private let ownership: Ownership
     private let options: ArchiveOptions
     private let status: ArchiveStatus
+    private let history: ControlHistory?
+    /// See `Origin`.
+    private let process = Value.hexadecimal(Random.bytes(8))
     private let state = Lock(State())
     private let tickers = Lock<[Ticker]>([])
 
@@ -37,7 +49,14 @@ package final class ControlUploader: Sendable {
     ) {
         (series, self.store, self.ownership) = (ControlSeries(bucket), store, ownership)
         (self.options, self.status) = (options, status)
+        history = ownership.ledger?.tracksPositions == true ? ControlHistory(store) : nil
+        history?.sample()
+        if let fence = ownership.fence {
+            store.refuseDefinitions(fence)
+            status.update { $0.isFenced = true }
+        }
         let made = [
+            Ticker(name: "archive-history", milliseconds: options.watchMS) { [history] in history?.sample() },
             Ticker(name: "archive-control", milliseconds: options.intervalMS) { [weak self] in self?.round() },
             Ticker(name: "archive-expiry", milliseconds: Int(options.baseMicros / 1_000)) { [weak self] in
                 self?.expire()
@@ -57,33 +76,53 @@ package final class ControlUploader: Sendable {
         ownership.awaitLastUpload(done)
     }
 
-    private func round(isLast: Bool = false) {
+    func round(isLast: Bool = false) {
         state.withLock { state in
             guard isLast || !tickers.withLock({ $0.isEmpty }) else { return }
-            try? status.attempt { () throws(LeibrixError) in try upload(&state, isLast: isLast) }
+            try? status.attempt { () throws(LeibrixError) in
+                if let fence = ownership.fence { throw fence }
+                try upload(&state, isLast: isLast)
+            }
+            guard let fence = ownership.fence else { return }
+            store.refuseDefinitions(fence)
+            status.update { $0.isFenced = true }
+            guard ownership.handoverEpoch != nil, !exchange(&state.hasHandedOver, with: true) else { return }
+            do throws(LeibrixError) { try upload(&state, isLast: true, isHandover: true) } catch {
+                Log.warning("archive.handover", status.subject, .text("error", error.description))
+            }
         }
-        if ownership.isDeposed { status.update { $0.isFenced = true } }
     }
 
-    private func upload(_ state: inout State, isLast: Bool) throws(LeibrixError) {
+    private func epoch(isHandover: Bool) throws(LeibrixError) -> Int {
+        if isHandover, let epoch = ownership.handoverEpoch { return epoch }
+        return try ownership.confirm()
+    }
+
+    private func upload(_ state: inout State, isLast: Bool, isHandover: Bool = false) throws(LeibrixError) {
         let now = Clock.system.wallMicros()
         var isHeadDue =
             isLast || status.figures.failures > 0 || abs(now - state.heartbeatMicros) >= options.heartbeatMicros
         if isHeadDue {
-            try ownership.confirm()
-            if try series.bucket.read(series.name(state.number + 1)) != nil {
-                (state.revision, state.records) = (nil, nil)
+            _ = try epoch(isHandover: isHandover)
+            if try !isNewest(state.number) { (state.revision, state.records) = (nil, nil) }
+        }
+        while let change = history?.oldest {
+            if change.snapshot.records != state.records {
+                state.number = try publish(change, state, isHandover: isHandover)
+                (state.revision, state.records, state.completeMicros, isHeadDue) = (nil, nil, 0, true)
             }
+            history?.removeOldest()
         }
         if case let revision = try store.revision(), revision != state.revision {
             let stored = try store.load()
             let (records, marks) = (ControlSnapshot(stored).records, Self.sourceMarks(stored))
             if records != state.records || marks != state.sourceMarks { isHeadDue = true }
-            if records != state.records { state.number = try publish() }
+            if records != state.records { state.number = try publish(nil, state, isHandover: isHandover) }
             (state.revision, state.records, state.sourceMarks) = (revision, records, marks)
         }
+        state.completeMicros = now
         if isHeadDue {
-            try ownership.confirm()
+            _ = try epoch(isHandover: isHandover)
             try Head(next: state.number + 1, micros: now, isClosed: isLast, sourceMarks: state.sourceMarks)
                 .write(ControlSeries.folder, series.bucket)
             state.heartbeatMicros = now
@@ -91,17 +130,36 @@ package final class ControlUploader: Sendable {
         status.update { [number = state.number] in ($0.entry, $0.completeMicros) = (number, now) }
     }
 
-    /// Returns the number of the snapshot that has the present records.
-    private func publish() throws(LeibrixError) -> Int {
+    /// Whether the snapshot is intact, and has no successor.
+    private func isNewest(_ number: Int) throws(LeibrixError) -> Bool {
+        guard number > 0, try series.bucket.read(series.name(number + 1)) == nil else { return false }
+        return try series.intact(number) != nil
+    }
+
+    /// Uploads a past change, or the present records. Returns the number of the newest snapshot.
+    private func publish(_ change: ControlHistory.Change?, _ state: State, isHandover: Bool) throws(LeibrixError) -> Int
+    {
         for _ in 0..<ArchiveLimits.publishAttemptsMax {
-            let latest = try series.latest()
-            var current = ControlSnapshot(try store.loadCurrent())
-            (current.number, current.micros) = (
-                (latest?.number ?? 0) + 1, max(latest?.micros ?? 0, Clock.system.wallMicros())
-            )
-            if let latest, latest.records == current.records { return latest.number }
-            try ownership.confirm()
-            if try series.bucket.create(series.name(current.number), current.encoded) { return current.number }
+            let number = try series.lastNumber()
+            let latest = number > 0 ? try series.intact(number) : nil
+            var next = if let change { change.snapshot } else { ControlSnapshot(try store.loadCurrent()) }
+            if change == nil { next.micros = max(latest?.micros ?? 0, Clock.system.wallMicros()) }
+            (next.number, next.epoch, next.process) = (number + 1, try epoch(isHandover: isHandover), process)
+            if let latest {
+                if latest.epoch > next.epoch, let fence = ownership.fence { throw fence }
+                try ownership.requireOwn(latest.origin, in: ControlSeries.folder, epoch: next.epoch)
+                if latest.records == next.records || change != nil && next.micros <= latest.micros { return number }
+                var known = max(
+                    try series.completeMicros(of: latest), state.number == number ? state.completeMicros : 0)
+                if let previous = change?.previous, previous.records == latest.records {
+                    known = max(known, previous.micros)
+                }
+                if next.micros - known > ArchiveLimits.definitionsPrecisionMicros { next.sinceMicros = known }
+            }
+            try ownership.ledger?.willWrite(next.number, as: process, after: latest?.process, in: ControlSeries.folder)
+            guard try series.bucket.create(series.name(next.number), next.encoded) else { continue }
+            if number > 0, latest == nil { status.noteDamage(series.name(number)) }
+            return next.number
         }
         throw LeibrixError(.objectInUse, "other workers keep uploading definitions first", hint: "It is tried again.")
     }
@@ -115,7 +173,7 @@ package final class ControlUploader: Sendable {
     }
 
     private func expire() {
-        guard status.figures.failures == 0 else { return }
+        guard ownership.fence == nil else { return }
         do throws(LeibrixError) {
             try ownership.confirm()
             try series.expire(before: Clock.system.wallMicros() - Int64(options.retainMS) * 1_000)

@@ -18,6 +18,8 @@ struct StreamNotes {
     var definitions: [String: String]?
     /// Files in Base64, by path.
     var sinkStates: [String: String]?
+    /// Where it is not known when the definitions changed: the last time of the earlier ones.
+    var sinceMicros: Int64?
 }
 
 /// Checkpoints of a database's tables and streams, and where their logs begin.
@@ -49,6 +51,12 @@ struct Entry {
     var progress: [LogName: LogProgress] = [:]
     /// Of a timeline's first entry: commits before its base are in no entry.
     var followsGap = false
+    /// Of a timeline's first entry: the entries before it have all that was durable at this time.
+    var sinceMicros: Int64?
+    /// When the series' last gap ended.
+    var gapMicros: Int64?
+    /// See `Origin`.
+    var process: String?
     var base: Base?
     var notes: StreamNotes?
     /// Files that its commits take rows from, by name.
@@ -58,12 +66,13 @@ struct Entry {
     var payloadChunks: Chunks = []
 
     var beginsTimeline: Bool { timeline == number }
+    var origin: Origin { Origin(number: number, epoch: epoch, process: process) }
 
     /// Nothing is in it yet.
     var successor: Entry {
         Entry(
             number: number + 1, epoch: epoch, timeline: timeline, writer: writer, completeMicros: completeMicros,
-            commit: commit, progress: progress)
+            commit: commit, progress: progress, gapMicros: gapMicros)
     }
 
     var chunks: Set<String> {
@@ -82,6 +91,7 @@ extension Entry {
             "timeline": .integer(Int64(timeline)), "writer": .string(writer), "complete": .integer(completeMicros),
             "commit": .word(commit), "logs": .object(logs), "gap": .bool(followsGap), "base": base?.json ?? .null,
             "notes": notes?.json ?? .null, "files": .files(files), "records": .array(payloadChunks.map(JSON.string)),
+            "since": .optional(sinceMicros), "last_gap": .optional(gapMicros), "process": .optional(process),
         ]
         let header = Array(json.text().utf8)
         var bytes = [UInt8](repeating: 0, count: 8)
@@ -111,6 +121,7 @@ extension Entry {
             notes: json["notes"].flatMap(StreamNotes.init(json:)), files: files,
             payload: Array(bytes[(16 + length)...]),
             payloadChunks: payloadChunks)
+        (sinceMicros, gapMicros, process) = (json["since"]?.integer, json["last_gap"]?.integer, json["process"]?.string)
         for log in LogName.allCases { progress[log] = json["logs"]?["\(log)"].flatMap(LogProgress.init(json:)) }
         guard (base == nil) == (json["base"] == JSON.null), base != nil || !beginsTimeline else { return nil }
     }
@@ -139,13 +150,14 @@ extension StreamNotes {
     fileprivate var json: JSON {
         [
             "time": .integer(micros), "definitions": definitions.map(JSON.strings) ?? .null,
-            "sinks": sinkStates.map(JSON.strings) ?? .null,
+            "sinks": sinkStates.map(JSON.strings) ?? .null, "since": .optional(sinceMicros),
         ]
     }
 
     fileprivate init?(json: JSON) {
         guard let micros = json["time"]?.integer else { return nil }
         self.init(micros: micros, definitions: json["definitions"]?.strings, sinkStates: json["sinks"]?.strings)
+        sinceMicros = json["since"]?.integer
         guard (sinkStates ?? [:]).keys.allSatisfy(staysInside) else { return nil }
     }
 }

@@ -5,61 +5,131 @@ package import ControlStore
 internal import Platform
 
 package struct ArchiveRestore {
+    package struct Outcome {
+        package let name: DatabaseName
+        /// The time of its last commit.
+        package var lastMicros: Int64?
+        /// Why it was left out.
+        package var refusal: LeibrixError?
+    }
+
     private let bucket: any Bucket
     private let control: ControlSeries
 
     package init(_ bucket: any Bucket) { (self.bucket, control) = (bucket, ControlSeries(bucket)) }
 
     /// Restores everything up to a time, or all that there is. `directory` gives each database's own, which must not
-    /// have tables. `cache` is where a follower has files that need no download. Returns the time of each database's
-    /// last commit. Throws `outOfRange` for a time that the archive does not have. Blocks.
+    /// have tables. `cache` is where a follower has files that need no download. Throws `outOfRange` for a time that
+    /// the archive does not have; `isPartial` leaves such a database out instead, unless it is a tenant's first. Blocks.
     package func run(
-        until micros: Int64?, into store: SQLiteControlStore, cache: String? = nil, directory: (DatabaseName) -> String
-    ) throws(LeibrixError) -> [(name: DatabaseName, lastMicros: Int64?)] {
-        let snapshot = try definitions(at: micros)
-        var writes = snapshot.writes(to: try store.load())
-        var restored: [(name: DatabaseName, lastMicros: Int64?)] = []
+        until micros: Int64?, isPartial: Bool = false, into store: SQLiteControlStore, cache: String? = nil,
+        directory: (DatabaseName) -> String
+    ) throws(LeibrixError) -> [Outcome] {
+        var snapshot = try definitions(at: micros)
+        var streams: [ControlWrite] = []
+        var outcomes: [Outcome] = []
         for name in snapshot.databases {
             var restore = DatabaseRestore(
                 Series(bucket, name), name, until: micros, directory: directory(name),
                 cache: cache.map { "\($0)/\(name.folder)" })
-            guard try restore.run() else { continue }
-            writes += restore.definitions.map { .put(.setting(name: $0.key, value: $0.value)) }
-            restored.append((name, restore.lastMicros))
+            do throws(LeibrixError) {
+                guard try restore.run() else {
+                    if micros != nil { try requireKnownEmpty(name) }
+                    continue
+                }
+            } catch {
+                guard name.database != nil, [.outOfRange, .corruptSegment, .notReady].contains(error.code) else {
+                    throw error
+                }
+                guard isPartial else {
+                    throw LeibrixError(
+                        error.code, error.message, hint: (error.hint ?? "") + " --partial restores the other databases."
+                    )
+                }
+                try Files.removeTree(directory(name))
+                snapshot.remove(name)
+                outcomes.append(Outcome(name: name, refusal: error))
+                continue
+            }
+            streams += restore.definitions.map { .put(.setting(name: $0.key, value: $0.value)) }
+            outcomes.append(Outcome(name: name, lastMicros: restore.lastMicros))
         }
-        try store.commit(withEpochs: writes)
-        return restored
+        try store.commit(withEpochs: snapshot.writes(to: try store.load()) + streams)
+        return outcomes
+    }
+
+    /// A database that came and went while the bucket was away has no entry either.
+    private func requireKnownEmpty(_ name: DatabaseName) throws(LeibrixError) {
+        guard name.database != nil, try Series(bucket, name).head() == nil,
+            try control.latest()?.databases.contains(name) != true
+        else { return }
+        throw .outOfReach("\(name.description) was dropped before its first upload")
     }
 
     private func definitions(at micros: Int64?) throws(LeibrixError) -> ControlSnapshot {
-        let head = try control.head()
-        let numbers = try control.numbers()
-        guard let first = numbers.first, let last = numbers.last else { throw control.empty }
+        let last = try control.lastNumber()
+        guard last > 0 else { throw control.empty }
         guard let micros else { return try control.snapshot(last) }
+        let numbers = try control.numbers()
         guard let found = try control.snapshot(at: micros, among: numbers) else {
-            throw .outOfReach("the archive begins at \(timeText(try control.snapshot(first).micros))")
+            throw .outOfReach("the archive begins at \(timeText(try control.snapshot(numbers.first ?? last).micros))")
         }
-        if case let known = max(found.micros, head?.micros ?? 0), found.number == last, micros > known,
-            head?.isClosed != true
-        {
+        guard found.number < last else {
+            let known = try control.completeMicros(of: found)
+            if micros <= known { return found }
+            // The primary may have gone on meanwhile.
+            if try control.lastNumber() > found.number { return try definitions(at: micros) }
             throw .outOfReach("the archive ends at \(timeText(known))")
+        }
+        // Only its successor says how long a snapshot was current.
+        let next = try control.snapshot(found.number + 1)
+        if let since = next.sinceMicros, micros > since {
+            throw .gap(in: "users and definitions", from: since, to: next.micros)
         }
         return found
     }
 
-    /// Makes `ownership` the archive's owner. When this returns, the previous one can add nothing to the databases that
-    /// it has uploaded. May be called again after a failure. Blocks.
-    package func takeOver(as ownership: Ownership) throws(LeibrixError) {
+    /// Makes `ownership` the archive's owner. When this returns, the previous one can add nothing to the definitions, nor
+    /// to the databases that it has uploaded. With `pace`, a primary that runs is first given time to upload its last
+    /// commits. May be called again after a failure. Blocks.
+    package func takeOver(as ownership: Ownership, awaiting pace: ArchiveOptions? = nil) throws(LeibrixError) {
         let epoch = try ownership.takeOver()
-        for name in try control.latest()?.databases ?? [] { try Series(bucket, name).fence(epoch: epoch) }
+        if let pace, try !awaitHandover(pace) {
+            Log.warning("archive.handover", .text("error", "the primary has not uploaded its last commits in time"))
+        }
+        for name in try control.fence(epoch: epoch)?.databases ?? [] { try Series(bucket, name).fence(epoch: epoch) }
+    }
+
+    /// A primary that finds another owner takes no more writes, uploads the rest, and closes its heads.
+    private func awaitHandover(_ pace: ArchiveOptions) throws(LeibrixError) -> Bool {
+        guard try awaitClosing([ControlSeries.folder], milliseconds: pace.handoverMS, pace) else { return false }
+        let folders = try control.latest()?.databases.map(\.folder) ?? []
+        return try awaitClosing(folders, milliseconds: ArchiveLimits.handoverMS, pace)
+    }
+
+    private func awaitClosing(_ folders: [String], milliseconds: Int, _ pace: ArchiveOptions) throws(LeibrixError)
+        -> Bool
+    {
+        let end = Clock.system.monotonicNanos() + UInt64(milliseconds) * 1_000_000
+        for folder in folders {
+            while try Head.read(folder, bucket)?.isClosed == false {
+                guard Clock.system.monotonicNanos() < end else { return false }
+                Pause.milliseconds(min(pace.pollMS, 250))
+            }
+        }
+        return true
     }
 }
 
 package func timeText(_ micros: Int64) -> String { MomentText.timestamp(micros, .signed) + " UTC" }
 
 extension LeibrixError {
-    static func outOfReach(_ message: String) -> LeibrixError {
+    package static func outOfReach(_ message: String) -> LeibrixError {
         LeibrixError(
             .outOfRange, message, hint: "Give --to another time, or leave it out to restore all that there is.")
+    }
+
+    static func gap(in subject: String, from start: Int64, to end: Int64) -> LeibrixError {
+        outOfReach("the archive of \(subject) has a gap from \(timeText(start)) to \(timeText(end))")
     }
 }

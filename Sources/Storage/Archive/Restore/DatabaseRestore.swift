@@ -48,7 +48,7 @@ struct DatabaseRestore {
             let entry = number == first.number ? first : try series.required(number)
             if entry.beginsTimeline, let next = entry.base, number > first.number || base == nil {
                 guard next.micros <= limit else {
-                    try requireNoGap(before: entry, next, since: completeMicros)
+                    try requireNoGap(before: entry, next, since: max(completeMicros, entry.sinceMicros ?? 0))
                     return try finish()
                 }
                 try begin(next, of: entry)
@@ -82,9 +82,10 @@ struct DatabaseRestore {
             if next.commit <= 1, next.notes?.definitions?.isEmpty ?? true { return }
             throw .outOfReach("the archive of \(name.description) begins at \(timeText(next.micros))")
         }
-        guard entry.followsGap, limit > micros, copies[.tables]?.isCut != true else { return }
-        throw .outOfReach(
-            "the archive of \(name.description) has a gap from \(timeText(micros)) to \(timeText(next.micros))")
+        let lacksCommits = entry.followsGap && copies[.tables]?.isCut != true
+        // Streams were defined at some time between the two.
+        guard limit > micros, lacksCommits || next.notes?.definitions ?? [:] != definitions else { return }
+        throw .gap(in: name.description, from: micros, to: next.micros)
     }
 
     private mutating func begin(_ base: Base, of entry: Entry) throws(LeibrixError) {
@@ -106,6 +107,9 @@ struct DatabaseRestore {
 
     private mutating func append(_ entry: Entry) throws(LeibrixError) {
         guard let base else { return }
+        if let notes = entry.notes, let since = notes.sinceMicros, since <= limit, limit < notes.micros {
+            throw .gap(in: name.description, from: since, to: notes.micros)
+        }
         if let notes = entry.notes, notes.micros > base.notes?.micros ?? 0, notes.micros <= limit {
             (definitions, sinkStates) = (notes.definitions ?? definitions, notes.sinkStates ?? sinkStates)
         }

@@ -25,6 +25,14 @@ extension Bucket {
     }
 }
 
+/// nil where an object that `read` needs is missing or damaged. A bucket that does not answer still throws.
+func unlessDamaged<T>(_ read: () throws(LeibrixError) -> T?) throws(LeibrixError) -> T? {
+    do throws(LeibrixError) { return try read() } catch {
+        guard error.code == .corruptSegment else { throw error }
+        return nil
+    }
+}
+
 package struct S3Bucket: Bucket {
     package let location: String
     private let client: @Sendable () throws(LeibrixError) -> S3Client

@@ -66,6 +66,10 @@ package struct FolderBucket: Bucket {
         _ name: String, _ bytes: [UInt8], _ rename: (String, String) throws(LeibrixError) -> Bool
     ) throws(LeibrixError) -> Bool {
         let path = try path(name)
+        // The volume may be unmounted between two checks of the owner.
+        guard name.hasPrefix("owners/") || Files.exists(root + "/owners") else {
+            throw LeibrixError(.sourceUnavailable, "the archive's folder \(root) is empty", hint: "Mount it.")
+        }
         let unfinished = path + "." + Value.hexadecimal(Random.bytes(8)) + Self.unfinishedSuffix
         try Files.createDirectory(parentFolder(of: path))
         defer { try? Files.remove(unfinished) }

@@ -78,7 +78,8 @@ struct Series: Sendable {
 
     /// nil before the first. The head and the bases say where to begin looking.
     func last() throws(LeibrixError) -> Entry? {
-        let known = max((try head()?.next ?? 1) - 1, try bases().last?.number ?? 0)
+        let head = try unlessDamaged { () throws(LeibrixError) in try self.head() }
+        let known = max((head?.next ?? 1) - 1, try bases().last?.number ?? 0)
         var last = known > 0 ? try required(known) : nil
         while let next = try entry((last?.number ?? 0) + 1) { last = next }
         return last
@@ -102,6 +103,7 @@ struct Series: Sendable {
         while last?.epoch ?? 0 < epoch {
             var fence = Entry(number: (last?.number ?? 0) + 1, epoch: epoch, timeline: 0, writer: "")
             (fence.commit, fence.completeMicros) = (last?.commit ?? 0, last?.completeMicros ?? 0)
+            fence.gapMicros = last?.gapMicros
             last = try append(fence) ? fence : try entry(fence.number) ?? last
         }
     }
@@ -152,6 +154,12 @@ extension Series {
         }
         try file.sync()
         try Files.rename(path + ".new", to: path)
+    }
+
+    /// Throws unless `download` would succeed.
+    func check(_ chunks: Chunks, cached: String?) throws(LeibrixError) {
+        if let cached, (try? Self.chunks(ofFile: cached)) == chunks { return }
+        for name in chunks { _ = try chunk(name) }
     }
 
     private static func chunks(ofFile path: String) throws(LeibrixError) -> Chunks {

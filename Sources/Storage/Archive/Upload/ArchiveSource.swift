@@ -48,6 +48,8 @@ final class ArchiveSource: Sendable {
     let tables: TableExport
     private let host = Lock<StreamHost?>(nil)
     private let held = Lock(Held())
+    /// The streams' definitions as last seen, and their changes that are not uploaded.
+    private let history = Lock((seen: StreamNotes?.none, pending: [StreamNotes]()))
     /// Locked while a checkpoint is made.
     private let isClosing = Lock(false)
 
@@ -75,6 +77,41 @@ final class ArchiveSource: Sendable {
     func streamsVersion(at moment: Moment) -> StreamsVersion? {
         (streams?.newest).map {
             StreamsVersion(checkpoint: $0.checkpoint, voided: $0.voided, definitions: moment.notes?.definitions)
+        }
+    }
+
+    /// No commit and no row of a source is accepted after this, and those before it are durable. Blocks.
+    func endWrites(_ reason: LeibrixError) {
+        // A log that has failed has acknowledged nothing beyond what is durable.
+        if let host = host.withLock({ $0 }) { try? StreamExport.endWrites(of: host, reason) }
+        try? tables.endWrites(reason)
+    }
+
+    func stopSources() { if let host = host.withLock({ $0 }) { StreamExport.stopSources(of: host) } }
+
+    // MARK: Definitions
+
+    /// Notes a change with its time, whether or not the bucket answers. One thread at a time.
+    func sampleDefinitions() {
+        guard let host = host.withLock({ $0 }) else { return }
+        let micros = Clock.system.wallMicros()
+        let now = StreamNotes(micros: micros, definitions: StreamExport.definitions(of: host))
+        history.withLock { state in
+            defer { state.seen = now }
+            guard let seen = state.seen, seen.definitions != now.definitions else { return }
+            var change = now
+            if state.pending.count >= ArchiveLimits.pendingDefinitionsMax, let merged = state.pending.popLast() {
+                change.sinceMicros = merged.sinceMicros ?? merged.micros
+            }
+            state.pending.append(change)
+        }
+    }
+
+    /// The first change after a time. Those up to it are forgotten.
+    func definitions(after micros: Int64) -> StreamNotes? {
+        history.withLock { state in
+            state.pending.removeAll { $0.micros <= micros }
+            return state.pending.first
         }
     }
 

@@ -61,6 +61,28 @@ final class ChunkWriter: Sendable {
         }
     }
 
+    /// The stored chunk that follows `name`, in a circle.
+    func stored(after name: String) -> String? {
+        state.withLock { state in state.stored.filter { $0 > name }.min() ?? state.stored.min() }
+    }
+
+    /// They are uploaded again when a file has their bytes.
+    func forget(_ names: Set<String>) {
+        state.withLock { state in
+            state.stored.subtract(names)
+            state.files = state.files.filter { names.isDisjoint(with: $0.value) }
+        }
+    }
+
+    /// Forgets the chunks that count as stored and that the bucket does not list. Returns them.
+    func forgetMissing() throws(LeibrixError) -> Set<String> {
+        let stored = state.withLock { $0.stored }
+        guard !stored.isEmpty else { return [] }
+        let missing = stored.subtracting(try series.bucket.names(in: series.folder + "/chunks"))
+        forget(missing)
+        return missing
+    }
+
     /// Deletes what no restore to `cutoff` or later needs. One call at a time, beside uploads. `confirm` throws for a
     /// writer that has lost the series.
     func expire(before cutoff: Int64, confirm: () throws(LeibrixError) -> Void) throws(LeibrixError) {

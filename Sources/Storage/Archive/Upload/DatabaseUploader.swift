@@ -10,11 +10,12 @@ package final class DatabaseUploader: Sendable {
         var tickers: [Ticker] = []
         var isClosing = false
         var isClosed = false
+        var isFenced = false
+        var didFence: Callback<@Sendable () -> Void>?
         /// nil while objects are being deleted.
         var expiryMicros: Int64? = 0
     }
 
-    private let engine: TableEngine
     private let ownership: Ownership
     private let home: (any ArchivedHome)?
     private let options: ArchiveOptions
@@ -34,28 +35,31 @@ package final class DatabaseUploader: Sendable {
         guard let tables = TableExport(engine) else { return nil }
         let series = Series(bucket, name)
         let (source, chunks) = (ArchiveSource(tables), ChunkWriter(series))
-        (self.engine, self.ownership, self.home, self.options) = (engine, ownership, home, options)
+        (self.ownership, self.home, self.options) = (ownership, home, options)
         (self.source, self.chunks, self.status) = (source, chunks, status)
-        writer = Lock(
-            SeriesWriter(series, source, chunks, options, status) { () throws(LeibrixError) in
-                try home?.confirmPrimary()
-                return try ownership.confirm()
-            })
-        refuseWritesIfDeposed()
+        writer = Lock(SeriesWriter(series, source, chunks, ownership, home: home, options, status))
+        if let fence = ownership.fence { engine.refuseWrites(fence) }
         // A full disk must not keep the database closed. The first round tries again.
         try? status.attempt { () throws(LeibrixError) in try source.pinFirstCheckpoint() }
     }
 
-    /// Once the streams are open, before they start. Blocks on the disk.
-    package func start(streams: StreamHost?) {
-        source.add(streams)
-        try? status.attempt { () throws(LeibrixError) in _ = try source.firstCapture() }
+    /// Once the streams are open, before they start. `didFence` is called once the server is fenced. Blocks on the disk.
+    package func start(streams: StreamHost?, didFence: @escaping @Sendable () -> Void) {
+        control.withLock { $0.didFence = Callback(didFence) }
+        prepare(streams: streams)
         let tickers = [
             Ticker(name: "archive", milliseconds: options.intervalMS) { [weak self] in self?.round() },
-            Ticker(name: "archive-limit", milliseconds: min(options.intervalMS, 1_000)) { [weak self] in self?.watch()
-            },
+            Ticker(name: "archive-limit", milliseconds: options.watchMS) { [weak self] in self?.watch() },
         ]
         control.withLock { $0.tickers = tickers }
+    }
+
+    /// `start` without the threads, for a caller that runs the rounds itself.
+    func prepare(streams: StreamHost?) {
+        source.add(streams)
+        source.sampleDefinitions()
+        try? status.attempt { () throws(LeibrixError) in _ = try source.firstCapture() }
+        stopIfFenced()
     }
 
     /// Whether closing now would leave nothing behind.
@@ -101,33 +105,43 @@ package final class DatabaseUploader: Sendable {
         ownership.awaitLastUpload(done)
     }
 
-    private func round(closing isEmpty: Bool? = nil) {
+    func round(closing isEmpty: Bool? = nil) {
         guard home?.isClaimed ?? true else { return status.update { $0.isIdle = true } }
         status.update { $0.isIdle = false }
         writer.withLock { writer in
             guard isEmpty != nil || !control.withLock({ $0.isClosing }) else { return }
             try? status.attempt { () throws(LeibrixError) in try writer.round(closing: isEmpty) }
         }
-        refuseWritesIfDeposed()
+        stopIfFenced()
     }
 
     /// Clients must not be told of commits that the new primary will never have.
-    private func refuseWritesIfDeposed() {
-        guard ownership.isDeposed else { return }
-        engine.refuseWrites(ownership.deposed)
+    private func stopIfFenced() {
+        guard let fence = ownership.fence, !control.withLock({ exchange(&$0.isFenced, with: true) }) else { return }
+        source.endWrites(fence)
+        do throws(LeibrixError) {
+            try writer.withLock { (writer) throws(LeibrixError) in
+                if ownership.handoverEpoch != nil { try writer.handOver() }
+            }
+        } catch { Log.warning("archive.handover", status.subject, .text("error", error.description)) }
         source.release()
         status.update { $0.isFenced = true }
+        source.stopSources()
+        control.withLock { $0.didFence.take() }?.call()
     }
 
     private func watch() {
+        source.sampleDefinitions()
         let bytes = source.backlogBytes
         status.update { $0.backlogBytes = bytes }
         if bytes > options.backlogBytes {
             Log.error("archive.backlog", status.subject, .number("dropped_bytes", bytes))
             source.release()
+            status.update { $0.droppedBytes += bytes }
         }
         let (now, figures) = (Clock.system.wallMicros(), status.figures)
-        guard figures.failures == 0, figures.completeMicros != nil,
+        // Also while uploads fail: a full archive needs the room.
+        guard figures.completeMicros != nil || figures.failures > 0, !figures.isFenced,
             control.withLock({ $0.expiryMicros ?? .max <= now && $0.expiryMicros.take() != nil })
         else { return }
         background.start { [self] in expire(at: now) }

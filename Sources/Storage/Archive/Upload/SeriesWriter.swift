@@ -7,7 +7,8 @@
 //    behind the next entry, or has its number first.
 // 2. If the last entry is of this writer's timeline, go on from it. That is all the recovery that a failed or
 //    doubtful request needs.
-// 3. Otherwise upload what the local logs have of the end of the old timeline, and begin a new one.
+// 3. Otherwise upload what the local logs have of the end of the old timeline, and begin a new one. If the last entry is
+//    of another copy of the directory, the server is fenced instead.
 internal import Base
 internal import Columnar
 internal import Platform
@@ -26,6 +27,7 @@ struct SeriesWriter: Sendable {
 
     private struct LastBase {
         var number = 0
+        var firstEntry = 0
         var micros: Int64 = 0
         var bytesSince = 0
         var streams: StreamsVersion?
@@ -36,64 +38,145 @@ struct SeriesWriter: Sendable {
     let chunks: ChunkWriter
     let options: ArchiveOptions
     let status: ArchiveStatus
-    /// Returns the owner's epoch; throws unless this process is the one to write.
-    let confirm: @Sendable () throws(LeibrixError) -> Int
+    private let ownership: Ownership
+    private let home: (any ArchivedHome)?
+    /// See `Origin`.
+    private let process = Value.hexadecimal(Random.bytes(8))
+    /// The process of the last entry that is known to be there.
+    private var predecessor: String?
     /// The entry to fill; nil where the end of the series must be read first.
     private var next: Entry?
     private var timeline: Timeline?
     private var lastBase = LastBase()
+    private var scrub: ArchiveScrub
     private var sentNotes: StreamNotes?
+    /// The archive has the streams' definitions up to this time.
+    private var notesMicros: Int64 = 0
     private var heartbeatMicros: Int64 = 0
 
     init(
-        _ series: Series, _ source: ArchiveSource, _ chunks: ChunkWriter, _ options: ArchiveOptions,
-        _ status: ArchiveStatus,
-        confirm: @escaping @Sendable () throws(LeibrixError) -> Int
+        _ series: Series, _ source: ArchiveSource, _ chunks: ChunkWriter, _ ownership: Ownership,
+        home: (any ArchivedHome)?, _ options: ArchiveOptions, _ status: ArchiveStatus
     ) {
         (self.series, self.source, self.chunks, self.options) = (series, source, chunks, options)
-        (self.status, self.confirm) = (status, confirm)
+        (self.ownership, self.home, self.status) = (ownership, home, status)
+        scrub = ArchiveScrub(series, chunks, options, status)
+    }
+
+    /// Returns the owner's epoch; throws unless this process is the one to write.
+    private func confirm() throws(LeibrixError) -> Int {
+        try home?.confirmPrimary()
+        return try ownership.confirm()
     }
 
     /// Uploads all that is durable now. `closing` says whether the database is empty, for the last round. Blocks.
     mutating func round(closing isEmpty: Bool? = nil) throws(LeibrixError) {
+        if let fence = ownership.fence { throw fence }
         if !source.isHeld { (next, timeline) = (nil, nil) }
         var entry = if let known = next.take() { known } else { try resume() }
         let isHeartbeatDue =
             isEmpty != nil || abs(Clock.system.wallMicros() - heartbeatMicros) >= options.heartbeatMicros
-        if isHeartbeatDue { _ = try confirm() }
+        if isHeartbeatDue {
+            _ = try confirm()
+            // An idle writer creates no entry, and would overwrite another's head for good.
+            if try series.bucket.read(series.name(ofEntry: entry.number)) != nil { entry = try resume() }
+        }
         let moment = try source.moment()
         try upload(to: moment, &entry)
-        if isEmpty == nil, isBaseDue(entry, moment) { try uploadBase(&entry) }
+        if isEmpty == nil { try maintain(&entry, moment) }
         if isHeartbeatDue {
             try Head(next: entry.number, micros: moment.begunMicros, isClosed: isEmpty != nil, isEmpty: isEmpty == true)
                 .write(series.folder, series.bucket)
             heartbeatMicros = moment.begunMicros
         }
+        let oldestMicros = moment.begunMicros - Int64(options.retainMS) * 1_000
         status.update { [entry] in
             ($0.timeline, $0.entry, $0.completeMicros) = (entry.timeline, entry.number - 1, moment.begunMicros)
+            ($0.gapMicros, $0.droppedBytes) = (entry.gapMicros.flatMap { $0 > oldestMicros ? $0 : nil }, 0)
         }
         next = entry
     }
 
+    /// For a server that is being promoted: uploads the last commits, unless that one has stopped waiting and has
+    /// fenced the series. No commit may follow. Blocks.
+    mutating func handOver() throws(LeibrixError) {
+        try home?.confirmPrimary()
+        guard source.isHeld, let last = try series.last(), isOfTimeline(last) else { return }
+        var entry = last.successor
+        let moment = try source.moment()
+        try upload(to: moment, &entry)
+        try Head(next: entry.number, micros: moment.begunMicros, isClosed: true).write(series.folder, series.bucket)
+    }
+
+    private mutating func maintain(_ entry: inout Entry, _ moment: Moment) throws(LeibrixError) {
+        let isDue = isBaseDue(entry, moment)
+        let needed = min(lastBase.firstEntry, entry.number)..<entry.number
+        try scrub.run(entries: needed, at: moment.begunMicros, isBaseDue: isDue)
+        guard scrub.hasFoundDamage else {
+            if isDue { try uploadBase(&entry) }
+            return
+        }
+        // A timeline needs no earlier entry. Its chunks also mend the older bases that have the same files.
+        let capture = try source.capture()
+        try upload(to: capture.moment, &entry)
+        entry = try beginTimeline(capture, after: entry, epoch: entry.epoch)
+    }
+
     // MARK: Timelines
+
+    private func isOfTimeline(_ entry: Entry) -> Bool { entry.process == process && entry.writer == timeline?.writer }
 
     private mutating func resume() throws(LeibrixError) -> Entry {
         let last = try series.last()
         let epoch = try confirm()
         sentNotes = nil
-        if let last, last.writer == timeline?.writer {
+        if let last, isOfTimeline(last) {
             try published(last)
             return last.successor
         }
+        if let last { try requireOwn(last, epoch: epoch) }
+        predecessor = last?.process
         // Readers then know that there is something to wait for.
         if last == nil { try Head(next: 1, micros: 0).write(series.folder, series.bucket) }
-        if let mark = try series.bases().last { chunks.rebase(on: try series.entry(mark.number)) }
+        let (series, mark) = (series, try series.bases().last)
+        chunks.rebase(
+            on: try unlessDamaged { () throws(LeibrixError) -> Entry? in
+                guard let mark else { return nil }
+                return try series.entry(mark.number)
+            })
         let capture = try source.firstCapture()
-        let previous =
+        var previous =
             if let last, last.epoch == epoch { try finishTimeline(last, before: capture) } else { last?.successor }
+        if let last, let head = try unlessDamaged({ () throws(LeibrixError) in try series.head() }),
+            head.next == last.number + 1 || head.next == last.number && last.timeline == 0
+        {
+            previous?.completeMicros = max(last.completeMicros, head.micros)
+        }
+        return try beginTimeline(capture, after: previous, epoch: epoch)
+    }
+
+    private func requireOwn(_ last: Entry, epoch: Int) throws(LeibrixError) {
+        try ownership.requireOwn(last.origin, in: series.folder, epoch: epoch)
+        // For entries of earlier releases, and for a copy that was made file by file. A standby may rightly lack records.
+        guard home == nil, last.epoch == epoch, last.process != process, let progress = last.progress[.tables] else {
+            return
+        }
+        let log = source.tables.log
+        let oldest = log.status.oldest
+        guard progress.shape == log.shape, progress.end >= oldest, try !continues(progress, log) else { return }
+        if log.status.oldest == oldest { throw ownership.fenceAsCopy() }
+    }
+
+    /// `previous` is the entry that would come next in the old timeline. Returns the next of the new one.
+    private mutating func beginTimeline(_ capture: Capture, after previous: Entry?, epoch: Int) throws(LeibrixError)
+        -> Entry
+    {
+        try scrub.listChunks()
         let (number, writer) = (previous?.number ?? 1, Value.hexadecimal(Random.bytes(8)))
         var entry = Entry(number: number, epoch: epoch, timeline: number, writer: writer, commit: capture.tables.commit)
         entry.followsGap = previous.map { $0.commit < capture.tables.commit } ?? false
+        entry.sinceMicros = previous?.completeMicros
+        entry.gapMicros = entry.followsGap ? capture.micros : previous?.gapMicros
         entry.base = try base(of: capture, starts: capture.starts, firstEntry: number)
         entry.completeMicros = capture.moment.begunMicros
         for (name, start) in capture.starts {
@@ -107,9 +190,10 @@ struct SeriesWriter: Sendable {
             throw error
         }
         timeline = Timeline(writer: writer, starts: capture.starts)
-        lastBase.streams = capture.streamsVersion
+        (lastBase.streams, notesMicros) = (capture.streamsVersion, capture.moment.notes?.micros ?? 0)
         if entry.followsGap { Log.warning("archive.gap", status.subject, .number("timeline", number)) }
         try publish(&entry)
+        scrub.hasFoundDamage = false
         Log.info("archive.timeline", status.subject, .number("timeline", number))
         return entry
     }
@@ -119,7 +203,9 @@ struct SeriesWriter: Sendable {
         timeline = nil
         var entry = last.successor
         guard Set(last.progress.keys) == Set(capture.starts.keys),
-            last.progress.allSatisfy({ name, progress in source.log(name).map { continues(progress, $0) } ?? false })
+            last.progress.allSatisfy({ name, progress in
+                source.log(name).map { (try? continues(progress, $0)) == true } ?? false
+            })
         else { return entry }
         var ends = capture.moment.ends
         ends[.tables] = capture.tables.position
@@ -139,7 +225,7 @@ struct SeriesWriter: Sendable {
     }
 
     /// A standby that took over may lack the last records, and have others in their place.
-    private func continues(_ progress: LogProgress, _ log: WriteAheadLog) -> Bool {
+    private func continues(_ progress: LogProgress, _ log: WriteAheadLog) throws(LeibrixError) -> Bool {
         let oldest = log.status.oldest
         guard progress.shape == log.shape, oldest <= progress.end, progress.end <= log.durable else { return false }
         guard let last = progress.last, last.start >= oldest else { return true }
@@ -147,13 +233,23 @@ struct SeriesWriter: Sendable {
             var reader = try log.read(from: last.start, holds: false)
             let record = try reader.next()
             return record?.micros == last.micros && record?.end == progress.end
-        } catch { return false }
+        } catch {
+            // No record begins there.
+            guard error.code == .corruptLog else { throw error }
+            return false
+        }
     }
 
     // MARK: Records
 
     private mutating func upload(to moment: Moment, _ entry: inout Entry) throws(LeibrixError) {
         while try !add(through: moment.ends, to: &entry, bytesMax: ArchiveLimits.entryBytes) { try publish(&entry) }
+        while let change = source.definitions(after: notesMicros), change.micros < moment.notes?.micros ?? 0 {
+            entry.notes = change
+            try publish(&entry)
+            notesMicros = change.micros
+            sentNotes?.definitions = change.definitions
+        }
         if var notes = moment.notes {
             if notes.definitions == sentNotes?.definitions { notes.definitions = nil }
             if notes.sinkStates == sentNotes?.sinkStates { notes.sinkStates = nil }
@@ -161,7 +257,7 @@ struct SeriesWriter: Sendable {
         }
         entry.completeMicros = moment.begunMicros
         if !entry.payload.isEmpty || entry.notes != nil { try publish(&entry) }
-        sentNotes = moment.notes
+        (sentNotes, notesMicros) = (moment.notes, moment.notes?.micros ?? 0)
     }
 
     /// False where the entry is full before the ends are reached.
@@ -207,13 +303,16 @@ struct SeriesWriter: Sendable {
         if entry.payload.count > 2 * ArchiveLimits.entryBytes {
             entry.payloadChunks = try chunks.upload(exchange(&entry.payload, with: []))
         }
+        entry.process = process
+        try ownership.ledger?.willWrite(entry.number, as: process, after: predecessor, in: series.folder)
         guard try series.append(entry) else {
             _ = try confirm()
             throw LeibrixError(
                 .objectInUse,
                 "another process has written \(series.bucket.location)/\(series.name(ofEntry: entry.number))",
-                hint: "The upload goes on behind it.")
+                hint: "The next round finds out whose it is.")
         }
+        predecessor = process
         try published(entry)
         entry = entry.successor
     }
@@ -225,6 +324,7 @@ struct SeriesWriter: Sendable {
             try series.bucket.write("\(series.folder)/\(mark.name)", [])
             chunks.rebase(on: entry)
             (lastBase.number, lastBase.micros, lastBase.bytesSince) = (entry.number, base.micros, 0)
+            lastBase.firstEntry = base.firstEntry
             timeline?.starts = base.starts
             timeline?.ends.removeAll { $0.number < base.firstEntry }
         }

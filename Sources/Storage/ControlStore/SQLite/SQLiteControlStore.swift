@@ -12,6 +12,7 @@ public final class SQLiteControlStore: ControlStore {
     public let fence: Int64
     private let database: Lock<SQLiteDatabase>
     private let lock: Lock<DirectoryLock?>
+    private let refusal = Lock<LeibrixError?>(nil)
 
     /// Opens or creates the store of a data directory.
     ///
@@ -71,6 +72,18 @@ public final class SQLiteControlStore: ControlStore {
         try locked { database throws(LeibrixError) in try Self.number(database, "revision") }
     }
 
+    /// From now on only loads of datasets are recorded. A commit that is under way ends first.
+    package func refuseDefinitions(_ reason: LeibrixError) {
+        database.withLock { _ in refusal.withLock { $0 = reason } }
+    }
+
+    private static func mayBeOfLoad(_ write: ControlWrite) -> Bool {
+        switch write.key {
+        case .dataset, .epoch: true
+        default: false
+        }
+    }
+
     @discardableResult
     public func commit(_ writes: [ControlWrite]) throws(LeibrixError) -> Int64 {
         try writing { database throws(LeibrixError) in
@@ -78,6 +91,7 @@ public final class SQLiteControlStore: ControlStore {
                 guard try Self.number(database, "fence") == fence else {
                     throw LeibrixError(.directoryLocked, "another process took over the data directory \(directory)")
                 }
+                if let reason = refusal.withLock({ $0 }), !writes.allSatisfy(Self.mayBeOfLoad) { throw reason }
                 let revision = try Self.bump(database, "revision")
                 for write in writes { try Self.apply(write, revision, database) }
                 return revision

@@ -14,6 +14,7 @@ public import Base
 internal import Platform
 internal import StreamEngine
 internal import Synchronization
+internal import TableEngine
 public import WriteAheadLog
 
 public enum StreamBackup {
@@ -24,8 +25,8 @@ public enum StreamBackup {
         public var inherited = 0
     }
 
-    static let name = "BACKUP"
-    static let folder = "streams"
+    package static let name = "BACKUP"
+    package static let folder = "streams"
     private static let attemptsMax = 20
     /// How often the log is copied on while the tables are.
     private static let followMS = 1_000
@@ -55,7 +56,7 @@ public enum StreamBackup {
     public static func begin(data: String, to target: String, base: String? = nil) throws(LeibrixError) -> Begun? {
         let source = data + "/" + folder
         guard Files.exists(source + "/host") else { return nil }
-        let inherited = try base.flatMap { (base) throws(LeibrixError) in try StreamBackupRecord.read(base)?.chain(base) } ?? [:]
+        let inherited = try base.flatMap { (base) throws(LeibrixError) in try StreamBackupRecord.read(base)?.files }
         for number in 1...attemptsMax {
             let newest = try StreamBackupRecord.newest(source)
             do throws(LeibrixError) {
@@ -76,19 +77,13 @@ public enum StreamBackup {
         .objectInUse, "checkpoints of streams are made faster than they can be copied", hint: "Back up to a faster disk, or at a quieter time.")
 
     private static func copyCheckpoint(
-        _ newest: StreamBackupRecord.Checkpoint?, _ source: String, _ target: String, _ inherited: [String: StreamBackupRecord.Item]
+        _ newest: StreamBackupRecord.Checkpoint?, _ source: String, _ target: String, _ inherited: BackupFiles?
     ) throws(LeibrixError) -> StreamBackupRecord {
-        var record = StreamBackupRecord(checkpoint: newest)
+        try Files.createDirectory(target)
+        var record = StreamBackupRecord(checkpoint: newest, files: BackupFiles(in: target))
         let paths = if let newest { try files(ofCheckpoint: newest.number, in: source) } else { [String]() }
-        let states = try sinkStates(in: source)
-        for path in states + paths {
-            // A checkpoint's files never change, and no number is used twice.
-            if let known = inherited[path], !states.contains(path), Files.status(source + "/" + path)?.size == known.bytes {
-                record.files[path] = known
-            } else {
-                try record.copy(path, source, target)
-            }
-        }
+        for path in try sinkStates(in: source) { try record.copy(path, source) }
+        for path in paths { try record.copy(path, source, unlessIn: inherited) }
         return record
     }
 
@@ -123,7 +118,7 @@ public enum StreamBackup {
                 let wanted = segments.drop { name in state.segment.map { name < $0 } ?? false }
                 // The segment that was written to last time was given up before its end was copied.
                 if let last = state.segment, wanted.first != last { throw tooFast }
-                for name in wanted { try state.record.copy("log/" + name, begun.source, begun.target) }
+                for name in wanted { try state.record.copy("log/" + name, begun.source) }
                 // One segment is made ahead: the log ends in the last or in the one before.
                 state.segment = wanted.suffix(2).first ?? state.segment
                 return .success(())
@@ -154,13 +149,15 @@ public enum StreamBackup {
         if begun.state.withLock({ $0.segment }) != nil {
             _ = try LogArchive.settle(log, from: record.position, LinuxDisk())
             // Its end may have been cut off, and a lock file was made.
-            for path in record.files.keys where path.hasPrefix("log/") { try record.note(path, begun.target) }
+            for path in record.files.paths where path.hasPrefix("log/") { try record.files.note(path) }
         }
         // Bad records that the log counts are in their files before.
         if Files.exists(begun.source + "/bad") {
-            for entry in try Files.list(begun.source + "/bad") where !entry.isDirectory { try record.copy("bad/" + entry.name, begun.source, begun.target) }
+            for entry in try Files.list(begun.source + "/bad") where !entry.isDirectory {
+                try record.copy("bad/" + entry.name, begun.source)
+            }
         }
-        try Files.createDirectory(begun.target)
+        try record.files.syncFolders(in: begun.target)
         try Files.replace(begun.target + "/" + name, with: record.encoded)
         return record.summary
     }
@@ -168,13 +165,7 @@ public enum StreamBackup {
     /// Reads all of it, bases included. nil for a backup without streams. Blocks.
     public static func verify(_ directory: String) throws(LeibrixError) -> Summary? {
         guard let record = try StreamBackupRecord.read(directory) else { return nil }
-        for (path, file) in record.files.sorted(by: { $0.key < $1.key }) {
-            let whole = (file.directory ?? directory) + "/" + folder + "/" + path
-            let bytes = try Files.read(whole)
-            guard bytes.count == file.bytes, LogChecksum.crc32c(bytes, from: 0) == file.checksum else {
-                throw LeibrixError(.corruptSegment, "\(whole) is not what was backed up", hint: "Use another backup.")
-            }
-        }
+        for path in record.files.paths { _ = try record.files.read(path) }
         return record.summary
     }
 
@@ -190,9 +181,9 @@ public enum StreamBackup {
             throw LeibrixError(.duplicateObject, "\(data) holds streams already", hint: "Restore into a new directory.")
         }
         try Files.createDirectory(target + "/host")
-        var restored = record
-        for (path, file) in record.files.sorted(by: { $0.key < $1.key }) { try restored.copy(path, (file.directory ?? directory) + "/" + folder, target) }
-        guard record.files.keys.contains(where: { $0.hasPrefix("log/") }) else { return true }
+        for path in record.files.paths { try record.files.restore(path, into: target) }
+        try record.files.syncFolders(in: target)
+        guard record.files.paths.contains(where: { $0.hasPrefix("log/") }) else { return true }
         _ = try LogArchive.cut(target + "/log", from: record.position, LinuxDisk()) { entry in
             entry.micros <= untilMicros && (Self.tablesPosition(entry.kind, entry.payload) ?? 0) <= tablesEnd.rawValue
         }

@@ -28,6 +28,22 @@ package struct StreamExport: Sendable {
         Dictionary(host.objects.filter { $0.number >= 0 }.map { (host.key($0), $0.json.text()) }) { $1 }
     }
 
+    /// Sources take no more rows, and sinks rest. When this returns, every row that a client can be told of is durable.
+    /// Blocks.
+    package static func endWrites(of host: StreamHost, _ reason: LeibrixError) throws(LeibrixError) {
+        let (sinks, end) = host.order.withLock { _ in
+            host.state.withLock { state in
+                state.refusal = reason
+                return (Array(state.sinks.values), state.logEnd)
+            }
+        }
+        for sink in sinks { sink.suspend() }
+        try host.waitForLog(end)
+    }
+
+    /// Ends the connectors of sources. Blocks for as long as their systems take.
+    package static func stopSources(of host: StreamHost) { host.stopRunners() }
+
     /// The number of the newest checkpoint, and the last epoch that RESTORE took back before it.
     package var newest: (checkpoint: Int, voided: Int64) {
         host.state.withLock { ($0.checkpoints.last?.number ?? 0, $0.checkpoints.last?.voided.last?.through ?? 0) }

@@ -33,7 +33,10 @@ extension StreamHost {
             ? []
             : InputRecord.rows(
                 micros: 0, object: object.number, position: position, batches, packing: configuration.packsLog)
-        let check = { () throws(LeibrixError) in try self.checkRows(batches, for: source) }
+        let check = { () throws(LeibrixError) in
+            if let refusal = self.state.withLock({ $0.refusal }) { throw refusal }
+            try self.checkRows(batches, for: source)
+        }
         let made = try recorded(&payload, InputRecord.rowsKind, urgency: .now, checking: check) { () throws(LeibrixError) in
             guard let handle = self.state.withLock({ $0.handles[source] }) else {
                 throw LeibrixError(.streamUndefined, "source \"\(source)\" does not exist")

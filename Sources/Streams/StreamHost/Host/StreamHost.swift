@@ -83,6 +83,8 @@ public final class StreamHost: @unchecked Sendable {
         var sinks: [String: SinkRunner] = [:]
         /// Why nothing runs until the next start; nil where all is well.
         var trouble: LeibrixError?
+        /// Why sources take no more rows.
+        var refusal: LeibrixError?
         /// Streams that are being made: their tables' rows are on the way.
         var loading: Set<String> = []
         var following = TableFollowing()

@@ -107,6 +107,8 @@ extension TableTransaction {
     ) throws(LeibrixError) -> (number: UInt64, position: LSN)? {
         try engine.number(self) { (number) throws(LeibrixError) in
             guard engine.changeReaders.isCurrent(watch) else { return nil }
+            // Again under the commit lock: see `TableExport.endWrites`.
+            try engine.requireWritable()
             return try durability.log.append(payload, number: number, ticket, urgency: urgency)
         }
     }

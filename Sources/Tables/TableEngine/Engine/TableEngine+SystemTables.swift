@@ -16,7 +16,7 @@ extension TableEngine {
             .init("ended_versions", .bigInt), .init("bytes", .bigInt), .init("writers", .bigInt), .init("oldest_snapshot_lag", .bigInt),
             .init("checked_at", .timestampTZ), .init("check_rows", .bigInt), .init("check", .varchar),
             .init("time_column", .varchar), .init("retain", .varchar), .init("expired_rows", .bigInt),
-            .init("retain_checked_at", .timestampTZ), .init("retain_error", .varchar),
+            .init("retain_checked_at", .timestampTZ), .init("retain_error", .varchar), .init("damage", .varchar),
         ]
         return SystemTable(schema: "leibrix", name: "tables", columns: columns) { [self] () throws(LeibrixError) in
             let version = published.withLock { $0 }
@@ -38,7 +38,7 @@ extension TableEngine {
         }
         return [.string(table.schema), .string(table.name), .integer(Int64(table.id.rawValue))] + counts.map { .integer(Int64($0)) } + [
             .integer(lag), .optional(micros: checks.map(\.micros).max()), .optional(checks.map { Int64($0.rows) }.max()), .optional(verdict),
-            ] + retention(of: table)
+            ] + retention(of: table) + [.optional(store.damage?.cause)]
     }
 
     private func retention(of table: TableDefinition) -> [Value] {

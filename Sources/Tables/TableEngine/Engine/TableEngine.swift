@@ -18,6 +18,10 @@ public struct TableEngineConfiguration: Sendable {
     public var compacts = true
     /// Rows change through a `TableReplica` alone: the maintenance neither moves nor expires any.
     package var isReplica = false
+    /// False keeps the rows that `retain` would delete.
+    package var expiresRows = true
+    /// A damaged file fails only its table's statements, and not the opening: see `TableDamage`.
+    package var isolatesDamage = false
     /// Where the tables are durable: the log in `wal`, the checkpoint in `tables`. nil keeps everything in memory alone.
     public var directory: String?
     public var disk: any Disk = LinuxDisk()

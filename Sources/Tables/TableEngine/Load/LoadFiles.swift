@@ -27,8 +27,7 @@ final class LoadFiles: Sendable {
     /// The files that no checkpoint may delete.
     var names: Set<String> { kept.withLock { Set($0.keys) } }
 
-    /// Starts to write a group that takes no more rows. `moment` makes the name differ from those of earlier processes,
-    /// which incremental backups rely on.
+    /// Starts to write a group that takes no more rows. `moment` makes the name differ from those of earlier processes.
     func write(_ rows: HotRows, of group: RowGroupStore, in store: TableStore, moment: String) -> GroupSpill {
         let name = "\(store.id)-\(moment)-\(serial.add(1, ordering: .relaxed).newValue)\(Self.suffix)"
         let spill = GroupSpill(store: store, group: group, file: name)

@@ -13,7 +13,7 @@ extension TableEngine {
     /// One round over all tables. Called by the engine's own thread, and by tests. Takes each table's lock for a bounded number of
     /// rows at a time.
     public func maintain() {
-        let expiring = configuration.isReplica ? [] : expireRows()
+        let expiring = configuration.isReplica || !configuration.expiresRows ? [] : expireRows()
         let stores = liveStores()
         for store in stores {
             let horizon = snapshots.horizon(newest: snapshot)

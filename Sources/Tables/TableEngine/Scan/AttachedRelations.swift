@@ -145,6 +145,15 @@ extension TableEngine {
                 guard table.columns.allSatisfy({ after.engineName($0.name) == $0.name }) else { return nil }
                 return (try? SQLText(sql).rewritten())?.assemble(session: { _ in "NULL" }).sql
             }
+            if let error = store.damage?.error {
+                // The statistics of its empty store would answer some queries without a scan.
+                let name = after.engineName(table.name)
+                changes.append(
+                    .virtual(schema: table.schema, name: name, columns: columns) { () throws(LeibrixError) in
+                        throw error
+                    })
+                continue
+            }
             changes.append(.live(schema: table.schema, name: after.engineName(table.name), columns: columns, TableRelation(store, columnCount: columns.count, self)))
         }
         return changes

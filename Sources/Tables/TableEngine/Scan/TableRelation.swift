@@ -69,6 +69,7 @@ final class TableRelation: AcceleratedRelation {
             throw LeibrixError(
                 .serializationFailure, "could not serialize access due to concurrent update", detail: "Table \"\(table.name)\" was altered.")
         }
+        try seen.requireIntact()
         transaction.reads?.add(seen)
         return try seen.snapshot(
             transaction.scannedView, columns: TableRelation.columns(table, transaction.catalog.twins),

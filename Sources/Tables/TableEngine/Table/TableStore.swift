@@ -27,6 +27,9 @@ final class TableStore: Sendable {
     let isFollowedOn = Atomic<Bool>(false)
     /// Until its indexes have the rows of before the start; nobody may write to it, and nothing is maintained, meanwhile.
     let isLoading = Atomic<Bool>(false)
+    /// See `TableDamage`.
+    let isDamaged = Atomic<Bool>(false)
+    let knownDamage = Lock<TableDamage?>(nil)
 
     init(_ table: TableDefinition, rowsPerGroup: Int, generation: UInt64) throws(LeibrixError) {
         id = table.id

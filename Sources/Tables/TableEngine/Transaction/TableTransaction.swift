@@ -184,7 +184,10 @@ public final class TableTransaction: @unchecked Sendable {
     }
 
     func store(_ table: TableID) throws(LeibrixError) -> TableStore {
-        if let store = current.stores[table] { return store }
+        if let store = current.stores[table] {
+            try store.requireIntact()
+            return store
+        }
         throw LeibrixError(.undefinedRelation, "there is no table with id \(table)")
     }
 

@@ -72,7 +72,7 @@ import Waiting
 
         for (name, count) in [("full", 150), ("next", 400)] {
             _ = try run("verify", "\(folder.path)/\(name)")
-            _ = try run("restore", "\(folder.path)/\(name)", "--data", "\(folder.path)/\(name)-data")
+            _ = try run("restore", "\(folder.path)/\(name)", "--data", "\(folder.path)/\(name)-data", "--resume")
             let restored = try ServerProcess(dataDirectory: "\(folder.path)/\(name)-data")
             try check(restored, atLeast: count)
             let ana = try PostgresConnection(host: "127.0.0.1", port: restored.pgPort, user: "ana", database: "leibrix", password: "a")
@@ -83,7 +83,9 @@ import Waiting
         // A backup without streams, as earlier releases made them: definitions are there and begin anew.
         let old = folder.path + "/full"
         try FileManager.default.removeItem(atPath: old + "/streams")
-        _ = try run("restore", old, "--data", folder.path + "/old-data")
+        let contents = #"{"version": 1, "tenants": ["", "tenants/61636d65"]}"#
+        try contents.write(toFile: old + "/CONTENTS", atomically: true, encoding: .utf8)
+        _ = try run("restore", old, "--data", folder.path + "/old-data", "--resume")
         let restored = try ServerProcess(dataDirectory: folder.path + "/old-data")
         let connection = try restored.connect()
         let counted = try value(connection, "SELECT c FROM v")

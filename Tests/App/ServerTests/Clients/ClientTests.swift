@@ -77,7 +77,7 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
     }
 
-    @Test(arguments: ["tenant_confinement", "silent_systems", "server_exhaustion", "pgbouncer"])
+    @Test(arguments: ["tenant_confinement", "silent_systems", "server_exhaustion", "pgbouncer", "recovery"])
     func server(script: String) throws {
         let folder = TemporaryFolder("server")
         let arguments = ["\(Self.folder)/server/\(script).py", BuiltExecutable.leibrix, folder.path]

@@ -166,7 +166,8 @@ private final class Writer: Sendable {
         try #require(made.status == 0, "\(made.output)")
         worker.kill()
         try FileManager.default.removeItem(atPath: worker.dataDirectory)
-        let restored = try CommandResult.run(BuiltExecutable.leibrix, ["restore", backup, "--data", worker.dataDirectory])
+        let restored = try CommandResult.run(
+            BuiltExecutable.leibrix, ["restore", backup, "--data", worker.dataDirectory, "--resume"])
         try #require(restored.status == 0, "\(restored.output)")
         try worker.start()
         // An older state is served only when an operator says so.

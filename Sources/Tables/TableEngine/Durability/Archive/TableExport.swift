@@ -44,8 +44,18 @@ package struct TableExport: Sendable {
     /// Where the files of checkpoints and loads are.
     package var directory: String { durability.checkpointer.directory }
 
-    /// Makes a checkpoint. Blocks.
-    package func pinCheckpoint() throws(LeibrixError) -> PinnedCheckpoint { try durability.checkpointer.pin(engine) }
+    /// Makes a checkpoint. Throws while a table is damaged, so that the archive keeps its good copy. Blocks.
+    package func pinCheckpoint() throws(LeibrixError) -> PinnedCheckpoint {
+        for store in engine.published.withLock({ $0 }).stores.values { try store.requireIntact() }
+        return try durability.checkpointer.pin(engine)
+    }
+
+    /// Refuses all further commits. When this returns, every one that a client can be told of is durable. Blocks.
+    package func endWrites(_ reason: LeibrixError) throws(LeibrixError) {
+        engine.refuseWrites(reason)
+        engine.commits.withLock { _ in }
+        try durability.log.syncBlocking(log.status.end)
+    }
 
     /// Checkpoints leave the files of later commits alone; nil ends that.
     package func keepFiles(after commit: UInt64?) { durability.loadFiles.keep(after: commit ?? .max) }

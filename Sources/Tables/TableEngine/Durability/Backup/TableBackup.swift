@@ -2,11 +2,11 @@
 //
 // A checkpoint's files never change while it counts, and its log only grows. So a backup is: the manifest, the files that it names, the
 // log's segments from its position on; and then the manifest again. When that is another one, a checkpoint was made meanwhile and may have
-// deleted what was being copied: then once more, and only what the new manifest names and is not there yet is copied. The copy's log is
+// deleted what was being copied: then once more. The copy's log is
 // settled as after a crash: it ends with the last commit that was whole when it was read. Last come the files that loads in
 // that log name.
 //
-// An incremental backup leaves out the row groups that its base has. It needs its base to be restored, and the base's bases.
+// An incremental backup leaves out the row groups that its base has (BackupFiles). It needs its base to be restored, and the base's bases.
 public import Base
 public import Platform
 public import WriteAheadLog
@@ -23,13 +23,25 @@ public enum TableBackup {
         public var bytesCopied: Int
         /// Files that are in bases.
         public var inherited: Int
+        /// It cannot be restored to a time before its checkpoint. nil where that is of an empty database.
+        public var firstMicros: Int64?
+        /// It has every commit that was durable at this time.
+        public var completeMicros: Int64
+
+        init(_ record: BackupRecord, _ manifest: CheckpointManifest) {
+            (from, to, lastMicros) = (record.position, record.end, record.lastMicros)
+            (files, bytesCopied) = (record.files.paths.count, record.files.bytesCopied)
+            inherited = record.files.inheritedCount
+            firstMicros = manifest.commit > 1 ? manifest.micros : nil
+            completeMicros = record.completeMicros ?? max(manifest.micros, record.lastMicros ?? 0)
+        }
     }
 
-    static let name = "BACKUP"
+    package static let name = "BACKUP"
     private static let attemptsMax = 20
 
     /// Backs the tables of the data directory `data` up into `target`, which must not hold a backup. `base` makes it incremental.
-    /// Blocks. O(bytes that are not in the base).
+    /// Throws `corruptSegment` for a file of `data` that is damaged. Blocks.
     public static func make(
         data: String, to target: String, base: String? = nil, disk: any Disk = LinuxDisk(), fault: String? = nil
     ) throws(LeibrixError) -> Summary {
@@ -41,7 +53,7 @@ public enum TableBackup {
         guard try !disk.files(in: target).contains(name) else {
             throw LeibrixError(.duplicateObject, "\(target) holds a backup already", hint: "Give a directory of its own to each backup.")
         }
-        let inherited = try base.map { (base) throws(LeibrixError) in try BackupRecord.read(base, disk).chain(base, disk) } ?? [:]
+        let inherited = try base.map { (base) throws(LeibrixError) in try BackupRecord.read(base, disk).files }
         for number in 1...attemptsMax {
             do throws(LeibrixError) {
                 if let summary = try attempt(data, target, base, inherited, disk, TableFaults(named: fault)) { return summary }
@@ -55,7 +67,8 @@ public enum TableBackup {
 
     /// nil when a checkpoint came between.
     private static func attempt(
-        _ data: String, _ target: String, _ base: String?, _ inherited: [String: BackupRecord.Item], _ disk: any Disk, _ faults: TableFaults
+        _ data: String, _ target: String, _ base: String?, _ inherited: BackupFiles?, _ disk: any Disk,
+        _ faults: TableFaults
     ) throws(LeibrixError) -> Summary? {
         let manifestPath = Durability.tables(data) + "/" + CheckpointManifest.name
         guard try disk.files(in: Durability.tables(data)).contains(CheckpointManifest.name) else {
@@ -63,65 +76,74 @@ public enum TableBackup {
         }
         let before = try DiskFiles.read(manifestPath, disk)
         let manifest = try CheckpointManifest(decoding: before, path: manifestPath)
-        var record = BackupRecord(base: base, position: manifest.position, end: manifest.position, lastMicros: nil, files: [:])
-        var copied = 0
+        var files = BackupFiles(in: target, disk)
+        var (logBytes, completeMicros) = (0, Int64(0))
         do throws(LeibrixError) {
             for file in manifest.files.sorted() {
                 faults.reach(.backupCopying)
-                if inherited[file] != nil { continue }
-                copied += try copy("tables/" + file, data, target, disk)
+                try add(file, of: data, to: &files, inherited, disk)
             }
-            let segments = try LogArchive.segments(Durability.wal(data), from: manifest.position, disk)
-            for segment in segments.reversed() { copied += try copy("wal/" + segment, data, target, disk) }
+            completeMicros = Clock.system.wallMicros()
+            for segment in try LogArchive.segments(Durability.wal(data), from: manifest.position, disk).reversed() {
+                let bytes = try DiskFiles.read(Durability.wal(data) + "/" + segment, disk)
+                logBytes += try SparseCopy.write(bytes, Durability.wal(target) + "/" + segment, disk)
+            }
         } catch where error.code == .io {
             // Deleted while it was copied, or the disk fails: the next attempt tells.
             guard try DiskFiles.read(manifestPath, disk) != before else { throw error }
         }
         guard try DiskFiles.read(manifestPath, disk) == before else { return nil }
-        try DiskFiles.write(before, Durability.tables(target) + "/" + CheckpointManifest.name, disk)
+        try files.add("tables/" + CheckpointManifest.name, before)
         var loaded: [String] = []
         let extent = try LogArchive.settle(Durability.wal(target), from: manifest.position, disk) {
             (record) throws(LeibrixError) in
             if record.kind == TableRecord.commit { loaded += try LoadedGroup.files(of: record.payload) }
         }
         do throws(LeibrixError) {
-            for file in loaded where inherited[file] == nil { copied += try copy("tables/" + file, data, target, disk) }
+            for file in loaded { try add(file, of: data, to: &files, inherited, disk) }
         } catch  where error.code == .io {
             guard try DiskFiles.read(manifestPath, disk) != before else { throw error }
             return nil
         }
-        record.end = extent.end
-        record.lastMicros = extent.lastMicros
-        try record.note(target, manifest, loaded: loaded, inherited, disk)
+        for segment in try LogArchive.segments(Durability.wal(target), from: manifest.position, disk) {
+            try files.note("wal/" + segment)
+        }
+        let record = BackupRecord(
+            base: base, position: manifest.position, end: extent.end, lastMicros: extent.lastMicros,
+            completeMicros: completeMicros, files: files)
         try DiskFiles.write(record.encoded, target + "/" + name, disk)
         for part in [Durability.tables(target), Durability.wal(target), target] { try disk.syncDirectory(part) }
-        return Summary(
-            from: record.position, to: record.end, lastMicros: record.lastMicros, files: record.files.count, bytesCopied: copied,
-            inherited: record.files.values.count { $0.directory != nil })
+        var summary = Summary(record, manifest)
+        summary.bytesCopied += logBytes
+        return summary
     }
 
-    /// Copies a file unless it is there, which row groups' files may be from an earlier attempt. Returns the bytes.
-    private static func copy(_ path: String, _ from: String, _ to: String, _ disk: any Disk) throws(LeibrixError) -> Int {
-        try SparseCopy.write(DiskFiles.read(from + "/" + path, disk), to + "/" + path, disk)
+    /// A checksum of the copy would only preserve damage, so the file's own are checked first.
+    private static func add(
+        _ file: String, of data: String, to files: inout BackupFiles, _ base: BackupFiles?, _ disk: any Disk
+    ) throws(LeibrixError) {
+        let path = Durability.tables(data) + "/" + file
+        let bytes = try DiskFiles.read(path, disk)
+        try GroupFile.check(bytes, path: path)
+        try files.add("tables/" + file, bytes, unlessIn: base)
     }
 
     /// Reads a whole backup, bases included: every file's length and checksum, every commit of the log. Changes nothing. Blocks.
     public static func verify(_ directory: String, disk: any Disk = LinuxDisk()) throws(LeibrixError) -> Summary {
         let record = try BackupRecord.read(directory, disk)
-        for (path, file) in record.files.sorted(by: { $0.key < $1.key }) {
-            let whole = (file.directory ?? directory) + "/" + path
-            let bytes = try DiskFiles.read(whole, disk)
-            guard bytes.count == file.bytes, LogChecksum.crc32c(bytes, from: 0) == file.checksum else {
-                throw LeibrixError(.corruptSegment, "\(whole) is not what was backed up", hint: "Use another backup.")
-            }
+        let manifestPath = "tables/" + CheckpointManifest.name
+        let manifest = try CheckpointManifest(
+            decoding: record.files.read(manifestPath), path: directory + "/" + manifestPath)
+        for path in Set(record.files.paths + manifest.files.map { "tables/" + $0 }).sorted() {
+            let bytes = try record.files.read(path)
+            // Earlier releases copied damage unseen.
+            if GroupFile.isOne(path) { try GroupFile.check(bytes, path: directory + "/" + path) }
         }
         let extent = try LogArchive.look(Durability.wal(directory), from: record.position, disk)
         guard extent.end == record.end else {
             throw LeibrixError(.corruptLog, "the backup's log ends at \(extent.end), not at \(record.end)", hint: "Use another backup.")
         }
-        return Summary(
-            from: record.position, to: record.end, lastMicros: record.lastMicros, files: record.files.count, bytesCopied: 0,
-            inherited: record.files.values.count { $0.directory != nil })
+        return Summary(record, manifest)
     }
 
     /// How far a restore goes.
@@ -146,7 +168,7 @@ public enum TableBackup {
             throw LeibrixError(.duplicateObject, "\(data) holds tables already", hint: "Restore into a new directory.")
         }
         let record = try BackupRecord.read(directory, disk)
-        for (path, file) in record.files.sorted(by: { $0.key < $1.key }) { _ = try copy(path, file.directory ?? directory, data, disk) }
+        for path in record.files.paths { try record.files.restore(path, into: data) }
         let extent = try LogArchive.cut(Durability.wal(data), from: record.position, disk) { record in
             switch goal {
             case .everything: true

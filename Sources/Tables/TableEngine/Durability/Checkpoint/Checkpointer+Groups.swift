@@ -59,6 +59,13 @@ private struct GroupLook {
 
 extension Checkpointer {
     func write(_ store: TableStore, _ plan: inout CheckpointPlan) throws(LeibrixError) -> CheckpointManifest.Table {
+        if let saved = store.damage?.saved {
+            for group in saved.groups {
+                let key = GroupKey(table: store.id, generation: store.generation, group: group.number)
+                plan.after[key] = (group.rows, group.file)
+            }
+            return saved
+        }
         let (looks, nextGroup) = store.locked { state in (state.groups.map { GroupLook($0, plan.snapshot) }, state.nextGroup) }
         var table = CheckpointManifest.Table(id: store.id, nextGroup: nextGroup, groups: [])
         for look in looks {

@@ -32,13 +32,26 @@ enum GroupFile {
         _ path: String, _ disk: any Disk, table: TableID, group: CheckpointManifest.Group, types: [DataType]
     ) throws(LeibrixError) -> Batch {
         let bytes = try DiskFiles.read(path, disk)
-        guard bytes.count >= 24, Array(bytes[0..<8]) == magic else { throw CheckpointManifest.damaged(path) }
+        try check(bytes, path: path)
         var reader = PayloadReader(bytes)
-        _ = try reader.skip(8)
-        guard try reader.number(UInt32.self) == LogChecksum.crc32c(bytes, from: 12), try reader.number(UInt32.self) == table.rawValue,
+        _ = try reader.skip(12)
+        guard try reader.number(UInt32.self) == table.rawValue,
             try reader.number(UInt32.self) == UInt32(group.number), try reader.number(UInt32.self) == UInt32(group.rows)
         else { throw CheckpointManifest.damaged(path) }
         return try DecodedRows.batch(&reader, rows: group.rows, types: types)
+    }
+
+    /// Throws `corruptSegment` unless the bytes of a file of either kind fit the checksums in them.
+    static func check(_ bytes: [UInt8], path: String) throws(LeibrixError) {
+        if path.hasSuffix(segmentSuffix) {
+            return try SegmentFile.open(MappedFile(copying: bytes, path: path)).verify()
+        }
+        guard bytes.count >= 24, Array(bytes[0..<8]) == magic else { throw CheckpointManifest.damaged(path) }
+        var reader = PayloadReader(bytes)
+        _ = try reader.skip(8)
+        guard try reader.number(UInt32.self) == LogChecksum.crc32c(bytes, from: 12) else {
+            throw CheckpointManifest.damaged(path)
+        }
     }
 
     static let rowsSuffix = ".rows"

@@ -42,19 +42,35 @@ struct TableRestore {
             }
         }
         let loaded = try load(pieces)
-        for (piece, group) in zip(pieces, loaded) { try piece.store.attach(group, piece.saved) }
+        for case (let piece, .failure(let error)) in zip(pieces, loaded) where piece.store.damage == nil {
+            guard let table = catalog.table(piece.store.id),
+                let saved = manifest.tables.first(where: { $0.id == table.id })
+            else { throw error }
+            Log.error("table.damaged", .text("table", table.name), .text("error", error.message))
+            piece.store.setDamage(TableDamage(table, saved, cause: error))
+        }
+        for case (let piece, .success(let group)) in zip(pieces, loaded) where piece.store.damage == nil {
+            try piece.store.attach(group, piece.saved)
+        }
         for table in manifest.tables { stores[table.id]?.locked { $0.nextGroup = max($0.nextGroup, table.nextGroup) } }
         return stores
     }
 
     /// Step 1.
-    private func load(_ pieces: [Piece]) throws(LeibrixError) -> [RowGroupStore] {
+    private func load(_ pieces: [Piece]) throws(LeibrixError) -> [Result<RowGroupStore, LeibrixError>] {
         let (directory, configuration) = (directory, engine.configuration)
-        let loaded = Lock([Int: RowGroupStore]())
+        let loaded = Lock([Int: Result<RowGroupStore, LeibrixError>]())
         try ParallelWork.run(pieces.count) { (index) throws(LeibrixError) in
             let (store, saved) = (pieces[index].store, pieces[index].saved)
-            let group = try RowGroupStore.restored(saved, of: store, in: directory, configuration.disk)
-            loaded.withLock { $0[index] = group }
+            do throws(LeibrixError) {
+                let group = try RowGroupStore.restored(saved, of: store, in: directory, configuration.disk)
+                loaded.withLock { $0[index] = .success(group) }
+            } catch {
+                guard configuration.isolatesDamage,
+                    error.code == .corruptSegment || !Files.exists(directory + "/" + saved.file)
+                else { throw error }
+                loaded.withLock { $0[index] = .failure(error) }
+            }
         }
         let found = loaded.withLock { $0 }
         return pieces.indices.map { found[$0]! }

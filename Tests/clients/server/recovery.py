@@ -1,0 +1,447 @@
+"""Backups and the log archive on an operator's bad days. usage: recovery.py LEIBRIX FOLDER [CHECK...]
+
+With TEST_EARLIER, the executable of the last release, its backups and its archive are checked too.
+"""
+import contextlib
+import datetime
+import glob
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import threading
+import time
+
+import check
+import cloud
+from check import done, equal
+from own_cluster import failure, get, one, until
+from own_server import Server, refusal
+
+# isort: split
+import psycopg
+
+PROGRAM, ROOT, *ONLY = sys.argv[1:]
+EARLIER = os.environ.get("TEST_EARLIER")
+SMALL = ["--threads", "2", "--reactors", "1", "--table-memory", "128MB"]
+
+
+def checked(function):
+    """Runs a check in a folder of its own, and ends its servers."""
+    global folder, running, url
+    if ONLY and function.__name__ not in ONLY:
+        return
+    folder = f"{ROOT}/{function.__name__}"
+    url = f"file://{folder}/archive"
+    os.makedirs(folder)
+    with contextlib.ExitStack() as running:
+        check.checked(function)
+
+
+def serve(name, *options, program=PROGRAM):
+    return running.enter_context(Server(program, f"{folder}/{name}", *SMALL, *options))
+
+
+def primary(name, *options, program=PROGRAM):
+    return serve(name, "--archive-url", url, "--archive-interval", "100ms", *options, program=program)
+
+
+def stop(server):
+    server.process.terminate()
+    equal(server.process.wait(), 0)
+
+
+def run(*words, program=PROGRAM):
+    result = subprocess.run([program, *words], capture_output=True, text=True, cwd=folder, timeout=300)
+    assert result.returncode == 0, result.stderr
+    return result.stdout
+
+
+def refused(reason, *words):
+    result = subprocess.run([PROGRAM, *words], capture_output=True, text=True, cwd=folder, timeout=300)
+    assert result.returncode and reason in result.stderr, result
+    return result.stdout
+
+
+def restored(source, name, *options):
+    run("restore", source, "--data", f"{name}/data", *options)
+    return serve(name)
+
+
+def execute(connection, *statements):
+    for sql in statements:
+        connection.execute(sql)
+
+
+def connect(server, database):
+    return psycopg.connect(host="127.0.0.1", port=server.port, user="admin", dbname=database, autocommit=True)
+
+
+def now():
+    return datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+
+
+def settle(server):
+    query = f"SELECT bool_and(coalesce(complete_at > '{now()}', false)) FROM leibrix.archive"
+    until(lambda: one(server, query))
+
+
+def states(server):
+    return one(server, "SELECT string_agg(DISTINCT state, ' ') FROM leibrix.archive")
+
+
+def metric(server, name):
+    return one(server, f"SELECT value FROM leibrix.metrics WHERE name = 'leibrix_archive_{name}'")
+
+
+def flip(path, text=None):
+    data = bytearray(pathlib.Path(path).read_bytes())
+    data[data.rindex(text) if text else len(data) // 2] ^= 1
+    pathlib.Path(path).write_bytes(data)
+
+
+@contextlib.contextmanager
+def damaged(path, text=None):
+    original = pathlib.Path(path).read_bytes()
+    flip(path, text)
+    yield
+    pathlib.Path(path).write_bytes(original)
+
+
+@checked
+def incremental():
+    """an incremental backup has its server's rows whatever its base's files are called, and its chain can be moved"""
+    server = serve("main")
+    execute(server, "CREATE TABLE kept AS SELECT 7 AS n", "CHECKPOINT")
+    upload = pathlib.Path(folder, "main/data/uploads", b"default".hex(), "a.csv")
+    upload.parent.mkdir(parents=True)
+    upload.write_text("n\n1\n")
+    for price, base in (1, []), (2, ["--incremental", "chain/1"]):
+        execute(server, "DROP DATABASE IF EXISTS shop WITH (FORCE)", "CREATE DATABASE shop")
+        execute(connect(server, "shop"), f"CREATE TABLE prices AS SELECT {price} AS price", "CHECKPOINT")
+        said = run("backup", f"chain/{price}", "--data", "main/data", *base)
+    assert " 0 files in bases" not in said.splitlines()[0], said
+    os.rename(f"{folder}/chain", f"{folder}/moved")
+    copy = restored("moved/2", "copy")
+    equal((one(connect(copy, "shop"), "TABLE prices"), one(copy, "TABLE kept")), (2, 7))
+    equal(pathlib.Path(str(upload).replace("/main/", "/copy/")).read_text(), "n\n1\n")
+    shutil.rmtree(f"{folder}/moved/1")
+    run("backup", "moved/1", "--data", "main/data")
+    refused("is not there any more", "verify", "moved/2")
+
+
+@checked
+def damage():
+    """backup and verify refuse damage, and restore refuses a time that the backup does not hold"""
+    early, server = now(), serve("main")
+    execute(server, "CREATE TABLE big AS SELECT i FROM generate_series(1, 130000) i", "CREATE SOURCE s (n int)",
+            "CREATE MATERIALIZED VIEW total AS SELECT sum(n + 40000) FROM s", "CHECKPOINT")
+    server.execute("DELETE FROM big WHERE i = 1")
+    between = now()
+    server.execute("DELETE FROM big WHERE i = 2")
+    run("backup", "whole", "--data", "main/data")
+    stop(server)
+    for kind in "segment", "rows":
+        with damaged(glob.glob(f"{folder}/main/data/tables/*.{kind}")[0]):
+            refused("LBX-6001", "backup", kind, "--data", "main/data")
+    with damaged(f"{folder}/whole/control.db", b"40000"):
+        refused("control.db is not what was backed up", "verify", "whole")
+    refused("begins at", "restore", "whole", "--data", "copy/data", "--to", early)
+    refused("ends at", "restore", "whole", "--data", "copy/data", "--to", now())
+    equal(one(restored("whole", "copy", "--to", between), "SELECT min(i) FROM big"), 2)
+    os.remove(f"{folder}/whole/streams/BACKUP")
+    refused("streams/BACKUP", "verify", "whole")
+
+
+@checked
+def damaged_table():
+    """a damaged file fails only its table's statements, is kept, and does not reach the archive"""
+    server = primary("main")
+    execute(server, "CREATE TABLE sick (n int PRIMARY KEY)", "INSERT INTO sick VALUES (1), (2)", "CHECKPOINT")
+    (path,) = glob.glob(f"{folder}/main/data/tables/*.rows")
+    server.execute("CREATE TABLE well AS SELECT 5 AS n")
+    stop(server)
+    with damaged(path):
+        server = primary("main")
+        for sql in ("TABLE sick", "SELECT count(*) FROM sick", "SELECT * FROM sick WHERE n = 1", "DELETE FROM sick",
+                    "SELECT * FROM sick WHERE n IS NULL", "INSERT INTO sick VALUES (1)", "UPDATE sick SET n = n + 1"):
+            equal((sql, refusal(server, sql).sqlstate), (sql, "XX001"))
+        execute(server, "INSERT INTO well VALUES (6)", "CHECKPOINT")
+        assert os.path.basename(path) in one(server, "SELECT max(damage) FROM leibrix.tables")
+        until(lambda: "FAILING" in states(server))
+        stop(server)
+        equal(one(restored(url, "copy"), "SELECT sum(n) FROM sick"), 3)
+    server = primary("main")
+    equal((one(server, "SELECT sum(n) FROM sick"), one(server, "SELECT sum(n) FROM well")), (3, 11))
+    stop(server)
+    os.remove(path)
+    server = primary("main")
+    server.execute("DROP TABLE sick")
+    settle(server)
+
+
+@checked
+def drill():
+    """a restored backup leaves the original's sink file and its expired rows alone, until it is resumed"""
+    server, out = serve("main"), pathlib.Path(folder, "out.jsonl")
+    execute(server, "CREATE SOURCE s (n int)", f"CREATE SINK out FROM s INTO FILES (path = '{out}') FORMAT JSON",
+            "INSERT INTO s VALUES (1)", "CHECKPOINT",
+            "CREATE TABLE t (at timestamptz) WITH (time_column = at, retain = '1 day')")
+    run("backup", "backup", "--data", "main/data")
+    execute(server, "INSERT INTO s VALUES (2), (3)", "CHECKPOINT")
+    until(lambda: out.read_text().count("\n") == 3)
+    assert "leibrix resume" in run("restore", "backup", "--data", "copy/data").splitlines()[0]
+    copy = serve("copy")
+    equal((states(copy), metric(copy, "paused"), one(copy, "SELECT state FROM leibrix.sinks")), ("PAUSED", 1, "PAUSED"))
+    # The original, which gets its row later, shows when the copy's would have gone.
+    for each in copy, server:
+        each.execute("INSERT INTO t VALUES ('2001-01-01')")
+    until(lambda: one(server, "SELECT count(*) FROM t") == 0)
+    equal((one(copy, "SELECT count(*) FROM t"), out.read_text().count("\n")), (1, 3))
+    stop(copy)
+    run("resume", "--data", "copy/data")
+    copy = serve("copy")
+    until(lambda: one(copy, "SELECT count(*) FROM t") == 0)
+
+
+@checked
+def copies():
+    """a copy of a data directory is fenced if it is behind the archive, and fences the original if it is not"""
+    server = primary("main")
+    execute(server, "CREATE TABLE t AS SELECT 1 AS n", "CREATE SOURCE s (n int)")
+    settle(server)
+    stop(server)
+    shutil.copytree(f"{folder}/main/data", f"{folder}/old/data")
+    server = primary("main")
+    server.execute("INSERT INTO t VALUES (2)")
+    settle(server)
+    old = primary("old")
+    until(lambda: states(old) == "FENCED")
+    for sql in "INSERT INTO t VALUES (9)", "INSERT INTO s VALUES (9)", "CREATE USER x", "CREATE DATABASE x":
+        assert "another copy" in str(refusal(old, sql)), sql
+    equal((get(old.http_port, "/ready")[0], metric(old, "fenced")), (503, 1))
+    equal(get(old.http_port, "/api/v1/saved-queries", body={"name": "a", "content": "SELECT 1"})[0] >= 400, True)
+    stop(old)
+    settle(server)
+    # Closing makes the streams' last checkpoint, so nothing is left to upload after the next start.
+    stop(server)
+    server = primary("main")
+    settle(server)
+    shutil.copytree(f"{folder}/main/data", f"{folder}/moved/data", ignore=shutil.ignore_patterns("scratch", "*.new"))
+    moved = primary("moved")
+    moved.execute("INSERT INTO t VALUES (3)")
+    settle(moved)
+    until(lambda: states(server) == "FENCED")
+    equal(one(restored(url, "copy"), "SELECT sum(n) FROM t"), 6)
+
+
+@checked
+def late_mount():
+    """a location that has become empty is not claimed, and uploads go on when its objects are back"""
+    server = primary("main")
+    server.execute("CREATE TABLE t AS SELECT 1 AS n")
+    settle(server)
+    stop(server)
+    refused("the archive ends at", "restore", url, "--data", "copy/data", "--to", now())
+    os.rename(f"{folder}/archive", f"{folder}/volume")
+    os.mkdir(f"{folder}/archive")
+    server = primary("main")
+    server.execute("INSERT INTO t VALUES (2)")
+    until(lambda: one(server, "SELECT bool_and(coalesce(error LIKE '%has no owner%', false)) FROM leibrix.archive"))
+    os.rename(f"{folder}/volume", f"{folder}/archive")
+    settle(server)
+    equal(one(restored(url, "copy"), "SELECT sum(n) FROM t"), 3)
+
+
+@checked
+def outage():
+    """a restore to a time while the archive was away has that time's databases, views and users, or is refused"""
+    server = primary("main")
+    execute(server, "CREATE USER leaver", "CREATE DATABASE gone")
+    connect(server, "gone").execute("CREATE TABLE t (n int)")
+    settle(server)
+    os.rename(f"{folder}/archive", f"{folder}/away")
+    execute(server, "CREATE DATABASE shop", "DROP USER leaver", "CREATE SOURCE s (n int)",
+            "CREATE MATERIALIZED VIEW total AS SELECT count(*) FROM s", "INSERT INTO s VALUES (1), (2)")
+    connect(server, "shop").execute("CREATE TABLE orders AS SELECT 5 AS n")
+    # Definitions are looked at as often as an upload is tried.
+    failures = "SELECT max(failures) FROM leibrix.archive"
+    seen = one(server, failures)
+    until(lambda: one(server, failures) > seen + 10)
+    moment = now()
+    execute(server, "DROP MATERIALIZED VIEW total", "DROP DATABASE gone WITH (FORCE)")
+    os.rename(f"{folder}/away", f"{folder}/archive")
+    settle(server)
+    refused("database gone ends at", "restore", url, "--data", "copy/data", "--to", moment)
+    assert "database gone: left out" in run("restore", url, "--data", "copy/data", "--to", moment, "--partial")
+    copy = serve("copy")
+    equal((one(connect(copy, "shop"), "TABLE orders"), one(copy, "TABLE total")), (5, 2))
+    assert failure(connect, copy, "gone") and not one(copy, "SELECT count(*) FROM pg_roles WHERE rolname = 'leaver'")
+
+    # The times of changes are lost with the process.
+    os.rename(f"{folder}/archive", f"{folder}/away")
+    server.execute("CREATE USER unseen")
+    moment, began = now(), time.monotonic()
+    server.__exit__()
+    until(lambda: time.monotonic() > began + 3)
+    os.rename(f"{folder}/away", f"{folder}/archive")
+    settle(primary("main"))
+    refused("users and definitions has a gap", "restore", url, "--data", "late/data", "--to", moment)
+    assert "gap from" in run("verify", url)
+
+
+@checked
+def lost_objects():
+    """verify finds what an archive has lost, restore refuses it, and the primary repairs the newest state"""
+    server = primary("main")
+    execute(server, "CREATE TABLE t AS SELECT i FROM generate_series(1, 1000) i", "CREATE USER ana")
+    stop(server)
+    stop(server := primary("main"))
+    assert "restorable from" in run("verify", url)
+    newest = max(glob.glob(f"{folder}/archive/control/log/*"))
+    with damaged(newest, b"ana"):
+        refused("missing, damaged", "restore", url, "--data", "copy/data")
+    os.remove(newest)
+    refused("missing, damaged", "restore", url, "--data", "copy/data")
+    chunk = max(glob.glob(f"{folder}/archive/databases/*/first/chunks/*"), key=os.path.getsize)
+    os.remove(chunk)
+    assert os.path.basename(chunk) in refused("missing or damaged: 2", "verify", url)
+    server = primary("main", "--archive-interval", "10ms")
+    settle(server)
+    equal(metric(server, "damaged_objects"), 2)
+    whole = pathlib.Path(chunk).read_bytes()
+    flip(chunk)
+    until(lambda: pathlib.Path(chunk).read_bytes() == whole)
+    settle(server)
+    copy = restored(url, "copy")
+    equal(one(copy, "SELECT count(*) FROM t"), 1000)
+    equal(one(copy, "SELECT count(*) FROM pg_roles WHERE rolname = 'ana'"), 1)
+
+
+@checked
+def promotion():
+    """a promotion is refused while the archive cannot be restored, and loses no commit of a primary that runs"""
+    server = primary("main", "--archive-interval", "500ms")
+    execute(server, "CREATE TABLE t (n int)", "CREATE SOURCE s (n int)",
+            "CREATE MATERIALIZED VIEW total AS SELECT count(*) FROM s")
+    follower = serve("follower", "--follow", url, "--archive-interval", "500ms")
+    settle(server)
+    with damaged(max(glob.glob(f"{folder}/archive/databases/*/first/log/*[0-9]"))):
+        assert "was not promoted" in str(refusal(follower, "SELECT pg_promote()"))
+    equal(os.listdir(f"{folder}/archive/owners"), ["1"])
+    counts = {"t": 0, "s": 0}
+
+    def write(name):
+        connection = server.connect()
+        while not failure(connection.execute, f"INSERT INTO {name} VALUES (1)"):
+            counts[name] += 1
+            time.sleep(0.005)
+
+    writers = [threading.Thread(target=write, args=(name,), daemon=True) for name in counts]
+    for writer in writers:
+        writer.start()
+    until(lambda: all(counts.values()))
+    ready = pathlib.Path(follower.folder, "ready")
+    equal(one(follower, "SELECT pg_promote()"), True)
+    for writer in writers:
+        writer.join()
+    until(lambda: "archive.promoted" in pathlib.Path(follower.folder, "log").read_text() and ready.exists())
+    port = int(json.loads(ready.read_text())["pg"].split(":")[-1])
+    hosts = f"host=127.0.0.1,127.0.0.1 port={server.port},{port} user=admin dbname=leibrix"
+    promoted = psycopg.connect(hosts, target_session_attrs="read-write", autocommit=True)
+    equal(promoted.info.port, port)
+    equal({"t": one(promoted, "SELECT count(*) FROM t"), "s": one(promoted, "TABLE total")}, counts)
+
+
+class UnsteadyStore(cloud.Service):
+    """S3 that turns every fourth request away, and hangs up on every third conditional write that it has done."""
+
+    def __init__(self):
+        super().__init__()
+        self.objects, self.lock, self.count, self.created = {}, threading.Lock(), 0, 0
+
+    def answer(self, request):
+        with self.lock:
+            self.count += 1
+            key, is_conditional = request.path.removeprefix("/logs/"), "If-None-Match" in request.headers
+            if self.count % 4 == 0:
+                return 409 if is_conditional else 503, {}, b"<Error><Code>SlowDown</Code></Error>"
+            if "prefix" in request.query:
+                names = sorted(name for name in self.objects if name.startswith(request.query["prefix"]))
+                return 200, {}, "".join(f"<Key>{name}</Key>" for name in names).encode()
+            if request.method == "GET":
+                return (200, {}, self.objects[key]) if key in self.objects else (404, {}, b"")
+            if is_conditional and key in self.objects:
+                return 412, {}, b""
+            self.objects[key] = request.body
+            self.created += is_conditional
+            return None if is_conditional and self.created % 3 == 1 else (200, {}, b"")
+
+
+@checked
+def throttling():
+    """uploads and restores retry what a store turns away, over kept connections"""
+    global url
+    store, url = UnsteadyStore(), "s3://logs/prod"
+    pathlib.Path(folder, "keys").write_text("test:testtest")
+    options = ["--archive-endpoint", store.uri, "--archive-credentials-file", f"{folder}/keys"]
+    server = primary("main", *options)
+    server.execute("CREATE TABLE t (n int)")
+    for number in range(4):
+        server.execute(f"INSERT INTO t VALUES ({number})")
+        settle(server)
+    stop(server)
+    assert "another process has written" not in pathlib.Path(server.folder, "log").read_text()
+    store.requests.clear()
+    run("restore", url, "--data", "copy/data", *options)
+    equal((len(store.requests) > 10, len({request.client for request in store.requests})), (True, 1))
+    equal(one(serve("copy"), "SELECT sum(n) FROM t"), 6)
+
+
+def upgrade():
+    """the last release's backups and archive restore, and its server goes on with the archive"""
+    server = primary("main", program=EARLIER)
+    execute(server, "CREATE TABLE t AS SELECT i AS n FROM generate_series(1, 130000) i", "CREATE SOURCE s (n int)",
+            "CREATE MATERIALIZED VIEW total AS SELECT count(*) FROM s", "INSERT INTO s VALUES (1)", "CHECKPOINT")
+    server.tenant("acme").execute("CREATE TABLE own AS SELECT 6 AS n")
+
+    def add_rows():
+        execute(server, "INSERT INTO t VALUES (0)", "INSERT INTO s VALUES (1)")
+
+    def require(copy, added):
+        sql = "SELECT (SELECT count(*) FROM t), (TABLE total)"
+        equal((copy.execute(sql).fetchone(), one(copy.connect("acme"), "TABLE own")), ((130000 + added, 1 + added), 6))
+        stop(copy)
+
+    run("backup", "full", "--data", "main/data", program=EARLIER)
+    add_rows()
+    run("backup", "next", "--data", "main/data", "--incremental", "full", program=EARLIER)
+    moment = now()
+    settle(server)
+    settle(server.connect("acme"))
+    require(restored(url, "before"), 1)
+    follower = serve("follower", "--follow", url, "--archive-interval", "100ms", program=EARLIER)
+    add_rows()
+    server.__exit__()
+    server = primary("main")
+    add_rows()
+    server.execute("CREATE USER late")
+    settle(server)
+    settle(server.connect("acme"))
+    settle(follower)
+    equal((states(server), one(follower, "SELECT count(*) FROM t")), ("RUNNING", 130003))
+    assert "gap" not in run("verify", url)
+    said = run("backup", "last", "--data", "main/data", "--incremental", "next")
+    assert " 0 files in bases" not in said.splitlines()[0], said
+    for source, added in ("full", 0), ("next", 1), ("last", 3), (url, 3):
+        require(restored(source, f"copy-{os.path.basename(source)}"), added)
+    require(restored(url, "copy-then", "--to", moment), 1)
+    run("restore", "last", "--data", "back/data", program=EARLIER)
+    require(serve("back", program=EARLIER), 3)
+
+
+if EARLIER:
+    checked(upgrade)
+done()
