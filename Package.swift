@@ -268,6 +268,9 @@ let tests: [(path: String, uses: [String])] = [
     ("SQL/AnalyzerTests", ["Analyzer", "SQLSyntax", "PostgresInput", "Catalog", "Columnar", "Base", "Platform"]),
     ("SQL/SQLPlanningTests", ["SQLPlanning", "Analyzer", "Catalog", "Columnar", "Base", "Platform"]),
     ("SQL/SQLPlanningOracleTests", ["SQLPlanning", "Analyzer", "DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("Storage/ArchiveTests", [
+        "Archive", "TableEngine", "WriteAheadLog", "ControlStore", "Catalog", "Columnar", "Base", "Platform",
+    ]),
     ("Storage/AuditTests", ["Audit", "Catalog", "Columnar", "Base", "Platform"]),
     ("Storage/ColumnStoreTests", ["ColumnStore", "DuckDBKit", "Columnar", "Base", "Platform"]),
     ("Storage/CatalogTests", ["Catalog", "ControlStore", "ProcessLink", "Base", "Columnar", "Platform"]),
