@@ -108,6 +108,7 @@ TOTALS = {
     "narrow.csv": ("region,n\nWest,7\nWest Total,7\nEast,5\nEast,6\nEast Total,11\n", [3, 6]),
     "average.csv": ("region,rep,n\nEast,Ann,5\nEast,Bob,7\nEast Average,,6\nWest,Cy,6\n", [4]),
     "german.csv": ("Ort;Name;n\nOst;A;5,5\nOst;B;5,5\nOst Ergebnis;;11\nWest;C;7\nGesamtergebnis;;18\n", [4, 6]),
+    "ids.csv": ("id,name,n\n1,tea,5\n2,pot,6\n3,Colgate Total,7\n", []),
     "products.csv": ("name,kind,n\nColgate,paste,5\nColgate Total,paste,6\nCell Count,test,7\n", []),
 }
 

@@ -89,7 +89,7 @@ final class DatasetService: DatasetDefinitions {
 
     func renameDataset(_ name: String, to new: String) async throws(LeibrixError) {
         try await engine.renameDataset(TenantName(tenant, name), to: new, keepsEpochs: cluster == nil, check: check)
-        try await DatasetConstraints(engine).follow(TenantName(tenant, name), to: new)
+        await DatasetConstraints(engine).follow(TenantName(tenant, name), to: new)
     }
 
     func addConstraint(_ constraint: DatasetConstraint, to dataset: String) async throws(LeibrixError) {

@@ -39,15 +39,21 @@ package struct DatasetConstraints: Sendable {
         if engine.failure(of: key) != nil { engine.request(key, isForced: false, waiter: nil) }
     }
 
-    /// Points the declared foreign keys at a dataset's new name.
-    package func follow(_ old: TenantName, to name: String) async throws(LeibrixError) {
+    /// Points the declared foreign keys at a dataset's new name. The rename stands, also where one cannot follow.
+    package func follow(_ old: TenantName, to name: String) async {
         let paths = [old.name, name].map { DatasetName(key: $0) }.map { [$0.schema, $0.name] }
         for record in engine.datasets(tenant: old.tenant)
         where record.spec.constraints.contains(where: { $0.referencedTable == paths[0] }) {
-            try await change(record.spec.key) { spec in
-                for index in spec.constraints.indices where spec.constraints[index].referencedTable == paths[0] {
-                    spec.constraints[index].referencedTable = paths[1]
+            do throws(LeibrixError) {
+                try await change(record.spec.key) { spec in
+                    for index in spec.constraints.indices where spec.constraints[index].referencedTable == paths[0] {
+                        spec.constraints[index].referencedTable = paths[1]
+                    }
                 }
+            } catch {
+                Log.warning(
+                    "dataset.foreign_key", .text("tenant", old.tenant), .text("dataset", record.spec.name),
+                    .text("error", error.description))
             }
         }
     }

@@ -136,9 +136,9 @@ struct RowLedger {
                     warn(record, "this row looks like a total, and is read as data", option: option)
                 }
                 addData(record)
-            case .total(let isSum, let isLabelled):
+            case .total(let isProven):
                 let before = columns
-                try readTotal(record, isSole: isLast && totals.count == 0, isProven: isSum && isLabelled)
+                try readTotal(record, isSole: isLast && totals.count == 0, isProven: isProven)
                 totals.addTotal(before: before, after: columns)
             }
         }

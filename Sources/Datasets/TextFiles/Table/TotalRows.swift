@@ -13,8 +13,8 @@ struct TotalRows {
         case data
         /// It has a label, and no other evidence.
         case doubtful
-        /// `isSum`: it has the sum of rows above.
-        case total(isSum: Bool, isLabelled: Bool)
+        /// `isProven`: it has both a clear label and the sum of rows above.
+        case total(isProven: Bool)
     }
 
     private struct Label {
@@ -34,7 +34,7 @@ struct TotalRows {
         "gesamt", "gesamtergebnis", "Итого", "Общий итог", "Итог", "総計", "集計", "总计", "汇总",
     ]
     private static let weakWords = ["count", "average", "result", "ergebnis"]
-    private static let marksMax = 256
+    private static let marksMax = 32
 
     private let words = (strongWords + weakWords).map { Array($0.utf8) }
     /// By `pair`: whether a word begins, or ends, with these two bytes. Most cells need no closer look.
@@ -75,7 +75,7 @@ struct TotalRows {
     func judge(_ record: Record, _ columns: [ColumnProfile], next: Record?) -> Verdict {
         guard let label = label(of: record) else {
             let isTotal = !hasBlankFirstCell && hasSum(record, columns, rowsMin: 2)
-            return isTotal ? .total(isSum: true, isLabelled: false) : .data
+            return isTotal ? .total(isProven: false) : .data
         }
         let filled = record.cells.filter { !record.isBlank($0) }
         let isFirst = filled[0].column == label.column
@@ -91,8 +91,11 @@ struct TotalRows {
         // One row's value is as likely to be repeated as to be totalled.
         let isSum = hasSum(record, columns, rowsMin: namesGroup ? 1 : 2)
         let isEmptier = filled.count < max(lastFilledCount, next.map(Self.filledCount) ?? 0)
-        if isSum || hasFigure && (isAlone || namesGroup && (isEmptier || count > 0)) {
-            return .total(isSum: isSum, isLabelled: true)
+        // In `3, Colgate Total` the number is likelier an id than the sum of 1 and 2.
+        if isSum && (isFirst || namesGroup || isEmptier)
+            || hasFigure && (isAlone || namesGroup && (isEmptier || count > 0))
+        {
+            return .total(isProven: isSum && !label.isWeak && (isFirst && label.isLeading || isAlone || namesGroup))
         }
         let isSuspect = isFirst && label.isLeading && dataRows > 1 || isEmptier && hasFigure || count > 0
         return isSuspect && !label.isWeak ? .doubtful : .data
