@@ -122,7 +122,7 @@ static void describe_failure(lbx_curl *client, CURLcode code) {
 	size_t length = strlen(client->error);
 	if (code == CURLE_WRITE_ERROR)
 		snprintf(client->error, sizeof client->error, "the response is too large");
-	else if (length == 0)
+	else if (length == 0 || strchr(client->error, '@')) // It may quote a proxy's address, with its password.
 		snprintf(client->error, sizeof client->error, "%s", curl_easy_strerror(code));
 	else if (code == CURLE_COULDNT_CONNECT && number != 0)
 		snprintf(client->error + length, sizeof client->error - length, ": %s", strerror((int)number));

@@ -158,6 +158,8 @@ final class ArchiveSource: Sendable {
     /// No checkpoint is begun or under way when this returns.
     func stopCheckpoints() { isClosing.withLock { $0 = true } }
 
+    var isClosed: Bool { isClosing.withLock { $0 } }
+
     // MARK: Holds
 
     /// All that the logs still have, since the archive may lack the end of the last timeline.

@@ -157,6 +157,10 @@ struct SeriesWriter: Sendable {
 
     private func requireOwn(_ last: Entry, epoch: Int) throws(LeibrixError) {
         try ownership.requireOwn(last.origin, in: series.folder, epoch: epoch)
+        // A last round that outlasts its database may meet the entries of the next opening, which are no copy's.
+        if predecessor == process, last.process != process, source.isClosed {
+            throw LeibrixError(.shuttingDown, "the database was opened again meanwhile")
+        }
         // For entries of earlier releases, and for a copy that was made file by file. A standby may rightly lack records.
         guard home == nil, last.epoch == epoch, last.process != process, let progress = last.progress[.tables] else {
             return
