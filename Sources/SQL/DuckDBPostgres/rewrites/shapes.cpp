@@ -116,7 +116,9 @@ void ShapeCall(FunctionExpression &call) {
 	}
 	auto &name = call.function_name;
 	bool keeps_order = name == "array_agg" || name == "string_agg" || name == "json_agg" || name == "jsonb_agg" || name == "json_group_array";
-	if (call.distinct && keeps_order && !call.children.empty() && (!call.order_bys || call.order_bys->orders.empty())) {
+	// A constant needs no order, and the engine refuses to sort by one.
+	bool has_values = !call.children.empty() && call.children[0]->GetExpressionClass() != ExpressionClass::CONSTANT;
+	if (call.distinct && keeps_order && has_values && (!call.order_bys || call.order_bys->orders.empty())) {
 		call.order_bys = make_uniq<OrderModifier>();
 		call.order_bys->orders.emplace_back(OrderType::ASCENDING, OrderByNullType::NULLS_LAST, call.children[0]->Copy());
 	}
