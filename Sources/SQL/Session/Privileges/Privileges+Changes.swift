@@ -27,15 +27,16 @@ extension Privileges {
 
     /// Whether a change looks at the columns of the rows it changes.
     func reads(_ statement: ChangeStatement, of table: TableDefinition, _ text: SQLText) -> Bool {
-        if statement.returning != nil { return true }
+        func varies(_ clause: Range<Int>?) -> Bool { clause.map { !text.isConstant($0) } ?? false }
+        if varies(statement.returning?.range) { return true }
         switch statement {
         case .insert(let insert):
             if case .update? = insert.conflict?.action { return true }
             return false
         case .update(let update):
-            return update.condition != nil || update.from != nil || update.with != nil
+            return varies(update.condition) || update.from != nil || update.with != nil
                 || update.assignments.contains { mayRead($0, table, as: statement.target.reference.name, text) }
-        case .delete(let delete): return delete.condition != nil || delete.using != nil
+        case .delete(let delete): return varies(delete.condition) || delete.using != nil
         case .merge: return true
         }
     }
@@ -63,6 +64,27 @@ extension Privileges {
         guard case .insert(let insert) = statement.plan, let row = insert.rows.first else { return }
         for case .next(let id) in row where !insert.table.columns.contains(where: { $0.identity?.sequence == id }) {
             if let sequence = context.tableCatalog.sequence(id) { try require(oneOf: [.usage, .update], on: sequence) }
+        }
+    }
+}
+
+extension SQLText {
+    private static let constantWords: [String] = ["true", "false", "null", "and", "or", "not", "is", "as"]
+    private static let constantSymbols: [String] = ["=", "<>", "!=", "<", "<=", ">", ">=", "+", "-", "||"]
+
+    /// Whether the text is made of literals and parameters alone. It lists what is harmless, since a row can be read
+    /// without a column's name: by `*`, `#1` or `COLUMNS(…)`.
+    fileprivate func isConstant(_ range: Range<Int>) -> Bool {
+        var isLabelOrType = false
+        return tokens(in: range).allSatisfy { token in
+            defer { isLabelOrType = token.kind == .cast || isWord(token, "as") }
+            switch token.kind {
+            case .integer, .number, .parameter, .leftParen, .rightParen, .comma, .cast: return true
+            case .symbol: return Self.constantSymbols.contains { isSymbol(token, $0) }
+            default:
+                return token.isString || isLabelOrType && token.isName
+                    || Self.constantWords.contains { isWord(token, $0) }
+            }
         }
     }
 }
