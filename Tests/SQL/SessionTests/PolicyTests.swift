@@ -28,4 +28,23 @@ internal import Testing
     func aClauseOfConstantsReadsNoRow(_ clause: String, _ rows: Int) async throws {
         #expect(try await session.tagged("SET ROLE ana; UPDATE t SET n = 7 \(clause)").tag == "UPDATE \(rows)")
     }
+
+    @Test(arguments: ["", "SCROLL", "NO SCROLL"])
+    func aCursorHasTheUserOfItsFirstFetch(_ kind: String) async throws {
+        try await session.run("BEGIN; SET ROLE ana; DECLARE c \(kind) CURSOR FOR SELECT current_user::text; RESET ROLE")
+        #expect(try await session.run("FETCH ALL c") == [["admin"]])
+        try await session.run("COMMIT")
+    }
+
+    @Test func aCursorKeepsItsPoliciesAndItsSnapshot() async throws {
+        let query = "CURSOR FOR SELECT id, n FROM t"
+        try await session.run("BEGIN; SET ROLE ana; DECLARE a \(query); DECLARE b \(query); DECLARE c \(query)")
+        try await fixture.session().run("UPDATE t SET n = 5")
+        try await session.run("UPDATE t SET n = 6")
+        #expect(try await session.run("FETCH ALL a") == [[1, 0]])
+        #expect(try await session.run("SET ROLE bob; FETCH ALL b") == [[2, 0]])
+        #expect(try await session.run("RESET ROLE; FETCH ALL c") == [])
+        #expect(try await session.run("SELECT current_user::text, sum(n)::int FROM t") == [["admin", 12]])
+        try await session.run("COMMIT")
+    }
 }

@@ -74,7 +74,7 @@ struct AccessProfile: Sendable {
     /// A setting that is not set is NULL, which hides rows.
     static func sql(_ reference: SessionReference, _ context: StatementContext) -> String? {
         switch reference {
-        case .currentUser: sqlString(context.user.name)
+        case .currentUser: sqlString(context.currentUserName)
         case .sessionUser: sqlString(context.login.name)
         case .currentDatabase: sqlString(context.server.configuration.database)
         case .currentSetting(.text(let name), _):

@@ -32,6 +32,7 @@ struct StatementContext: Sendable {
     var server: SQLServer { session.server }
     var sessionNumber: Int32 { session.cancelKey.processID }
     var user: UserRecord { session.user }
+    var currentUserName: String { session.currentUserName }
     var login: UserRecord { session.login }
     var datasetDirectory: DatasetDirectory { server.datasets?.directory ?? .empty }
     var tenant: TenantRecord? { session.tenant }

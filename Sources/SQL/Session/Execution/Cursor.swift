@@ -18,6 +18,8 @@ final class Cursor {
     let execution: SQLExecution
     /// Of the first relation that FOR UPDATE locks, a row id a row.
     var lockedRows: [RowID]?
+    /// Until it is first read, if its rows depend on the user.
+    var origin: CursorOrigin?
     private var current: Batch?
     private var consumed = 0
     /// From the first on, while it can be moved back.

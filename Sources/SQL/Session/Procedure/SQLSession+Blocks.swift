@@ -16,6 +16,8 @@ struct RoutineNesting {
     var ownsTransaction = false
     /// One of them has SECURITY DEFINER.
     var isLent = false
+    /// Who reads the cursor whose query is being started with its declarer's rights.
+    var cursorReader: String?
 }
 
 /// Rows of one statement of a block.
@@ -117,6 +119,8 @@ extension SQLSession {
         }
         if isOwn {
             await closeCursors(Set(cursors.values.filter { !$0.isHold }.map(\.name)))
+            // A cursor WITH HOLD outlives the transaction whose view it would start again with.
+            for cursor in cursors.values { cursor.origin = nil }
             await releaseHeld()
             transaction.resumeImplicit()
         }

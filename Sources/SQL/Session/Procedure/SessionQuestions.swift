@@ -44,7 +44,7 @@ extension SQLSession {
     func answer(question words: [String?]) throws(LeibrixError) -> Value {
         let name = words.dropFirst().first.flatMap { $0?.lowercased() }
         switch (words.first, name) {
-        case ("user", _): return .string(user.name)
+        case ("user", _): return .string(currentUserName)
         case ("login", _): return .string(login.name)
         case ("schema", _): return .optional(searchSchemas.first { !$0.hasPrefix(Names.temporaryPrefix) })
         case ("set", _) where words.count == 4: return .string(try setConfig(name, words[2], isLocal: words[3] == "true"))

@@ -13,6 +13,7 @@ extension SQLSession {
         let cursor = Cursor(
             name: name.name, text: plan.parsed.sql, createdMicros: server.clock.wallMicros(), columns: plan.columns, isHold: isHold,
             isScroll: isScroll, execution: execution)
+        if transaction.isBlock { cursor.origin = origin(of: plan, parameters, isScroll: isScroll) }
         if isScroll == true { try await cursor.takeAll(bytesMax: server.configuration.heldRowsBytesMax) }
         // Outside a block the transaction ends with this statement: the rows must outlive it.
         if isHold && !transaction.isBlock { try await execution.materialize(bytesMax: server.configuration.heldRowsBytesMax) }
@@ -123,6 +124,7 @@ extension SQLSession {
 
     /// Cancel requests and statement_timeout reach the cursor's query while it is fetched from.
     private func fetch(_ cursor: Cursor, _ direction: CursorDirection) async throws(LeibrixError) -> [Batch] {
+        let cursor = try await followingRole(cursor)
         let control = cursor.execution.control
         let deadline = arm(control)
         expose(control)
@@ -156,7 +158,7 @@ extension SQLSession {
                 continue
             }
             do throws(LeibrixError) {
-                try await cursor.execution.materialize(bytesMax: server.configuration.heldRowsBytesMax)
+                try await followingRole(cursor).execution.materialize(bytesMax: server.configuration.heldRowsBytesMax)
             } catch {
                 await closeCursors([cursor.name])
                 throw error

@@ -93,7 +93,7 @@ private struct SessionFacts: Sendable {
 
     init(_ session: SQLSession) {
         settings = session.settings
-        (user, login) = (session.user.name, session.login.name)
+        (user, login) = (session.currentUserName, session.login.name)
         path = session.searchSchemas
         temporarySchema = session.context.names.temporarySchema
         catalog = session.tableCatalog

@@ -1,5 +1,5 @@
 // A statement that calls functions is run again when they have answered. Their statements move the transaction on; it must still see what it saw first.
-internal import Base
+package import Base
 
 extension TableTransaction {
     /// What a statement saw. Until its end nothing of that is collected. Sights end in the opposite order of their making.
@@ -28,6 +28,27 @@ extension TableTransaction {
     package func keepSight() -> Sight {
         sights.append((scannedView, false))
         return Sight(transaction: self)
+    }
+
+    /// The running statement's view, for a query that starts later. Nothing that it sees is collected while it exists.
+    package final class KeptView {
+        private let transaction: TableTransaction
+        private let view: ReadView
+
+        package init(_ transaction: TableTransaction) {
+            (self.transaction, view) = (transaction, transaction.scannedView)
+            // Below all sights, where it only holds the snapshot back.
+            transaction.sights.insert((view, false), at: 0)
+        }
+
+        deinit { transaction.sights.removeFirst() }
+
+        /// Scans that start in `body` read with this view.
+        package func scanning<T>(_ body: () async throws(LeibrixError) -> T) async throws(LeibrixError) -> T {
+            transaction.sights.append((view, true))
+            defer { transaction.sights.removeLast() }
+            return try await body()
+        }
     }
 
     var scannedView: ReadView { sights.last.flatMap { $0.isScanned ? $0.view : nil } ?? view }
