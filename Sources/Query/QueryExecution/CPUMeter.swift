@@ -27,3 +27,31 @@ struct CPUMeter {
         Self.running.subtract(1, ordering: .relaxed)
     }
 }
+
+/// The CPU time of parsing and planning a statement. It runs from its creation until `finish`.
+package struct PlanningMeter {
+    private var meter = CPUMeter()
+    private var pauses: Int = 0
+
+    package init() {
+        meter.usedNanos = 0
+        meter.start()
+    }
+
+    /// While the statement waits for the engine or works there, which a `StatementControl` measures.
+    package mutating func pause() {
+        if pauses == 0 { meter.stop() }
+        pauses += 1
+    }
+
+    package mutating func resume(addingNanos nanos: Int) {
+        meter.usedNanos? += nanos
+        pauses -= 1
+        if pauses == 0 { meter.start() }
+    }
+
+    package mutating func finish() -> Int {
+        meter.stop()
+        return meter.usedNanos ?? 0
+    }
+}

@@ -16,6 +16,7 @@ final class QueryRecord: Sendable {
         var bytes = 0
         var peakMemoryBytes: Int?
         var cpuNanos: Int?
+        var planningNanos: Int = 0
         var route = "local"
         var report: RouteReport?
         var isPlanCached: Bool?
@@ -269,7 +270,7 @@ extension QueryRecord {
     func row(nowNanos: UInt64, progress: Double? = nil) -> [Value] {
         let now = current
         let nanos = now.outcome == .running ? nowNanos &- startedNanos : now.nanos
-        let cpu: Value = now.cpuNanos.map { .double(Double($0) / 1e6) } ?? .null
+        let cpu: Value = now.cpuNanos.map { .double(Double($0 + now.planningNanos) / 1e6) } ?? .null
         return [
             .integer(Int64(id)), .integer(Int64(session)), .string(user), .string(door), .string(now.outcome.rawValue),
             .string(text), .string(fingerprint), .timestampTZ(startedMicros), .optional(micros: now.endedMicros),

@@ -35,6 +35,7 @@ extension SQLSession {
                 return .done(begin(modes, tag: isStart ? "START TRANSACTION" : "BEGIN"))
             default: break
             }
+            plannedNanos = statement.takePlanningNanos()
             return later(statement.text.sql) { [self] () async throws(LeibrixError) in try await run(plan, parameters) }
         } catch {
             auditIfDenied(error, statement.text.sql)
@@ -293,7 +294,9 @@ extension SQLSession {
     func tracked<T: Sendable>(
         waitsForLoad: Bool = false, _ body: (StatementControl) async throws(LeibrixError) -> T
     ) async throws(LeibrixError) -> T {
-        let control = StatementControl()
+        let control = StatementControl(measuresCPU: planning != nil)
+        planning?.pause()
+        defer { planning?.resume(addingNanos: control.cpuNanos ?? 0) }
         let deadline = arm(control, waitsForLoad: waitsForLoad)
         // A plan may be made in the middle of a statement: whoever ends the session's work means that afterwards.
         let outer = expose(control)

@@ -4,6 +4,7 @@ internal import Catalog
 public import Columnar
 internal import SQLSyntax
 internal import Platform
+internal import Synchronization
 internal import TableEngine
 
 extension SQLSession {
@@ -41,11 +42,21 @@ extension SQLSession {
     }
 
     private func planAndKeep(_ statement: StatementText, _ types: [DataType?], _ sight: Sight?) async throws(LeibrixError) -> PreparedStatement {
+        let isOutermost = planning == nil
+        if isOutermost { planning = PlanningMeter() }
+        var measured: SessionPlan?
+        defer {
+            if isOutermost, let nanos = planning?.finish() {
+                planning = nil
+                measured?.planningNanos.store(nanos, ordering: .relaxed)
+            }
+        }
         let parsed = try server.parsed.parse(statement.sql)
         try refuseInFailedBlock(parsed.statement)
         tables?.renewDefinitions()
         let source = PlanSource(sql: statement.sql, clientTypes: types, basis: derived.basis)
         let prepared = try await plan(parsed, statement, types).made(of: source)
+        measured = prepared.object as? SessionPlan
         if let sight { await keep(prepared, sight) }
         return prepared
     }

@@ -17,6 +17,8 @@ extension SQLSession {
                 subject: identity.subject, text: text,
                 fingerprint: parsed.shape, micros: micros, nanos: nanos)
         }
+        let planningNanos = exchange(&plannedNanos, with: 0)
+        record.update { $0.planningNanos = planningNanos }
         tracer?.began(record, parsed, settings)
         return record
     }

@@ -13,6 +13,7 @@ extension SQLSession {
     }
 
     func renewedPlan(_ statement: PreparedStatement) async throws(LeibrixError) -> StatementPlan {
+        plannedNanos = statement.takePlanningNanos()
         if let plan = try validPlan(statement) { return plan }
         let own = try Self.own(statement)
         guard let source = own.source else { return own.plan }
@@ -21,6 +22,7 @@ extension SQLSession {
         // Values come in the types that the client was told.
         if fresh.parameterTypes != statement.parameterTypes { fresh = try await knownOrPlanned(text, statement.parameterTypes) }
         try statement.columns.requireAlike(fresh.columns)
+        plannedNanos += fresh.takePlanningNanos()
         let made = try Self.own(fresh)
         if let basis = made.source?.basis, made.plan.isForAll || !own.plan.isForAll {
             // The one before it is freed outside the lock.

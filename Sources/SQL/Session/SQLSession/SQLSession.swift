@@ -54,6 +54,10 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     /// The execution on the held executor that may still be reading.
     var openOnHeld: SQLExecution?
     var recentQuery: RecentQuery?
+    /// Set while a statement is planned.
+    var planning: PlanningMeter?
+    /// The CPU time of planning the statement whose record is opened next.
+    var plannedNanos: Int = 0
     /// Set if it answers for a session at another worker.
     let replica: ReplicaSession?
     let status = Lock(Status())

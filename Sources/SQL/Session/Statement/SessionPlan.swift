@@ -3,6 +3,7 @@ internal import Base
 internal import Columnar
 @_exported public import Doorway
 internal import Platform
+internal import Synchronization
 
 /// What the names in a statement depend on.
 struct PlanBasis: Sendable, Equatable {
@@ -31,6 +32,8 @@ final class SessionPlan: Sendable {
     let source: PlanSource?
     /// The last one that was made in its place.
     let successor = Lock<(basis: PlanBasis, plan: StatementPlan)?>(nil)
+    /// The CPU time of making it, until its first execution takes that.
+    let planningNanos = Atomic<Int>(0)
 
     init(_ plan: StatementPlan, _ source: PlanSource? = nil) { (self.plan, self.source) = (plan, source) }
 }
@@ -47,6 +50,8 @@ extension PreparedStatement {
 
     /// nil for a statement that another server prepared.
     var sessionPlan: StatementPlan? { (object as? SessionPlan)?.plan }
+
+    func takePlanningNanos() -> Int { (object as? SessionPlan)?.planningNanos.exchange(0, ordering: .relaxed) ?? 0 }
 
     /// The same under another text.
     func renamed(_ text: StatementText) -> PreparedStatement {
