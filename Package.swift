@@ -177,7 +177,7 @@ let rooms: [Room] = [
         "ObjectStore", "StreamHost",
     ]),
     Room(4, "Query/QueryRouter", uses: ["Base", "Platform", "Columnar", "Caching", "Doorway", "DuckDBKit", "Acceleration"]),
-    Room(4, "Query/QueryExecution", uses: ["Base", "Platform", "Columnar", "Caching", "SQLSyntax", "DuckDBKit", "QueryRouter"]),
+    Room(4, "Query/QueryExecution", uses: ["Doorway", "Base", "Platform", "Columnar", "Caching", "SQLSyntax", "DuckDBKit", "QueryRouter"]),
     Room(4, "SQL/Session", uses: [
         "Tracing",
         "Acceleration", "QueryRouter", "QueryExecution", "Audit", "Caching", "Coordination",

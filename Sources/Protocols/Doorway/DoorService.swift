@@ -108,9 +108,13 @@ public protocol DoorSession: AnyObject, Sendable {
     func prepare(_ statement: StatementText, parameterTypes: [DataType?]) async throws(LeibrixError) -> PreparedStatement
     /// Runs a prepared statement with one value a parameter, already converted to its type.
     func execute(_ statement: PreparedStatement, parameters: [Value]) throws(LeibrixError) -> Step<Execution>
+    /// With `replanning` the result may have other columns: see `DoorExecution.replanned`. That is never `done` at once.
+    func execute(
+        _ statement: PreparedStatement, parameters: [Value], replanning: Replanning?
+    ) throws(LeibrixError) -> Step<Execution>
     /// `execute` for callers that hold `any DoorSession`. A requirement, so that each session's copy is specialized.
     func executeErased(
-        _ statement: PreparedStatement, parameters: [Value]
+        _ statement: PreparedStatement, parameters: [Value], replanning: Replanning?
     ) throws(LeibrixError) -> Step<any DoorExecution>
     /// PostgreSQL's Sync, and the end of a simple query: commits the implicit transaction, or rolls it back after an error.
     /// Its rest throws when what was to be committed was not.
@@ -130,8 +134,6 @@ public protocol DoorSession: AnyObject, Sendable {
     func userTypeOID(_ type: DataType) -> UInt32?
     /// Of a MOVE FORWARD: the cursor, which may be a portal of the door's, and how many rows; nil is all.
     func movement(_ statement: PreparedStatement) -> (cursor: String, rows: Int?)?
-    /// Whether a run that failed because its columns had changed leaves no writes behind.
-    func mayRestart(_ statement: PreparedStatement) -> Bool
     /// What functions have raised and no result has carried, since their statement failed.
     func takeFunctionNotices() -> [LeibrixError]
     /// What NOTIFY has told the session since the last call; none inside a transaction block.
@@ -146,16 +148,18 @@ public protocol DoorSession: AnyObject, Sendable {
 extension DoorSession {
     @inlinable
     public func executeErased(
-        _ statement: PreparedStatement, parameters: [Value]
+        _ statement: PreparedStatement, parameters: [Value], replanning: Replanning?
     ) throws(LeibrixError) -> Step<any DoorExecution> {
-        switch try execute(statement, parameters: parameters) {
+        switch try execute(statement, parameters: parameters, replanning: replanning) {
         case .done(let execution): .done(execution)
         case .goesOn(let rest): .goesOn { () async throws(LeibrixError) in try await rest() }
         }
     }
 
     public var lastRoute: String? { nil }
-    public func mayRestart(_ statement: PreparedStatement) -> Bool { false }
+    public func execute(
+        _ statement: PreparedStatement, parameters: [Value], replanning: Replanning?
+    ) throws(LeibrixError) -> Step<Execution> { try execute(statement, parameters: parameters) }
     public func note(protocolStatement name: String, _ statement: PreparedStatement?) {}
     public func note(portal name: String, _ statement: PreparedStatement?) {}
     public func cursorColumns(_ name: String) -> [ResultColumn]? { nil }
@@ -304,6 +308,8 @@ public struct CopyFormat: Sendable, Hashable {
 /// A running or finished statement: rows are pulled by the door as its client reads.
 public protocol DoorExecution: AnyObject, Sendable {
     var columns: [ResultColumn] { get }
+    /// The statement that ran in the place of the one that was executed, if that had to be planned again.
+    var replanned: PreparedStatement? { get }
     /// Whether `next` may wait for rows that are yet to be made: what there is should be sent before.
     var mayWait: Bool { get }
     /// As `next` where that does not wait.
@@ -334,6 +340,7 @@ public enum PolledRows: Sendable {
 }
 
 extension DoorExecution {
+    public var replanned: PreparedStatement? { nil }
     public var mayWait: Bool { false }
     public func poll() throws(LeibrixError) -> PolledRows { .unknown }
     public func copy(_ rows: [[Value]]) async throws(LeibrixError) {

@@ -4,6 +4,7 @@
 // fails before its first rows runs again within that first hop, as `QueryRetries` says.
 package import Base
 package import Columnar
+internal import Doorway
 package import DuckDBKit
 package import Platform
 package import QueryRouter
@@ -206,9 +207,7 @@ package final class Engine: Sendable {
 
     package static func check(_ expected: [DataType.Field], _ columns: [DataType.Field]) throws(LeibrixError) {
         guard !describes(expected, columns) else { return }
-        throw LeibrixError(
-            .notSupported, "cached plan must not change result type",
-            hint: "A relation has changed its columns: prepare the statement again.")
+        throw .columnsChanged(of: "A relation")
     }
 
     /// Whether clients were told these columns: numeric is one type, whatever its digits.

@@ -74,10 +74,42 @@ internal import Testing
         let query = try await prepare("SELECT * FROM t")
         let change = try await prepare("DELETE FROM t RETURNING *")
         #expect(session.isWorthRunning(query, after: query, earlier: 0))
-        #expect(!session.isWorthRunning(query, after: query, earlier: Replanning.attemptsMax - 1))
+        #expect(!session.isWorthRunning(query, after: query, earlier: 19))
         #expect(!session.isWorthRunning(change, after: change, earlier: 0))
         try await session.run("BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE t")
         #expect(!session.isWorthRunning(query, after: query, earlier: 0))
         try await session.run("ROLLBACK")
+    }
+
+    @Test(arguments: [
+        "'cached plan must not change result type'", "'cached plan must not change result type' USING ERRCODE = '0A000'",
+        "'busy' USING ERRCODE = '40001'", "'busy' USING ERRCODE = '40000'",
+    ])
+    func whatAFunctionRaisesRestartsNothing(_ raised: String) async throws {
+        try await other.run("CREATE SEQUENCE runs")
+        try await other.run(
+            "CREATE FUNCTION fail() RETURNS int LANGUAGE plpgsql AS $$ BEGIN PERFORM nextval('runs'); RAISE \(raised); END $$"
+        )
+        let statement = try await prepare("SELECT fail() FROM t")
+        await #expect(throws: LeibrixError.self) {
+            _ = try await session.executeFollowingColumns(statement, parameters: [])
+        }
+        try await session.endImplicitTransaction(failed: true).finished()
+        #expect(try await other.run("SELECT nextval('runs')") == [[2]])
+    }
+
+    @Test func aFunctionWritesOnceWhenItsQueryWaitsForALock() async throws {
+        try await other.run("CREATE TABLE log (n int); SELECT pg_advisory_lock(7)")
+        try await other.run(
+            "CREATE FUNCTION note() RETURNS int LANGUAGE plpgsql AS $$ BEGIN INSERT INTO log VALUES (7); RETURN 7; END $$"
+        )
+        let waiting = Task { [session] in try await session.run("SELECT pg_advisory_lock(note())") }
+        let waiters = "SELECT count(*) FROM leibrix.locks WHERE NOT granted"
+        while try await other.run(waiters) == [[0]] { await Task.yield() }
+        try await other.run("SELECT pg_advisory_unlock(7)")
+        _ = try await waiting.value
+        #expect(try await other.run("SELECT n FROM log") == [[7]])
+        #expect(try await session.run("SELECT pg_advisory_unlock(7)") == [[true]])
+        #expect(try await other.run("SELECT pg_try_advisory_lock(7)") == [[true]])
     }
 }

@@ -5,10 +5,10 @@ internal import ValueFormats
 
 /// A statement bound to its parameters, and how far its rows have been sent.
 final class Portal {
-    let statement: PreparedStatement
+    var statement: PreparedStatement
     let parameters: [Value]
     /// One format a result column.
-    let formats: [WireFormat]
+    var formats: [WireFormat]
 
     /// The rows are sent as Arrow messages instead.
     var arrow: CopyFormat.Arrow?

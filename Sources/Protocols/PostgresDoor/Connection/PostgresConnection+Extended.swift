@@ -21,11 +21,8 @@ extension PostgresConnection {
             self.unsent = unsent?.described(target, at: offset..<output.count)
         case .execute(let name, let rowsMax):
             let portal = try portal(name)
-            guard name.isEmpty, let unsent, unsent.descriptionRange?.upperBound == output.count else {
-                return try execute(portal, rowsMax)
-            }
-            self.unsent = unsent
-            return try executeFollowingColumns(portal, rowsMax)
+            if name.isEmpty, unsent?.descriptionRange?.upperBound == output.count { self.unsent = unsent }
+            return try execute(portal, rowsMax)
         case .close(let target): return .goesOn { [self] () async throws(LeibrixError) in await close(target) }
         case .sync(let failed): return sync(failed: failed)
         default: break

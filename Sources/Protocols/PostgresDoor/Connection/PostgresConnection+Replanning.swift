@@ -39,39 +39,25 @@ struct UnsentStatement {
 }
 
 extension PostgresConnection {
-    /// Execute of the portal that `unsent` describes.
-    func executeFollowingColumns(_ portal: Portal, _ rowsMax: Int) throws(LeibrixError) -> Step<Void> {
-        guard case .goesOn(let rest) = try execute(portal, rowsMax) else { return .done }
-        return .goesOn { [self] () async throws(LeibrixError) in
-            var (portal, step) = (portal, Step<Void>.goesOn(rest))
-            for earlier in 0..<Replanning.attemptsMax {
-                do throws(LeibrixError) { return try await step.finished() } catch {
-                    guard error.changesResultType, let fresh = try await replan(portal, earlier: earlier) else {
-                        throw error
-                    }
-                    (portal, step) = (fresh, try execute(fresh, rowsMax))
-                }
-            }
-            try await step.finished()
-        }
+    /// For Execute. nil unless the portal's RowDescription is the last thing in the output buffer.
+    var replanningOfUnsent: Replanning? {
+        guard let unsent, unsent.descriptionRange?.upperBound == output.count else { return nil }
+        return Replanning(declaredTypes: unsent.parameterTypes)
     }
 
-    /// nil where anything has followed the RowDescription, or a new plan would not help.
-    private func replan(_ portal: Portal, earlier: Int) async throws(LeibrixError) -> Portal? {
-        guard let session, session.transactionStatus != .failed, portal.arrow == nil, let known = unsent,
-            let range = known.descriptionRange, range.upperBound == output.count
-        else { return nil }
-        let old = portal.statement
-        let fresh = try await session.prepare(old.text, parameterTypes: known.parameterTypes)
-        guard fresh.describesRows, session.isWorthRunning(fresh, after: old, earlier: earlier) else { return nil }
+    /// Gives a portal the statement that ran in the place of its own. `isDescribed`: its RowDescription is replaced.
+    func adopt(_ fresh: PreparedStatement, in portal: Portal, isDescribed: Bool) throws(LeibrixError) {
+        guard isDescribed else { return (portal.statement, portal.formats) = (fresh, textFormats(fresh)) }
+        guard let known = unsent, let range = known.descriptionRange, range.upperBound == output.count else {
+            throw .columnsChanged(of: "A relation")
+        }
         let formats = try WireFormat.expand(known.resultFormats ?? [], count: fresh.columns.count, of: "result")
         let declared = statements.declared(of: "")
         statements[""] = fresh
         statements.declare(declared, of: "")
-        portals[""] = Portal(statement: fresh, parameters: portal.parameters, formats: formats)
+        (portal.statement, portal.formats) = (fresh, formats)
         output.truncate(to: range.lowerBound)
         output.rowDescription(fresh.columns, formats)
         unsent = known.redescribed(at: range.lowerBound..<output.count)
-        return portals[""]
     }
 }

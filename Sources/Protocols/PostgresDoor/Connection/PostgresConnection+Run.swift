@@ -30,13 +30,19 @@ extension PostgresConnection {
     private func answer(_ portal: Portal, _ session: any DoorSession, rowsMax: Int, describes: Bool)
         throws(LeibrixError) -> Step<Void>
     {
-        switch try session.executeErased(portal.statement, parameters: portal.parameters) {
+        let replanning = describes ? Replanning() : replanningOfUnsent
+        switch try session.executeErased(portal.statement, parameters: portal.parameters, replanning: replanning) {
         case .done(let execution):
             if try writeFew(portal, execution, rowsMax: rowsMax, describes: describes) { return .done(writeEnd(portal)) }
             return .goesOn { [self] () async throws(LeibrixError) in try await sendRest(portal, rowsMax: rowsMax) }
         case .goesOn(let rest):
             return .goesOn { [self] () async throws(LeibrixError) in
-                if try writeFew(portal, try await rest(), rowsMax: rowsMax, describes: describes) { return await complete(portal) }
+                let execution = try await rest()
+                portal.execution = execution
+                if let fresh = execution.replanned { try adopt(fresh, in: portal, isDescribed: !describes) }
+                if try writeFew(portal, execution, rowsMax: rowsMax, describes: describes) {
+                    return await complete(portal)
+                }
                 try await sendRest(portal, rowsMax: rowsMax)
             }
         }
@@ -104,8 +110,9 @@ extension PostgresConnection {
 
     private func begin(_ portal: Portal) async throws(LeibrixError) -> (any DoorExecution)? {
         if portal.execution == nil, !portal.isFinished {
-            portal.execution = try await session?.executeErased(portal.statement, parameters: portal.parameters)
-                .finished()
+            portal.execution = try await session?.executeErased(
+                portal.statement, parameters: portal.parameters, replanning: nil
+            ).finished()
         }
         return portal.execution
     }

@@ -30,26 +30,15 @@ extension PostgresConnection {
         var running: Portal?
         commandTagOffset = nil
         do throws(LeibrixError) {
-            var statement = try await session.prepare(text, parameterTypes: [])
+            let statement = try await session.prepare(text, parameterTypes: [])
             guard statement.parameterTypes.isEmpty else {
                 throw LeibrixError(.undefinedParameter, "there is no parameter $1", hint: "Use the extended protocol to send parameters.")
             }
-            var replans = 0
-            while true {
-                let portal = Portal(statement: statement, parameters: [], formats: textFormats(statement))
-                running = portal
-                do throws(LeibrixError) {
-                    if case .goesOn(let rest) = try run(portal, rowsMax: 0, describes: true) { try await rest() }
-                } catch  where portal.execution == nil && error.changesResultType {
-                    // A table was altered since the planning. The client has not been told of any columns yet.
-                    let fresh = try await session.prepare(text, parameterTypes: [])
-                    guard session.isWorthRunning(fresh, after: statement, earlier: replans) else { throw error }
-                    (statement, replans) = (fresh, replans + 1)
-                    continue
-                }
-                if case .goesOn(let closing) = portal.close() { await closing() }
-                return true
-            }
+            let portal = Portal(statement: statement, parameters: [], formats: textFormats(statement))
+            running = portal
+            if case .goesOn(let rest) = try run(portal, rowsMax: 0, describes: true) { try await rest() }
+            if case .goesOn(let closing) = portal.close() { await closing() }
+            return true
         } catch {
             await running?.close().finished()
             try await report(failure: error, offset: text.offset)

@@ -171,7 +171,7 @@ extension ByteBuffer {
                 field("n", subject.constraint)
             }
             // Drivers prepare a statement anew where PostgreSQL's own routine says that its result has changed.
-            field("R", error.message == "cached plan must not change result type" ? "RevalidateCachedQuery" : error.code.rawValue)
+            field("R", error.changesResultType ? "RevalidateCachedQuery" : error.code.rawValue)
             out.append(UInt8(0))
         }
     }

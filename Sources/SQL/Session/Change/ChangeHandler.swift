@@ -31,8 +31,7 @@ struct ChangeHandler: StatementWork {
         guard plan.version != context.planVersion || !hasSamePolicies else { return plan }
         let made = try await makeChangePlan(plan.parsed, plan.text, plan.clientTypes, plan.statement, viewChecks: plan.table.checks.filter(\.isOfView))
         guard made.returned == plan.returned, made.parameterTypes == plan.parameterTypes else {
-            throw LeibrixError(
-                .notSupported, "cached plan must not change result type", hint: "A table has changed its columns: prepare the statement again.")
+            throw .columnsChanged(of: "A table")
         }
         return made
     }

@@ -200,8 +200,7 @@ struct CombinedHandler: StatementWork {
         guard plan.version != context.planVersion else { return plan }
         let made = try await makeCombinedPlan(plan.parsed, plan.text, plan.clientTypes, plan.statement)
         guard made.columns == plan.columns, made.parameterTypes == plan.parameterTypes else {
-            throw LeibrixError(
-                .notSupported, "cached plan must not change result type", hint: "A table has changed its columns: prepare the statement again.")
+            throw .columnsChanged(of: "A table")
         }
         return made
     }

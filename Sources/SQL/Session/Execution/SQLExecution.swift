@@ -35,6 +35,7 @@ public final class SQLExecution: DoorExecution {
         var bytes = 0
         var notices: [LeibrixError]
         var onEnd: (@Sendable (End) -> Void)?
+        var replanned: PreparedStatement?
 
         mutating func pop() -> Batch? {
             guard head < ready.count else { return nil }
@@ -104,6 +105,11 @@ public final class SQLExecution: DoorExecution {
 
     /// The way to stop it; one that has all its rows has its own only if somebody asks.
     var control: StatementControl { givenControl ?? ownControl.load() ?? ownControl.storeIfNil(StatementControl()) }
+
+    public internal(set) var replanned: PreparedStatement? {
+        get { state.withLock { $0.replanned } }
+        set { state.withLock { $0.replanned = newValue } }
+    }
 
     public var mayWait: Bool { feed.map { !$0.polls } ?? false }
 

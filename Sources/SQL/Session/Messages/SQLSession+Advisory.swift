@@ -20,37 +20,21 @@ struct AdvisoryState {
     fileprivate var wanted: AdvisoryRequest?
 
     var isEmpty: Bool { session.isEmpty && transaction.isEmpty }
+
+    mutating func takeWanted() -> AdvisoryRequest? { wanted.take() }
 }
 
 extension SQLSession {
-    /// Runs a query; again each time one of its calls has found a lock taken.
-    func takingLocks<T>(_ control: StatementControl, _ body: () async throws(LeibrixError) -> T) async throws(LeibrixError) -> T {
-        while true {
-            do throws(LeibrixError) {
-                let answer = try await callingFunctions(control, body)
-                settleLocks()
-                return answer
-            } catch {
-                guard let wanted = advisory.wanted else {
-                    settleLocks()
-                    throw error
-                }
-                advisory.wanted = nil
-                advisory.carried += advisory.taken
-                advisory.taken = []
-                do throws(LeibrixError) {
-                    try await wait(for: wanted, control)
-                } catch {
-                    settleLocks()
-                    throw error
-                }
-                advisory.carried.append(wanted)
-            }
-        }
+    /// Between two runs of a query, the first of which has found a lock taken.
+    func carryLocks(waitingFor request: AdvisoryRequest, _ control: StatementControl) async throws(LeibrixError) {
+        advisory.carried += advisory.taken
+        advisory.taken = []
+        try await wait(for: request, control)
+        advisory.carried.append(request)
     }
 
     /// What a run has carried over and its successor did not ask for again goes back.
-    private func settleLocks() {
+    func settleLocks() {
         for request in advisory.carried { giveBack(request) }
         advisory.carried = []
         advisory.taken = []

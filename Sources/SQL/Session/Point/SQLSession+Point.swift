@@ -133,8 +133,8 @@ extension SQLSession {
 
     private func general(_ statement: PointStatement, _ parameters: [Value]) async throws(LeibrixError) -> SQLExecution {
         switch statement.general {
-        case .query(let plan?): try await restartingQuery(plan, parameters, tag: .rows(plan.tag))
-        case .query(nil): try await restartingQuery(try await lateQuery(statement), parameters, tag: .rows("SELECT"))
+        case .query(let plan?): try await query(plan, parameters, tag: .rows(plan.tag))
+        case .query(nil): try await query(try await lateQuery(statement), parameters, tag: .rows("SELECT"))
         case .change(let plan): try await ChangeHandler(context).change(plan, parameters)
         }
     }

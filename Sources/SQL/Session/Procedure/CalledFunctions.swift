@@ -83,54 +83,13 @@ extension SQLSession {
     /// Functions may call each other so deep.
     private static let depthMax = 32
 
-    /// Runs in a row that get no further than an earlier one. Threads may overtake each other a few times.
-    private static let idleRunsMax = 8
-
-    /// Runs a query; again for as long as its calls need answers.
-    func callingFunctions<T>(_ control: StatementControl, _ body: () async throws(LeibrixError) -> T) async throws(LeibrixError) -> T {
-        let replay = Replay()
-        let outer = calls.withLock { calls in
-            defer {
-                calls = CalledFunctions()
-                calls.replay = replay
-            }
-            return calls
-        }
-        var sight: TableTransaction.Sight?
-        defer {
-            sight?.end()
-            replay.end()
-            calls.withLock { calls in
-                let notices = calls.notices
-                calls = outer
-                calls.notices += notices
-            }
-        }
-        var (furthest, idleRuns) = (-1, 0)
-        while true {
-            calls.withLock { $0.begin() }
-            do throws(LeibrixError) {
-                sight?.isScanned = true
-                defer { sight?.isScanned = false }
-                return try await body()
-            } catch {
-                let (wanted, taken) = calls.withLock { ($0.takeWanted(), $0.taken) }
-                guard !wanted.isEmpty else { throw error }
-                guard replay.rewind() else { continue }
-                (furthest, idleRuns) = taken > furthest ? (taken, 0) : (furthest, idleRuns + 1)
-                guard idleRuns < Self.idleRunsMax else {
-                    throw LeibrixError(
-                        .notSupported, "a function's arguments change each time that it is called",
-                        hint: "They come from what the function itself changes, such as pg_catalog: compute them in a statement of their own.")
-                }
-                sight = sight ?? tables?.keepSight()
-                for call in wanted where !calls.withLock({ $0.isAnswered(call) }) {
-                    try control.check()
-                    let rows = try await answer(call, control)
-                    let isStable = tableCatalog.function(call.function).map { $0.volatility != "VOLATILE" } ?? false
-                    calls.withLock { $0.add(rows, of: call, isStable: isStable) }
-                }
-            }
+    /// Makes the calls that a query's run has ended for.
+    func answer(_ wanted: [CalledFunctions.Call], _ control: StatementControl) async throws(LeibrixError) {
+        for call in wanted where !calls.withLock({ $0.isAnswered(call) }) {
+            try control.check()
+            let rows = try await answer(call, control)
+            let isStable = tableCatalog.function(call.function).map { $0.volatility != "VOLATILE" } ?? false
+            calls.withLock { $0.add(rows, of: call, isStable: isStable) }
         }
     }
 

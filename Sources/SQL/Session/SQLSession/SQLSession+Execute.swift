@@ -10,55 +10,66 @@ internal import SQLSyntax
 internal import TableEngine
 
 extension SQLSession {
-    /// Done at once: what never waits, and what waits for other transactions only, as long as none is in the way.
     public func execute(_ statement: PreparedStatement, parameters: [Value]) throws(LeibrixError) -> Step<SQLExecution> {
-        do throws(LeibrixError) {
-            try requireValues(statement, parameters)
-            // What others have committed meanwhile may be a new view in the place of the one that a change goes through.
-            tables?.renewDefinitions()
-            if let replica {
-                return later(statement.text.sql) { [self] () async throws(LeibrixError) in
-                    try await replica.run(statement, parameters, in: self)
-                }
-            }
-            guard let plan = try validPlan(statement) else {
-                return later(statement.text.sql) { [self] () async throws(LeibrixError) in
-                    try await run(try await renewedPlan(statement), parameters)
-                }
-            }
-            switch plan {
-            case .point(let point): return try step(point, parameters, shown: nil)
-            case .lifted(let point, let values, let sql): return try step(point, values, shown: sql)
-            case .local(let parsed):
-                guard case .transaction(.begin(let modes, let isStart)) = parsed.statement else { break }
-                try refuseInFailedBlock(parsed.statement)
-                return .done(begin(modes, tag: isStart ? "START TRANSACTION" : "BEGIN"))
-            default: break
-            }
-            plannedNanos = statement.takePlanningNanos()
-            return later(statement.text.sql) { [self] () async throws(LeibrixError) in try await run(plan, parameters) }
-        } catch {
+        try execute(statement, parameters: parameters, replanning: nil)
+    }
+
+    /// Done at once: what never waits, and what waits for other transactions only, as long as none is in the way.
+    public func execute(
+        _ statement: PreparedStatement, parameters: [Value], replanning: Replanning?
+    ) throws(LeibrixError) -> Step<SQLExecution> {
+        let first: Step<SQLExecution>
+        do throws(LeibrixError) { first = try attempt(statement, parameters) } catch {
             auditIfDenied(error, statement.text.sql)
-            if !error.changesResultType { failed() }
+            failed()
             throw error
         }
+        if case .done = first { return first }
+        status.withLock { $0.isBusy = true }
+        return .goesOn { [self] () async throws(LeibrixError) in
+            try await guarded(statement.text.sql) { () async throws(LeibrixError) in
+                var runner = StatementRunner(self, statement, parameters, replanning)
+                return try await runner.run(first)
+            }
+        }
+    }
+
+    /// One attempt at a statement.
+    func attempt(_ statement: PreparedStatement, _ parameters: [Value]) throws(LeibrixError) -> Step<SQLExecution> {
+        try requireValues(statement, parameters)
+        // What others have committed meanwhile may be a new view in the place of the one that a change goes through.
+        tables?.renewDefinitions()
+        if let replica {
+            return .goesOn { [self] () async throws(LeibrixError) in
+                try await replica.run(statement, parameters, in: self)
+            }
+        }
+        guard let plan = try validPlan(statement) else {
+            return .goesOn { [self] () async throws(LeibrixError) in
+                try await run(try await renewedPlan(statement), parameters)
+            }
+        }
+        switch plan {
+        case .point(let point): return try step(point, parameters, shown: nil)
+        case .lifted(let point, let values, let sql): return try step(point, values, shown: sql)
+        case .local(let parsed):
+            guard case .transaction(.begin(let modes, let isStart)) = parsed.statement else { break }
+            try refuseInFailedBlock(parsed.statement)
+            return .done(begin(modes, tag: isStart ? "START TRANSACTION" : "BEGIN"))
+        default: break
+        }
+        plannedNanos = statement.takePlanningNanos()
+        return .goesOn { [self] () async throws(LeibrixError) in try await run(plan, parameters) }
     }
 
     private func step(_ point: PointStatement, _ parameters: [Value], shown: String?) throws(LeibrixError) -> Step<SQLExecution> {
         try enterTransaction(point.parsed)
         let tried = try attempt(point, parameters, shown: shown)
         if case .answered(let execution) = tried { return .done(execution) }
-        return later(shown ?? point.parsed.sql) { [self] () async throws(LeibrixError) in
+        return .goesOn { [self] () async throws(LeibrixError) in
             if case .declined = tried { return try await self.point(point, parameters, shown: shown) }
             return try await goOn(from: tried, point, parameters, shown)
         }
-    }
-
-    private func later(_ sql: String, _ rest: @escaping () async throws(LeibrixError) -> SQLExecution) -> Step<
-        SQLExecution
-    > {
-        status.withLock { $0.isBusy = true }
-        return .goesOn { [self] () async throws(LeibrixError) in try await guarded(sql, rest) }
     }
 
     private func requireValues(_ statement: PreparedStatement, _ parameters: [Value]) throws(LeibrixError) {
@@ -81,7 +92,7 @@ extension SQLSession {
             if case .cursor(.declare(let name, _, let scroll, let hold, _)) = plan.parsed.statement {
                 return try await declare(plan, parameters, name, isScroll: scroll, isHold: hold)
             }
-            return try await restartingQuery(plan, parameters, tag: .rows(plan.tag))
+            return try await query(plan, parameters, tag: .rows(plan.tag))
         case .copy(let plan):
             try enterTransaction(plan.parsed)
             return try await query(plan, parameters, tag: .rows("COPY"))
@@ -193,7 +204,7 @@ extension SQLSession {
             defer { if isCounted { server.tenants.leave(user.tenant) } }
             // What a view has asked of this session is no answer for others.
             var hasAsked = false
-            let started = try await takingLocks(control) { () async throws(LeibrixError) in
+            let started = try await resuming(control) { () async throws(LeibrixError) in
                 defer { hasAsked = calls.withLock { $0.isUsed } }
                 return try await startOnRoute(plan, request, control, routed) { record?.note(routed) }
             }

@@ -119,7 +119,7 @@ extension SQLSession {
         }
         let started: Engine.Started
         do throws(LeibrixError) {
-            started = try await takingLocks(control) { () async throws(LeibrixError) in try await start(request, control) }
+            started = try await resuming(control) { () async throws(LeibrixError) in try await start(request, control) }
         } catch {
             throw error.inAssignment()
         }

@@ -58,7 +58,7 @@ extension SQLSession {
             }
             if let error = end.error {
                 // The statement may be started again. If it is not, the block fails when the error reaches the client.
-                if !error.changesResultType, !error.mayFollowAlteredTable { transaction.fail() }
+                if RestartCause(of: error) == nil { transaction.fail() }
                 record?.update { $0.error = error.description }
             }
             guard let record else { return }

@@ -269,7 +269,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
             return try await body()
         } catch {
             auditIfDenied(error, sql)
-            // The protocol may prepare the statement again. Otherwise it fails the block, in `endImplicitTransaction`.
+            // A statement around this one may be planned again. Otherwise it fails the block, in `endImplicitTransaction`.
             if !error.changesResultType { failed() }
             throw error
         }

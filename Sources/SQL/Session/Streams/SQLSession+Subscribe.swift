@@ -35,8 +35,7 @@ extension SQLSession {
         try context.privileges.requireReadable(stream: name, host)
         let subscription = try await host.pool.run { () throws(LeibrixError) in try host.subscribe(name, after: epoch, filter: filter) }
         guard subscription.columns.map(\.type) == plan.columns.map(\.type) else {
-            throw LeibrixError(
-                .notSupported, "cached plan must not change result type", hint: "The stream has changed its columns: prepare the statement again.")
+            throw .columnsChanged(of: "The stream")
         }
         let control = StatementControl()
         let feed = SubscriptionFeed(

@@ -65,8 +65,7 @@ struct SourceInsertHandler: StatementWork {
         let name = plan.table.name
         let host = try context.requireStreams()
         guard let object = host.object(name), TableDefinition(source: object).columns == plan.table.columns else {
-            throw LeibrixError(
-                .notSupported, "cached plan must not change result type", hint: "The source has changed its columns: prepare the statement again.")
+            throw .columnsChanged(of: "The source")
         }
         try context.privileges.requirePrivileges(plan)
         let earlier = context.work.pendingRows.count

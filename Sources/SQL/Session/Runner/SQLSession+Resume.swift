@@ -1,0 +1,76 @@
+// A call inside the engine must not wait, since it holds an executor. It ends its query instead; the session provides what
+// the call lacks, and the query is resumed by running it once more. Unlike a restart that undoes nothing, and it is bounded
+// by progress and by the statement's timeouts, not by a count.
+internal import Base
+internal import Catalog
+internal import DuckDBKit
+internal import Platform
+internal import TableEngine
+
+/// What a query's run has ended for.
+private enum Suspension {
+    /// Functions that run statements; `taken` is how many earlier answers the run has used.
+    case calls([CalledFunctions.Call], taken: Int)
+    case advisoryLock(AdvisoryRequest)
+}
+
+extension SQLSession {
+    /// Runs in a row that get no further than an earlier one. Threads may overtake each other a few times.
+    private static let idleRunsMax = 8
+
+    /// Starts a query; again for as long as its calls need answers or locks.
+    func resuming<T>(_ control: StatementControl, _ start: () async throws(LeibrixError) -> T)
+        async throws(LeibrixError) -> T
+    {
+        let outer = calls.withLock { exchange(&$0, with: CalledFunctions()) }
+        var replay = Replay()
+        var sight: TableTransaction.Sight?
+        defer {
+            sight?.end()
+            replay.end()
+            calls.withLock { calls in
+                let notices = exchange(&calls, with: outer).notices
+                calls.notices += notices
+            }
+            settleLocks()
+        }
+        var (furthest, idleRuns) = (-1, 0)
+        while true {
+            calls.withLock { [replay] calls in
+                calls.replay = replay
+                calls.begin()
+            }
+            do throws(LeibrixError) {
+                sight?.isScanned = true
+                defer { sight?.isScanned = false }
+                return try await start()
+            } catch {
+                switch takeSuspension() {
+                case nil: throw error
+                case .calls(let wanted, let taken)?:
+                    guard replay.rewind() else { continue }
+                    (furthest, idleRuns) = taken > furthest ? (taken, 0) : (furthest, idleRuns + 1)
+                    guard idleRuns < Self.idleRunsMax else { throw Self.changingArguments }
+                    sight = sight ?? tables?.keepSight()
+                    try await answer(wanted, control)
+                case .advisoryLock(let request)?:
+                    // The next run must call the lock functions again, to find the locks that are carried over.
+                    exchange(&replay, with: Replay()).end()
+                    (furthest, idleRuns) = (-1, 0)
+                    try await carryLocks(waitingFor: request, control)
+                }
+            }
+        }
+    }
+
+    private func takeSuspension() -> Suspension? {
+        let (wanted, taken) = calls.withLock { ($0.takeWanted(), $0.taken) }
+        return wanted.isEmpty ? advisory.takeWanted().map { .advisoryLock($0) } : .calls(wanted, taken: taken)
+    }
+
+    private static let changingArguments = LeibrixError(
+        .notSupported, "a function's arguments change each time that it is called",
+        hint:
+            "They come from what the function itself changes, such as pg_catalog: compute them in a statement of their own."
+    )
+}
