@@ -28,8 +28,8 @@ import Testing
     @Test func functionLength() { expectNone(tree.code.flatMap(Rules.functions)) }
     @Test func typeSize() { expectNone(Rules.types(tree.swift)) }
     @Test func oneWayToQuote() { expectNone(tree.swift.flatMap(Rules.ownQuoting)) }
-    @Test func routesReadNoErrorText() {
-        #expect(Rules.routingPaths.allSatisfy { path in tree.files.contains { $0.path.hasPrefix(path) } })
+    @Test func controlFlowReadsNoErrorText() {
+        #expect(Rules.errorTranslators.allSatisfy { path in tree.files.contains { $0.path.hasPrefix(path) } })
         expectNone(tree.swift.flatMap(Rules.readErrorTexts))
     }
     @Test func noBareFunctionInALock() { expectNone(tree.swift.flatMap(Rules.bareFunctionsInLocks)) }

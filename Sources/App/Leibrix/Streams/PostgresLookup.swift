@@ -130,7 +130,7 @@ final class PostgresLookup: LookupConnector {
     }
 
     /// Whether the server failed at the question's text, before it looked at any row.
-    private static func isUnread(_ error: LeibrixError) -> Bool { error.message.contains("Failed to prepare query") }
+    private static func isUnread(_ error: LeibrixError) -> Bool { error.shows(.queryRejected) }
 
     private func query(_ wanted: [Int], _ keys: ArraySlice<String>?) -> String {
         guard let keys else { return select(columns, "") }

@@ -53,7 +53,7 @@ struct ParquetFooters {
     private func read(_ paths: [String]) throws(LeibrixError) {
         do throws(LeibrixError) {
             try read(paths, original: nil)
-        } catch  where error.message.contains("MAP_KEY_VALUE") {
+        } catch  where error.shows(.mapWithoutValues) {
             guard paths.count > 1 else { return try read([ParquetRewrite.copy(paths[0], connection)], original: paths[0]) }
             try read(Array(paths[..<(paths.count / 2)]))
             try read(Array(paths[(paths.count / 2)...]))

@@ -121,8 +121,8 @@ struct ServerAdapter: SourceAdapter {
     }
 
     func explained(_ error: LeibrixError, _ table: [String], _ connection: Connection) -> LeibrixError {
-        if dialect == .postgres, error.message.contains("dimensions") { return (try? postgresPlace(of: error, table, connection)) ?? error }
-        guard dialect == .mysql, error.message.contains("Date out of range") else { return error }
+        if dialect == .postgres, error.shows(.arrayDimensions) { return (try? postgresPlace(of: error, table, connection)) ?? error }
+        guard dialect == .mysql, error.shows(.dateOutOfRange) else { return error }
         return (try? mysqlPlace(of: error, table, connection)) ?? error
     }
 

@@ -25,7 +25,7 @@ extension LeibrixError {
 
     /// DuckDB names neither file nor column when it meets an encoding that it does not read. `files` is asked for such an error alone.
     func namingFile(_ connection: Connection, _ files: () throws(LeibrixError) -> [String]) -> LeibrixError {
-        guard message.contains("BYTE_STREAM_SPLIT") || message.contains("codec"), let paths = try? files(), !paths.isEmpty,
+        guard shows(.unreadableEncoding), let paths = try? files(), !paths.isEmpty,
             let found = try? connection.rows(
                 """
                 SELECT file_name, path_in_schema, type, encodings, compression FROM parquet_metadata(\(SQLText.files(paths)))

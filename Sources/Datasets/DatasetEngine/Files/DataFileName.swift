@@ -106,7 +106,7 @@ struct DataFileName {
             _ = try ParquetFooters.rows([file.uri], connection)
             return true
         } catch {
-            guard error.message.contains("magic bytes") || error.message.contains("too small") else { throw error }
+            guard error.shows(.notParquet) else { throw error }
             return false
         }
     }

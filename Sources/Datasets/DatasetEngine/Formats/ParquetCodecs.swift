@@ -20,7 +20,7 @@ struct ParquetCodecs {
         let rows: [[Value]]
         do throws(LeibrixError) {
             rows = try connection.rows("SELECT page FROM read_parquet(\(SQLText.files([scratch])), hive_partitioning = false)")
-        } catch  where error.message.contains(scratch) {
+        } catch  where error.shows(.file(scratch)) {
             throw page.damaged
         }
         guard case .blob(let bytes)? = rows.first?.first, bytes.count == size else { throw page.damaged }

@@ -60,7 +60,7 @@ extension AccessHandler {
             }
             _ = try await context.planner.enginePlan(
                 context.server.parsed.parse("\(query) WHERE (\(portable))"), [], tag: "SELECT")
-        } catch  where error.message.contains("lbx_policy") {
+        } catch  where error.shows(.nonBooleanPolicy) {
             throw .policyNotBoolean
         } catch {
             var error = context.planner.explained(error)

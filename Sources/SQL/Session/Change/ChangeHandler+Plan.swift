@@ -2,6 +2,7 @@ internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import DuckDBKit
 internal import SQLSyntax
 
 extension ChangeHandler {
@@ -117,7 +118,7 @@ struct ChangePlanner {
             return try await context.planner.reading(scope ?? .reader).enginePlan(
                 parsed, types, composed: composed, tag: tag)
         } catch {
-            throw error.inAssignment(table)
+            throw error.inAssignment()
         }
     }
 

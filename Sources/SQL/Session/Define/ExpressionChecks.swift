@@ -2,6 +2,7 @@ internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import DuckDBKit
 internal import SQLSyntax
 internal import TableEngine
 
@@ -63,7 +64,7 @@ struct ExpressionChecks: StatementWork {
             _ = try await context.planner.enginePlan(
                 parsed, [], composed: try parsed.text.forEngine([.text("SELECT 1\(from) WHERE ("), .source(range), .text("\n) IS NULL")]), tag: "SELECT")
         } catch {
-            guard error.message.contains("WHERE clause cannot contain") else { throw error }
+            guard error.shows(.aggregateInCondition) else { throw error }
             throw LeibrixError(.grouping, "aggregate and window functions are not allowed in \(place)", hint: "Compute it from the one row.", position: error.position)
         }
     }

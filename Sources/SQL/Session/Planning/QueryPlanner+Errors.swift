@@ -1,5 +1,6 @@
 internal import Base
 internal import Catalog
+internal import DuckDBKit
 internal import SQLSyntax
 internal import StreamHost
 
@@ -11,18 +12,15 @@ extension QueryPlanner {
         error.message = TwinNames.shown(error.message)
         // The failing row may have values that the user cannot read.
         if error.code == .constraint, context.hidesRows(of: error.subject) { error.detail = nil }
-        if let name = Self.quotedName(in: error.message), error.message.contains("does not exist"),
-            error.message.hasPrefix("Catalog \"") || error.code == .undefinedRelation && name.contains("."),
-            let better = context.names.catalogIsNoSchema(String(name.prefix { $0 != "." }), at: error.position)
-        {
+        if let name = error.missingQualifier, let better = context.names.catalogIsNoSchema(name, at: error.position) {
             return better
         }
         switch error.code {
         case .undefinedRelation: explainRelation(&error)
         case .undefinedColumn: explainColumn(&error)
-        case .undefinedFunction where error.message.contains("does not exist"):
+        case .undefinedFunction where error.shows(.missingObject):
             if error.hint == nil { error.hint = "Check the function's name and the types of its arguments; casts may be needed." }
-        case .limitExceeded where error.message.contains("max_scan_rows"):
+        case .limitExceeded where error.shows(.scanLimit):
             error.hint = error.hint ?? "Filter on the time column, or ask an administrator to raise the bound."
         case .permissionDenied:
             error.hint = error.hint ?? "Sources are reached through CREATE CATALOG and CREATE DATASET, not by files and addresses in a query."
@@ -34,7 +32,7 @@ extension QueryPlanner {
             if error.hint == nil { error.hint = "docs/sql/differences.md lists what is not supported." }
         case .notSupported: error.hint = error.hint ?? "docs/sql/differences.md lists what is not supported."
         case .grouping:
-            error.hint = error.hint ?? (error.message.contains("GROUP BY clause") ? "Add the column to GROUP BY, or aggregate it." : "Compute it in a sub-select, or filter by HAVING or QUALIFY.")
+            error.hint = error.hint ?? (error.shows(.ungroupedColumn) ? "Add the column to GROUP BY, or aggregate it." : "Compute it in a sub-select, or filter by HAVING or QUALIFY.")
         case .ambiguousName: error.hint = error.hint ?? "Qualify the name with its relation."
         case .undefinedObject, .undefinedSchema: error.hint = error.hint ?? "SHOW SCHEMAS and SHOW TABLES list what there is."
         default: break
@@ -43,7 +41,7 @@ extension QueryPlanner {
     }
 
     private func explainRelation(_ error: inout LeibrixError) {
-        guard let name = Self.quotedName(in: error.message), !error.message.hasPrefix("the tables of") else { return }
+        guard let name = error.missingRelation else { return }
         let names = context.names.datasets.map(\.description) + context.tableCatalog.tables.map(\.name)
         error.message = "relation \"\(name)\" does not exist"
         let last = name.split(separator: ".").last.map(String.init) ?? name
@@ -85,16 +83,7 @@ extension QueryPlanner {
 
     private func explainColumn(_ error: inout LeibrixError) {
         error.hint = error.hint ?? "Name a column of a relation in FROM."
-        guard let name = Self.quotedName(in: error.message), error.message.hasPrefix("Referenced column") else { return }
+        guard let name = error.missingColumn else { return }
         error.message = "column \"\(name)\" does not exist"
-    }
-
-    /// The name in «Table with name x does not exist» or between the first double quotes.
-    private static func quotedName(in message: String) -> String? {
-        let parts = message.unicodeScalars.split(separator: "\"", maxSplits: 2, omittingEmptySubsequences: false)
-        if parts.count == 3 { return String(parts[1]) }
-        let words = message.split(separator: " ")
-        guard let index = words.firstIndex(of: "name"), index + 1 < words.count else { return nil }
-        return String(words[index + 1])
     }
 }

@@ -6,6 +6,7 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import DuckDBKit
 internal import Platform
 internal import SQLSyntax
 internal import Synchronization

@@ -1,34 +1,35 @@
-// Routes and retries act on typed causes. DuckDBKit alone turns DuckDB's messages into them.
+// Control flow acts on typed causes. Only the code that translates another system's errors reads their messages.
 internal import Foundation
 
 extension Rules {
-    /// The code that chooses a query's route, or runs it again.
-    static let routingPaths: [String] = [
-        "Sources/Query/QueryRouter/", "Sources/Query/QueryExecution/", "Sources/SQL/Session/Route/",
-        "Sources/SQL/Session/Engine/", "Sources/SQL/Session/SQLSession/SQLSession+Execute.swift",
-        "Sources/SQL/Session/SQLSession/SQLSession+Source.swift", "Sources/SQL/Session/Procedure/CalledFunctions.swift",
-        "Sources/SQL/Session/Messages/SQLSession+Advisory.swift",
-        "Sources/SQL/Session/Planning/QueryPlanner+Corrections.swift",
-        "Sources/Datasets/DatasetEngine/Loader/SourceAnswer.swift",
+    /// Where the messages of DuckDB and its readers, of etcd and of MySQL's client library get their codes.
+    static let errorTranslators: [String] = [
+        "Sources/Query/DuckDBKit/", "Sources/Datasets/DatasetEngine/Adapters/SourceErrors.swift",
+        "Sources/Datasets/TextFiles/TextFile.swift", "Sources/Cluster/EtcdClient/Client/EtcdError.swift",
+        "Sources/Streams/MySQLConnector/MySQLConnection.swift",
     ]
 
     private static let errorTexts: [String] = ["message", "detail", "detail?", "hint", "hint?", "error.description"]
     private static let tests: [String] = [
-        ".contains", ".has", ".first", ".range", ".starts", ".wholeMatch", ".lowercased", ".split", ".utf8",
+        ".contains(", ".hasPrefix(", ".hasSuffix(", ".firstRange(", ".firstMatch(", ".range", ".wholeMatch(",
+        ".lowercased(", ".split(",
     ]
-    private static let inspections: [String] = errorTexts.flatMap { text in tests.map { "\(text)\($0)" } }
+    private static let inspections: [String] =
+        errorTexts.flatMap { text in tests.map { "\(text)\($0)" } }
+        + ["error.message == ", "failure.message == ", "switch error.message"]
 
     static func readErrorTexts(_ file: SourceFile) -> [Violation] {
-        guard routingPaths.contains(where: file.path.hasPrefix) else { return [] }
-        let advice = "a route or retry reads an error's text: use its code, or give it one in DuckDBKit"
+        guard file.path.hasPrefix("Sources/"), !errorTranslators.contains(where: file.path.hasPrefix) else { return [] }
+        let advice = "control flow reads an error's text: use its code, or an EngineSymptom of DuckDBKit"
         return CodeText(file).lines.enumerated().compactMap { index, line in
             readsErrorText(line) ? Violation(path: file.path, line: index + 1, message: advice) : nil
         }
     }
 
     private static func readsErrorText(_ line: String) -> Bool {
+        guard ["message", "detail", "hint", "description"].contains(where: { line.contains($0) }) else { return false }
         if inspections.contains(where: { line.contains($0) }) { return true }
-        let conditions: [String] = ["catch ", "switch ", " == ", " != "]
-        return line.contains(".message") && conditions.contains { line.contains($0) }
+        guard let clause = line.range(of: "catch ") else { return false }
+        return line[clause.upperBound...].prefix { $0 != "{" }.contains(".message")
     }
 }

@@ -2,6 +2,7 @@
 // catalog, so they are transactional, and are logged, backed up and replicated with it.
 internal import Base
 internal import Catalog
+internal import DuckDBKit
 internal import SQLSyntax
 internal import StreamHost
 internal import TableEngine
@@ -114,7 +115,7 @@ struct TablePolicyHandler: StatementWork {
             let query = try context.server.parsed.parse("SELECT 1 FROM \(name.sql) WHERE lbx_policy((\(text)\n))")
             _ = try await context.planner.reading(.integrity([])).enginePlan(query, [], tag: "SELECT")
         } catch {
-            guard !error.message.contains("lbx_policy") else { throw .policyNotBoolean }
+            guard !error.shows(.nonBooleanPolicy) else { throw .policyNotBoolean }
             var error = error
             error.position = nil
             throw error

@@ -5,6 +5,7 @@ internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import DuckDBKit
 internal import Platform
 internal import ControlStore
 internal import SQLSyntax

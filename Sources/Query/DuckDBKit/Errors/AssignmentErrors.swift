@@ -1,10 +1,10 @@
-internal import Base
-internal import Catalog
-internal import Columnar
+package import Base
 
 extension LeibrixError {
     /// The engine's error of a cast to a column's type, in PostgreSQL's words and states.
-    func inAssignment(_ table: TableDefinition? = nil) -> LeibrixError {
+    package func inAssignment() -> LeibrixError {
+        // What a function has raised is in its author's words.
+        guard !sqlState.hasPrefix("P0") else { return self }
         var error = self
         if message.contains("value inf can't be cast") || message.contains("value -inf can't be cast") {
             error = LeibrixError(.divisionByZero, "division by zero", hint: "NULLIF(divisor, 0) gives NULL instead.", position: position)
