@@ -21,7 +21,7 @@ struct TPCHData {
 
     /// A DuckDB of the same settings as the server's, with the TPC-H extension loaded.
     static func database(_ context: BenchContext) throws -> Database {
-        let database = try Database(DatabaseConfiguration(threads: context.threads, settings: ["allow_unsigned_extensions": "true"]))
+        let database = try Database(DatabaseConfiguration(threads: context.threads))
         try database.connect().loadExtension("\(context.extensions)/tpch.duckdb_extension")
         return database
     }

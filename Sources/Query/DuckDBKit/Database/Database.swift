@@ -32,7 +32,7 @@ public final class Database: @unchecked Sendable {
 
     public init(_ configuration: DatabaseConfiguration = .init()) throws(LeibrixError) {
         var settings = [
-            "allow_unsigned_extensions": "true", "autoinstall_known_extensions": "false", "errors_as_json": "true",
+            "allow_unsigned_extensions": "false", "autoinstall_known_extensions": "false", "errors_as_json": "true",
             "autoload_known_extensions": "false",
         ]
         settings["threads"] = configuration.threads.map { String($0) }
