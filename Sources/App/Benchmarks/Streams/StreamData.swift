@@ -7,8 +7,6 @@ internal import Foundation
 struct StreamData {
     /// The first row's time, in microseconds.
     static let start: Int64 = 1_767_225_600_000_000
-    /// Rows in a window of ten seconds.
-    static let windowRows = 4_000_000
 
     let rows: Int
     let keys: Int

@@ -56,9 +56,6 @@ public struct HTTPParser: ~Copyable {
         return isExpected
     }
 
-    /// Whether part of a request has come.
-    public var isMidRequest: Bool { state != .requestLine || !line.isEmpty }
-
     private mutating func append(_ byte: UInt8) throws(HTTPFailure) {
         guard byte != 0 else { throw HTTPFailure(400, "a NUL byte in the head") }
         if state == .requestLine {

@@ -35,11 +35,6 @@ public struct ArrowBatch: ~Copyable {
         }
     }
 
-    /// Addresses of the ArrowSchema and the ArrowArray for a consumer, valid for the call.
-    @unsafe public func withCData<R>(_ body: (_ schema: UnsafeMutableRawPointer, _ array: UnsafeMutableRawPointer) -> R) -> R {
-        unsafe body(schema, array)
-    }
-
     private static func describe(
         _ columns: [DataType.Field], _ options: duckdb_arrow_options?, _ schema: UnsafeMutablePointer<ArrowSchema>
     ) throws(LeibrixError) {

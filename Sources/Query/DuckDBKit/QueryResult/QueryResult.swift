@@ -50,10 +50,4 @@ public struct QueryResult: ~Copyable, @unchecked Sendable {
     }
 
     mutating func withResult<R>(_ body: (UnsafeMutablePointer<duckdb_result>) -> R) -> R { unsafe body(&result) }
-
-    /// Rows an INSERT, UPDATE or DELETE changed.
-    public var rowsChanged: Int {
-        var copy = unsafe result
-        return unsafe Int(duckdb_rows_changed(&copy))
-    }
 }

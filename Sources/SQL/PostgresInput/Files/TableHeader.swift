@@ -34,9 +34,6 @@ package struct TableHeader: Sendable, Hashable {
         hasBlanks = names.count > 1 && names.dropFirst().allSatisfy { $0.hasPrefix(" ") && !$0.allSatisfy { $0 == " " } }
     }
 
-    /// Every field is its column's, in their order.
-    package var isInOrder: Bool { unknown.isEmpty && missing.isEmpty && places == Array(0..<places.count) }
-
     /// Names for a message.
     package static func listed(_ names: [String]) -> String {
         names.prefix(5).map { "\"\($0)\"" }.joined(separator: ", ") + (names.count > 5 ? " and more" : "")

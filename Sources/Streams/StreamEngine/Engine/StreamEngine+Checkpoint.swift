@@ -25,14 +25,6 @@ extension StreamEngine {
         }
     }
 
-    /// Ends a sink. What it has taken since the last checkpoint stays as the sink left it.
-    public func dropSink(_ name: String) throws(LeibrixError) {
-        try withGate { () throws(LeibrixError) in
-            guard let sink = sinks.removeValue(forKey: name.lowercased()) else { throw LeibrixError(.streamUndefined, "sink \"\(name)\" does not exist") }
-            streams[sink.stream]?.outlet.unsubscribe(sink.subscription)
-        }
-    }
-
     /// Writes a checkpoint and returns its number. Rows wait only for step 1, in which groups are not written but marked: pages of
     /// them are copied when a row is about to change them. Blocks.
     ///

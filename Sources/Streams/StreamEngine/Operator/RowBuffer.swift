@@ -81,12 +81,6 @@ final class RowBuffer {
             weights[row + index] = chunk.weight(first + index)
         }
     }
-
-    /// Copies one row of a chunk's columns to row `row`.
-    @inline(__always)
-    func copyRow(_ chunk: Chunk, _ from: Int, to row: Int) {
-        for index in 0..<columnCount { copyValue(kindLane[index], chunk.columns[index], from, columns[index], row) }
-    }
 }
 
 /// Copies one value and its NULL byte.

@@ -360,7 +360,4 @@ final class OutputBuffer: Sendable {
             }
         }
     }
-
-    /// The last position there is a row of.
-    var lastPosition: Int64? { state.withLock { $0.pages.last.flatMap { $0.page.count > 0 ? $0.page.epoch($0.page.count - 1) : nil } } }
 }

@@ -57,8 +57,6 @@ public final class TableIndex: Sendable {
 
     /// Columns of the key as places in the table, and their types as values must have.
     public let columns: [Int]
-    /// Whether all rows have entries, those with NULLs, too: then a scan of the whole index is a scan of the whole table.
-    public var holdsNulls: Bool { !usesWords && condition == nil }
 }
 
 // MARK: Keys

@@ -87,7 +87,6 @@ public final class TableTransaction: @unchecked Sendable {
     public var catalogVersion: UInt64 { ownVersion?.catalog.version ?? version.catalog.version }
     /// The definitions that it sees, without its own changes.
     package var committedCatalog: TableCatalog { version.catalog }
-    var ownCatalog: CatalogVersion? { ownVersion }
     var current: CatalogVersion { ownVersion ?? version }
 
     /// Everything committed up to this number is seen.
