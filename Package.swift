@@ -77,6 +77,7 @@ let rooms: [Room] = [
     Room(0, "Native/CPostgresGrammar", .c, links: ["pg_query"], headers: ["postgres/include"]),
     // Floor 1: no engine yet.
     Room(1, "Core/Base"),
+    Room(1, "Core/Backoff"),
     Room(1, "Core/Platform", uses: ["CLinux", "Base"]),
     Room(1, "Core/Columnar", uses: ["Base"]),
     Room(1, "Core/Caching", uses: ["Base", "Platform", "Columnar"]),
@@ -124,6 +125,7 @@ let rooms: [Room] = [
         "Base", "Platform", "Columnar", "HTTPClient", "AWSSigning", "DuckDBKit", "Catalog", "ControlStore",
     ]),
     Room(3, "Datasets/DatasetEngine", uses: [
+        "Backoff",
         "Confinement", "RemoteCalls", "LakeFormats",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog",
         "Coordination", "ControlStore", "TextFiles", "Acceleration", "Residency", "Caching",
@@ -139,12 +141,13 @@ let rooms: [Room] = [
         "CheckpointSegments",
     ]),
     Room(3, "Streams/Connectors", uses: [
+        "Backoff",
         "Base", "Platform", "Columnar", "Confinement", "PostgresInput", "Catalog", "StreamEngine",
     ]),
     Room(3, "Streams/ConnectorTestKit", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Connectors"]),
     Room(3, "Streams/JournalConnector", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Catalog", "Connectors"]),
     Room(3, "Streams/LookupCache", uses: ["Base", "Platform", "Columnar"]),
-    Room(3, "Streams/Mirrors", uses: ["Base", "Platform", "Columnar", "Catalog", "SQLPlanning", "Analyzer", "TableEngine"]),
+    Room(3, "Streams/Mirrors", uses: ["Backoff", "Base", "Platform", "Columnar", "Catalog", "SQLPlanning", "Analyzer", "TableEngine"]),
     Room(3, "Streams/PostgresConnector", uses: [
         "CLibPQ", "Base", "Platform", "Columnar", "PostgresInput", "DuckDBKit", "Catalog", "Connectors", "Mirrors",
     ]),
@@ -167,6 +170,7 @@ let rooms: [Room] = [
     ]),
     // Floor 4: a statement's way.
     Room(4, "Streams/StreamHost", uses: [
+        "Backoff",
         "Confinement", "RemoteCalls",
         "LookupCache", "CheckpointSegments", "TaskProtocol",
         "SQLSyntax",
@@ -184,7 +188,7 @@ let rooms: [Room] = [
         "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "Catalog", "ControlStore", "DatasetEngine", "TableEngine",
         "PostgresCatalog", "SQLPlanning", "StreamEngine", "StreamHost", "PostgresInput", "Analyzer",
     ]),
-    Room(4, "Cluster/ClusterStore", uses: ["Base", "Platform", "Reactor", "Catalog", "EtcdClient", "Coordination", "ControlStore"]),
+    Room(4, "Cluster/ClusterStore", uses: ["Backoff", "Base", "Platform", "Reactor", "Catalog", "EtcdClient", "Coordination", "ControlStore"]),
     Room(4, "Cluster/Shards", uses: ["Acceleration", "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "DuckDBKit", "Catalog", "Coordination", "DatasetEngine", "ClusterStore"]),
     Room(4, "Cluster/Replicas", uses: [
         "Base", "Platform", "Reactor", "DuckDBKit", "Catalog", "ControlStore", "Coordination", "Acceleration",
@@ -221,6 +225,7 @@ let rooms: [Room] = [
     // Floor 6: what a user holds.
     Room(6, "App/SampleDashboards", uses: ["Base", "Platform", "DuckDBKit"]),
     Room(6, "App/Leibrix", uses: [
+        "Backoff",
         "SampleDashboards",
         "HTTPClient", "TokenAuth", "Tracing", "Workspace",
         "PostgresInput",
@@ -252,6 +257,7 @@ let rooms: [Room] = [
 let tests: [(path: String, uses: [String])] = [
     ("Core/TidyTests", ["Base"]),
     ("Core/BaseTests", ["Base", "Platform", "Columnar"]),
+    ("Core/BackoffTests", ["Backoff"]),
     ("Core/CachingTests", ["Caching", "Columnar", "Platform"]),
     ("Datasets/ResidencyTests", ["Residency"]),
     ("Core/ProcessLinkTests", ["ProcessLink", "Base", "Platform"]),

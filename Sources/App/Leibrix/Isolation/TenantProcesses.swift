@@ -1,5 +1,6 @@
 // The processes of tenants that have one of their own: started when first asked, and again when they have ended with work left to do; given up when nobody
 // needs them. Each tenant's are started by a thread of the tenant's, one after the other, so that one that does not start keeps nobody else waiting.
+internal import Backoff
 internal import Base
 internal import Catalog
 internal import ClusterStore
@@ -182,7 +183,7 @@ final class TenantProcesses: Sendable {
             state.process = nil
             let lived = Clock.system.monotonicNanos() &- state.startedNanos
             state.failures = lived > Self.healthyNanos ? 0 : state.failures + 1
-            return state.failures < 2 ? 0 : min(Self.pauseMaxMS, 500 << min(state.failures, 8))
+            return state.failures < 2 ? 0 : Backoff(500...Self.pauseMaxMS).wait(doublings: state.failures)
         }
         guard let pauseMS, !isAsked, !isClosed.withLock({ $0 }) else { return }
         Log.error("tenant.ended", .text("tenant", process.tenant), .number("process", process.processID), .text("outcome", outcome))

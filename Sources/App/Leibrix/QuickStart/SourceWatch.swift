@@ -1,3 +1,4 @@
+internal import Backoff
 internal import Base
 internal import Catalog
 internal import DatasetEngine
@@ -57,7 +58,8 @@ struct SourceWatch {
 
     private mutating func isRetryDue(_ table: [String]) -> Bool {
         let (looksLeft, wait) = retries[table] ?? (0, 1)
-        retries[table] = looksLeft > 0 ? (looksLeft - 1, wait) : (wait - 1, min(wait * 2, Self.retryLooksMax))
+        let next = Backoff(1...Self.retryLooksMax).wait(after: wait)
+        retries[table] = looksLeft > 0 ? (looksLeft - 1, wait) : (wait - 1, next)
         return looksLeft == 0
     }
 }

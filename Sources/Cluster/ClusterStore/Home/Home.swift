@@ -2,6 +2,7 @@
 // again by the record as it is read then, and written by compare-and-set.
 //
 // Locks, outermost first: working, the disk's or a standby's own, recording, state.
+internal import Backoff
 internal import Base
 internal import Coordination
 internal import Platform
@@ -255,8 +256,7 @@ final class Home: Sendable {
     private func postponeMove() {
         let now = Clock.system.monotonicNanos()
         state.withLock { state in
-            let pauseMS = min(
-                max(state.moveRetry.pauseMS * 2, Self.movePauseMS.lowerBound), Self.movePauseMS.upperBound)
+            let pauseMS = Backoff(Self.movePauseMS).wait(after: state.moveRetry.pauseMS)
             state.moveRetry = (now + UInt64(pauseMS) * 1_000_000, pauseMS)
         }
     }

@@ -1,5 +1,6 @@
 // At most one refresh of a dataset runs. Whoever asks for one while it runs shares the next: what a caller waits for began
 // after the caller asked.
+internal import Backoff
 internal import Base
 
 struct RefreshLane: Sendable {
@@ -81,9 +82,8 @@ struct PollSchedule: Sendable {
 
     /// `jitter` from 0 to 1 spreads datasets of one source over half the wait.
     mutating func failed(_ nowMS: Int64, jitter: Double) {
-        let wait = min(DatasetLimits.backoffMaxMS, DatasetLimits.backoffFirstMS << Int64(min(failures, 20)))
+        let backoff = Backoff(DatasetLimits.backoffFirstMS...DatasetLimits.backoffMaxMS)
+        dueMS = nowMS + backoff.wait(doublings: failures, jitter: jitter)
         failures += 1
-        let spread = wait / 2 + Int64(Double(wait / 2) * jitter)
-        dueMS = nowMS + max(spread, 1)
     }
 }

@@ -1,3 +1,4 @@
+internal import Backoff
 internal import Base
 
 /// How long to wait before the next try: twice as long each time, up to a bound, each wait shortened by chance so that many
@@ -13,9 +14,7 @@ public struct RetryPolicy: Sendable, Hashable {
     /// The wait before try number `attempt` (1 is the first after a failure); `chance` is 0 to 1. nil: no more.
     func waitMS(_ attempt: Int, chance: Double) -> Int? {
         if let attemptsMax, attempt > attemptsMax { return nil }
-        let doubled = Double(firstMS) * Double(UInt64(1) << UInt64(min(attempt - 1, 30)))
-        let bounded = min(doubled, Double(longestMS))
-        return max(1, Int(bounded * (0.5 + chance / 2)))
+        return Backoff(first: firstMS, longest: longestMS).wait(doublings: attempt - 1, jitter: chance)
     }
 
     /// Errors that another try may not meet.

@@ -1,3 +1,4 @@
+internal import Backoff
 internal import Base
 internal import Catalog
 internal import Platform
@@ -95,7 +96,7 @@ final class CatalogWorker: Sendable {
                 }
                 if wasStreaming { retryMS = MirrorLimits.retryMS.lowerBound }
                 followerDue.wait(milliseconds: retryMS)
-                retryMS = min(retryMS * 2, MirrorLimits.retryMS.upperBound)
+                retryMS = Backoff(MirrorLimits.retryMS).wait(after: retryMS)
             }
         }
     }

@@ -1,3 +1,4 @@
+internal import Backoff
 internal import Catalog
 
 /// Decides which snapshot or verification runs next in the background. Pure.
@@ -7,13 +8,13 @@ struct TaskSchedule {
         var isVerification: Bool
     }
 
-    private struct Backoff {
+    private struct Pause {
         var failures = 0
         var untilNanos: UInt64 = 0
     }
 
-    private var snapshots: [TableID: Backoff] = [:]
-    private var verifications: [TableID: Backoff] = [:]
+    private var snapshots: [TableID: Pause] = [:]
+    private var verifications: [TableID: Pause] = [:]
 
     mutating func next(of mirrors: [MirroredTable], nanos: UInt64, micros: Int64) -> Task? {
         let stale = mirrors.filter { $0.isRunning && !$0.isFollowed }.map(\.id)
@@ -41,14 +42,15 @@ struct TaskSchedule {
             let failures =
                 hasFailed ? min(((task.isVerification ? verifications : snapshots)[id]?.failures ?? 0) + 1, 7) : 0
             guard task.isVerification else {
-                let waitMS = min(MirrorLimits.retryMS.lowerBound << failures, MirrorLimits.retryMS.upperBound)
+                let waitMS = Backoff(MirrorLimits.retryMS).wait(doublings: failures)
                 snapshots[id] =
                     hasFailed
-                    ? Backoff(failures: failures, untilNanos: nanos.upperBound + UInt64(waitMS) * 1_000_000) : nil
+                    ? Pause(failures: failures, untilNanos: nanos.upperBound + UInt64(waitMS) * 1_000_000) : nil
                 continue
             }
-            let rest = max(MirrorLimits.verifyRestNanos << UInt64(failures), 10 * (nanos.upperBound - nanos.lowerBound))
-            verifications[id] = Backoff(failures: failures, untilNanos: nanos.upperBound + rest)
+            let least = Backoff(first: MirrorLimits.verifyRestNanos, longest: .max).wait(doublings: failures)
+            let rest = max(least, 10 * (nanos.upperBound - nanos.lowerBound))
+            verifications[id] = Pause(failures: failures, untilNanos: nanos.upperBound + rest)
         }
     }
 }

@@ -1,3 +1,4 @@
+internal import Backoff
 internal import Base
 internal import Columnar
 internal import Connectors
@@ -156,7 +157,7 @@ final class SinkRunner: Sendable {
             if backsOff, now &- state.failedNanos < Self.retryNanos { return false }
             if let batching = writer.batching {
                 if now < state.dueNanos, end - state.cursor < batching.rowsMax { return false }
-                let backoff = Self.retryNanos << min(state.failures - 1, 4)
+                let backoff = Backoff(Self.retryNanos...16 * Self.retryNanos).wait(doublings: state.failures - 1)
                 if backsOff, now &- state.failedNanos < backoff { return false }
             }
             state.isScheduled = true
