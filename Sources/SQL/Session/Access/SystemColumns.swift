@@ -112,7 +112,7 @@ struct SystemColumns: Sendable {
         "queries": .init(
             .session,
             all: """
-                query_id session user door state fingerprint started_at ended_at elapsed_ms rows bytes route
+                query_id session user door protocol state fingerprint started_at ended_at elapsed_ms rows bytes route
                 plan_cached progress tenant peak_memory snapshot snapshot_age_ms estimated_rows scanned_rows cpu_ms
                 """,
             owner: "query error route_reason subject"),
@@ -120,7 +120,8 @@ struct SystemColumns: Sendable {
             .dataset, all: "tenant dataset name origin state epochs rows bytes hits saved_ms",
             owner: "dimensions measures reason"),
         "sessions": .init(
-            .session, all: "session user tenant door application_name state opened_at state_changed_at database",
+            .session,
+            all: "session user tenant door protocol application_name state opened_at state_changed_at database",
             owner: "query peer subject"),
         "settings": .init(
             all: "name setting unit category short_desc context vartype min_val max_val enumvals boot_val"),

@@ -263,7 +263,7 @@ extension QueryRecord {
         .init("progress", .double), .init("tenant", .varchar), .init("peak_memory", .bigInt),
         .init("route_reason", .varchar), .init("snapshot", .varchar), .init("snapshot_age_ms", .bigInt),
         .init("estimated_rows", .bigInt), .init("scanned_rows", .bigInt), .init("cpu_ms", .double),
-        .init("subject", .varchar),
+        .init("subject", .varchar), .init("protocol", .varchar),
     ]
 
     /// `progress` is how far a running statement is, 0 to 1.
@@ -278,7 +278,7 @@ extension QueryRecord {
             .string(now.route),
             now.isPlanCached.map { .boolean($0) } ?? .null, .optional(now.error), progress.map { .double($0) } ?? .null, .string(tenant),
             .optional(now.peakMemoryBytes.map { Int64($0) }),
-        ] + routeValues(now.report) + [cpu, .optional(subject)]
+        ] + routeValues(now.report) + [cpu, .optional(subject), .string(door)]
     }
 
     private func routeValues(_ report: RouteReport?) -> [Value] {

@@ -31,7 +31,7 @@ extension SQLServer {
             .init("session", .bigInt), .init("user", .varchar), .init("tenant", .varchar), .init("door", .varchar),
             .init("peer", .varchar), .init("application_name", .varchar), .init("state", .varchar), .init("query", .varchar),
             .init("opened_at", .timestampTZ), .init("state_changed_at", .timestampTZ), .init("database", .varchar),
-            .init("subject", .varchar),
+            .init("subject", .varchar), .init("protocol", .varchar),
         ]
         return SystemTable(schema: "leibrix", name: "sessions", columns: columns) { [self] () throws(LeibrixError) in
             registry.all.filter { tenant == nil || $0.login.tenant == tenant }.sorted { $0.cancelKey.processID < $1.cancelKey.processID }.map { session in
@@ -41,7 +41,7 @@ extension SQLServer {
                     .string(session.door), .string(session.peer), .string(status.application), .string(status.state),
                     .string(status.point?.text ?? status.text), .timestampTZ(session.openedMicros),
                     .timestampTZ(status.point?.endedMicros ?? status.stateMicros), .string(session.server.configuration.database),
-                    .optional(session.identity.subject),
+                    .optional(session.identity.subject), .string(session.door),
                 ]
             }
         }
