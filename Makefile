@@ -58,6 +58,8 @@ docs:
 	$(BUILD) --product leibrix
 	.build/debug/leibrix check-config --reference > docs/operating/configuration.md
 	scripts/function-reference .build/debug/leibrix > docs/sql/function-reference.md
+	scripts/reference .build/debug/leibrix system-tables > docs/sql/system-tables.md
+	scripts/reference .build/debug/leibrix commands > docs/operating/commands.md
 
 fmt:
 	scripts/lint --fix

@@ -42,7 +42,7 @@ extension Configuration {
 
             ## Beyond loopback
 
-            A listener on anything but loopback is refused until every user has a password, and, unless `tls.allow_plaintext` is on, until
+            A listener on anything but loopback is refused until `admin` has a password, and, unless `tls.allow_plaintext` is on, until
             `tls.cert` and `tls.key` are set. Set them on loopback first: `ALTER USER admin PASSWORD '…'`.
 
             The HTTP listener speaks HTTPS on the same port once `tls.cert` is set. Beyond loopback it refuses

@@ -46,6 +46,15 @@ import Testing
         #expect(written.status == 0 && changed.isEmpty, "run make docs: \(changed.prefix(5))")
     }
 
+    @Test(arguments: [("system-tables", "sql"), ("commands", "operating")])
+    func aGeneratedReferenceIsCurrent(_ name: String, _ folder: String) throws {
+        let root = BuiltExecutable.root
+        let written = try CommandResult.run(root + "/scripts/reference", [BuiltExecutable.leibrix, name])
+        let page = try String(contentsOfFile: root + "/docs/\(folder)/\(name).md", encoding: .utf8)
+        let changed = Set(written.output.split(separator: "\n")).symmetricDifference(page.split(separator: "\n"))
+        #expect(written.status == 0 && changed.isEmpty, "run make docs: \(changed.prefix(5))")
+    }
+
     private static func blocks(_ page: String) throws -> [Block] {
         var blocks: [Block] = []
         var open: Block?
