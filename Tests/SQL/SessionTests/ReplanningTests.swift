@@ -82,7 +82,8 @@ internal import Testing
     }
 
     @Test(arguments: [
-        "'cached plan must not change result type'", "'cached plan must not change result type' USING ERRCODE = '0A000'",
+        "'cached plan must not change result type'",
+        "'cached plan must not change result type' USING ERRCODE = '0A000'",
         "'busy' USING ERRCODE = '40001'", "'busy' USING ERRCODE = '40000'",
     ])
     func whatAFunctionRaisesRestartsNothing(_ raised: String) async throws {

@@ -105,7 +105,8 @@ extension Setting {
         Setting(
             "auto_rollups", \.features.autoRollups, .boolean,
             "Whether rollups are chosen from the queries that are seen."),
-        Setting("max_connections", \.maxConnections, .count(1...100_000), "PostgreSQL and MySQL connections at a time."),
+        Setting(
+            "max_connections", \.maxConnections, .count(1...100_000), "PostgreSQL and MySQL connections at a time."),
         Setting(
             "isolation", \.isolation, .isolation, "Whether each tenant but the first has a process of its own: process or none. CREATE TENANT may say otherwise for one."),
         Setting(

@@ -47,7 +47,10 @@ extension PostgresConnection {
 
     /// Gives a portal the statement that ran in the place of its own. `isDescribed`: its RowDescription is replaced.
     func adopt(_ fresh: PreparedStatement, in portal: Portal, isDescribed: Bool) throws(LeibrixError) {
-        guard isDescribed else { return (portal.statement, portal.formats) = (fresh, textFormats(fresh)) }
+        guard isDescribed else {
+            (portal.statement, portal.formats) = (fresh, textFormats(fresh))
+            return
+        }
         guard let known = unsent, let range = known.descriptionRange, range.upperBound == output.count else {
             throw .columnsChanged(of: "A relation")
         }

@@ -32,7 +32,11 @@ extension QueryPlanner {
             if error.hint == nil { error.hint = "docs/sql/differences.md lists what is not supported." }
         case .notSupported: error.hint = error.hint ?? "docs/sql/differences.md lists what is not supported."
         case .grouping:
-            error.hint = error.hint ?? (error.shows(.ungroupedColumn) ? "Add the column to GROUP BY, or aggregate it." : "Compute it in a sub-select, or filter by HAVING or QUALIFY.")
+            error.hint =
+                error.hint
+                ?? (error.shows(.ungroupedColumn)
+                    ? "Add the column to GROUP BY, or aggregate it."
+                    : "Compute it in a sub-select, or filter by HAVING or QUALIFY.")
         case .ambiguousName: error.hint = error.hint ?? "Qualify the name with its relation."
         case .undefinedObject, .undefinedSchema: error.hint = error.hint ?? "SHOW SCHEMAS and SHOW TABLES list what there is."
         default: break

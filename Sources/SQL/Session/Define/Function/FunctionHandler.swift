@@ -176,7 +176,11 @@ struct FunctionHandler: StatementWork {
         var failure: LeibrixError?
         for body in queries + [function.callingBody] {
             // A query that is wrong is refused now. One that the engine only cannot put in the place of a call is run by the session.
-            if !queries.contains(body), let failure, !mayFail, query?.draws != true, !failure.shows(.unsupportedConstruct) { break }
+            if !queries.contains(body), let failure, !mayFail, query?.draws != true,
+                !failure.shows(.unsupportedConstruct)
+            {
+                break
+            }
             var made = function
             (made.macro, made.runsStatements) = (function.macroHead + body, !queries.contains(body))
             do throws(LeibrixError) { try await planCall(of: made, control) } catch {
