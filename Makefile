@@ -47,10 +47,11 @@ lint:
 	scripts/lint
 	scripts/bench-report --check
 
-bench: build
+# ARGS are the benchmark's flags. NAME=applications is a program of its own, and is not among `all`.
+bench: $(if $(filter applications,$(NAME)),server,build)
 	@scripts/setup --tests
 	@scripts/setup --bench
-	.build/release/leibrix bench $(or $(NAME),all)
+	$(if $(filter applications,$(NAME)),scripts/bench-applications,.build/release/leibrix bench $(or $(NAME),all)) $(ARGS)
 
 # Reference pages that are written from the code; the tests hold them to it.
 docs:

@@ -1,0 +1,102 @@
+"""The benchmark `applications`, small, and its comparison of answers. usage: bench_applications.py LEIBRIX FOLDER"""
+import datetime
+import json
+import os
+import subprocess
+import sys
+from decimal import Decimal
+from pathlib import Path
+
+from check import checked, done, equal
+
+ROOT = Path(__file__).resolve().parents[3]
+PROGRAM, FOLDER = sys.argv[1:3]
+# A fact table needs 50,000 rows to be accelerated.
+SCALE = "0.025"
+
+
+def bench(*words):
+    flags = ["--binary", PROGRAM, "--scale", SCALE, "--cache", f"{FOLDER}/cache", "--results", f"{FOLDER}/results"]
+    command = [ROOT / "scripts/bench-applications", *flags, *words]
+    return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+
+def passes(*words):
+    result = bench(*words)
+    wrong = [line for line in result.stdout.splitlines() if "FAILS" in line or "WRONG" in line]
+    assert result.returncode == 0, wrong or result.stdout[-1000:]
+
+
+sys.path.append(str(ROOT / "benchmarks"))
+from applications.answers import Answer, difference, differs_only_in_ties  # noqa: E402
+
+
+def answer(*rows):
+    return Answer.of(["name", "n"], rows)
+
+
+@checked
+def equal_values():
+    """answers are equal whatever their order, their types and the last digits of floats"""
+    noon = datetime.datetime(2025, 1, 1, 12, tzinfo=datetime.timezone(datetime.timedelta(hours=12)))
+    ours = answer((noon, Decimal("1.50")), ({"b": 1, "a": 2}, 0.1 + 0.2), (None, 2))
+    equal(difference(ours, answer((None, 2.0), ('{"a":2,"b":1}', 0.3), (datetime.date(2025, 1, 1), 1.5))), None)
+
+
+@checked
+def other_values():
+    """another value, NULL for a value, and a row that is missing or doubled are differences"""
+    reference = answer(("a", 10**12), ("b", 0.5))
+    for rows in (
+        [("a", 10**12 + 1), ("b", 0.5)],
+        [("a", 10**12), ("b", 0.50001)],
+        [("a", 10**12), ("b", None)],
+        [("a", 10**12), ("c", 0.5)],
+        [("a", 10**12), ("a", 10**12)],
+        [("a", 10**12)],
+    ):
+        assert difference(answer(*rows), reference), rows
+
+
+@checked
+def ties():
+    """under a LIMIT only a row that ties may take another's place"""
+    everything = answer(("a", 3), ("b", 2), ("c", 2), ("d", 1))
+
+    def accepts(order, *rows):
+        sql = f"SELECT name, n FROM (SELECT * FROM t ORDER BY name) t ORDER BY {order} LIMIT 2"
+        return differs_only_in_ties(sql, answer(*rows), answer(("a", 3), ("b", 2)), everything)
+
+    assert accepts("n DESC", ("a", 3), ("c", 2)) and accepts("sum(x, y) DESC", ("a", 3), ("c", 2))
+    assert not accepts("2 DESC, name", ("a", 3), ("c", 2))
+    assert not accepts("n DESC", ("a", 3), ("d", 1)) and not accepts("n DESC", ("a", 3), ("e", 2))
+
+
+@checked
+def answers():
+    """every query of the workloads has DuckDB's answer"""
+    if os.environ.get("LEIBRIX_SOAK"):
+        return passes("--check")
+    passes("--check", "--storage", "datasets", "web", "ssb", "mart", "grafana", "devops", "iot")
+    passes("--check", "--storage", "tables", "web", "ssb")
+
+
+@checked
+def measures():
+    """a measured run writes a result file with its commit, its machine and ratios to both peers"""
+    passes("ssb", "--quick", "--only", "q1", "--storage", "datasets", "--plans")
+    result = json.loads(Path(FOLDER, "results/applications-ssb.json").read_text())
+    assert result["commit"] and result["machine"]
+    means = [figure for figure in result["figures"] if figure["name"].endswith("CPU time, geometric mean")]
+    assert len(means) == 2 and all(figure["ratio"] > 0 for figure in means), means
+
+
+@checked
+def refusals():
+    """an unknown workload, shop without a checkout, and a scale out of range are refused"""
+    for words, message in (["sbb"], "there is no workload"), (["shop"], "--rtabench"), (["--scale", "0"], "is from"):
+        result = bench(*words)
+        assert result.returncode == 2 and message in result.stdout.splitlines()[-1], result.stdout
+
+
+done()

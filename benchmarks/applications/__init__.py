@@ -1,0 +1,1 @@
+"""The SQL that applications and BI tools send, over related tables, beside DuckDB and ClickHouse."""

@@ -1,0 +1,137 @@
+"""Results as tables for people, and as a result file like those of `leibrix bench`."""
+
+import dataclasses
+import datetime
+import json
+import os
+import platform
+import re
+import subprocess
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from statistics import geometric_mean
+
+from .peers import ClickHouse, DuckDB
+from .runner import LEIBRIX, UNACCELERATED, PhaseResult, QueryResult
+from .timing import Timing
+
+PEERS = {UNACCELERATED: "off", DuckDB.name: "DuckDB", ClickHouse.name: "ClickHouse"}
+
+
+@dataclasses.dataclass(frozen=True)
+class Figure:
+    name: str
+    unit: str
+    ours: float
+    peer: float | None = None
+    peer_name: str = ""
+
+    @property
+    def ratio(self) -> float | None:
+        return self.ours / self.peer if self.peer else None
+
+
+def title(result: PhaseResult) -> str:
+    return f"{result.workload} on {result.storage}, {result.phase}"
+
+
+def mean_timings(query: QueryResult) -> dict[str, Timing]:
+    """Of the systems that have answered in every round."""
+    rounds = 0 if query.error else len(query.timings[LEIBRIX])
+    return {system: Timing.mean(each) for system, each in query.timings.items() if len(each) == rounds}
+
+
+def figures(result: PhaseResult) -> list[Figure]:
+    """Each peer is compared on the queries that both it and Leibrix have answered."""
+    means = [mean_timings(query) for query in result.queries.values()]
+    found = [
+        Figure("queries", "", len(result.queries)),
+        Figure("queries that fail", "", sum(bool(query.error) for query in result.queries.values())),
+        Figure("wrong answers", "", sum(bool(query.mismatch) for query in result.queries.values())),
+        Figure("CPU time in the background before", "ms", result.background_cpu_ms),
+    ]
+    for peer in PEERS:
+        if not (pairs := [(each[LEIBRIX], each[peer]) for each in means if peer in each]):
+            continue
+        cpu = [(ours.cpu_ms, theirs.cpu_ms) for ours, theirs in pairs]
+        elapsed = [(ours.elapsed_ms, theirs.elapsed_ms) for ours, theirs in pairs]
+        for measure, times in ("CPU time", cpu), ("elapsed time", elapsed):
+            ours, theirs = zip(*times)
+            found += [
+                Figure(f"{measure}, geometric mean", "ms", geometric_mean(ours), geometric_mean(theirs), peer),
+                Figure(f"{measure}, total", "ms", sum(ours), sum(theirs), peer),
+            ]
+        worst = max(cpu, key=lambda pair: pair[0] / pair[1])
+        found.append(Figure("CPU time, worst query", "ms", worst[0], worst[1], peer))
+    return found
+
+
+def query_table(result: PhaseResult) -> str:
+    systems = {LEIBRIX: LEIBRIX} | PEERS
+    heading = "".join(f"{label:>11}" for label in systems.values())
+    lines = [f"\n{title(result)}", f"{'CPU ms':32}{heading}{'rows':>8}  route"]
+    for name, query in result.queries.items():
+        means = mean_timings(query)
+        cells = "".join(f"{means[system].cpu_ms:11.1f}" if system in means else " " * 11 for system in systems)
+        remark = f"WRONG {query.mismatch}" if query.mismatch else " ".join(sorted(query.routes))
+        lines.append(f"{name:32}" + (f"FAILS {query.error}" if query.error else f"{cells}{query.rows:8}  {remark}"))
+    return "\n".join(lines)
+
+
+def summary(result: PhaseResult) -> str:
+    found = figures(result)
+    counts = ", ".join(f"{figure.name} {figure.ours:.0f}" for figure in found if not figure.unit)
+    lines = [f"{title(result)}: {counts}"]
+    for peer, label in PEERS.items():
+        if ratios := [f"{figure.name} {figure.ratio:.2f}" for figure in found if figure.peer_name == peer]:
+            lines.append(f"  relative to {label}: " + "; ".join(ratios))
+    return "\n".join(lines)
+
+
+def commit(binary: Path) -> str:
+    """Of the checkout that the binary was built in, with "-dirty" if its sources differ; or else its version."""
+
+    def output(*command: str) -> str:
+        return subprocess.run(command, capture_output=True, text=True).stdout.strip()
+
+    git = ("git", "-C", str(binary.parent))
+    if ".build" not in binary.parts or not (head := output(*git, "rev-parse", "--short=8", "HEAD")):
+        return "version " + output(str(binary), "version").split()[1]
+    return head + "-dirty" * bool(output(*git, "status", "--porcelain", "--", ":/Sources", ":/Package.swift"))
+
+
+def machine() -> str:
+    model = re.search(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
+    gigabytes = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGESIZE") // 10**9
+    system = platform.freedesktop_os_release()["PRETTY_NAME"]
+    return f"{len(os.sched_getaffinity(0))} x {model[1] if model else platform.machine()}, {gigabytes} GB, {system}"
+
+
+def save(results: Sequence[PhaseResult], binary: Path, settings: Mapping[str, str], path: Path) -> None:
+    """One workload's figures."""
+    no_bounds = dict.fromkeys(["at_most", "at_least", "holds"])
+    document = {
+        "bench": path.stem,
+        "date": datetime.date.today().isoformat(),
+        "commit": commit(binary),
+        "build": next((name for name in ("debug", "release") if binary.parent.name == name), "unknown"),
+        "machine": machine(),
+        "settings": settings,
+        "figures": [
+            dataclasses.asdict(figure)
+            | {"name": f"{result.storage}, {result.phase}: {figure.name}", "ratio": figure.ratio}
+            | no_bounds
+            for result in results
+            for figure in figures(result)
+        ],
+    }
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(json.dumps(document, indent=2) + "\n")
+
+
+def save_queries(results: Sequence[PhaseResult], path: Path) -> None:
+    """Each query's text, times, routes and plan. They are for study, and are not published."""
+    document = {
+        title(result): {name: dataclasses.asdict(query) for name, query in result.queries.items()} for result in results
+    }
+    path.write_text(json.dumps(document, indent=1, default=sorted) + "\n")

@@ -1,0 +1,124 @@
+"""A `leibrix serve` of the benchmark's own, with default settings but for the result cache."""
+
+import contextlib
+import json
+import subprocess
+import tempfile
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import psycopg
+
+from .answers import Answer
+from .lake import quoted
+from .timing import Timing
+from .workload import Table, Workload
+
+STATEMENT_TIMEOUT_S = 120
+BUILD_WAIT_S = 120
+QUIET_S, QUIET_CPU_MS = 3, 15
+
+
+class Server:
+    def __init__(self, process_id: int, port: int) -> None:
+        # Linux's clock for the CPU time of all threads of another process. The default tenant's queries run there.
+        self._cpu_clock = (~process_id << 3) | 2
+        self._connection = psycopg.connect(
+            host="127.0.0.1", port=port, user="admin", dbname="leibrix", autocommit=True, prepare_threshold=None
+        )
+        self._execute("SET TimeZone = 'UTC'; SET statement_timeout = 0")
+
+    def _execute(self, sql: str) -> list[Any]:
+        cursor = self._connection.execute(sql)
+        return list(cursor.fetchall()) if cursor.description else []
+
+    def _cpu_ms(self) -> float:
+        return time.clock_gettime(self._cpu_clock) * 1e3
+
+    def load(self, workload: Workload, lake: Path, as_tables: bool) -> list[str]:
+        """Nothing is tuned: the import chooses the time columns. Returns notes on keys that were refused."""
+        schema = "staging" if as_tables else "public"
+        self._execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = {quoted(f'file://{lake}')})")
+        self._execute(f"IMPORT DATASETS FROM lake INTO {schema}")
+        notes = []
+        for table in workload.tables:
+            self._execute(f"REFRESH DATASET {schema}.{table.name}")
+            if as_tables:
+                self._copy_to_table(table)
+            elif table.primary_key:
+                try:
+                    self._execute(f"ALTER DATASET {table.name} ADD PRIMARY KEY ({table.primary_key})")
+                except (psycopg.errors.SyntaxError, psycopg.errors.FeatureNotSupported):
+                    notes.append(f"this server gives the dataset {table.name} no primary key")
+                else:
+                    self._execute(f"REFRESH DATASET {table.name}")
+        for view in workload.views:
+            self._execute(view)
+        self._execute(f"SET statement_timeout = '{STATEMENT_TIMEOUT_S}s'")
+        return notes
+
+    def _copy_to_table(self, table: Table) -> None:
+        names = self._connection.execute(f"SELECT * FROM staging.{table.name} LIMIT 0").description or []
+        columns = ", ".join(f'"{each.name}"' + "::jsonb" * (each.name in table.jsonb) for each in names)
+        self._execute(f"CREATE TABLE {table.name} AS SELECT {columns} FROM staging.{table.name}")
+        self._execute(f"DROP DATASET staging.{table.name}")
+        if table.primary_key:
+            self._execute(f"ALTER TABLE {table.name} ADD PRIMARY KEY ({table.primary_key})")
+
+    def run(self, sql: str) -> tuple[Timing, Answer]:
+        """The time includes sending the rows, and not the client's decoding of them."""
+        elapsed, cpu = time.perf_counter(), self._cpu_ms()
+        cursor = self._connection.execute(sql)
+        elapsed_ms = (time.perf_counter() - elapsed) * 1e3
+        # The server caches partial results and frees the plan after it has answered.
+        time.sleep(0.002)
+        timing = Timing(elapsed_ms, self._cpu_ms() - cpu)
+        return timing, Answer.of((column.name for column in cursor.description or []), cursor.fetchall())
+
+    def run_unaccelerated(self, sql: str) -> tuple[Timing, Answer]:
+        self._execute("SET acceleration = off")
+        try:
+            return self.run(sql)
+        finally:
+            self._execute("SET acceleration = on")
+
+    def last_route(self) -> str:
+        own = "session = pg_backend_pid() AND query NOT LIKE '%leibrix.queries%'"
+        return str(self._execute(f"SELECT route FROM leibrix.queries WHERE {own} ORDER BY query_id DESC LIMIT 1")[0][0])
+
+    def explain(self, sql: str) -> str:
+        return "\n".join(str(row[-1]) for row in self._execute("EXPLAIN " + sql))
+
+    def wait_for_background_work(self) -> tuple[float, bool]:
+        """Returns the CPU milliseconds that it took, and whether the server came to rest."""
+        start, deadline, quiet_s = self._cpu_ms(), time.monotonic() + BUILD_WAIT_S, 0
+        while quiet_s < QUIET_S and time.monotonic() < deadline:
+            before = self._cpu_ms()
+            time.sleep(1)
+            is_busy = self._cpu_ms() - before > QUIET_CPU_MS
+            is_building = self._execute("SELECT count(*) FROM leibrix.rollups WHERE state = 'BUILDING'")[0][0]
+            quiet_s = 0 if is_busy or is_building else quiet_s + 1
+        return self._cpu_ms() - start, quiet_s == QUIET_S
+
+
+@contextlib.contextmanager
+def serving(binary: Path, threads: int) -> Iterator[Server]:
+    with tempfile.TemporaryDirectory(prefix="leibrix-bench-") as folder:
+        ready, log = Path(folder, "ready"), Path(folder, "log")
+        command = [str(binary), "serve", "--data", f"{folder}/data", "--ready-file", str(ready)]
+        command += ["--pg", "127.0.0.1:0", "--http", "127.0.0.1:0", "--threads", str(threads), "--result-cache", "0"]
+        with log.open("w") as output:
+            process = subprocess.Popen(command, stdout=output, stderr=subprocess.STDOUT)
+        try:
+            while not ready.exists() and process.poll() is None:
+                time.sleep(0.02)
+            if process.poll() is None:
+                yield Server(process.pid, int(json.loads(ready.read_text())["pg"].rpartition(":")[2]))
+        finally:
+            status = process.poll()
+            process.kill()
+            process.wait()
+            if status is not None:
+                raise SystemExit(f"the server ended with status {status}:\n{log.read_text()[-2000:]}")

@@ -1,0 +1,16 @@
+from collections.abc import Callable
+from functools import partial
+
+from ..workload import Workload
+from . import devops, grafana, iot, mart, ssb, web
+
+# By name, from a scale. Shop is not among them: its queries are another project's.
+GENERATED: dict[str, Callable[[float], Workload]] = {
+    "web": web.workload,
+    "ssb": ssb.workload,
+    "mart": mart.workload,
+    "mart-int": partial(mart.workload, has_integer_keys=True),
+    "grafana": grafana.workload,
+    "devops": devops.workload,
+    "iot": iot.workload,
+}
