@@ -55,7 +55,11 @@ final class Checkpointer: Sendable {
     var isFirst: Bool { state.withLock { $0.number == 0 } }
 
     /// Bytes of log behind the last checkpoint.
-    var logBytes: UInt64 { log.log.status.end.rawValue - state.withLock { $0.position }.rawValue }
+    var logBytes: UInt64 {
+        // In this order: the lock waits for a running checkpoint, whose position may be past any end read before it.
+        let start = state.withLock { $0.position }
+        return max(log.log.status.end, start).rawValue - start.rawValue
+    }
 
     /// Makes a checkpoint. One at a time; blocks on the disk. O(what changed since the last one, and row groups in all).
     func run(_ engine: TableEngine) throws(LeibrixError) {
