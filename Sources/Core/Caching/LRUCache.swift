@@ -2,7 +2,7 @@
 ///
 /// It is bounded by `countMax`, and its owner can also bound the entries' total cost with `evict(toCost:)`.
 package struct LRUCache<Key: Hashable, Value> {
-    private struct Entry {
+    fileprivate struct Entry {
         let key: Key
         let value: Value
         let cost: Int
@@ -83,3 +83,6 @@ package struct LRUCache<Key: Hashable, Value> {
         if older >= 0 { links[older].newer = newer } else { oldest = newer }
     }
 }
+
+extension LRUCache: Sendable where Key: Sendable, Value: Sendable {}
+extension LRUCache.Entry: Sendable where Key: Sendable, Value: Sendable {}

@@ -4,6 +4,29 @@ import Platform
 import Testing
 
 @Suite struct CachingTests {
+    @Test func aVersionedCacheFreesTheEntriesOfOlderVersions() {
+        final class Plan: Sendable {}
+        struct Watch { weak var plan: Plan? }
+        let cache = VersionedCache<String, Plan>(countMax: 100)
+        var watches: [Watch] = []
+        func insert(_ key: String, _ version: UInt64) {
+            let plan = Plan()
+            watches.append(Watch(plan: plan))
+            cache.insert(plan, for: key, version: version)
+        }
+        for version in 1...UInt64(20) {
+            insert("repeated", version)
+            insert("only in \(version)", version)
+            #expect(watches.count { $0.plan != nil } == 2)
+        }
+        // From a statement that began before the last publication.
+        insert("late", 19)
+        #expect(watches.count { $0.plan != nil } == 2)
+        #expect(cache.value(for: "repeated", version: 20) != nil && cache.value(for: "only in 20", version: 20) != nil)
+        #expect(cache.value(for: "repeated", version: 19) == nil && cache.value(for: "repeated", version: 21) == nil)
+        #expect(cache.value(for: "late", version: 19) == nil && cache.value(for: "late", version: 20) == nil)
+    }
+
     /// The model is a list in the order of use.
     @Test func anLRUCacheAgreesWithItsModel() {
         var dice = SeededGenerator(seed: 7)

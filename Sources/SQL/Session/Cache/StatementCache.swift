@@ -35,14 +35,14 @@ final class StatementCache: Sendable {
         case lifted(PreparedStatement)
     }
 
-    private let statements = Lock(LRUCache<Key, PreparedStatement>(countMax: SessionLimits.plansMax))
+    private let statements = VersionedCache<Key, PreparedStatement>(countMax: SessionLimits.plansMax)
     private let overDatasets = Lock(LRUCache<Key, PreparedStatement>(countMax: SessionLimits.plansMax))
-    private let shapes = Lock(LRUCache<Key, Shape>(countMax: SessionLimits.plansMax))
+    private let shapes = VersionedCache<Key, Shape>(countMax: SessionLimits.plansMax)
 
-    func statement(_ key: Key) -> PreparedStatement? { statements.withLock { $0.value(for: key) } }
+    func statement(_ key: Key) -> PreparedStatement? { statements.value(for: key, version: key.relations) }
 
     func keep(_ statement: PreparedStatement, for key: Key) {
-        statements.withLock { $0.insert(statement, for: key) }
+        statements.insert(statement, for: key, version: key.relations)
         if Self.dependencies(of: statement) != nil {
             overDatasets.withLock { $0.insert(statement, for: key.unversioned) }
         }
@@ -61,6 +61,6 @@ final class StatementCache: Sendable {
         return facts.dependencies
     }
 
-    func shape(_ key: Key) -> Shape? { shapes.withLock { $0.value(for: key) } }
-    func keep(_ shape: Shape, for key: Key) { shapes.withLock { $0.insert(shape, for: key) } }
+    func shape(_ key: Key) -> Shape? { shapes.value(for: key, version: key.relations) }
+    func keep(_ shape: Shape, for key: Key) { shapes.insert(shape, for: key, version: key.relations) }
 }

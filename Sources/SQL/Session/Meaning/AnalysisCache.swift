@@ -2,7 +2,6 @@ internal import Analyzer
 internal import Base
 internal import Caching
 internal import Columnar
-internal import Platform
 
 /// What the analyzer has said of statements, for all sessions. A key holds everything that it depends on.
 final class AnalysisCache: Sendable {
@@ -16,14 +15,14 @@ final class AnalysisCache: Sendable {
         var clientTypes: [DataType?]
     }
 
-    private let cache = Lock(LRUCache<Key, Analysis?>(countMax: SessionLimits.descriptionsMax))
+    private let cache = VersionedCache<Key, Analysis?>(countMax: SessionLimits.descriptionsMax)
 
     /// Without a key nothing is kept.
     func analysis(_ key: Key?, _ analyze: () -> Analysis?) -> Analysis? {
         guard let key else { return analyze() }
-        if let known = cache.withLock({ $0.value(for: key) }) { return known }
+        if let known = cache.value(for: key, version: key.version) { return known }
         let analysis = analyze()
-        cache.withLock { $0.insert(analysis, for: key) }
+        cache.insert(analysis, for: key, version: key.version)
         return analysis
     }
 }

@@ -1,7 +1,6 @@
 internal import Base
 internal import Caching
 internal import Columnar
-internal import Platform
 
 /// What was learned by describing statements, for all sessions. A key holds everything a description depends on.
 final class DescriptionCache: Sendable {
@@ -16,8 +15,8 @@ final class DescriptionCache: Sendable {
         var wantedTypes: [Int: DataType]
     }
 
-    private let cache = Lock(LRUCache<Key, Description>(countMax: SessionLimits.descriptionsMax))
+    private let cache = VersionedCache<Key, Description>(countMax: SessionLimits.descriptionsMax)
 
-    func lookup(_ key: Key) -> Description? { cache.withLock { $0.value(for: key) } }
-    func insert(_ key: Key, _ description: Description) { cache.withLock { $0.insert(description, for: key) } }
+    func lookup(_ key: Key) -> Description? { cache.value(for: key, version: key.version) }
+    func insert(_ key: Key, _ description: Description) { cache.insert(description, for: key, version: key.version) }
 }
