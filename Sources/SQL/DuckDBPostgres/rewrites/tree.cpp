@@ -119,7 +119,8 @@ protected:
 	}
 	void WriteValue(double value) override {
 		char digits[40];
-		snprintf(digits, sizeof(digits), "%.17g", value);
+		// "-0" would be read as an integer, which has no sign.
+		snprintf(digits, sizeof(digits), value == 0 ? "%.1f" : "%.17g", value);
 		Put(std::isfinite(value) ? digits : "null");
 	}
 	void WriteValue(const string_t value) override {
