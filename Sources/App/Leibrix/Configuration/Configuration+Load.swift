@@ -27,6 +27,8 @@ extension Configuration {
         public var configuration: Configuration
         /// By setting name; those not here have their default.
         public var origins: [String: SettingOrigin]
+        /// By setting name: a value that is valid, but may not mean what its author thinks.
+        package var warnings: [String: String] = [:]
     }
 
     /// - Parameters:
@@ -102,6 +104,11 @@ extension Configuration.Loaded {
             throw placed
         }
         origins[setting.name] = origin
+        // Of the settings' durations only this one deletes data.
+        guard setting.name == "archive.retain" else { return }
+        warnings[setting.name] = Quantity.ambiguity(ofDuration: text).map {
+            "\(setting.name) is \(setting.text(in: configuration)) (\(origin)): \($0)"
+        }
     }
 }
 

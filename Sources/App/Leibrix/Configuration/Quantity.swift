@@ -14,6 +14,15 @@ public enum Quantity {
     /// "30s" in milliseconds. A bare number is milliseconds.
     public static func milliseconds(_ text: String) -> Int? { scaled(text, times.map { ($0.unit, $0.milliseconds) }) }
 
+    /// Why a valid duration is easy to misread, with advice; nil if it is not.
+    static func ambiguity(ofDuration text: String) -> String? {
+        switch text.filter(\.isLetter) {
+        case "": "a number without a unit is milliseconds. Write the unit: s, min, h or d."
+        case "M": "the unit M is minutes, not months. Write min, or d for days."
+        default: nil
+        }
+    }
+
     private static func scaled(_ text: String, _ units: [(unit: String, factor: Double)]) -> Int? {
         let digits = text.prefix { $0.isNumber || $0 == "." }
         let unit = text[digits.endIndex...].filter { $0 != " " }.lowercased()

@@ -32,6 +32,8 @@ enum ServerOptions {
             throw LeibrixError(.configuration, "what is '\(operand)'?", hint: "This command takes flags only; see --help.")
         }
         let file = arguments.value("config") ?? Environment.variables["LEIBRIX_CONFIG"]
-        return try Configuration.load(flags: arguments.settings, environment: Environment.variables, file: file)
+        let loaded = try Configuration.load(flags: arguments.settings, environment: Environment.variables, file: file)
+        for warning in loaded.warnings.values.sorted() { Console.write("leibrix: warning: \(warning)\n", to: 2) }
+        return loaded
     }
 }

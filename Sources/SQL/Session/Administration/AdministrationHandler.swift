@@ -16,7 +16,14 @@ struct AdministrationHandler: StatementWork {
     func administer(_ statement: AdministrationStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
         try authorize(statement)
         return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in
-            try await apply(statement).map { [$0] } ?? []
+            let notice = try await apply(statement)
+            let options: [StatementOption] =
+                switch statement {
+                case .createDataset(let create): create.options
+                case .alterDataset(_, let options): options
+                default: []
+                }
+            return (notice.map { [$0] } ?? []) + context.wanted(options.compactMap(\.retentionWarning))
         }
     }
 
@@ -228,6 +235,17 @@ struct AdministrationHandler: StatementWork {
 
 extension StatementOption {
     var spec: SpecOption { SpecOption(name.name, value.value, position: position) }
+
+    /// Set for a duration that deletes data and has the unit `M`. Units have no case, so `1M` is a minute; other
+    /// systems read it as a month.
+    var retentionWarning: LeibrixError? {
+        guard ["retain", "snapshot_retention"].contains(name.name.lowercased()), case .string(let text) = value.value,
+            text.split(whereSeparator: { !$0.isLetter }).contains("M"), let duration = CalendarDuration(text)
+        else { return nil }
+        return LeibrixError(
+            .invalidOption, "\(name.name) = '\(text)' means \(duration): the unit M is minutes, not months",
+            hint: "Write minutes or months.", position: position, sqlState: "01000")
+    }
 }
 
 extension OptionValue {

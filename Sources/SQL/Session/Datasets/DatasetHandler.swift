@@ -31,6 +31,13 @@ struct DatasetHandler: StatementWork {
         default: try context.refuseReadOnly(statement.tag)
         }
         let columns = Self.columns(of: statement)
+        let options: [StatementOption] =
+            switch statement {
+            case .replace(let create): create.options
+            case .importDatasets(let request): request.options
+            default: []
+            }
+        let warnings = context.wanted(options.compactMap(\.retentionWarning))
         guard !columns.isEmpty else {
             return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in
                 if case .changeKey(let name, let change) = statement {
@@ -38,7 +45,7 @@ struct DatasetHandler: StatementWork {
                         name, change, definitions(for: statement))
                 }
                 try await apply(statement)
-                return []
+                return warnings
             }
         }
         let rows = try await context.recorded(parsed, route: "control") { control async throws(LeibrixError) in
@@ -48,7 +55,7 @@ struct DatasetHandler: StatementWork {
         let batches = stride(from: 0, to: rows.count, by: 1_024).map { start in
             Batch.rows(rows[start...].prefix(1_024).map { $0.map(Value.optional) }, fields)
         }
-        return SQLExecution(columns: columns, batches: batches, tag: .fixed(statement.tag))
+        return SQLExecution(columns: columns, batches: batches, tag: .fixed(statement.tag), notices: warnings)
     }
 
     /// The engine, once the user may run the statement.

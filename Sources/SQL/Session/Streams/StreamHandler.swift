@@ -74,7 +74,10 @@ struct StreamHandler: StatementWork {
             if create.ifNotExists, let notice = existing(name, host) { return [notice] }
             let (object, query) = try sink(create, name, parsed)
             try await made(object, create.name, create.orReplace, query, host)
+            var options = create.options
+            if case .connector(let connector)? = create.target { options += connector.options }
             return ViewMaintenance(host).notices(of: name.name, hasLostEvents: false) + host.missedRows(of: name.name)
+                + options.compactMap(\.retentionWarning)
         case .createLookup(let create):
             let name = try context.names.streamName(create.name)
             if create.ifNotExists, let notice = existing(name, host) { return [notice] }
@@ -84,7 +87,9 @@ struct StreamHandler: StatementWork {
         case .mirror(let mirror): return try await MirrorHandler(context).perform(mirror)
         case .alterSource(let name, let action): try await alter(name, action, parsed, host)
         case .pauseSink(let name, let isPaused): try await setPaused(isPaused, sink: name, host)
-        case .alterSink(let name, let options): try await alter(sink: name, options, parsed, host)
+        case .alterSink(let name, let options):
+            try await alter(sink: name, options, parsed, host)
+            return options.compactMap(\.retentionWarning)
         case .refreshView(let name): return try await refresh(name, host)
         case .restore(let number, let isForced, let position): try await restore(number, isForced, position, host)
         case .subscribe, .explainState: throw LeibrixError(.internal, "this is no definition")

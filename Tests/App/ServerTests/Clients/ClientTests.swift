@@ -90,6 +90,25 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
     }
 
+    @Test func tablesUnderStress() throws {
+        let (folder, seconds) = (TemporaryFolder("stress"), SeedRun.isSoak ? 1_200 : 3)
+        let arguments = ["\(Self.folder)/tables/tables_stress.py", BuiltExecutable.leibrix, folder.path, "\(seconds)"]
+        try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: Double(seconds) + 900)
+    }
+
+    @Test func ambiguousDurations() throws {
+        let folder = TemporaryFolder("durations")
+        let arguments = ["\(Self.folder)/server/ambiguous_durations.py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-lake"), arguments, seconds: 900)
+    }
+
+    /// The benchmark `applications`, small: every query's answer equals DuckDB's.
+    @Test func applicationsBenchmark() throws {
+        let folder = TemporaryFolder("applications")
+        let arguments = ["\(Self.folder)/server/bench_applications.py", BuiltExecutable.leibrix, folder.path]
+        try expectAll(BuiltExecutable.python("venv-clients"), arguments, seconds: 900)
+    }
+
     @Test func pointPaths() throws {
         let folder = TemporaryFolder("point")
         let arguments = ["\(Self.folder)/tables/point_paths.py", BuiltExecutable.leibrix, folder.path]

@@ -8,7 +8,7 @@ extension TableDefinition {
     mutating func setRetention(_ options: [StatementOption]) throws(LeibrixError) {
         guard let first = options.first else { return }
         var reader = try OptionReader(options.map(\.spec), subject: "table")
-        for option in options { try Self.refuseAmbiguousUnit(option.spec) }
+        for option in options { try Self.refuseAmbiguousUnit(option) }
         let duration = try reader.duration("retain") ?? retention?.duration
         var column = retention?.column
         if let wanted = try reader.text("time_column") {
@@ -29,11 +29,9 @@ extension TableDefinition {
         retention = TableRetention(column: column, duration: duration)
     }
 
-    /// Units have no case, so `1M` would be a minute. Other systems read it as a month, and deleted rows are gone.
-    private static func refuseAmbiguousUnit(_ option: SpecOption) throws(LeibrixError) {
-        guard option.name == "retain", case .string(let text) = option.value,
-            text.split(whereSeparator: { !$0.isLetter }).contains("M")
-        else { return }
+    /// A warning would come too late: expired rows are deleted within a second, and no source has them.
+    private static func refuseAmbiguousUnit(_ option: StatementOption) throws(LeibrixError) {
+        guard option.retentionWarning != nil else { return }
         throw LeibrixError(
             .invalidOption, "the unit M in retain could mean minutes or months", hint: "Write minutes or months.",
             position: option.position)
