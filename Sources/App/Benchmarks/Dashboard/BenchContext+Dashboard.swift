@@ -18,15 +18,9 @@ extension BenchContext {
     }
 
     func derivedMemory(_ wire: PostgresConnection, name: String, atMost: Double) throws -> BenchFigure {
-        func megabytes(_ sql: String) throws -> Double {
-            guard let bytes = try wire.query(sql)[0].text(0, 0).flatMap(Double.init) else {
-                throw LeibrixError(.internal, "the server reports no size", detail: sql)
-            }
-            return bytes / 1e6
-        }
-        return BenchFigure(
-            name, unit: "MB", ours: try megabytes(DerivedData.bytesQuery),
-            peer: try megabytes("SELECT sum(bytes) FROM leibrix.datasets"), peerName: "the datasets", atMost: atMost)
+        BenchFigure(
+            name, unit: "MB", ours: try wire.megabytes(DerivedData.bytesQuery), peer: try wire.datasetMegabytes(),
+            peerName: "the datasets", atMost: atMost)
     }
 
     func serving<T>(_ statements: [String], _ body: (BenchServer, PostgresConnection) throws -> T) throws -> T {
@@ -37,5 +31,16 @@ extension BenchContext {
         let wire = try server.connect()
         for sql in statements { _ = try wire.query(sql) }
         return try body(server, wire)
+    }
+}
+
+extension PostgresConnection {
+    func datasetMegabytes() throws -> Double { try megabytes("SELECT sum(bytes) FROM leibrix.datasets") }
+
+    fileprivate func megabytes(_ sql: String) throws -> Double {
+        guard let bytes = try query(sql)[0].text(0, 0).flatMap(Double.init) else {
+            throw LeibrixError(.internal, "the server reports no size", detail: sql)
+        }
+        return bytes / 1e6
     }
 }

@@ -7,7 +7,6 @@ struct ClickHousePeer {
     private let name: String
     private let setup: [String]
 
-    /// Ordered by what every load of the page filters by: the time, after the account on the customer page.
     init(_ sample: EventSample, for kind: EventPage.Kind) {
         let controls = "device os channel browser app_version country campaign city page".split(separator: " ")
         name = "ClickHouse"
@@ -15,7 +14,7 @@ struct ClickHousePeer {
             "CREATE TABLE events (event_id Int64, occurred_at DateTime64(6, 'UTC'), account Int32, user_id UUID, "
                 + "session_id Int64, \(controls.map { "\($0) LowCardinality(String)" }.joined(separator: ", ")), "
                 + "product_id Int32, latency_ms Int32, revenue Decimal(12, 2)) "
-                + "ENGINE = MergeTree ORDER BY (\(kind == .customer ? "account, " : "")occurred_at)",
+                + "ENGINE = MergeTree ORDER BY (\(kind.peerSortKey))",
             "CREATE TABLE items (product_id Int32, name String, category LowCardinality(String)) ENGINE = Memory",
             "INSERT INTO events SELECT * FROM file(\(sqlString(sample.folder + "/events/*.parquet")))",
             "INSERT INTO items SELECT * FROM file(\(sqlString(sample.folder + "/items.parquet")))",

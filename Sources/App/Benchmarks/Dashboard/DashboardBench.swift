@@ -46,7 +46,7 @@ struct DashboardBench {
 
     private func reference(_ sample: SampleDashboard) throws -> (connection: Connection, run: TileRun) {
         let native = try TPCHData.database(context).connect()
-        try sample.attach(to: native, as: "TABLE")
+        try DuckDBPeer.compress(native) { try sample.attach(to: native, as: "TABLE") }
         return (native, try TileRun.duckDB(learning + measured, native))
     }
 

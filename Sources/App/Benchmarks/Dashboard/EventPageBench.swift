@@ -27,7 +27,12 @@ struct EventPageBench {
         let sample = EventSample(folder: "\(context.cache)/events-\(rows)", rows: rows)
         context.progress("the \(kind.rawValue) page over \(sample.rows) events: DuckDB")
         try sample.write(native)
-        try sample.attach(to: native, as: "TABLE")
+        try DuckDBPeer.compress(native) {
+            let (events, items) = (sample.folder + "/events/*.parquet", sample.folder + "/items.parquet")
+            try native.execute(
+                "CREATE TABLE events AS FROM read_parquet(\(sqlString(events))) ORDER BY \(kind.peerSortKey)")
+            try native.execute("CREATE TABLE items AS FROM read_parquet(\(sqlString(items)))")
+        }
         let counts = [
             context.isSmall ? 1 : EventPage.learningLoads, context.isSmall ? 1 : 10 * context.rounds,
             !isConcurrent ? 0 : context.isSmall ? 2 : 2 * Self.connections * context.rounds,
@@ -81,8 +86,8 @@ struct EventPageBench {
     private func customer(_ peers: [TileRun]) throws -> [BenchFigure] {
         var (figures, median) = try context.serving(sample.statements) { server, wire in
             let ours = try learnAndMeasure(wire) { try TileRun.leibrix($0.tiles(), wire) }
-            let figures = try each(ours, peers) + page(ours, peers, atMost: (1.0 / 3, 0.5)) + throughput(server, peers)
-            return (figures + [try memory(wire)], medianTile(ours))
+            let figures = each(ours, peers) + page(ours, peers, atMost: (1.0 / 3, 0.5))
+            return (try figures + [throughput(server), memory(wire)], medianTile(ours))
         }
         figures += page(try underRowPolicy(), peers, label: "row policy: ", atMost: (1.0 / 3, 0.5))
         // Small runs leave out what only repeats the same code.
@@ -156,8 +161,8 @@ struct EventPageBench {
         try context.derivedMemory(wire, name: "derived data", atMost: 0.4)
     }
 
-    /// Each connection runs its share of page loads that the server has not seen. The peers run one tile after another.
-    private func throughput(_ server: BenchServer, _ peers: [TileRun]) throws -> [BenchFigure] {
+    /// Each connection runs its share of page loads that the server has not seen. The peers are not run concurrently.
+    private func throughput(_ server: BenchServer) throws -> BenchFigure {
         let (share, port) = (concurrent.count / Self.connections, server.port)
         let (all, reference) = (Array(tiles[concurrent]), duckDB[concurrent])
         let results = Mutex<[Int: Result<TileRun, any Error>]>([:])
@@ -184,11 +189,11 @@ struct EventPageBench {
         for (first, result) in results.withLock({ $0 }) {
             try result.get().check(Array(all[first..<first + share]), against: reference[first..<first + share])
         }
-        return peers.map { peer in
-            BenchFigure(
-                "\(Self.connections) connections", unit: "tiles/s", ours: Double(all.count) / seconds,
-                peer: 1_000 * Double(measured.count) / peer[measured].milliseconds.reduce(0, +),
-                peerName: "\(peer.system), one after another", atLeast: 4)
-        }
+        return BenchFigure("\(Self.connections) connections", unit: "tiles/s", ours: Double(all.count) / seconds)
     }
+}
+
+extension EventPage.Kind {
+    /// The order of both peers' events: by what every load of the page filters by.
+    var peerSortKey: String { self == .customer ? "account, occurred_at" : "occurred_at" }
 }

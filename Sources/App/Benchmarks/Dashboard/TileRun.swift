@@ -27,7 +27,7 @@ struct TileRun {
     }
 
     static func duckDB(_ tiles: [Tile], _ connection: Connection) throws -> TileRun {
-        try measure("DuckDB in memory", tiles) { try TPCHBench.rows(connection, $0) }
+        try measure(DuckDBPeer.name, tiles) { try TPCHBench.rows(connection, $0) }
     }
 
     subscript(tiles: Range<Int>) -> TileRun {

@@ -79,7 +79,7 @@ struct FreshBench {
     private func staticCopy() throws -> TileRun {
         context.progress("the wide page over \(sample.rows) events: DuckDB")
         let native = try TPCHData.database(context).connect()
-        try sample.attach(to: native, as: "TABLE")
+        try DuckDBPeer.compress(native) { try sample.attach(to: native, as: "TABLE") }
         return try TileRun.duckDB(tiles(duckDBPages), native)
     }
 

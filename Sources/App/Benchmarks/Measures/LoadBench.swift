@@ -31,7 +31,8 @@ enum LoadBench {
 
     private static func duckdb(_ context: BenchContext, _ data: TPCHData) throws -> Double {
         let connection = try Database(DatabaseConfiguration(threads: context.threads)).connect()
-        return try Timing.seconds { try data.createTables(connection) }.seconds
+        // DuckDB's fastest load.
+        return try Timing.seconds { try data.createUncompressedTables(connection) }.seconds
     }
 
     private static func leibrix(_ context: BenchContext, _ data: TPCHData) throws -> Double {

@@ -16,13 +16,19 @@ enum TPCHBench {
         let peerLoad = try Timing.seconds { try data.createTables(native) }.seconds
         let ours = try SegmentTables(context, folder: folder)
         let ourLoad = try Timing.seconds { try ours.load(data) }.seconds
-        report.figures.append(BenchFigure("Parquet to mapped segments, time", unit: "s", ours: ourLoad, peer: peerLoad, peerName: "CREATE TABLE AS", atMost: 1.25))
+        report.figures.append(
+            BenchFigure(
+                "Parquet to mapped segments, time", unit: "s", ours: ourLoad, peer: peerLoad, peerName: DuckDBPeer.name,
+                atMost: 1.25))
         var ratios: [Double] = []
         for (index, sql) in try TPCHData.queries(native).enumerated() {
             let (mine, peer) = try alternate(context, sql, { try drain(native, $0) }, { try drain(ours.connection, $0) })
             try expectEqual(index + 1, try rows(ours.connection, sql), try rows(native, sql))
             ratios.append(mine / peer)
-            report.figures.append(BenchFigure("Q\(index + 1) in-process", unit: "ms", ours: mine * 1000, peer: peer * 1000, peerName: "DuckDB in memory"))
+            report.figures.append(
+                BenchFigure(
+                    "Q\(index + 1) in-process", unit: "ms", ours: mine * 1000, peer: peer * 1000,
+                    peerName: DuckDBPeer.name))
         }
         report.figures.append(BenchFigure("geometric mean, in-process", unit: "", ours: geometricMean(ratios), atMost: 0.85))
         return report
@@ -47,7 +53,10 @@ enum TPCHBench {
             let (mine, peer) = try alternate(context, sql, { try drain(native, $0) }, { _ = try wire.count($0) })
             try expectEqual(index + 1, try wire.query(sql)[0].textRows, try rows(native, sql))
             ratios.append(mine / peer)
-            report.figures.append(BenchFigure("Q\(index + 1) over the wire", unit: "ms", ours: mine * 1000, peer: peer * 1000, peerName: "DuckDB in memory"))
+            report.figures.append(
+                BenchFigure(
+                    "Q\(index + 1) over the wire", unit: "ms", ours: mine * 1000, peer: peer * 1000,
+                    peerName: DuckDBPeer.name))
         }
         report.figures.append(BenchFigure("geometric mean, over the wire", unit: "", ours: geometricMean(ratios), atMost: 0.95))
         return report

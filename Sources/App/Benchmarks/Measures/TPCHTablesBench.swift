@@ -91,7 +91,10 @@ enum TPCHTablesBench {
             let (mine, peer) = try TPCHBench.alternate(context, sql, { try TPCHBench.drain(native, $0) }, { _ = try wire.count($0) })
             try TPCHBench.expectEqual(index + 1, try wire.query(sql)[0].textRows, try TPCHBench.rows(native, sql))
             ratios.append(mine / peer)
-            figures.append(BenchFigure("Q\(index + 1), \(label)", unit: "ms", ours: mine * 1000, peer: peer * 1000, peerName: "DuckDB in memory"))
+            figures.append(
+                BenchFigure(
+                    "Q\(index + 1), \(label)", unit: "ms", ours: mine * 1000, peer: peer * 1000,
+                    peerName: DuckDBPeer.name))
         }
         return figures + [BenchFigure("geometric mean, \(label)", unit: "", ours: TPCHBench.geometricMean(ratios), atMost: atMost)]
     }

@@ -27,6 +27,10 @@ struct TPCHData {
     }
 
     func createTables(_ connection: Connection) throws {
+        try DuckDBPeer.compress(connection) { try createUncompressedTables(connection) }
+    }
+
+    func createUncompressedTables(_ connection: Connection) throws {
         for table in TPCHData.tables {
             try connection.execute("CREATE TABLE \(table) AS SELECT * FROM read_parquet('\(folder)/\(table).parquet')")
         }

@@ -104,7 +104,8 @@ public struct BenchReport: Sendable {
         let pairs = settings.map { JSON.Member($0.name, .string($0.value)) }
         return .object([
             "bench": .string(name), "date": .string(String(Date().ISO8601Format().prefix(10))),
-            "settings": .object(pairs), "figures": .array(rows),
+            "commit": .string(Provenance.commit), "build": .string(Provenance.build),
+            "machine": .string(Provenance.machine), "settings": .object(pairs), "figures": .array(rows),
         ])
     }
 

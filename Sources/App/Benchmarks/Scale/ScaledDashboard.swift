@@ -20,7 +20,7 @@ struct ScaledDashboard: ScaledWork {
         self.context = context
         sample = EventSample(folder: "\(context.cache)/events-\(rows)", rows: rows)
         try sample.write(native)
-        try sample.attach(to: native, as: "TABLE")
+        try DuckDBPeer.compress(native) { [sample] in try sample.attach(to: native, as: "TABLE") }
         let counts = context.isSmall ? (1, 1) : (EventPage.learningLoads, 20 * context.rounds)
         let loads = EventPage.loads(.wide, of: sample, count: counts.0 + counts.1)
         tiles = loads.flatMap { $0.tiles() }

@@ -34,7 +34,7 @@ package enum BenchOptions {
         ("connections", "64 busy connections and 2,000 idle ones"),
         ("isolation", "a tenant's own process, beside one in the server's"),
         ("tenants", "a dashboard beside saturating tenants, beside PostgreSQL"),
-        ("memory", "resident memory, beside DuckDB in memory; after 50 refreshes"),
+        ("memory", "resident memory, beside DuckDB in memory; after refreshes"),
         ("index", "the learned index, beside absl::btree_map and a model over a sorted array"),
         ("keys", "the learned index at 100 million keys, beside SQLite"),
         ("wal", "durable commits alone and in groups, and reads by key, in-process, beside SQLite"),

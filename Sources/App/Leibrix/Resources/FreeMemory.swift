@@ -4,7 +4,7 @@ internal import CHeap
 internal import Glibc
 internal import Platform
 
-enum FreeMemory {
+package enum FreeMemory {
     /// Kept free for what is allocated between two checks.
     static let marginBytes = min(max(Machine.memoryBytes / 6, 32 << 20), 128 << 20)
 
@@ -13,10 +13,13 @@ enum FreeMemory {
     /// Whether `bytes` more leave the margin free.
     static func allows(_ bytes: Int) -> Bool { has(bytes + marginBytes) }
 
+    /// Returns freed memory to the system.
+    package static func trimAllocators() { lbx_heap_trim() }
+
     static func has(_ bytes: Int) -> Bool {
         if available >= bytes { return true }
         // Allocators keep what earlier statements have freed.
-        lbx_heap_trim()
+        trimAllocators()
         return available >= bytes
     }
 
