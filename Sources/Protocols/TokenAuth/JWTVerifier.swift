@@ -32,7 +32,18 @@ public final class JWTVerifier: TokenVerifier {
         return user.password == nil && Self.mayUseTokens(user)
     }
 
+    /// Refuses a token that is confined to a page: only HTTP enforces that.
     public func verify(_ text: String, user claimed: String?) async throws(LeibrixError) -> TokenIdentity {
+        let identity = try await verifyAllowingPage(text, user: claimed)
+        guard identity.page == nil else {
+            throw .invalidToken(
+                "it is confined to an embedded page", hint: "Use a token without the claim \(TokenIdentity.pageClaim).")
+        }
+        return identity
+    }
+
+    /// The caller must confine an identity that has a `page`.
+    public func verifyAllowingPage(_ text: String, user claimed: String?) async throws(LeibrixError) -> TokenIdentity {
         let token = try UnverifiedToken(text)
         try await keys.checkSignature(text, token)
         try token.checkClaims(

@@ -1,4 +1,4 @@
-// Saved pages and queries are settings of the control store, so backups hold them and a cluster's workers share them:
+// Saved pages, queries and models are settings of the control store, so backups hold them and workers share them:
 //
 //   saved/{tenant}/{kind}/{name}  ->  {"name": …, "owner": …, "saved_at_ms": …, "content": …}
 //
@@ -11,7 +11,7 @@ internal import Platform
 /// A tenant's saved items, as one of its users. All its users read them; the owner or an administrator changes one.
 /// Every method blocks.
 public struct SavedItems: Sendable {
-    public enum Kind: String, Sendable, CaseIterable { case page, query }
+    public enum Kind: String, Sendable { case page, query, model }
 
     let store: any ControlStore
     let user: UserRecord
@@ -25,13 +25,26 @@ public struct SavedItems: Sendable {
         return try load().filter { $0.key.hasPrefix(prefix) }.sorted { $0.key < $1.key }.map { $0.value }
     }
 
+    public func find(_ kind: Kind, name: String) throws(LeibrixError) -> JSON? { try load()[key(kind, name)] }
+
+    /// A model belongs to its relation's owner, whoever wrote it last. nil deletes it.
+    public func setModel(of relation: String, to content: String?, ownsRelation: Bool) throws(LeibrixError) {
+        guard ownsRelation || user.isAdministrator else {
+            throw LeibrixError(
+                .permissionDenied, "only the owner of \(relation) or an administrator may change its model",
+                hint: "Ask one of them, or create a view of your own and give it a model.")
+        }
+        guard let content else { return try delete(.model, name: relation) }
+        _ = try save(.model, name: relation, content: content, replaces: true)
+    }
+
     /// Returns the item as `list` has it. Throws `duplicateObject` if the name is taken, unless it `replaces`.
     public func save(_ kind: Kind, name: String, content: String, replaces: Bool) throws(LeibrixError) -> JSON {
         try WorkspaceName.check(name)
         var others = try load()
         let old = others.removeValue(forKey: key(kind, name))
         if let old {
-            try requireOwner(of: old)
+            if kind != .model { try requireOwner(of: old) }
             guard replaces else {
                 throw LeibrixError(
                     .duplicateObject, "a saved \(kind.rawValue) \"\(name)\" already exists",
@@ -53,11 +66,11 @@ public struct SavedItems: Sendable {
                 .undefinedObject, "there is no saved \(kind.rawValue) \"\(name)\"",
                 hint: "Somebody may have deleted it already.")
         }
-        try requireOwner(of: item)
+        if kind != .model { try requireOwner(of: item) }
         try store.commit([.delete(.setting(key(kind, name)))])
     }
 
-    private func key(_ kind: Kind, _ name: String) -> String {
+    func key(_ kind: Kind, _ name: String) -> String {
         "\(Self.keyPrefix(user.tenant))\(kind.rawValue)/\(WorkspaceName.hexadecimal(name))"
     }
 

@@ -10,6 +10,8 @@ public final class Workspace: Sendable {
     private let isInCluster: Bool
     /// One thread, so that no other write comes between checking a limit and writing.
     private let pool = BlockingPool(name: "workspace", threads: 1)
+    /// The contents of saved pages by key. Changed only on the pool's thread, so a read never undoes a later write.
+    private let recentPages = Lock<[String: (content: String, expiryNanos: UInt64)]>([:])
 
     public init(_ principals: PrincipalDirectory, dataDirectory: String, isInCluster: Bool) {
         self.principals = principals
@@ -22,7 +24,32 @@ public final class Workspace: Sendable {
         of name: String, _ body: @escaping @Sendable (SavedItems) throws(LeibrixError) -> T
     ) async throws(LeibrixError) -> T {
         let items = SavedItems(store: principals.store, user: try user(name))
-        return try await pool.run { () throws(LeibrixError) in try body(items) }
+        return try await pool.run { [self] () throws(LeibrixError) in
+            recentPages.withLock { $0.removeAll() }
+            return try body(items)
+        }
+    }
+
+    /// A saved page's content. Each statement of an embedded page asks, which must not load the control store each time.
+    public func recentPage(_ page: String, of name: String) async throws(LeibrixError) -> String? {
+        let items = SavedItems(store: principals.store, user: try user(name))
+        if let content = cachedPage(items.key(.page, page)) { return content }
+        return try await pool.run { [self] () throws(LeibrixError) -> String? in
+            let key = items.key(.page, page)
+            if let content = cachedPage(key) { return content }
+            guard let content = try items.find(.page, name: page)?["content"]?.string else { return nil }
+            let now = Clock.system.monotonicNanos()
+            recentPages.withLock { pages in
+                pages = pages.filter { $0.value.expiryNanos > now }
+                pages[key] = (content, now + UInt64(WorkspaceLimits.pageCacheMS) * 1_000_000)
+            }
+            return content
+        }
+    }
+
+    private func cachedPage(_ key: String) -> String? {
+        guard let page = recentPages.withLock({ $0[key] }) else { return nil }
+        return Clock.system.monotonicNanos() < page.expiryNanos ? page.content : nil
     }
 
     /// Runs `body` with the uploads of the user's tenant. Only administrators have access, as only they add datasets.

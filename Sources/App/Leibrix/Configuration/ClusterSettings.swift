@@ -59,7 +59,7 @@ public enum ClusterRole: String, Sendable, CaseIterable {
                 || name.hasPrefix("etcd.")
         case .gateway:
             !(Self.common + ["pg", "flight", "tls.cert", "tls.key", "tls.allow_plaintext", "max_connections", "drain_timeout", "http_origins", "cluster.wait"]).contains(
-                name)
+                name) && name != "embed_origins"
         }
     }
 

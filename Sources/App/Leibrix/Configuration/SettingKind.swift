@@ -43,6 +43,24 @@ extension SettingKind where Value == [String] {
                 return origins.allSatisfy { $0 == "*" || $0.hasPrefix("http://") || $0.hasPrefix("https://") } ? origins : nil
             }, show: { $0.joined(separator: ",") })
     }
+
+    /// As browsers write them, since they are compared as text and go into a Content-Security-Policy.
+    static var exactOrigins: SettingKind {
+        SettingKind(
+            placeholder: "ORIGINS",
+            expected: "Give origins such as https://app.example.com, in lower case, with no path, * or default port.",
+            parse: { text in
+                let origins = text.split(separator: ",").map { $0.filter { $0 != " " } }
+                let areExact = origins.allSatisfy { origin in
+                    let isSecure = origin.hasPrefix("https://")
+                    guard isSecure || origin.hasPrefix("http://") else { return false }
+                    let host = origin.dropFirst(isSecure ? 8 : 7)
+                    guard !host.isEmpty, !host.hasSuffix(isSecure ? ":443" : ":80") else { return false }
+                    return host.allSatisfy { "abcdefghijklmnopqrstuvwxyz0123456789.-:".contains($0) }
+                }
+                return areExact ? origins : nil
+            }, show: { $0.joined(separator: ",") })
+    }
 }
 
 extension SettingKind where Value == DatasetDialect? {

@@ -18,7 +18,8 @@ enum OpenAPI {
     }
 
     static let text: String = {
-        let operations = statements + AdminRoute.all.map(operation) + WorkspaceRoute.all.map(\.operation) + monitoring
+        let workspace = WorkspaceRoute.all.map(\.operation) + ModelRoute.allCases.map(\.operation)
+        let operations = statements + AdminRoute.all.map(operation) + workspace + [EmbeddedPage.operation] + monitoring
         var paths: [JSON.Member] = []
         for path in operations.map(\.path) where !paths.contains(where: { $0.name == path }) {
             let methods = operations.filter { $0.path == path }.map { JSON.Member($0.method.lowercased(), $0.json) }

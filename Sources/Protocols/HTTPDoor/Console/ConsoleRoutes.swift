@@ -9,10 +9,14 @@ struct ConsoleRoutes: Sendable {
     private static let contentTypes = [
         "/": "text/html; charset=utf-8", "/console.js": "text/javascript; charset=utf-8",
         "/console.css": "text/css; charset=utf-8", "/icon.svg": "image/svg+xml",
+        embedPath: "text/html; charset=utf-8",
     ]
+    /// The only page that may be framed.
+    private static let embedPath = "/embed"
+    private static let embedOriginsPath = "/embed.json"
     private static let securityPolicy = """
         default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
-        base-uri 'none'; form-action 'none'; frame-ancestors 'none'
+        base-uri 'none'; form-action 'none'
         """
 
     private let options: HTTPOptions
@@ -20,13 +24,22 @@ struct ConsoleRoutes: Sendable {
 
     init(_ options: HTTPOptions) { self.options = options }
 
-    static func serves(_ path: String) -> Bool { path == HTTPPaths.signIn || contentTypes[path] != nil }
+    static func serves(_ path: String) -> Bool {
+        path == HTTPPaths.signIn || path == embedOriginsPath || contentTypes[path] != nil
+    }
 
     func answer(_ request: HTTPRequest, _ body: AnswerBody) async throws(LeibrixError) {
         if let contentType = Self.contentTypes[request.path] {
-            body.plain.append(bytes: try await read(request.path == "/" ? "/index.html" : request.path))
+            let isPage = request.path == "/" || request.path == Self.embedPath
+            let origins = request.path == Self.embedPath ? options.embedOrigins : []
+            let ancestors = origins.isEmpty ? "'none'" : origins.joined(separator: " ")
+            let policy = "\(Self.securityPolicy); frame-ancestors \(ancestors)"
+            body.plain.append(bytes: try await read(isPage ? "/index.html" : request.path))
             body.contentType = contentType
-            body.fields += [("Content-Security-Policy", Self.securityPolicy), ("Referrer-Policy", "same-origin")]
+            body.fields += [("Content-Security-Policy", policy), ("Referrer-Policy", "same-origin")]
+        } else if request.path == Self.embedOriginsPath {
+            let answer: JSON = ["origins": .array(options.embedOrigins.map { .string($0) })]
+            body.plain.append(answer.text())
         } else {
             body.plain.append(try await signIn(request).text())
         }

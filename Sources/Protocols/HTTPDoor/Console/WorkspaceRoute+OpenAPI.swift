@@ -28,7 +28,7 @@ extension WorkspaceRoute {
         return operation
     }
 
-    private static func parameter(_ name: JSON, _ type: JSON, _ description: JSON) -> JSON {
+    static func parameter(_ name: JSON, _ type: JSON, _ description: JSON) -> JSON {
         ["name": name, "in": "query", "description": description, "schema": ["type": type]]
     }
 

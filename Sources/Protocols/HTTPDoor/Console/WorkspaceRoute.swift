@@ -11,7 +11,7 @@ struct WorkspaceRoute: Sendable {
     let action: Action
 
     static let all: [WorkspaceRoute] =
-        SavedItems.Kind.allCases.flatMap { kind in
+        [SavedItems.Kind.page, .query].flatMap { kind in
             [Action.list, .save, .delete].map { WorkspaceRoute(kind: kind, action: $0) }
         } + [Action.list, .upload, .delete].map { WorkspaceRoute(kind: nil, action: $0) }
 
@@ -21,6 +21,7 @@ struct WorkspaceRoute: Sendable {
         switch kind {
         case .page: "saved-pages"
         case .query: "saved-queries"
+        case .model: "models"
         case nil: "uploads"
         }
     }

@@ -45,8 +45,11 @@ enum HTTPRoutes {
     private static func methods(of path: String) -> [String] {
         if path == HTTPPaths.query || path.hasPrefix(HTTPPaths.sources) && path != HTTPPaths.sources { return ["POST"] }
         if path == HTTPPaths.signIn { return ["GET", "POST"] }
+        if path == HTTPPaths.ticket { return ["POST"] }
+        if path == HTTPPaths.embeddedPage { return ["GET"] }
         if paths.contains(path) || ConsoleRoutes.serves(path) { return ["GET", "HEAD"] }
         return AdminRoute.matching(path).map(\.method) + WorkspaceRoute.matching(path).map(\.method)
+            + ModelRoute.matching(path).map(\.rawValue)
     }
 
     private static func route(_ request: HTTPRequest, _ service: some HTTPService, _ access: OriginAccess) -> HTTPResponse? {

@@ -5,6 +5,8 @@ enum HTTPPaths {
     static let sources = "/sources/"
     static let admin = "/api/v1/"
     static let signIn = "/auth/sso"
+    static let ticket = "/auth/ticket"
+    static let embeddedPage = admin + "embedded-page"
 
     /// Percent-encoding (RFC 3986); nil where it is broken.
     static func unescaped(_ text: Substring) -> String? {

@@ -4,7 +4,8 @@ internal import Platform
 internal import Reactor
 internal import TokenAuth
 
-/// Who sends a connection's requests: a bearer token (RFC 6750), Basic (RFC 7617), or whoever loopback trusts.
+/// Who sends a connection's requests: a bearer token (RFC 6750), Basic (RFC 7617), a login ticket, or whoever
+/// loopback trusts.
 final class HTTPLogin {
     static let database = "leibrix"
 
@@ -14,7 +15,7 @@ final class HTTPLogin {
     /// For the audit log.
     private let failed: (SessionOpening) -> Void
     /// The last password that was right. It is not hashed again until the user's verifier changes.
-    private var proved: (password: [UInt8], verifier: ScramVerifier)?
+    private var proved: (user: String, password: [UInt8], verifier: ScramVerifier)?
 
     init(_ socket: Socket, _ options: HTTPOptions, passwords: BlockingPool, failed: @escaping (SessionOpening) -> Void)
     {
@@ -45,6 +46,9 @@ final class HTTPLogin {
         if let authorization, authorization.count == 2, authorization[0].lowercased() == "bearer" {
             return try await verify(String(authorization[1]), user: nil)
         }
+        if let authorization, authorization.count == 2, authorization[0].lowercased() == "ticket" {
+            return try redeem(authorization[1], method)
+        }
         let (user, password) = try Self.basicCredentials(authorization)
         if let password, options.tokens?.expectsToken(from: user) == true {
             return try await verify(password, user: user)
@@ -61,13 +65,36 @@ final class HTTPLogin {
                     hint: "Use that in the URL, or set a password for admin.")
             }
         case .scramSHA256(let verifier):
-            guard let password, try await proves(password, verifier) else {
+            guard let password, try await proves(user, password, verifier) else {
                 if password != nil { failed(opening(user)) }
                 throw LeibrixError(.authenticationFailed, "password authentication failed for user \"\(user)\"")
             }
         }
         return opening(user)
     }
+
+    /// Only a password earns a ticket: neither a token nor a ticket can extend itself.
+    func issueTicket(_ request: HTTPRequest, _ opening: SessionOpening) throws(LeibrixError) -> String {
+        let authorization = request.values("authorization").first?.split(separator: " ", maxSplits: 1)
+        guard opening.token == nil, let password = (try? Self.basicCredentials(authorization))?.password, let proved,
+            proved.user == opening.user, Digest.constantTimeEqual(proved.password, Array(password.utf8))
+        else {
+            throw LeibrixError(
+                .permissionDenied, "a ticket is given only for a password", hint: "Use Basic authentication.")
+        }
+        return LoginTickets.issue(user: opening.user, proved.verifier, nowSeconds: Self.nowSeconds)
+    }
+
+    private func redeem(_ ticket: Substring, _ method: (String) throws(LeibrixError) -> Authentication)
+        throws(LeibrixError) -> SessionOpening
+    {
+        guard let user = LoginTickets.user(of: ticket), case .scramSHA256(let verifier) = try method(user),
+            LoginTickets.isValid(ticket, user: user, verifier, nowSeconds: Self.nowSeconds)
+        else { throw LeibrixError(.authenticationFailed, "the login has expired", hint: "Sign in again.") }
+        return opening(user)
+    }
+
+    private static var nowSeconds: Int64 { Clock.system.wallMicros() / 1_000_000 }
 
     private func verify(_ token: String, user: String?) async throws(LeibrixError) -> SessionOpening {
         guard let tokens = options.tokens else {
@@ -76,7 +103,7 @@ final class HTTPLogin {
                 hint: "Use Basic authentication, or set jwt.issuer.")
         }
         do throws(LeibrixError) {
-            let identity = try await tokens.verify(token, user: user)
+            let identity = try await tokens.verifyAllowingPage(token, user: user)
             var named = opening(identity.user)
             named.token = identity
             return named
@@ -100,14 +127,16 @@ final class HTTPLogin {
         return (String(text[..<colon]), String(text[text.index(after: colon)...]))
     }
 
-    private func proves(_ password: String, _ verifier: ScramVerifier) async throws(LeibrixError) -> Bool {
+    private func proves(_ user: String, _ password: String, _ verifier: ScramVerifier) async throws(LeibrixError)
+        -> Bool
+    {
         let bytes = Array(password.utf8)
         if let proved, proved.verifier == verifier, Digest.constantTimeEqual(proved.password, bytes) { return true }
         let keys = try await passwords.run {
             ScramKeys(password: password, salt: verifier.salt, iterations: verifier.iterations)
         }
         guard Digest.constantTimeEqual(keys.storedKey, verifier.storedKey) else { return false }
-        proved = (bytes, verifier)
+        proved = (user, bytes, verifier)
         return true
     }
 }

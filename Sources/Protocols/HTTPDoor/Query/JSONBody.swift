@@ -2,7 +2,7 @@ internal import Base
 
 /// A request's body: a JSON object with known members.
 struct JSONBody {
-    private let json: JSON
+    let json: JSON
 
     init(_ request: HTTPRequest, members known: [String]) throws(LeibrixError) {
         // A form or plain text is what a page may send without being asked first; JSON is not.

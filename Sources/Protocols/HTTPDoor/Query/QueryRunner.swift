@@ -6,6 +6,7 @@ internal import Doorway
 internal import Platform
 internal import Reactor
 internal import Tracing
+internal import Workspace
 
 /// Of one connection.
 final class QueryRunner<Service: HTTPService> {
@@ -44,6 +45,13 @@ final class QueryRunner<Service: HTTPService> {
                 return !body.endsConnection
             }
             var opening = try await authenticate(request)
+            try EmbeddedPage.checkRoute(request, opening)
+            if request.path == HTTPPaths.ticket {
+                let answer: JSON = ["ticket": .string(try login.issueTicket(request, opening))]
+                body.plain.append(answer.text())
+                try await body.finish()
+                return !body.endsConnection
+            }
             // As a setting the context reaches the session in whichever process serves it.
             if let span { opening.settings.append((TraceContext.settingName, span.context.traceparent)) }
             let keepsConnection = try await admit(request, opening, body)
@@ -65,6 +73,7 @@ final class QueryRunner<Service: HTTPService> {
             let opening = try await login.authenticate(request) { (user) throws(LeibrixError) in
                 try metrics.authentication(user: user, isLoopback: socket.peer.isLoopback)
             }
+            try EmbeddedPage.checkRoute(request, opening)
             body.plain.append(try await metrics.text(for: opening.user))
         } else {
             body.plain.append(service.metrics())
@@ -139,18 +148,26 @@ final class QueryRunner<Service: HTTPService> {
             return try await RequestRelay(taker, socket).run(request, opening)
         }
         if let query = try statement(of: request) {
+            if let page = EmbeddedPage(opening) { try await page.check(query, try workspace()) }
             var opening = opening
             opening.settings += query.settings
             try await withSession(sessions, opening) { (session) throws(LeibrixError) in
                 try await run(query, session, body)
             }
         } else if let route = WorkspaceRoute.matching(request.path).first(where: { $0.method == request.method }) {
-            guard let workspace = service.workspace else {
-                throw LeibrixError(.notSupported, "this process has no workspace", hint: "Ask a server or a gateway.")
-            }
             // The session applies the login's checks and the tenant's limit of connections.
             let answer = try await withSession(sessions, opening) { (_) throws(LeibrixError) in
-                try await route.answer(request, user: opening.user, workspace)
+                try await route.answer(request, user: opening.user, try workspace())
+            }
+            body.plain.append(answer.text() + "\n")
+        } else if let route = ModelRoute.matching(request.path).first(where: { $0.rawValue == request.method }) {
+            let answer = try await withSession(sessions, opening) { (session) throws(LeibrixError) in
+                try await route.answer(request, opening, session, try workspace())
+            }
+            body.plain.append(answer.text(indent: true) + "\n")
+        } else if let page = EmbeddedPage(opening) {
+            let answer = try await withSession(sessions, opening) { (_) throws(LeibrixError) in
+                try await page.describe(try workspace())
             }
             body.plain.append(answer.text() + "\n")
         } else {
@@ -158,6 +175,13 @@ final class QueryRunner<Service: HTTPService> {
         }
         try await body.finish()
         return !body.endsConnection
+    }
+
+    private func workspace() throws(LeibrixError) -> Workspace {
+        guard let workspace = service.workspace else {
+            throw LeibrixError(.notSupported, "this process has no workspace", hint: "Ask a server or a gateway.")
+        }
+        return workspace
     }
 
     /// nil for a request that brings rows, or is for the workspace.

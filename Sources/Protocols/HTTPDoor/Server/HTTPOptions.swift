@@ -10,6 +10,8 @@ public struct HTTPOptions: Sendable {
     public var tokens: JWTVerifier?
     /// The web console's built files.
     public var consoleDirectory: String?
+    /// Origins whose pages may frame `/embed`. They go into a header field as they are.
+    public var embedOrigins: [String] = []
 
     public init() {}
 }

@@ -1,0 +1,98 @@
+// The routes of a relation's model. Like those of saved items, they are answered in the process that serves the tenant.
+internal import Base
+internal import Columnar
+internal import Doorway
+internal import ExploreSQL
+internal import Workspace
+
+enum ModelRoute: String, CaseIterable {
+    case read = "GET"
+    case write = "POST"
+    case delete = "DELETE"
+
+    static let template = HTTPPaths.admin + "models/{name}"
+
+    static func matching(_ path: String) -> [ModelRoute] { AdminRoute.template(of: path) == template ? allCases : [] }
+
+    /// A model with its parsed expressions, as the console reads it.
+    static func parsed(_ file: ModelFile) -> JSON { ["model": file.json, "expressions": file.expressions] }
+
+    /// It is checked again, so that no stored text reaches a viewer unchecked. Without an item the model is empty.
+    static func file(of item: JSON?) throws(LeibrixError) -> ModelFile {
+        try ModelFile(try JSON.parse(item?["content"]?.string ?? "{}"))
+    }
+
+    func answer(_ request: HTTPRequest, _ opening: SessionOpening, _ session: some DoorSession, _ workspace: Workspace)
+        async throws(LeibrixError) -> JSON
+    {
+        guard opening.database == HTTPLogin.database else {
+            throw LeibrixError(
+                .notSupported, "only relations of the database \(HTTPLogin.database) have models",
+                hint: "Leave out the header Leibrix-Database.")
+        }
+        let relation = try RelationName(sql: try AdminRoute.name(in: request.path))
+        switch self {
+        case .read:
+            let wantsParsed = try Self.flag("parsed", of: request)
+            let item = try await workspace.withSavedItems(of: opening.user) { (items) throws(LeibrixError) in
+                try items.find(.model, name: relation.sql)
+            }
+            guard item != nil || wantsParsed else {
+                throw LeibrixError(.undefinedObject, "\(relation.sql) has no model", hint: "POST one to this path.")
+            }
+            let file = try Self.file(of: item)
+            return wantsParsed ? Self.parsed(file) : file.json
+        case .write:
+            let isDryRun = try Self.flag("dry_run", of: request)
+            let file = try ModelFile(try JSONBody(request, members: ["time", "measures", "columns"]).json)
+            guard try await Self.exists(relation, session) else {
+                throw LeibrixError(
+                    .undefinedRelation, "relation \(relation.sql) does not exist", hint: "Create it before its model.")
+            }
+            if isDryRun { return Self.parsed(file) }
+            let isOwner = try await Self.exists(relation, session, mustOwn: true)
+            try await workspace.withSavedItems(of: opening.user) { (items) throws(LeibrixError) in
+                try items.setModel(of: relation.sql, to: file.json.text(), ownsRelation: isOwner)
+            }
+            return Self.parsed(file)
+        case .delete:
+            let isOwner = try await Self.exists(relation, session, mustOwn: true)
+            try await workspace.withSavedItems(of: opening.user) { (items) throws(LeibrixError) in
+                try items.setModel(of: relation.sql, to: nil, ownsRelation: isOwner)
+            }
+            return ["deleted": .string(relation.sql)]
+        }
+    }
+
+    /// A misspelled `dry_run` must not save.
+    private static func flag(_ name: String, of request: HTTPRequest) throws(LeibrixError) -> Bool {
+        let given = String(request.target.drop { $0 != "?" }.dropFirst())
+        guard ["", "\(name)=true", "\(name)=false"].contains(given) else {
+            throw LeibrixError(
+                .invalidOption, "the URL's parameters cannot be read", hint: "The only one is \(name)=true or false.")
+        }
+        return given == "\(name)=true"
+    }
+
+    private static func exists(_ relation: RelationName, _ session: some DoorSession, mustOwn: Bool = false)
+        async throws(LeibrixError) -> Bool
+    {
+        let sql = """
+            SELECT 1 FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+            WHERE n.nspname::text = $1::text AND c.relname::text = $2::text AND c.relkind IN ('r', 'p', 'v', 'm', 'f')
+            \(mustOwn ? "AND pg_has_role(c.relowner, 'USAGE')" : "")
+            """
+        let statement = try await session.prepare(StatementText(sql: sql), parameterTypes: [])
+        let (_, execution) = try await session.executeFollowingColumns(
+            statement, parameters: [.string(relation.schema), .string(relation.name)])
+        var rows = 0
+        do throws(LeibrixError) {
+            while let batch = try await execution.next() { rows += batch.rowCount }
+        } catch {
+            await execution.close().finished()
+            throw error
+        }
+        try await session.endImplicitTransaction(failed: false).finished()
+        return rows > 0
+    }
+}

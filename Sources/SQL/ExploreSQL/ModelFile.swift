@@ -1,0 +1,90 @@
+public import Base
+
+/// A relation's model, checked. Its format is in docs/operating/explore.md.
+public struct ModelFile: Sendable {
+    public static let measuresMax = 100
+    public static let textBytesMax = 200
+
+    /// As it was written.
+    public let json: JSON
+    /// By measure name: `parts` and `is_additive` of its `MeasureExpression`.
+    public let expressions: JSON
+
+    public init(_ json: JSON) throws(LeibrixError) {
+        try Self.checkMembers(of: json, "a model", known: ["time", "measures", "columns"])
+        _ = try Self.text("time", in: json)
+        guard let measures = (json["measures"] ?? JSON.array([])).array, measures.count <= Self.measuresMax else {
+            throw Self.invalid("\"measures\" must be a list of up to \(Self.measuresMax) measures")
+        }
+        var expressions: [JSON.Member] = []
+        for measure in measures {
+            let checked = try Self.check(measure: measure)
+            guard !expressions.contains(where: { $0.name == checked.name }) else {
+                throw Self.invalid("two measures are named \"\(checked.name)\"")
+            }
+            expressions.append(checked)
+        }
+        if let columns = json["columns"] {
+            guard let members = columns.members else { throw Self.invalid("\"columns\" must be an object") }
+            for column in members { try Self.check(column: column.value) }
+        }
+        self.json = json
+        self.expressions = .object(expressions)
+    }
+
+    private static func check(measure: JSON) throws(LeibrixError) -> JSON.Member {
+        try checkMembers(of: measure, "a measure", known: ["name", "label", "sql", "format"])
+        guard let name = try text("name", in: measure), let sql = measure["sql"]?.string else {
+            throw invalid("a measure needs \"name\" and \"sql\"")
+        }
+        try checkAppearance(of: measure)
+        do throws(LeibrixError) {
+            let expression = try MeasureExpression(sql)
+            let members: JSON = ["parts": .array(expression.parts), "is_additive": .bool(expression.isAdditive)]
+            return JSON.Member(name, members)
+        } catch {
+            throw LeibrixError(
+                error.code, "measure \"\(name)\": \(error.message)", hint: error.hint, position: error.position)
+        }
+    }
+
+    private static func check(column: JSON) throws(LeibrixError) {
+        try checkMembers(of: column, "a column", known: ["label", "format", "hidden"])
+        try checkAppearance(of: column)
+        if let hidden = column["hidden"], hidden.bool == nil { throw invalid("\"hidden\" must be true or false") }
+    }
+
+    private static func checkAppearance(of item: JSON) throws(LeibrixError) {
+        _ = try text("label", in: item)
+        guard let format = try text("format", in: item) else { return }
+        let isCurrency = format.utf8.count == 3 && format.allSatisfy { $0.isASCII && $0.isUppercase }
+        guard isCurrency || ["integer", "decimal", "percent"].contains(format) else {
+            throw LeibrixError(
+                .invalidValue, "there is no format \"\(format)\"",
+                hint: "Use integer, decimal, percent, or a currency's code such as EUR.")
+        }
+    }
+
+    /// A repeated member is refused, since parsers disagree on which one counts.
+    private static func checkMembers(of json: JSON, _ what: String, known: [String]) throws(LeibrixError) {
+        guard let members = json.members else { throw invalid("\(what) must be an object") }
+        var left = Set(known)
+        for member in members where left.remove(member.name) == nil {
+            throw LeibrixError(
+                .invalidOption, "\(what) has an unknown or repeated member \"\(member.name.prefix(100))\"",
+                hint: "Known are \(known.joined(separator: ", ")).")
+        }
+    }
+
+    private static func text(_ name: String, in json: JSON) throws(LeibrixError) -> String? {
+        guard let member = json[name] else { return nil }
+        guard let text = member.string, (1...textBytesMax).contains(text.utf8.count) else {
+            throw invalid("\"\(name)\" must be a text of 1 to \(textBytesMax) bytes")
+        }
+        return text
+    }
+
+    private static func invalid(_ message: String) -> LeibrixError {
+        LeibrixError(.invalidValue, message, hint: "/openapi.json describes a model.")
+    }
+}
