@@ -1,4 +1,4 @@
-import { Component, ReactNode, useEffect, useState } from "react";
+import { Component, ReactNode, useLayoutEffect, useState } from "react";
 import { ErrorNote } from "./components/basics";
 import { Icon, IconButton } from "./components/Icon";
 import { useSession, useWindowEvent } from "./lib/hooks";
@@ -29,7 +29,8 @@ export function Shell({ signOut, toggleTheme }: { signOut: () => void; toggleThe
   const [hash, setHash] = useState(location.hash);
   const page = PAGES.find(({ id }) => hash.split("?")[0] === `#${id}`) ?? PAGES[0];
 
-  useEffect(() => { document.title = `${page.title} · Leibrix`; }, [page]);
+  // Before the effect with which a page may set a more specific title.
+  useLayoutEffect(() => { document.title = `${page.title} · Leibrix`; }, [page]);
   useWindowEvent("hashchange", () => setHash(location.hash));
   useWindowEvent("keydown", (event: KeyboardEvent) => {
     const target = event.altKey && PAGES[Number(event.key) - 1];

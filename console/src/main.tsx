@@ -1,8 +1,9 @@
 import { useEffect, useLayoutEffect, useState } from "react";
 import { createRoot } from "react-dom/client";
-import { Failure, hasAuthorization, select, setAuthorization, systemTables } from "./lib/api";
+import { Failure, hasAuthorization, isEmbedded, select, setAuthorization, systemTables, wasSignedOut } from "./lib/api";
 import { SessionContext, ThemeContext, User, useStored, useWindowEvent } from "./lib/hooks";
 import { finishSignIn } from "./lib/signIn";
+import { EmbeddedPage } from "./pages/explore/EmbeddedPage";
 import { Login } from "./pages/Login";
 import { Shell } from "./Shell";
 import "./styles/base.css";
@@ -27,11 +28,13 @@ function App() {
   function signOut(error?: Failure) {
     const isFirstVisit = error?.status === 401 && !error.detail && !hasAuthorization();
     setReason(isFirstVisit ? undefined : error);
-    setAuthorization(null);
+    if (session || hasAuthorization()) setAuthorization(null);
     setSession(null);
   }
 
-  useEffect(() => { finishSignIn().then(connect).catch(signOut); }, []);
+  useEffect(() => {
+    finishSignIn().then(() => wasSignedOut && !hasAuthorization() ? signOut() : connect()).catch(signOut);
+  }, []);
   useWindowEvent("unauthorized", ({ detail }: CustomEvent<Failure>) => session && signOut(detail));
 
   if (session === undefined) return null;
@@ -45,4 +48,4 @@ function App() {
   );
 }
 
-createRoot(document.getElementById("root")!).render(<App />);
+createRoot(document.getElementById("root")!).render(isEmbedded ? <EmbeddedPage /> : <App />);

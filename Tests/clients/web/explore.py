@@ -30,7 +30,7 @@ def write_shop():
         return f"{words.split(',')}[1 + floor({draw} * {words.count(',') + 1})::int]"
 
     os.makedirs(SHOP / "notes")
-    duckdb.sql(f"""COPY (SELECT to_timestamp(1767225600 + floor(86400 * (day + sin(day * 2 * pi() / 7) / 5)))
+    duckdb.sql(f"""COPY (SELECT to_timestamp(1767052800 + floor(86400 * (day + sin(day * 2 * pi() / 7) / 5)))
         AS visited_at, (hash(i, 'u') % {rows // 6})::int AS user_id,
         {pick(1, "United States,Germany,India,Brazil,Japan,France,Kenya,Canada,Spain,Mexico")} AS country,
         {pick(2, "mobile,desktop,tablet")} AS device, {pick(3, "search,direct,social,email,ads,referral")} AS channel,
@@ -39,8 +39,8 @@ def write_shop():
         if(i % 3 = 0, NULL, {pick(7, "spring-sale,newsletter,retargeting,launch")}) AS campaign,
         (40 + pow(hash(i, 'l') % 1000 / 1000, 4) * (900 - 2 * day))::int AS latency_ms,
         if(hash(i, 5) % 9 = 0, hash(i) % 24000 / 100, 0)::numeric(12, 2) AS revenue
-        FROM (SELECT i, 179.99 * pow(hash(i) % 1000003 / 1000003, 0.75) AS day FROM range({rows}) r(i))
-        WHERE day + sin(day * 2 * pi() / 7) / 5 < 180 ORDER BY 1) TO '{SHOP}/visits.parquet'""")
+        FROM (SELECT i, 181.99 * pow(hash(i) % 1000003 / 1000003, 0.75) AS day FROM range({rows}) r(i))
+        WHERE day + sin(day * 2 * pi() / 7) / 5 < 182 ORDER BY 1) TO '{SHOP}/visits.parquet'""")
     write_notes("a", [ODD_VALUE, ODD_VALUE, "plain", "plain", "plain", ""])
     (SHOP / "ambiguous.csv").write_text("day,n\n01/02/2024,1\n03/04/2024,2\n")
     (SHOP / "stock.csv").write_text("item,day,quantity\nbolt,2024-01-31,3\n")
@@ -97,7 +97,11 @@ with server, sync_playwright() as playwright:
         figure(tab, "Total revenue", round(expected("sum(revenue)", LAST_90_DAYS)))
         p95 = page.locator(f"{card('p95 latency_ms')} .figure").get_attribute("title")
         assert abs(float(p95) - expected("quantile_cont(latency_ms, 0.95)", LAST_90_DAYS)) < 1e-6
-        tab.shows(f"from {expected('count(*)', f'NOT {LAST_90_DAYS}'):,}", card("Rows"))
+        # The same weekdays, and as much of the last day.
+        end = f"(SELECT date_trunc('minute', max(visited_at)) + INTERVAL 1 MINUTE FROM '{SHOP}/visits.parquet')"
+        shifted = "visited_at + INTERVAL 2184 HOURS"
+        previous = expected("count(*)", LAST_90_DAYS.replace("visited_at", shifted), f"{shifted} < {end}")
+        tab.shows(f"from {previous:,}", card("Rows"))
         expect(page.locator(".board")).to_have_count(6)
         expect(page.locator(".statements .route")).to_have_count(11)
         tab.look("explore-default")
@@ -114,7 +118,7 @@ with server, sync_playwright() as playwright:
         pick(tab, "country", "India")
         figure(tab, "Rows", expected("count(*)", *both))
         tab.shows("Brazil", card("country"))
-        tab.shows(f"""{expected("count(*)", *both, "device = 'tablet'"):,}""", card("device"))
+        tab.shows(f"""{round(expected("sum(revenue)", *both, "device = 'tablet'")):,}""", card("device"))
         page.reload()
         figure(tab, "Rows", expected("count(*)", *both))
         tab.look("explore")

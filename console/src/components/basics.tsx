@@ -108,6 +108,8 @@ export function Field({ label, ...input }: { label: string } & InputHTMLAttribut
 interface SelectProps {
   label: string;
   options: string[];
+  /** What is shown for each option, if not its value. */
+  titles?: string[];
   name?: string;
   value?: string;
   /** What the choice of nothing is called, if there is one. */
@@ -115,13 +117,13 @@ interface SelectProps {
   onChange?: (value: string) => void;
 }
 
-export function Select({ label, options, none, onChange, ...select }: SelectProps) {
+export function Select({ label, options, titles = options, none, onChange, ...select }: SelectProps) {
   return (
     <label className="field">
       {label}
       <select aria-label={label} onChange={(event) => onChange?.(event.target.value)} {...select}>
         {none && <option value="">{none}</option>}
-        {options.map((option, index) => <option key={index} value={option}>{option}</option>)}
+        {options.map((option, index) => <option key={index} value={option}>{titles[index]}</option>)}
       </select>
     </label>
   );

@@ -26,13 +26,23 @@ export interface Failure extends Error {
   position?: number;
 }
 
-// A token expires, so it may outlive a reload. A password is never stored.
-let authorization = sessionStorage.getItem("authorization");
+/** In a frame the console is one saved page, with only the token that its host hands over. */
+export const isEmbedded = typeof window === "object" && (parent !== window || location.pathname.endsWith("/embed"));
 
-export function setAuthorization(value: string | null) {
+/** Stored in the place of credentials, so that a reload does not become whoever loopback trusts. */
+const SIGNED_OUT = "none";
+const storage = typeof window === "object" && !isEmbedded ? sessionStorage : undefined;
+
+// A token or a ticket expires, so it may outlive a reload. A password is never stored.
+const stored = storage?.getItem("authorization") ?? null;
+let authorization = stored === SIGNED_OUT ? null : stored;
+
+export const wasSignedOut = stored === SIGNED_OUT;
+
+/** `afterReload` is what replaces a password then. */
+export function setAuthorization(value: string | null, afterReload = value?.startsWith("Basic ") ? null : value) {
   authorization = value;
-  if (value?.startsWith("Bearer ")) sessionStorage.setItem("authorization", value);
-  else sessionStorage.removeItem("authorization");
+  storage?.setItem("authorization", afterReload ?? SIGNED_OUT);
 }
 
 export const hasAuthorization = () => authorization !== null;
@@ -45,6 +55,7 @@ export function send(method: string, path: string, options: RequestOptions = {})
   const type = body instanceof Blob ? "application/octet-stream" : "application/json";
   const headers = new Headers({ "Content-Type": type, Accept: accept ?? "application/json" });
   if (authorization) headers.set("Authorization", authorization);
+  else if (isEmbedded && path !== "/embed.json") return Promise.reject(new Error("The host page has sent no token."));
   // Without credentials the browser shows no password dialog of its own at a 401.
   return fetch(`.${path}`, { method, body, headers, signal, keepalive, credentials: "omit" }).catch(() => {
     throw Object.assign(new Error("The server cannot be reached."), { hint: "Check that it is running." });
@@ -58,11 +69,13 @@ const RETRIES_MAX = 8;
 
 /** As `send`, and throws a Failure unless the status is 2xx. */
 export async function request(method: string, path: string, options?: RequestOptions, retries = 0): Promise<Response> {
+  const sentWith = authorization;
   const response = await send(method, path, options);
   if (response.ok) return response;
   const isJSON = response.headers.get("Content-Type") === "application/json";
   const fields = isJSON ? await response.json() : { error: await response.text() };
-  if (TENANT_BUSY.includes(fields.code) && retries < RETRIES_MAX) {
+  const isRenewed = isEmbedded && response.status === 401 && authorization !== sentWith;
+  if ((TENANT_BUSY.includes(fields.code) || isRenewed) && retries < RETRIES_MAX) {
     await new Promise((resolve) => setTimeout(resolve, 50 * 2 ** retries * Math.random()));
     return request(method, path, options, retries + 1);
   }

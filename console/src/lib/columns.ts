@@ -1,5 +1,5 @@
 // The columns of a relation that the user may read, and what kind of value each holds.
-import { Column, Failure, query } from "./api";
+import { Column, Failure, isEmbedded, query } from "./api";
 import { isNumeric } from "./format";
 import { identifier } from "./sql";
 
@@ -42,6 +42,7 @@ export async function readableColumns(relation: RelationName, signal?: AbortSign
   };
   return describe("*").catch(async (denial: Failure) => {
     unlessDenied(denial);
+    if (isEmbedded) throw denial;
     // The user may have been granted some of the columns.
     const { rows } = await query(GRANTED, { params: [relation.schema, relation.name, relationSQL(relation)] }, signal);
     const names = rows.flatMap(([name, isGranted]) => (isGranted ? identifier(String(name)) : []));

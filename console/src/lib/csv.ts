@@ -1,4 +1,3 @@
-import { Result } from "./api";
 import { cellText } from "./format";
 
 /** An apostrophe keeps a spreadsheet from running text as a formula. Signed numbers need none. */
@@ -9,11 +8,15 @@ function field(value: unknown): string {
   return /^$|[",;\p{Cc}]/u.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
 }
 
+export function downloadFile(name: string, parts: BlobPart[]) {
+  const href = URL.createObjectURL(new Blob(parts, { type: "application/octet-stream" }));
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  URL.revokeObjectURL(href);
+}
+
 /** Saves the rows at hand: running the statement again could repeat a write. */
-export function downloadCSV({ columns, rows }: Result) {
+export function downloadCSV({ columns, rows }: { columns: { name: string }[]; rows: unknown[][] }, title = "result") {
   const lines = [columns.map(({ name }) => name), ...rows].map((row) => `${row.map(field).join(",")}\r\n`);
   // Excel takes a file for UTF-8 only with a byte order mark.
-  const href = URL.createObjectURL(new Blob(["\ufeff", lines.join("")], { type: "text/csv" }));
-  Object.assign(document.createElement("a"), { href, download: "result.csv" }).click();
-  URL.revokeObjectURL(href);
+  downloadFile(`${title}.csv`, ["\ufeff", lines.join("")]);
 }

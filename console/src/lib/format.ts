@@ -26,6 +26,23 @@ export const percent = formatter((fraction) => {
   return `${(100 * fraction).toFixed(fraction && fraction < 0.0995 ? 1 : 0)}%`;
 });
 
+export function signedPercent(fraction: number): string {
+  if (Math.abs(fraction) < 0.0005) return fraction ? "≈0%" : "0%";
+  return (fraction > 0 ? "+" : "−") + percent(Math.abs(fraction));
+}
+
+/** In a model's format: integer, decimal, percent, or a currency's code. */
+export function formatted(value: number, format: string, compactFrom = 1_000_000): string {
+  if (format === "percent") return numberFormat({ style: "percent", maximumFractionDigits: 1 })(value);
+  const currency = /^[A-Z]{3}$/.test(format) ? { style: "currency", currency: format } : undefined;
+  if (Math.abs(value) >= compactFrom) {
+    return numberFormat({ ...currency, notation: "compact", maximumSignificantDigits: 3 })(value);
+  }
+  if (currency && Math.abs(value) < 1_000) return numberFormat(currency)(value);
+  const decimals = format === "decimal" ? 2 : 0;
+  return numberFormat({ ...currency, minimumFractionDigits: decimals, maximumFractionDigits: decimals })(value);
+}
+
 export const bytes = formatter((value) => {
   const power = Math.min(4, Math.floor(Math.log2(Math.max(1, value)) / 10));
   return `${Number((value / 1024 ** power).toFixed(1))} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;

@@ -82,6 +82,17 @@ export function useWindowEvent<E extends Event>(name: string, listener: (event: 
   });
 }
 
+/** Names the browser's tab while the component is shown. */
+export function useTitle(title: string) {
+  useEffect(() => {
+    const before = document.title;
+    document.title = `${title} · Leibrix`;
+    return () => {
+      if (document.title === `${title} · Leibrix`) document.title = before;
+    };
+  }, [title]);
+}
+
 /** Adds a statement to the editor and shows it. Not through the URL: a link must not put SQL before a user. */
 export function openInEditor(sql: string) {
   location.hash = "query";

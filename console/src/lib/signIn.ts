@@ -1,5 +1,5 @@
 // The browser's part of OpenID Connect's authorization code flow with PKCE.
-import { request, setAuthorization } from "./api";
+import { Failure, request, setAuthorization } from "./api";
 
 export interface Provider { authorization_endpoint: string; client_id: string }
 
@@ -8,8 +8,19 @@ const base64 = (data: Uint8Array) => btoa(String.fromCharCode(...data));
 const base64url = (data: Uint8Array) => base64(data).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 const random = () => base64url(crypto.getRandomValues(new Uint8Array(32)));
 
-export const basic = (user: string, password: string) =>
+const basic = (user: string, password: string) =>
   `Basic ${base64(new TextEncoder().encode(`${user}:${password}`))}`;
+
+/** The password stays in memory. A ticket replaces it after a reload; a user whom loopback trusts needs none. */
+export async function signInWithPassword(user: string, password: string) {
+  const credentials = basic(user, password);
+  setAuthorization(credentials);
+  const afterReload = await request("POST", "/auth/ticket", { body: "" }).then(
+    async (response) => `Ticket ${(await response.json()).ticket}`,
+    (error: Failure) => (error.status === 403 ? basic(user, "") : Promise.reject(error)),
+  );
+  setAuthorization(credentials, afterReload);
+}
 
 export async function startSignIn({ authorization_endpoint, client_id }: Provider) {
   if (!isSecureContext) throw new Error("Single sign-on needs https.");

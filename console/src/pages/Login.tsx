@@ -2,7 +2,7 @@ import { useState } from "react";
 import { ErrorNote, Field, Form } from "../components/basics";
 import { Failure, request, setAuthorization } from "../lib/api";
 import { useAction, useLoad } from "../lib/hooks";
-import { basic, Provider, startSignIn } from "../lib/signIn";
+import { Provider, signInWithPassword, startSignIn } from "../lib/signIn";
 
 interface Methods { tokens: boolean; provider: Provider | null }
 
@@ -13,8 +13,8 @@ export function Login({ reason, connect }: { reason?: Failure; connect: () => Pr
   const provider = methods.data?.provider;
 
   function submit({ user, password, token }: Record<string, string>) {
-    setAuthorization(usesToken ? `Bearer ${token.trim()}` : basic(user, password));
-    action.run(connect);
+    if (usesToken) setAuthorization(`Bearer ${token.trim()}`);
+    action.run(() => usesToken ? connect() : signInWithPassword(user, password).then(connect));
   }
 
   return (

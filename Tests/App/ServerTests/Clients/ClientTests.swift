@@ -29,10 +29,15 @@ import Testing
     }
 
     /// Each starts servers of its own.
-    @Test(arguments: ["http_api", "tokens", "tracing", "workspace"]) func web(script: String) throws {
+    @Test(arguments: ["http_api", "tokens", "tracing", "workspace", "page_tokens"]) func web(script: String) throws {
         let folder = TemporaryFolder("web")
         let arguments = ["\(Self.folder)/web/\(script).py", BuiltExecutable.leibrix, folder.path]
         try expectAll(BuiltExecutable.python("venv-http"), arguments, seconds: 900)
+    }
+
+    @Test func consoleLogic() throws {
+        let result = try CommandResult.run(BuiltExecutable.root + "/scripts/console", ["test"], seconds: 240)
+        #expect(result.status == 0, "\(result.output)")
     }
 
     /// Tables as others write them, and what becomes of them in a year, each held to what its writer reads.

@@ -1,136 +1,123 @@
-import { useState } from "react";
+import { ReactNode, useContext, useState } from "react";
 import { Card, ErrorNote, Note, Tabs } from "../../components/basics";
 import { ColumnProfiles } from "../../components/ColumnProfiles";
-import { Icon } from "../../components/Icon";
-import { SaveDialog } from "../../components/Saved";
 import { relationTitle } from "../../lib/columns";
-import { attempt, useLoad, useSession } from "../../lib/hooks";
+import { attempt, useLoad } from "../../lib/hooks";
+import { findBounds } from "./bounds";
+import { Field } from "./fields";
 import { FilterBar } from "./FilterBar";
-import { datasetStatus, loadModel, Model } from "./model";
-import { loadBounds, resolveScope, Scope, timeColumn } from "./scope";
-import { exploreLink, ExploreState, formatState } from "./state";
+import { loadModel, Model, ModelOrigin } from "./model";
+import { Notices } from "./Notices";
+import { Pivot } from "./Pivot";
+import { resolveScope, Scope, timeField } from "./scope";
+import { exploreLink, ExploreState } from "./state";
+import { datedRowsSQL, edgeDaysSQL } from "./statements";
+import { EmbeddedContext } from "./tileParts";
 import { TimeColumn, TimeControls } from "./TimeControls";
-import { LIVE_MS } from "./useTile";
+import { LIVE_MS, pageQuery, tilesSettled } from "./useTile";
 import { Overview, Rows } from "./views";
 
-const VIEWS = ["Overview", "Rows", "Columns"];
-const SAVING =
-  "All users of the tenant see its name and the values of its filters. " +
-  "Each opens it with their own privileges and row policies.";
+const VIEWS = ["Overview", "Pivot", "Rows", "Columns"];
 
-/** The defaults depend on the rows that a user sees, so a saved page names what it shows. */
-const pinned = (state: ExploreState, { time, measures, dimensions }: Scope): ExploreState => ({
-  ...state,
-  time: time?.column.name ?? state.time,
-  range: time?.range,
-  measures,
-  dimensions,
-  title: undefined,
-});
-
-function useScope(state: ExploreState, model?: Model) {
-  const name = model && timeColumn(state, model)?.name;
-  const bounds = useLoad(
-    async (signal) => (name === undefined ? undefined : loadBounds(state.relation, name, signal)),
-    [name, state.isLive],
-    state.isLive ? LIVE_MS : undefined,
-  );
-  if (!model || bounds.data?.column !== name) return { error: bounds.error };
-  const { value: scope, error } = attempt(() => resolveScope(state, model, bounds.data));
-  return { scope, error: error ?? bounds.error };
+async function loadBounds(model: Model, field: Field, signal: AbortSignal) {
+  const statements = [datedRowsSQL(model, field), edgeDaysSQL(model, field, "ASC"), edgeDaysSQL(model, field, "DESC")];
+  const [counts, oldest, newest] = await Promise.all(statements.map((sql) => pageQuery(model, sql, signal)));
+  return findBounds(counts.rows[0], oldest.rows, newest.rows, Date.now());
 }
 
-export function Dashboard({ state, show }: { state: ExploreState; show: (state: ExploreState) => void }) {
-  const { user } = useSession();
-  const { relation, title, view, isLive } = state;
-  const model = useLoad((signal) => loadModel(relation, user.tenant, signal), []);
-  const status = useLoad(() => datasetStatus(relation, user.tenant), [isLive], isLive ? LIVE_MS : undefined);
-  const { scope, error } = useScope(state, model.data);
-  const [isSaving, setSaving] = useState(false);
+/** On a live page each answer is a tick, at which all tiles reload. The next one waits for the slowest of them. */
+function useScope(state: ExploreState, model?: Model) {
+  const field = model && timeField(state, model);
+  const { data, error } = useLoad(
+    async (signal) => {
+      if (state.isLive) await tilesSettled();
+      return { name: field?.name, bounds: field && (await loadBounds(model!, field, signal)), now: Date.now() };
+    },
+    [field?.name, state.isLive],
+    state.isLive ? LIVE_MS : undefined,
+  );
+  if (!model || !data || data.name !== field?.name) return { error };
+  const resolved = attempt(() => resolveScope(state, model, data.bounds, data.now));
+  return { scope: resolved.value, error: resolved.error ?? error };
+}
+
+interface Props {
+  state: ExploreState;
+  show: (state: ExploreState) => void;
+  origin: ModelOrigin;
+  heading: ReactNode;
+  /** Beside the views. */
+  actions?: (scope: Scope | undefined, reloadModel: () => void) => ReactNode;
+  /** Above the tiles. */
+  children?: ReactNode;
+}
+
+export function Dashboard({ state, show, origin, heading, actions, children }: Props) {
+  const isEmbedded = useContext(EmbeddedContext);
+  const { relation, isLive } = state;
+  const joins = JSON.stringify(state.joins);
+  const model = useLoad(
+    async (signal) => ({ joins, value: await loadModel(relation, state.joins, origin, signal) }),
+    [joins],
+  );
+  // Saving a page adds joins that the model already has, and must not blank the page meanwhile.
+  const hasJoins = state.joins.every(({ name }) => model.data?.value.joins.some((join) => join.name === name));
+  const loaded = hasJoins || model.data?.joins === joins ? model.data?.value : undefined;
+  const { scope, error } = useScope(state, loaded);
+  const [showsAll, setShowsAll] = useState(false);
   const update = (change: Partial<ExploreState>) => show({ ...state, ...change });
+  const views = isEmbedded ? VIEWS.slice(0, -1) : VIEWS;
+  const view = views.includes(state.view) ? state.view : VIEWS[0];
 
   return (
     <div className="explore">
-      <header className="controls">
+      <header className={showsAll ? "controls" : "controls brief"}>
         <div className="row wrap">
-          <h1 className="row grow">
-            <a href="#explore" className="muted">
-              Explore
-            </a>
-            <Icon name="chevron" />
-            <span className="clip">{title ?? relationTitle(relation)}</span>
-            {title && (
-              <a className="badge clip" href={exploreLink(relation)}>
-                {relationTitle(relation)}
-              </a>
-            )}
-          </h1>
-          <Tabs label="View" options={VIEWS} value={view} onChange={(picked) => update({ view: picked })} />
-          <button
-            className="live"
-            aria-pressed={isLive}
-            title={`Reload every ${LIVE_MS / 1_000} seconds`}
-            onClick={() => update({ isLive: !isLive })}
-          >
-            <i />
-            Live
+          <h1 className="row grow">{heading}</h1>
+          <Tabs label="View" options={views} value={view} onChange={(picked) => update({ view: picked })} />
+          <button className="more" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
+            {showsAll ? "Less" : "More"}
           </button>
-          <button className="primary" disabled={!scope} onClick={() => setSaving(true)}>
-            <Icon name="save" />
-            Save
-          </button>
+          <div className="row wrap secondary">
+            <button
+              className="live"
+              aria-pressed={isLive}
+              title={`Reload every ${LIVE_MS / 1_000} seconds`}
+              onClick={() => update({ isLive: !isLive })}
+            >
+              <i />
+              Live
+            </button>
+            {actions?.(scope, model.reload)}
+          </div>
         </div>
         {view !== "Columns" && (
-          <>
-            {!!model.data?.times.length && (
-              <div className="row wrap filters">
-                {scope?.time && <TimeControls time={scope.time} compares={state.compares} update={update} />}
-                <span className="grow" />
-                <TimeColumn state={state} model={model.data} update={update} />
-              </div>
-            )}
+          <div className="row wrap filters">
+            {scope?.time && <TimeControls time={scope.time} state={state} update={update} />}
             <FilterBar scope={scope} filters={state.filters} onChange={(filters) => update({ filters })} />
-          </>
+            {loaded && <TimeColumn state={state} model={loaded} update={update} />}
+          </div>
         )}
       </header>
       <div className="content">
         <ErrorNote error={model.error ?? error} />
-        {error && !scope && (
+        {error && !scope && !isEmbedded && (
           <p>
             <a href={exploreLink(relation)}>Open {relationTitle(relation)} with its defaults</a>
           </p>
         )}
-        {status.data?.reason && (
-          <p className="warning" role="status">
-            <strong>This data may be out of date.</strong> {status.data.reason}
-          </p>
-        )}
-        {!!scope?.omitted.length && (
-          <p className="warning" role="status">
-            Left out, because you cannot read their columns: {scope.omitted.join(", ")}.
-          </p>
-        )}
+        {children}
+        {scope && view !== "Columns" && <Notices scope={scope} update={update} />}
         {!scope && !model.error && !error && <Note>Looking at the columns…</Note>}
+        {scope && view === "Overview" && <Overview scope={scope} update={update} expanded={state.expanded} />}
+        {scope && view === "Pivot" && <Pivot scope={scope} update={update} />}
         {scope && view === "Rows" && <Rows scope={scope} />}
         {scope && view === "Columns" && (
           <Card title="Columns, over all rows">
             <ColumnProfiles relation={relation} />
           </Card>
         )}
-        {scope && view !== "Rows" && view !== "Columns" && (
-          <Overview scope={scope} update={update} expanded={state.expanded} />
-        )}
       </div>
-      {isSaving && scope && (
-        <SaveDialog
-          kind="pages"
-          name={title ?? relationTitle(relation)}
-          content={formatState(pinned(state, scope))}
-          about={SAVING}
-          onSaved={(name) => show({ ...pinned(state, scope), title: name })}
-          onClose={() => setSaving(false)}
-        />
-      )}
     </div>
   );
 }

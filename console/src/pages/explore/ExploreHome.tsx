@@ -8,9 +8,13 @@ import { plural } from "../../lib/format";
 import { attempt, useLoad, useSession } from "../../lib/hooks";
 import { listSaved, SavedItem } from "../../lib/saved";
 import { Dataset, health } from "../datasets/DatasetDetails";
-import { exploreLink, formatState, parseState } from "./state";
+import { reach } from "./keys";
+import { loadTables } from "./related";
+import { exploreLink, parseState, savedPageLink } from "./state";
 
 const SHOWN_MAX = 120;
+/** Proposing keys compares every table with every other. */
+const RANKED_MAX = 300;
 const RELATIONS = `
   SELECT table_schema AS "schema", table_name AS name, table_type AS type FROM information_schema.tables
   WHERE table_schema NOT IN ('pg_catalog', 'information_schema', 'leibrix')
@@ -29,6 +33,12 @@ async function loadRelations(tenant: string): Promise<Relation[]> {
   ]);
   const byName = new Map(datasets.map((dataset) => [dataset.dataset, dataset]));
   return relations.map((relation) => ({ ...relation, dataset: byName.get(relationTitle(relation)) }));
+}
+
+/** By each relation's link, how many others its keys lead to. */
+async function loadReach(signal: AbortSignal): Promise<Map<string, number>> {
+  const counts = reach((await loadTables("public", signal)).slice(0, RANKED_MAX));
+  return new Map([...counts].map(([table, count]) => [exploreLink(table), count]));
 }
 
 function RelationCard({ relation }: { relation: Relation }) {
@@ -55,7 +65,7 @@ function SavedCard({ item, onDeleted }: { item: SavedItem; onDeleted: () => void
   return (
     <div className="card entry">
       <Icon name="explore" />
-      <a className="grow clip" href={state && `#explore?${formatState({ ...state, title: item.name })}`}>
+      <a className="grow clip" href={state && savedPageLink(item.name)}>
         <strong className="clip">{item.name}</strong>
         <small className="muted clip">
           {about} · {item.owner} · {new Date(item.saved_at_ms).toLocaleDateString()}
@@ -70,9 +80,13 @@ export function ExploreHome() {
   const { user } = useSession();
   const [search, setSearch] = useState("");
   const relations = useLoad(() => loadRelations(user.tenant), [], 5_000);
+  const reached = useLoad(loadReach, [relations.data?.length]);
   const saved = useLoad(() => listSaved("pages"), []);
   const matches = (name: string) => name.toLowerCase().includes(search.toLowerCase());
   const found = relations.data?.filter((relation) => matches(relationTitle(relation))) ?? [];
+  // Fact tables first.
+  const reachOf = (relation: Relation) => reached.data?.get(exploreLink(relation)) ?? 0;
+  found.sort((a, b) => reachOf(b) - reachOf(a));
   const pages = saved.data?.filter(({ name }) => matches(name)) ?? [];
   const isEmpty = !relations.data?.length;
   const actions = !isEmpty && (
@@ -86,7 +100,7 @@ export function ExploreHome() {
     <Page
       title="Explore"
       about="A dashboard for any dataset, table or view, with no set-up."
-      state={relations}
+      state={reached.data || reached.error ? relations : { ...relations, data: undefined }}
       actions={actions}
     >
       <ErrorNote error={saved.error} />

@@ -1,13 +1,14 @@
 import { Fragment, useState } from "react";
 import { ErrorNote, Note } from "../../components/basics";
 import { Icon, IconButton } from "../../components/Icon";
-import { downloadCSV } from "../../lib/csv";
-import { amount, percent } from "../../lib/format";
-import { useDebounced } from "../../lib/hooks";
-import { measureTitle } from "./measures";
+import { percent } from "../../lib/format";
+import { useAction, useDebounced } from "../../lib/hooks";
+import { exportDimension } from "./exports";
+import { Field } from "./fields";
+import { BoundMeasure, measureText } from "./measures";
 import { Entry, useRanking } from "./ranking";
 import { Scope } from "./scope";
-import { ExploreState, measureKey, toggled } from "./state";
+import { ExploreState, toggled } from "./state";
 import { Change, Statements, ValueLabel } from "./tileParts";
 
 const BOARD_ROWS = { several: 7, few: 15 };
@@ -15,17 +16,18 @@ const TABLE_ROWS = 250;
 
 interface Props {
   scope: Scope;
-  dimension: string;
+  dimension: Field;
   update: (change: Partial<ExploreState>) => void;
 }
 
 /** The attributes of a value's row, and its first cell: a bar with the button that filters by it. */
 function pickable({ scope, dimension, update }: Props, { value, bar }: Entry) {
-  const filter = scope.filters.find(({ column }) => column === dimension);
+  const { filters } = scope;
+  const filter = filters.find(({ column, values }) => column === dimension.name && values.length);
   const isPicked = !!filter?.values.includes(value);
   const row = {
     className: filter && isPicked === filter.excludes ? "unpicked" : undefined,
-    onClick: () => update({ filters: toggled(scope.filters, dimension, value) }),
+    onClick: () => update({ filters: toggled(filters, dimension.name, value) }),
   };
   const cell = (
     <td className="ranked">
@@ -39,24 +41,61 @@ function pickable({ scope, dimension, update }: Props, { value, bar }: Entry) {
   return { row, cell };
 }
 
+/** A click sorts the leaderboards by how much each value changed, or by the measure again. */
+function ChangeHeading({ scope: { sortsByChange }, update }: Props) {
+  return (
+    <th className="number narrow" aria-sort={sortsByChange ? "descending" : undefined}>
+      <button
+        title="Sort by change"
+        aria-label="Sort by change"
+        onClick={() => update({ sortsByChange: !sortsByChange })}
+      >
+        {sortsByChange ? "↓ Δ" : "Δ %"}
+      </button>
+    </th>
+  );
+}
+
+/** In the order of the changes, their size says more than their percentage. */
+function ChangeCell({ entry, measure, isAbsolute }: { entry: Entry; measure: BoundMeasure; isAbsolute: boolean }) {
+  const { compared, previous } = entry;
+  if (!isAbsolute || compared == null || previous == null) {
+    return (
+      <td className="number">
+        <Change measure={measure} value={compared} previous={previous} />
+      </td>
+    );
+  }
+  const change = compared - previous;
+  return (
+    <td
+      className={change < 0 ? "number change down" : "number change"}
+      title={`from ${measureText(measure, previous)}`}
+    >
+      {change > 0 ? "+" : change < 0 ? "−" : ""}
+      {measureText(measure, Math.abs(change), 1_000)}
+    </td>
+  );
+}
+
 export function Leaderboard(props: Props) {
   const { scope, dimension, update } = props;
   const limit = scope.dimensions.length > 2 ? BOARD_ROWS.several : BOARD_ROWS.few;
   const { data, error, isLoading } = useRanking(scope, { dimension, measures: [scope.rank], limit });
   const board = error ? undefined : data?.value;
-  const expand = () => update({ expanded: dimension });
+  const expand = () => update({ expanded: dimension.name });
   return (
-    <section className="board" aria-label={dimension} aria-busy={isLoading}>
+    <section className="board" aria-label={dimension.label} aria-busy={isLoading}>
       <table className="ranking">
         <thead>
           <tr>
             <th>
               <button className="heading" title="Show as a table" onClick={expand}>
-                <span className="clip">{dimension}</span>
+                <span className="clip">{dimension.label}</span>
                 <Icon name="expand" />
               </button>
             </th>
-            <th className="number" title={measureTitle(scope.rank)}>
+            <th className="number" title={scope.rank.title}>
               #
             </th>
             {board?.hasShares && (
@@ -64,11 +103,7 @@ export function Leaderboard(props: Props) {
                 %
               </th>
             )}
-            {board?.compares && (
-              <th className="number narrow" title="Change from the previous period">
-                Δ %
-              </th>
-            )}
+            {board?.compares && <ChangeHeading {...props} />}
           </tr>
         </thead>
         <tbody>
@@ -78,13 +113,11 @@ export function Leaderboard(props: Props) {
               <tr key={JSON.stringify(entry.value)} {...row}>
                 {cell}
                 <td className="number" title={String(entry.numbers[0] ?? "")}>
-                  {amount(entry.numbers[0], 100_000)}
+                  {measureText(board.measures[0], entry.numbers[0], 100_000)}
                 </td>
                 {board.hasShares && <td className="number muted">{percent(entry.share)}</td>}
                 {board.compares && (
-                  <td className="number">
-                    <Change value={entry.numbers[0]} previous={entry.previous} />
-                  </td>
+                  <ChangeCell entry={entry} measure={board.measures[0]} isAbsolute={board.sortsByChange} />
                 )}
               </tr>
             );
@@ -103,7 +136,7 @@ export function Leaderboard(props: Props) {
               </button>
             )}
           </span>
-          <Statements title={dimension} executed={data!.executed} />
+          <Statements title={dimension.label} executed={data!.executed} />
         </footer>
       )}
     </section>
@@ -117,26 +150,24 @@ export function DimensionTable(props: Props) {
   const request = { dimension, measures: scope.measures, limit: TABLE_ROWS, search: useDebounced(search) };
   const { data, error, isLoading } = useRanking(scope, request);
   const table = error ? undefined : data?.value;
-
-  function download() {
-    const { result } = data!.executed[0];
-    downloadCSV({ ...result, rows: result.rows.slice(0, TABLE_ROWS) });
-  }
+  const sorted = table?.sortsByChange ? undefined : table?.place;
+  const exporting = useAction();
+  const download = () => exporting.run(() => exportDimension(scope, dimension, search));
 
   return (
-    <section className="card dimension" aria-label={dimension} aria-busy={isLoading}>
+    <section className="card dimension" aria-label={dimension.label} aria-busy={isLoading}>
       <header className="row">
         <IconButton name="back" label="All dimensions" onClick={() => update({ expanded: undefined })} />
-        <h2 className="grow clip">{dimension}</h2>
-        {table && <Statements title={dimension} executed={data!.executed} />}
+        <h2 className="grow clip">{dimension.label}</h2>
+        {table && <Statements title={dimension.label} executed={data!.executed} />}
         <input
-          aria-label={`Search ${dimension}`}
+          aria-label={`Search ${dimension.label}`}
           placeholder="Search"
           onChange={(event) => setSearch(event.target.value)}
         />
         {table && <IconButton name="download" label="Download as CSV" onClick={download} />}
       </header>
-      <ErrorNote error={error} />
+      <ErrorNote error={error ?? exporting.error} />
       {table && (
         <div className="scroller">
           <table className="ranking">
@@ -145,14 +176,14 @@ export function DimensionTable(props: Props) {
                 <th />
                 {table.measures.map((measure, index) => (
                   <Fragment key={index}>
-                    <th className="number" aria-sort={index === table.place ? "descending" : undefined}>
-                      <button className="heading" onClick={() => update({ rank: measureKey(measure) })}>
-                        {index === table.place && "↓ "}
-                        {measureTitle(measure)}
+                    <th className="number" aria-sort={index === sorted ? "descending" : undefined}>
+                      <button className="heading" onClick={() => update({ rank: measure.key, sortsByChange: false })}>
+                        {index === sorted && "↓ "}
+                        {measure.title}
                       </button>
                     </th>
                     {index === table.place && table.hasShares && <th className="number">%</th>}
-                    {index === table.place && table.compares && <th className="number">Δ %</th>}
+                    {index === table.place && table.compares && <ChangeHeading {...props} />}
                   </Fragment>
                 ))}
               </tr>
@@ -166,15 +197,13 @@ export function DimensionTable(props: Props) {
                     {entry.numbers.map((number, index) => (
                       <Fragment key={index}>
                         <td className="number" title={String(number ?? "")}>
-                          {amount(number)}
+                          {measureText(table.measures[index], number)}
                         </td>
                         {index === table.place && table.hasShares && (
                           <td className="number muted">{percent(entry.share)}</td>
                         )}
                         {index === table.place && table.compares && (
-                          <td className="number">
-                            <Change value={number} previous={entry.previous} />
-                          </td>
+                          <ChangeCell entry={entry} measure={table.measures[index]} isAbsolute={table.sortsByChange} />
                         )}
                       </Fragment>
                     ))}

@@ -10,18 +10,24 @@ export interface Series {
   /** Whether the first and the last bucket reach beyond the range or the data. */
   isPartial: [boolean, boolean];
   previous?: { starts: number[]; values: (number | null)[] };
+  /** Lines that are drawn instead, one for each value of a dimension. */
+  parts?: (number | null)[][];
 }
 
 interface Props {
   title: string;
   series: Series;
+  /** A value as the measure shows it. */
+  text: (value: number) => string;
+  /** Whether the axis is in percent. */
+  isPercent: boolean;
   hovered?: number;
   onHover: (index?: number) => void;
   onSelect: (period: Period) => void;
 }
 
 const MARGIN = { top: 20, right: 48, bottom: 20, left: 8 };
-const LABEL_WIDTH = 84;
+const LABEL_WIDTH = 100;
 
 /** Round values from zero, or below it, to the largest. */
 function ticks(values: number[]): number[] {
@@ -43,8 +49,9 @@ function runs(values: (number | null)[], from: number, to: number): number[][] {
   return found.filter((run) => run.length);
 }
 
-export function TimeChart({ title, series, hovered, onHover, onSelect }: Props) {
-  const { grain, starts, values, isPartial, previous } = series;
+export function TimeChart({ title, series, text, isPercent, hovered, onHover, onSelect }: Props) {
+  const { grain, starts, isPartial, parts = [] } = series;
+  const [values, previous] = series.parts ? [[], undefined] : [series.values, series.previous];
   const box = useRef<HTMLDivElement>(null);
   const [{ width, height }, setSize] = useState({ width: 0, height: 0 });
   const [anchor, setAnchor] = useState<number>();
@@ -56,7 +63,7 @@ export function TimeChart({ title, series, hovered, onHover, onSelect }: Props) 
 
   const last = starts.length - 1;
   const earlier = previous?.values.slice(0, starts.length) ?? [];
-  const levels = ticks([...values, ...earlier].filter((value): value is number => value != null));
+  const levels = ticks([...values, ...earlier, ...parts.flat()].filter((value): value is number => value != null));
   const [right, bottom] = [width - MARGIN.right, height - MARGIN.bottom];
   const x = (index: number) => MARGIN.left + (right - MARGIN.left) * (last ? index / last : 0.5);
   const y = (value: number) => bottom - ((bottom - MARGIN.top) * (value - levels[0])) / (levels.at(-1)! - levels[0]);
@@ -70,6 +77,7 @@ export function TimeChart({ title, series, hovered, onHover, onSelect }: Props) 
   const area = runs(values, 0, last)
     .map((run) => `M${x(run[0])},${y(0)}L${points(values, run)}V${y(0)}z`)
     .join("");
+  const axisForm = add(starts[0], 6, "month") < starts[last] ? "year" : "short";
   const labelStep = Math.ceil(starts.length / Math.max(1, Math.floor((right - MARGIN.left) / LABEL_WIDTH)));
   const at = hovered !== undefined && hovered <= last ? hovered : undefined;
 
@@ -121,7 +129,7 @@ export function TimeChart({ title, series, hovered, onHover, onSelect }: Props) 
             <g key={level}>
               <path className={level ? "level" : "zero"} d={`M${MARGIN.left},${y(level)}H${right}`} />
               <text x={right + 8} y={y(level) + 4}>
-                {compact(level)}
+                {isPercent ? `${compact(100 * level)}%` : compact(level)}
               </text>
             </g>
           ))}
@@ -129,7 +137,7 @@ export function TimeChart({ title, series, hovered, onHover, onSelect }: Props) 
             (start, index) =>
               index % labelStep === 0 && (
                 <text key={start} x={x(index)} y={height - 4} textAnchor={index || !last ? "middle" : "start"}>
-                  {bucketLabel(start, grain)}
+                  {bucketLabel(start, grain, axisForm)}
                 </text>
               ),
           )}
@@ -144,6 +152,21 @@ export function TimeChart({ title, series, hovered, onHover, onSelect }: Props) 
             (value, index) =>
               (last < 16 || (values[index - 1] == null && values[index + 1] == null)) && dot("dot", index, value),
           )}
+          {parts.map((part, index) => (
+            <g key={index} className={`part part-${index}`}>
+              <path d={line(part, Number(isPartial[0]), last - Number(isPartial[1]))} />
+              <path className="partial" d={line(part)} />
+              {at !== undefined && part[at] != null && (
+                <text
+                  x={x(at) + (at > last / 2 ? -8 : 8)}
+                  y={MARGIN.top + 8 + 12 * index}
+                  textAnchor={at > last / 2 ? "end" : "start"}
+                >
+                  {text(part[at]!)}
+                </text>
+              )}
+            </g>
+          ))}
           {at !== undefined && (
             <>
               {anchor !== undefined && (
@@ -158,9 +181,11 @@ export function TimeChart({ title, series, hovered, onHover, onSelect }: Props) 
                 y={11}
                 textAnchor={at > last * 0.7 ? "end" : at < last * 0.3 ? "start" : "middle"}
               >
-                {bucketLabel(starts[at], grain, true)}
+                {bucketLabel(starts[at], grain, "full")}
                 {isPartialAt && " (incomplete)"}
-                {previous?.starts[at] !== undefined && <tspan> vs {bucketLabel(previous.starts[at], grain)}</tspan>}
+                {previous?.starts[at] !== undefined && (
+                  <tspan> vs {bucketLabel(previous.starts[at], grain, "year")}</tspan>
+                )}
               </text>
             </>
           )}

@@ -3,16 +3,18 @@ import { ErrorNote, Field, Form, Select } from "../../components/basics";
 import { Icon } from "../../components/Icon";
 import { Popover } from "../../components/Popover";
 import { Model } from "./model";
-import { SearchList } from "./pickers";
-import { timeColumn, TimeScope } from "./scope";
+import { FieldSelect, SearchList } from "./pickers";
+import { timeField, TimeScope } from "./scope";
 import { ExploreState } from "./state";
-import { add, customRange, parseTime, periodLabel, PRESETS, timeText } from "./time";
+import { add, Comparison, customRange, parseTime, periodLabel, PRESETS, timeText } from "./time";
 
 interface Props {
   time: TimeScope;
+  state: ExploreState;
   update: (change: Partial<ExploreState>) => void;
 }
 
+const COMPARISONS: Comparison[] = ["previous", "year", "off"];
 const rangeTitle = (range: string) => (range === "all" ? "All time" : (PRESETS.get(range)?.title ?? "Custom"));
 
 function zones(): string[] {
@@ -20,13 +22,9 @@ function zones(): string[] {
   return [...new Set(["UTC", Intl.DateTimeFormat().resolvedOptions().timeZone, ...all])];
 }
 
-function RangePicker({
-  time: { range, current, extent },
-  onPick,
-}: {
-  time: TimeScope;
-  onPick: (range: string) => void;
-}) {
+function RangePicker({ time, state, update, onPick }: Props & { onPick: (range: string) => void }) {
+  const { range, current, extent } = time;
+  const ends = [...new Set(["", "now", state.end ?? ""])];
   const [error, setError] = useState<string>();
   const presets = [...PRESETS].filter(([, { unit }]) => extent.hasClock || (unit !== "minute" && unit !== "hour"));
   const day = (wall: number) => timeText(wall).split(" ")[0];
@@ -58,21 +56,27 @@ function RangePicker({
         />
         <ErrorNote error={error} />
         <button className="primary">Apply</button>
-        <small className="muted">
-          Presets end with the newest row, on {day(extent.last)}. Drag across a chart to zoom in.
-        </small>
+        <Select
+          label="Presets end"
+          options={ends}
+          titles={["with the newest row", "now", `on ${state.end?.slice(0, 10)} or later`]}
+          value={state.end ?? ""}
+          onChange={(end) => update({ end: end || undefined })}
+        />
+        <small className="muted">Drag across a chart to zoom in.</small>
       </Form>
     </div>
   );
 }
 
-export function TimeControls({ time, update, compares }: Props & { compares: boolean }) {
+export function TimeControls(props: Props) {
+  const { time, state, update } = props;
   const { range, current, previous, zone, extent } = time;
   const button = (
     <>
       <Icon name="calendar" />
       <strong>{rangeTitle(range)}</strong>
-      <span className="muted">{periodLabel(current)}</span>
+      <span className="muted secondary">{periodLabel(current)}</span>
       <Icon name="down" />
     </>
   );
@@ -81,7 +85,7 @@ export function TimeControls({ time, update, compares }: Props & { compares: boo
       <Popover label="Time range" button={button}>
         {(close) => (
           <RangePicker
-            time={time}
+            {...props}
             onPick={(picked) => {
               update({ range: picked, grain: undefined });
               close();
@@ -92,6 +96,7 @@ export function TimeControls({ time, update, compares }: Props & { compares: boo
       {extent.hasClock && (
         <Popover
           label="Time zone"
+          className="secondary"
           button={
             <>
               <Icon name="globe" />
@@ -120,24 +125,32 @@ export function TimeControls({ time, update, compares }: Props & { compares: boo
         </Popover>
       )}
       {range !== "all" && (
-        <label className="row switch">
-          <input type="checkbox" role="switch" checked={compares} onChange={() => update({ compares: !compares })} />
-          Compare<span className="muted">with {previous ? periodLabel(previous) : "the previous period"}</span>
-        </label>
+        <span className="secondary" title={previous && periodLabel(previous)}>
+          <Select
+            label="Compare with"
+            options={COMPARISONS}
+            titles={["previous period", "last year", "nothing"]}
+            value={state.comparison}
+            onChange={(picked) => update({ comparison: picked as Comparison })}
+          />
+        </span>
       )}
     </>
   );
 }
 
-export function TimeColumn({ state, model, update }: { state: ExploreState; model: Model; update: Props["update"] }) {
-  if (!model.times.length) return null;
+export function TimeColumn({ state, model, update }: Omit<Props, "time"> & { model: Model }) {
+  const fields = model.fields.filter(({ time, isHidden }) => time && !isHidden);
+  if (!fields.length) return null;
   return (
-    <Select
-      label="Time column"
-      none="None"
-      options={model.times.map(({ name }) => name)}
-      value={timeColumn(state, model)?.name ?? ""}
-      onChange={(time) => update({ time, range: undefined, grain: undefined })}
-    />
+    <span className="secondary">
+      <FieldSelect
+        label="Time column"
+        none="None"
+        fields={fields}
+        value={timeField(state, model)}
+        onChange={(time = "") => update({ time, range: undefined, end: undefined, grain: undefined })}
+      />
+    </span>
   );
 }

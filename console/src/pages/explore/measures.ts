@@ -1,7 +1,23 @@
-import { Column } from "../../lib/api";
-import { kindOf } from "../../lib/columns";
-import { identifier } from "../../lib/sql";
-import { Aggregate, AGGREGATES, Measure } from "./state";
+// A measure's name in a page's state, bound to fields and to its SQL.
+import { amount, formatted } from "../../lib/format";
+import { Field, isGroupable, isNumber, numberSQL, Reference } from "./fields";
+import { ParsedModel } from "./modelFile";
+import { Aggregate, AGGREGATES, factorsOf, Measure, measureKey } from "./state";
+
+export interface BoundMeasure {
+  name: Measure;
+  key: string;
+  title: string;
+  format?: string;
+  fields: Field[];
+  sql: (reference: Reference) => string;
+  /** The parts add up to the whole, so a share of the total means something. */
+  isAdditive: boolean;
+  /** Rollups hold these, so they share one statement. Each other measure has its own, and delays no other tile. */
+  isSimple: boolean;
+  /** Its value where there are no rows. */
+  empty: 0 | null;
+}
 
 const percentile = (fraction: number) => (column: string) =>
   `percentile_cont(${fraction}) WITHIN GROUP (ORDER BY ${column})`;
@@ -19,20 +35,83 @@ const DEFINITIONS: Record<Aggregate, { title: string; sql: (column: string) => s
   p99: { title: "p99", sql: percentile(0.99) },
 };
 
-export const measureTitle = ({ aggregate, column }: Measure) => `${DEFINITIONS[aggregate].title} ${column}`.trim();
-export const measureSQL = ({ aggregate, column }: Measure) => DEFINITIONS[aggregate].sql(identifier(column));
-
-/** The parts add up to the whole, so a share of the total means something. */
-export const isAdditive = ({ aggregate }: Measure) => aggregate === "count" || aggregate === "sum";
-
-/** Its value where there are no rows. */
-export const emptyValue = (measure: Measure) => (isAdditive(measure) || measure.aggregate === "unique" ? 0 : null);
-
-/** Rollups hold these, so they share one statement. Each other measure has its own, and delays no other tile. */
-export const isSimple = ({ aggregate }: Measure) => ["count", "sum", "avg", "min", "max"].includes(aggregate);
-
-export function measuresOf(column: Column): Measure[] {
-  const kind = kindOf(column);
-  const aggregates = kind === "number" ? AGGREGATES.slice(1) : kind === "other" ? [] : ["unique" as const];
-  return aggregates.map((aggregate) => ({ aggregate, column: column.name }));
+/** "Total Discharges" needs no second "Total". */
+export function measureTitle({ aggregate, column }: Measure, label = column): string {
+  if (aggregate === "model") return label;
+  if (aggregate === "product") return `Total ${factorsOf(column).join(" × ")}`;
+  const { title } = DEFINITIONS[aggregate];
+  return new RegExp(`^${title}[ _]`, "i").test(label) ? label : `${title} ${label}`.trim();
 }
+
+/** A related table's number repeats in every row that refers to it, so its sum is not offered. */
+export function measuresOf(field: Field): Measure[] {
+  const numeric = AGGREGATES.slice(1).filter((aggregate) => aggregate !== "sum" || !field.join);
+  const aggregates = isNumber(field) ? numeric : isGroupable(field) ? ["unique" as const] : [];
+  return aggregates.map((aggregate) => ({ aggregate, column: field.name }));
+}
+
+type FindField = (name: string) => Field | undefined;
+type Binding = Omit<BoundMeasure, "name" | "key" | "empty"> & { isCount?: boolean };
+
+function bindExpression(name: string, find: FindField, { model, expressions }: ParsedModel): Binding | undefined {
+  const measure = model.measures?.find((one) => one.name === name);
+  if (!measure) return undefined;
+  const parts = expressions[name].parts.map((part) => (typeof part === "string" ? part : find(part.join("."))));
+  if (parts.includes(undefined)) return undefined;
+  const partSQL = (part: string | Field, reference: Reference) =>
+    typeof part === "string" ? part : part.isInDocument ? numberSQL(part, reference) : reference(part);
+  return {
+    title: measure.label ?? name,
+    format: measure.format,
+    fields: parts.filter((part): part is Field => typeof part === "object"),
+    sql: (reference) => parts.map((part) => partSQL(part!, reference)).join(""),
+    isAdditive: expressions[name].is_additive,
+    isSimple: false,
+    isCount: /^\s*count\([^()]*\)\s*$/i.test(measure.sql),
+  };
+}
+
+function bindProduct(column: string, find: FindField): Binding | undefined {
+  const fields = factorsOf(column).flatMap((name) => find(name) ?? []);
+  if (fields.length !== 2 || !fields.every(isNumber)) return undefined;
+  return {
+    title: `Total ${fields.map(({ label }) => label).join(" × ")}`,
+    format: fields[0].format,
+    fields,
+    sql: (reference) => `sum(${fields.map((field) => numberSQL(field, reference)).join(" * ")})`,
+    isAdditive: true,
+    isSimple: true,
+  };
+}
+
+function bindAggregate(aggregate: Aggregate, column: string, find: FindField): Binding | undefined {
+  const { title, sql } = DEFINITIONS[aggregate];
+  if (aggregate === "count") return { title, fields: [], sql: () => sql(""), isAdditive: true, isSimple: true };
+  const field = find(column);
+  if (!field || !measuresOf(field).some((one) => one.aggregate === aggregate)) return undefined;
+  return {
+    title: measureTitle({ aggregate, column }, field.label),
+    format: aggregate === "unique" ? undefined : field.format,
+    fields: [field],
+    sql: (reference) => sql(aggregate === "unique" ? reference(field) : numberSQL(field, reference)),
+    isAdditive: aggregate === "sum",
+    isCount: aggregate === "unique",
+    isSimple: ["sum", "avg", "min", "max"].includes(aggregate),
+  };
+}
+
+/** Undefined where it needs a field that this user does not have. */
+export function bindMeasure(name: Measure, find: FindField, file: ParsedModel): BoundMeasure | undefined {
+  const { aggregate, column } = name;
+  const binding =
+    aggregate === "model"
+      ? bindExpression(column, find, file)
+      : aggregate === "product"
+        ? bindProduct(column, find)
+        : bindAggregate(aggregate, column, find);
+  const empty = binding?.isAdditive || binding?.isCount ? 0 : null;
+  return binding && { ...binding, name, key: measureKey(name), empty };
+}
+
+export const measureText = ({ format }: BoundMeasure, value: number | null | undefined, compactFrom?: number) =>
+  format && value != null ? formatted(value, format, compactFrom) : amount(value, compactFrom);

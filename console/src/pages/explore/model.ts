@@ -1,124 +1,32 @@
-// What a relation's page shows when nobody has chosen: measures, dimensions and the time column, from the columns'
-// names, types and the statistics of a sample.
+// All that a page knows of its relation before it shows anything: fields, joins, the owner's model, and defaults.
 import { Column, query, select } from "../../lib/api";
-import { isInteger, kindOf, readableColumns, RelationName, relationSQL, relationTitle } from "../../lib/columns";
-import { identifier } from "../../lib/sql";
-import { Aggregate, Measure } from "./state";
-import { Grain, parseTime, resolutionOf } from "./time";
+import { readableColumns, RelationName, relationTitle } from "../../lib/columns";
+import { attempt } from "../../lib/hooks";
+import { classify } from "./classify";
+import { chooseDimensions, chooseMeasures, chooseTime } from "./defaults";
+import { columnField, documentFields, Field, isDocument, isGroupable, Join, structFields } from "./fields";
+import { columnSettings, ParsedModel, readModel } from "./modelFile";
+import { findTable, followKeys, loadTables, Related, withSavedJoins } from "./related";
+import { makeSample } from "./sample";
+import { Measure, ROWS } from "./state";
+import { documentsSQL, sampleSQL, scannedRowsSQL, Source } from "./statements";
+import { QUERY_OPTIONS } from "./useTile";
 
-const SAMPLE_ROWS = 20_000;
-const SAMPLED_COLUMNS_MAX = 80;
-const SAMPLED_TIMES_MAX = 3;
-const DEFAULT_MEASURES = 5;
-const DEFAULT_DIMENSIONS = 6;
+/** Of the relation itself, and again of all related ones. */
+const SAMPLED_FIELDS_MAX = 80;
+const DOCUMENT_COLUMNS_MAX = 4;
+const MODEL_MEASURES_SHOWN = 5;
 
-export interface Model {
-  columns: Column[];
-  /** The best first. */
-  times: Column[];
-  /** Of the first time columns, by name. */
-  resolutions: Map<string, Grain>;
+export interface Model extends Source {
+  fields: Field[];
+  file: ParsedModel;
+  time?: Field;
   measures: Measure[];
   dimensions: string[];
   /** Too few rows for a time range to be of use. */
   isSmall: boolean;
-}
-
-interface Sampled extends Column {
-  filled: number;
-  distinct: number;
-}
-
-/** `userID` and `User Id` give "user id". */
-const words = ({ name }: Column) =>
-  name
-    .replace(/([a-z])([A-Z])/g, "$1 $2")
-    .toLowerCase()
-    .replace(/[\W_]+/g, " ")
-    .trim();
-const isIdentifier = (column: Column) => /(\b(id|uuid|guid|no|nr|number|account|sku)|key)$/.test(words(column));
-const isCode = (column: Column) =>
-  /\b(code|zip|postcode|phone|year|quarter|month|week|weekday|day|hour|status|type|version|class)$/.test(words(column));
-const isCoordinate = (column: Column) => /\b(lat|lon|lng|latitude|longitude)\b/.test(words(column));
-const isLatency = (column: Column) => /\b(latency|duration|elapsed|delay|ms|millis|seconds)\b/.test(words(column));
-const LEVEL = new RegExp(
-  "\\b(price|rate|ratio|per|pct|percent|percentage|score|rating|age|avg|mean|median|min|max|discount|" +
-    "temp|temperature|speed|wind|pressure|humidity)\\b",
-);
-const isLevel = (column: Column) =>
-  isLatency(column) || (!/\btotal/.test(words(column)) && LEVEL.test(words(column)));
-const isAmount = (column: Column) => /revenue|sales|amount|total|profit|cost|quantity|qty/.test(words(column));
-
-/** A whole number with a handful of values, such as stars or cylinders. */
-const isClass = (column: Sampled) =>
-  isInteger(column) && !isCode(column) && !isAmount(column) && column.distinct <= Math.min(10, column.filled / 10);
-
-const best = <T>(items: T[], score: (item: T) => number) => [...items].sort((a, b) => score(b) - score(a));
-
-function chooseMeasures(columns: Sampled[]): Measure[] {
-  const of =
-    (aggregate: Aggregate) =>
-    ({ name }: Column): Measure => ({ aggregate, column: name });
-  const numbers = columns.filter(
-    (column) =>
-      kindOf(column) === "number" &&
-      column.filled > 0 &&
-      !isIdentifier(column) &&
-      !isCode(column) &&
-      !isCoordinate(column),
-  );
-  const repeated = columns.filter(
-    (column) => isIdentifier(column) && column.distinct > 25 && column.distinct < 0.95 * column.filled,
-  );
-  const unique = best(repeated, (column) => Number(/user|cust|visitor/.test(words(column))))
-    .slice(0, 1)
-    .map(of("unique"));
-  const percentile = numbers.filter(isLatency).slice(0, 1).map(of("p95"));
-  const plain = best(numbers, (column) => Number(isAmount(column)))
-    .map((column) => of(isLevel(column) ? "avg" : "sum")(column))
-    .slice(0, DEFAULT_MEASURES - 1 - unique.length - percentile.length);
-  return [{ aggregate: "count", column: "" }, ...plain, ...unique, ...percentile];
-}
-
-/** Columns whose values repeat: few values before many, names before codes. */
-function chooseDimensions(columns: Sampled[], rows: number): string[] {
-  const candidates = columns.filter(
-    (column) =>
-      column.filled > 0 &&
-      (kindOf(column) === "category" ||
-        (isInteger(column) && (isCode(column) || isIdentifier(column) || isClass(column)))),
-  );
-  const repeats = ({ distinct, filled }: Sampled) => distinct <= filled / 2;
-  const score = (column: Sampled) =>
-    (column.distinct > 1 ? 4 : 0) +
-    (column.distinct <= 100 ? 1 : 0) +
-    (isIdentifier(column) || isClass(column) ? 0 : 2);
-  const useful = candidates.filter((column) => repeats(column) || (rows <= 200 && !isIdentifier(column)));
-  return best(useful.length ? useful : candidates, score)
-    .slice(0, DEFAULT_DIMENSIONS)
-    .map(({ name }) => name);
-}
-
-async function sample(relation: RelationName, columns: Column[], signal: AbortSignal) {
-  const names = columns.map(({ name }) => identifier(name));
-  const counts = ["count(*)", ...names.flatMap((name) => [`count(${name})`, `count(DISTINCT ${name})`])];
-  const rows = `SELECT ${names.join(", ") || "1"} FROM ${relationSQL(relation)} LIMIT ${SAMPLE_ROWS}`;
-  const answer = await query(`SELECT ${counts.join(", ")} FROM (${rows}) AS "sample"`, {}, signal);
-  const [total, ...values] = answer.rows[0] as number[];
-  const sampled = columns.map((column, index) => ({
-    ...column,
-    filled: values[2 * index],
-    distinct: values[2 * index + 1],
-  }));
-  return { total, sampled };
-}
-
-async function resolution(relation: RelationName, { name }: Column, signal: AbortSignal): Promise<[string, Grain]> {
-  const column = identifier(name);
-  const rows = `SELECT ${column} FROM ${relationSQL(relation)} LIMIT ${SAMPLE_ROWS}`;
-  const sql = `SELECT DISTINCT ${column} FROM (${rows}) AS "sample" ORDER BY 1 DESC LIMIT 50`;
-  const answer = await query(sql, {}, signal);
-  return [name, resolutionOf(answer.rows.map(([text]) => parseTime(text)).filter(Number.isFinite))];
+  /** This user sees no rows, so nothing is known of the values. */
+  isEmpty: boolean;
 }
 
 export interface DatasetStatus {
@@ -132,25 +40,101 @@ export async function datasetStatus(relation: RelationName, tenant: string): Pro
   return (await select<DatasetStatus>(sql, tenant, relationTitle(relation)))[0];
 }
 
-export async function loadModel(relation: RelationName, tenant: string, signal: AbortSignal): Promise<Model> {
-  const [columns, dataset] = await Promise.all([readableColumns(relation, signal), datasetStatus(relation, tenant)]);
-  const simple = columns.filter((column) => kindOf(column) !== "other").slice(0, SAMPLED_COLUMNS_MAX);
-  const { total, sampled } = await sample(relation, simple, signal);
-  const filled = ({ name }: Column) => (sampled.find((column) => column.name === name)?.filled ?? 0) / (total || 1);
-  const times = best(
-    columns.filter((column) => kindOf(column) === "time"),
-    (column) =>
-      (column.name === dataset?.time_column ? 4 : 0) +
-      filled(column) -
-      (/birth|updated|modified/.test(words(column)) ? 0.5 : 0),
+async function loadFields(relation: RelationName, columns: Column[], related: Related[], signal: AbortSignal) {
+  const own = columns.map((column) => columnField(column));
+  const inDocuments = own
+    .filter(isDocument)
+    .slice(0, DOCUMENT_COLUMNS_MAX)
+    .map(async (field) => {
+      const { rows } = await query(documentsSQL(relation, field.column), {}, signal);
+      const documents = rows.map(([text]) => attempt(() => JSON.parse(String(text))).value);
+      return documentFields(field, documents);
+    });
+  const all = [
+    ...own,
+    ...own.flatMap(structFields),
+    ...(await Promise.all(inDocuments)).flat(),
+    ...related.flatMap(({ join, columns }) =>
+      columns.filter(({ name }) => !join.referenced.includes(name)).map((column) => columnField(column, join)),
+    ),
+  ];
+  const [names, labels] = [new Set<string>(), new Set<string>()];
+  return all.flatMap((field) => {
+    if (names.has(field.name)) return [];
+    const label = labels.has(field.label) ? field.name : field.label;
+    names.add(field.name);
+    labels.add(label);
+    return [{ ...field, label }];
+  });
+}
+
+async function loadSamples(source: Source, fields: Field[], signal: AbortSignal) {
+  const groupable = fields.filter(isGroupable);
+  const sampled = [false, true].flatMap((isRelated) =>
+    groupable.filter(({ join }) => !!join === isRelated).slice(0, SAMPLED_FIELDS_MAX),
   );
-  const resolutions = times.slice(0, SAMPLED_TIMES_MAX).map((column) => resolution(relation, column, signal));
+  const scanned = Number((await query(scannedRowsSQL(source.relation), {}, signal)).rows[0][0]);
+  const { rows } = await query(sampleSQL(source, sampled, scanned), QUERY_OPTIONS, signal);
   return {
-    columns,
-    times,
-    resolutions: new Map(await Promise.all(resolutions)),
-    measures: chooseMeasures(sampled),
-    dimensions: chooseDimensions(sampled, total),
-    isSmall: total < 1_000,
+    scanned,
+    samples: sampled.map((field, index) =>
+      makeSample(
+        field,
+        rows.map((row) => row[index + 1]),
+      ),
+    ),
   };
+}
+
+/** An embedded page may not read the catalog: it is given its model, and follows only the joins that it names. */
+export type ModelOrigin = { tenant: string } | { file: ParsedModel };
+
+async function readCatalog(relation: RelationName, origin: ModelOrigin, signal: AbortSignal) {
+  if ("file" in origin) return { file: origin.file, tables: [], dataset: undefined };
+  const [file, tables, dataset] = await Promise.all([
+    readModel(relation, signal),
+    loadTables(relation.schema, signal),
+    datasetStatus(relation, origin.tenant),
+  ]);
+  return { file, tables, dataset };
+}
+
+export async function loadModel(relation: RelationName, saved: Join[], origin: ModelOrigin, signal: AbortSignal) {
+  const [columns, { file, tables, dataset }] = await Promise.all([
+    readableColumns(relation, signal),
+    readCatalog(relation, origin, signal),
+  ]);
+  const table = findTable(tables, relation);
+  const found = table ? await followKeys(table, columns, tables, signal) : [];
+  const related = await withSavedJoins(found, saved, columns, signal);
+  const joins = related.map(({ join }) => join);
+  const plain = await loadFields(relation, columns, related, signal);
+  const { scanned, samples } = await loadSamples({ relation, joins }, plain, signal);
+
+  const joined = new Set(
+    joins.flatMap(({ parent, columns }) => columns.map((name) => (parent && `${parent}.`) + name)),
+  );
+  const keys = new Set([...joined, ...(table?.uniqueKeys.flat() ?? [])]);
+  const classified = classify(samples, scanned, keys, Date.now());
+  const fields = plain.map((field): Field => {
+    const { label = field.label, format, hidden } = columnSettings(file.model, field.name);
+    const known = classified.find((one) => one.field.name === field.name)?.field ?? field;
+    return { ...known, label, format, isHidden: hidden };
+  });
+  const shown = classified.filter(({ field }) => !columnSettings(file.model, field.name).hidden);
+  const dimensions = chooseDimensions(shown, joined);
+  const named = (file.model.measures ?? []).map(({ name }): Measure => ({ aggregate: "model", column: name }));
+  const timeNamed = (name?: string) => fields.find((field) => field.time && field.name === name);
+  const model: Model = {
+    relation,
+    joins,
+    fields,
+    file,
+    time: timeNamed(file.model.time) ?? timeNamed(chooseTime(shown, dataset?.time_column)?.name),
+    measures: named.length ? [...named.slice(0, MODEL_MEASURES_SHOWN), ROWS] : chooseMeasures(shown, dimensions),
+    dimensions: dimensions.map(({ field }) => field.name),
+    isSmall: scanned < 1_000,
+    isEmpty: !scanned,
+  };
+  return model;
 }

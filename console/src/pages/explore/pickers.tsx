@@ -1,12 +1,12 @@
 import { ReactNode, useState } from "react";
-import { Note } from "../../components/basics";
+import { Note, Select } from "../../components/basics";
 import { Icon } from "../../components/Icon";
 import { Popover } from "../../components/Popover";
-import { kindOf } from "../../lib/columns";
 import { plural } from "../../lib/format";
+import { Field, isGroupable } from "./fields";
 import { measuresOf, measureTitle } from "./measures";
 import { Scope } from "./scope";
-import { DIMENSIONS_MAX, ExploreState, Measure, measureKey, MEASURES_MAX } from "./state";
+import { DIMENSIONS_MAX, ExploreState, Measure, measureKey, MEASURES_MAX, ROWS } from "./state";
 
 const SHOWN_MAX = 200;
 
@@ -72,8 +72,23 @@ interface Props {
   update: (change: Partial<ExploreState>) => void;
 }
 
-export function MeasurePicker({ scope: { columns, measures }, update }: Props) {
-  const all = (): Measure[] => [{ aggregate: "count", column: "" }, ...columns.flatMap(measuresOf)];
+interface Titled {
+  name: Measure;
+  title: string;
+}
+const titled = (name: Measure, label?: string): Titled => ({ name, title: measureTitle(name, label) });
+
+export function MeasurePicker({ scope: { fields, measures, model }, update }: Props) {
+  const all = (): Titled[] => [
+    ...(model.file.model.measures ?? []).map(
+      ({ name, label }): Titled => ({
+        name: { aggregate: "model", column: name },
+        title: label ?? name,
+      }),
+    ),
+    ...[ROWS, ...model.measures.filter(({ aggregate }) => aggregate === "product")].map((name) => titled(name)),
+    ...fields.flatMap((field) => measuresOf(field).map((name) => titled(name, field.label))),
+  ];
   return (
     <Popover
       label="Measures"
@@ -91,17 +106,16 @@ export function MeasurePicker({ scope: { columns, measures }, update }: Props) {
           all={all()}
           chosen={measures}
           limits={[1, MEASURES_MAX]}
-          id={measureKey}
-          text={measureTitle}
-          onChange={(chosen) => update({ measures: chosen })}
+          id={({ name }) => measureKey(name)}
+          text={({ title }) => title}
+          onChange={(chosen) => update({ measures: chosen.map(({ name }) => name) })}
         />
       )}
     </Popover>
   );
 }
 
-export function DimensionPicker({ scope: { columns, dimensions }, update }: Props) {
-  const all = columns.filter((column) => kindOf(column) !== "other").map(({ name }) => name);
+export function DimensionPicker({ scope: { fields, dimensions }, update }: Props) {
   return (
     <Popover
       label="Dimensions"
@@ -116,14 +130,48 @@ export function DimensionPicker({ scope: { columns, dimensions }, update }: Prop
       {() => (
         <Checklist
           label="Search columns"
-          all={all}
+          all={fields.filter(isGroupable)}
           chosen={dimensions}
           limits={[0, DIMENSIONS_MAX]}
-          id={String}
-          text={String}
-          onChange={(chosen) => update({ dimensions: chosen })}
+          id={({ name }) => name}
+          text={({ label }) => label}
+          onChange={(chosen) => update({ dimensions: chosen.map(({ name }) => name) })}
         />
       )}
     </Popover>
+  );
+}
+
+export function RankSelect({ label, scope: { measures, rank }, update }: Props & { label: string }) {
+  return (
+    <Select
+      label={label}
+      options={measures.map(({ key }) => key)}
+      titles={measures.map(({ title }) => title)}
+      value={rank.key}
+      onChange={(key) => update({ rank: key })}
+    />
+  );
+}
+
+interface FieldSelectProps {
+  label: string;
+  fields: Field[];
+  value?: Field;
+  none?: string;
+  onChange: (name?: string) => void;
+}
+
+export function FieldSelect({ label, fields, value, none, onChange }: FieldSelectProps) {
+  const all = value && !fields.some(({ name }) => name === value.name) ? [value, ...fields] : fields;
+  return (
+    <Select
+      label={label}
+      none={none ?? (value ? undefined : "Choose")}
+      options={all.map(({ name }) => name)}
+      titles={all.map((field) => field.label)}
+      value={value?.name ?? ""}
+      onChange={(name) => onChange(name || undefined)}
+    />
   );
 }

@@ -1,76 +1,97 @@
-// The values of a dimension in the order of the page's ranking measure.
+// The values of a dimension in the order of the page's ranking measure, or of its change.
 import { cellText } from "../../lib/format";
-import { emptyValue, isAdditive, isSimple } from "./measures";
+import { Field } from "./fields";
+import { BoundMeasure } from "./measures";
 import { Scope } from "./scope";
-import { Measure, Value } from "./state";
-import { containsSQL, topSQL, totalSQL, withoutFilter, withValues } from "./statements";
+import { Value } from "./state";
+import { moversSQL, topSQL, totalSQL, withoutValues, withText, withValues } from "./statements";
+import { Period } from "./time";
 import { Run, toNumber, useTile } from "./useTile";
 
 export interface Entry {
   value: Value;
   /** One for each measure that was asked for. */
   numbers: (number | null)[];
-  /** These three are of the ranking measure. `bar` is relative to the largest. */
+  /** The rest are of the ranking measure. The change is from `previous` to `compared`. */
+  compared: number | null;
   previous?: number | null;
   share?: number;
+  /** Relative to the largest. */
   bar: number;
 }
 
 interface Request {
-  dimension: string;
-  measures: Measure[];
+  dimension: Field;
+  measures: BoundMeasure[];
   limit: number;
   search?: string;
 }
 
-const valueOf = ([value]: unknown[]): Value => (value == null ? null : cellText(value));
+export const toValue = (cell: unknown): Value => (cell == null ? null : cellText(cell));
+const valueOf = ([cell]: unknown[]) => toValue(cell);
+const numbersOf = (rows: unknown[][]) => new Map(rows.map((row) => [valueOf(row), row.slice(1).map(toNumber)]));
+
+/** The measures that share a statement with this one. */
+export const groupOf = ({ measures }: Scope, measure: BoundMeasure) =>
+  measure.isSimple ? measures.filter(({ isSimple }) => isSimple) : [measure];
 
 async function loadRanking(run: Run, page: Scope, { dimension, measures, limit, search }: Request) {
-  const { rank, time } = page;
-  const scope = withoutFilter(page, dimension);
+  const { rank, time, sortsByChange } = page;
+  const scope = withoutValues(page, dimension);
+  const found = withText(scope, dimension, search);
   const place = measures.indexOf(rank);
-  const where = search ? [containsSQL(dimension, search)] : [];
-  // The same statement as the measure tiles', unless this dimension has a filter.
-  const simple = scope.measures.filter(isSimple);
+  // The same statement as the measure tile's, unless this dimension has a filter.
+  const group = groupOf(scope, rank);
   const [top, totals] = await Promise.all([
-    run(topSQL({ scope, where }, dimension, measures, limit + 1, place)),
-    isAdditive(rank) ? run(totalSQL({ scope }, simple)) : undefined,
+    run(
+      sortsByChange
+        ? moversSQL(found, dimension, limit + 1)
+        : topSQL({ scope: found }, dimension, measures, limit + 1, place),
+    ),
+    rank.isAdditive ? run(totalSQL({ scope }, group)) : undefined,
   ]);
-  const rows = top.slice(0, limit);
-  const picked = search ? [] : (page.filters.find(({ column }) => column === dimension)?.values ?? []);
-  const missing = picked.filter((value) => !rows.some((row) => valueOf(row) === value));
-  const values = [...rows.map(valueOf), ...missing];
-  const [below, before] = await Promise.all([
-    missing.length
-      ? run(topSQL({ scope: withValues(scope, dimension, missing) }, dimension, measures, missing.length, place))
-      : [],
-    time?.previous && values.length
-      ? run(
-          topSQL(
-            { scope: withValues(scope, dimension, values), period: time.previous },
-            dimension,
-            [rank],
-            values.length,
-          ),
-        )
-      : undefined,
+  const listed = top.slice(0, limit).map(valueOf);
+  const picked = search ? [] : (page.filters.find(({ column }) => column === dimension.name)?.values ?? []);
+  const values = [...new Set([...listed, ...picked])];
+  const rows = sortsByChange ? [] : top.slice(0, limit);
+  const fetch = async (list: Value[], wanted: BoundMeasure[], period?: Period) =>
+    list.length
+      ? run(topSQL({ scope: withValues(scope, dimension, list), period }, dimension, wanted, list.length))
+      : [];
+  const [others, previous, compared] = await Promise.all([
+    fetch(values.slice(rows.length), measures),
+    time?.previous && fetch(values, [rank], time.previous).then(numbersOf),
+    time?.compared && fetch(values, [rank], time.compared).then(numbersOf),
   ]);
-  const numbersOf = (list: unknown[][]) => new Map(list.map((row) => [valueOf(row), row.slice(1).map(toNumber)]));
-  const [current, previous] = [numbersOf([...rows, ...below]), before && numbersOf(before)];
+  const current = numbersOf([...rows, ...others]);
   const ranked = [...current.values()].map((numbers) => numbers[place] ?? 0);
   const largest = Math.max(0, ...ranked.map(Math.abs));
-  const total = ranked.some((number) => number < 0) ? null : toNumber(totals?.[0][simple.indexOf(rank)]);
+  const total = ranked.some((number) => number < 0) ? null : toNumber(totals?.[0][group.indexOf(rank)]);
   const entries = values.map((value): Entry => {
-    const numbers = current.get(value) ?? measures.map(emptyValue);
+    const numbers = current.get(value) ?? measures.map(({ empty }) => empty);
     const own = numbers[place] ?? 0;
-    const share = total && total > 0 ? own / total : undefined;
-    return { value, numbers, previous: previous?.get(value)?.[0], share, bar: largest && Math.abs(own) / largest };
+    return {
+      value,
+      numbers,
+      compared: compared ? (compared.get(value)?.[0] ?? rank.empty) : numbers[place],
+      previous: previous && (previous.get(value)?.[0] ?? rank.empty),
+      share: total && total > 0 ? own / total : undefined,
+      bar: largest && Math.abs(own) / largest,
+    };
   });
   const hasShares = entries.some(({ share }) => share !== undefined);
-  return { entries, measures, place, hasMore: top.length > limit, hasShares, compares: !!time?.previous };
+  return { entries, measures, place, hasMore: top.length > limit, hasShares, compares: !!previous, sortsByChange };
 }
 
 export function useRanking(scope: Scope, request: Request) {
-  const keys = [totalSQL({ scope }, [scope.rank]), scope.time?.previous, request];
+  const { dimension, measures, limit, search } = request;
+  const { rank, time, sortsByChange } = scope;
+  const keys = [topSQL({ scope }, dimension, measures, limit), rank.key, time?.previous, sortsByChange, search];
   return useTile(scope, keys, (run) => loadRanking(run, scope, request));
 }
+
+export const SPLIT_VALUES = 5;
+
+/** The first values of a dimension among the rows that the page shows. */
+export const topValues = async (run: Run, scope: Scope, dimension: Field, limit: number) =>
+  (await run(topSQL({ scope }, dimension, [scope.rank], limit))).map(valueOf);

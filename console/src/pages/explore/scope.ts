@@ -1,111 +1,149 @@
-// A page's state with every default filled in and every name checked against the relation's columns.
-import { Column, query } from "../../lib/api";
-import { kindOf, RelationName, relationSQL } from "../../lib/columns";
-import { identifier } from "../../lib/sql";
-import { measuresOf, measureTitle } from "./measures";
+// A page's state with every default filled in and every name checked against the fields that the user may read.
+import { Bounds } from "./bounds";
+import { Field, isDocument, isGroupable, isNumber, nestedField, timeType } from "./fields";
+import { bindMeasure, BoundMeasure, measureTitle } from "./measures";
 import { Model } from "./model";
-import { ExploreState, Filter, Measure, measureKey } from "./state";
-import { defaultRange, Extent, Grain, grainsFor, parseTime, Period, resolveRange, toWall } from "./time";
+import { ExploreState, Filter, ROWS } from "./state";
+import { neededJoins, Source } from "./statements";
+import { defaultRange, Extent, Grain, grainsFor, parseTime, Periods, resolveRange, timeText, toWall } from "./time";
 
-export interface TimeScope {
-  column: Column;
+export interface TimeScope extends Periods {
+  field: Field;
   zone: string;
   range: string;
+  bounds: Bounds;
   extent: Extent;
-  current: Period;
-  previous?: Period;
   grain: Grain;
   grains: Grain[];
 }
 
-export interface Scope {
-  relation: RelationName;
-  columns: Column[];
+export interface BoundFilter extends Filter {
+  field: Field;
+}
+
+export interface Scope extends Source {
+  model: Model;
+  /** Those that the menus offer. */
+  fields: Field[];
   /** Undefined where there is no time column, or no row with a time. */
   time?: TimeScope;
-  measures: Measure[];
-  rank: Measure;
-  dimensions: string[];
-  filters: Filter[];
-  isLive: boolean;
+  measures: BoundMeasure[];
+  rank: BoundMeasure;
+  sortsByChange: boolean;
+  dimensions: Field[];
+  split?: Field;
+  pivot: [rows?: Field, columns?: Field];
+  filters: BoundFilter[];
+  /** On a live page, changes whenever all tiles are to reload. */
+  tick?: number;
   /** What the state names, and this user cannot have. */
   omitted: string[];
 }
 
-/** The instants of the first and the last row. */
-export interface Bounds {
-  column: string;
-  first: number;
-  last: number;
+/** Unquoted names in a model are in lower case. A document's key may be too rare in this user's rows to be listed. */
+export function findField({ fields }: Model, name: string): Field | undefined {
+  const listed = fields.find((one) => one.name === name) ?? fields.find((one) => one.name.toLowerCase() === name);
+  const document = fields.find((one) => isDocument(one) && name.startsWith(`${one.name}.`));
+  const path = document ? name.slice(document.name.length + 1).split(".") : [];
+  return listed ?? (document && path.reduce((outer, key) => nestedField(outer, key, "VARCHAR"), document));
 }
 
-export async function loadBounds(relation: RelationName, name: string, signal: AbortSignal): Promise<Bounds> {
-  const column = identifier(name);
-  const ask = async (where = "") => {
-    const { rows } = await query(
-      `SELECT min(${column}), max(${column}) FROM ${relationSQL(relation)}${where}`,
-      {},
-      signal,
-    );
-    return rows[0];
-  };
-  let row = await ask();
-  // 'infinity' and 9999-12-31 stand for "open-ended", and must not stretch the axis.
-  if (row[0] != null && !row.every((text) => parseTime(text) < Date.UTC(9000, 0))) {
-    row = await ask(` WHERE ${column} >= '0001-01-02' AND ${column} < '9000-01-01'`);
-  }
-  return { column: name, first: parseTime(row[0]), last: parseTime(row[1]) };
+export const timeField = (state: ExploreState, model: Model): Field | undefined =>
+  state.time === undefined ? model.time : model.fields.find(({ name, time }) => time && name === state.time);
+
+function resolveExtent(state: ExploreState, bounds: Bounds, hasClock: boolean, zone: string, now: number): Extent {
+  const [first, last] = [toWall(bounds.first, zone), toWall(bounds.last, zone)];
+  const extent = { first, last, hasClock, resolution: bounds.resolution, now: toWall(now, zone) };
+  if (state.end === undefined || state.range === "all") return extent;
+  if (state.end === "now") return { ...extent, last: extent.now, followsClock: true };
+  if (Number.isNaN(parseTime(state.end))) throw new Error(`The end "${state.end}" of the time range cannot be read.`);
+  return { ...extent, last: Math.max(last, toWall(parseTime(state.end), zone)) };
 }
 
-export const timeColumn = (state: ExploreState, model: Model): Column | undefined =>
-  state.time === undefined ? model.times[0] : model.times.find(({ name }) => name === state.time);
-
-function resolveTime(state: ExploreState, model: Model, bounds?: Bounds): TimeScope | undefined {
-  const column = timeColumn(state, model);
-  if (state.time && !column) throw new Error(`There is no time column "${state.time}" that you may read.`);
-  if (!column || !bounds || Number.isNaN(bounds.first)) return undefined;
-  const hasClock = column.type !== "DATE";
+function resolveTime(state: ExploreState, model: Model, bounds: Bounds | undefined, now: number) {
+  const field = timeField(state, model);
+  if (state.time && !field && !model.isEmpty)
+    throw new Error(`There is no time column "${state.time}" that you may read.`);
+  if (!field || !bounds || Number.isNaN(bounds.first + bounds.last)) return undefined;
+  const hasClock = timeType(field) !== "DATE";
   const zone = hasClock ? state.zone : "UTC";
-  const resolution = model.resolutions.get(column.name) ?? "minute";
-  const extent = { first: toWall(bounds.first, zone), last: toWall(bounds.last, zone), hasClock, resolution };
+  const extent = resolveExtent(state, bounds, hasClock, zone, now);
   const range = state.range ?? (model.isSmall ? "all" : defaultRange(extent));
-  const { current, previous } = resolveRange(range, extent);
-  const { allowed, best } = grainsFor(current, extent);
+  const periods = resolveRange(range, extent, state.comparison);
+  const { allowed, best } = grainsFor(periods.current, extent);
   const grain = allowed.find((one) => one === state.grain) ?? best;
-  return {
-    column,
-    zone,
-    range,
-    extent,
-    current,
-    previous: state.compares ? previous : undefined,
-    grain,
-    grains: allowed,
-  };
+  const time: TimeScope = { ...periods, field, zone, range, bounds, extent, grain, grains: allowed };
+  return time;
 }
 
 /** Throws where a filter or the time range cannot be applied: the numbers would be wrong without it. */
-export function resolveScope(state: ExploreState, model: Model, bounds?: Bounds): Scope {
-  const { columns } = model;
-  const isGroupable = (name: string) => columns.some((column) => column.name === name && kindOf(column) !== "other");
-  const unknown = state.filters.find(({ column }) => !isGroupable(column));
-  if (unknown) throw new Error(`This page filters by "${unknown.column}", which is not a column that you may read.`);
-  const known = new Set(["count", ...columns.flatMap(measuresOf).map(measureKey)]);
-  const isKnown = (measure: Measure) => known.has(measureKey(measure));
-  const chosen = state.measures?.filter(isKnown);
-  const measures = chosen?.length ? chosen : model.measures;
+export function resolveScope(state: ExploreState, model: Model, bounds: Bounds | undefined, now: number): Scope {
+  const groupable = (name?: string) => {
+    const field = name === undefined ? undefined : findField(model, name);
+    return field && isGroupable(field) ? field : undefined;
+  };
+  const filters = state.filters.map((filter) => {
+    const field = groupable(filter.column);
+    if (!field) throw new Error(`This page filters by "${filter.column}", which is not a column that you may read.`);
+    if (filter.range && !isNumber(field))
+      throw new Error(`This page filters by a range of "${filter.column}", a text.`);
+    return { ...filter, field };
+  });
+  const bind = (name: typeof ROWS) => bindMeasure(name, (column) => findField(model, column), model.file) ?? [];
+  const [names, dimensionNames] = [state.measures ?? model.measures, state.dimensions ?? model.dimensions];
+  const measures = [names, model.measures, [ROWS]].map((list) => list.flatMap(bind)).find((list) => list.length)!;
+  const dimensions = dimensionNames.flatMap((name) => groupable(name) ?? []);
+  const time = resolveTime(state, model, bounds, now);
+  const pivotRows = groupable(state.pivotRows) ?? dimensions[0];
+  const others = [state.split, state.pivotRows, state.pivotColumns].flatMap((name) => name ?? []);
   return {
-    relation: state.relation,
-    columns,
-    time: resolveTime(state, model, bounds),
+    relation: model.relation,
+    joins: model.joins,
+    model,
+    fields: model.fields.filter(({ isHidden }) => !isHidden),
+    time,
     measures,
-    rank: measures.find((measure) => measureKey(measure) === state.rank) ?? measures[0],
-    dimensions: state.dimensions?.filter(isGroupable) ?? model.dimensions,
-    filters: state.filters,
-    isLive: state.isLive,
+    rank: measures.find(({ key }) => key === state.rank) ?? measures[0],
+    sortsByChange: state.sortsByChange && !!time?.previous,
+    dimensions,
+    split: time && groupable(state.split),
+    pivot: [pivotRows, groupable(state.pivotColumns) ?? dimensions.find(({ name }) => name !== pivotRows?.name)],
+    filters,
+    tick: state.isLive ? now : undefined,
     omitted: [
-      ...(state.measures?.filter((measure) => !isKnown(measure)).map(measureTitle) ?? []),
-      ...(state.dimensions?.filter((name) => !isGroupable(name)) ?? []),
+      ...names.filter((name) => Array.isArray(bind(name))).map((name) => measureTitle(name)),
+      ...new Set([...dimensionNames, ...others].filter((name) => !groupable(name))),
     ],
+  };
+}
+
+const CURRENT_WITHIN_MS = 2 * 86_400_000;
+
+/**
+ * The defaults depend on the rows that a user sees, so a saved page names what it shows, its joins, and where its
+ * range ends: by the clock if the data is current, and otherwise no earlier than it does for its author.
+ */
+export function pinned(state: ExploreState, scope: Scope, now: number): ExploreState {
+  const { time, measures, dimensions, filters, split, pivot } = scope;
+  const [pivotRows, pivotColumns] = state.view === "Pivot" ? pivot : [];
+  const used = [
+    ...measures.flatMap(({ fields }) => fields),
+    ...dimensions,
+    ...filters.map(({ field }) => field),
+    ...[time?.field, split, pivotRows, pivotColumns].flatMap((field) => field ?? []),
+  ];
+  const isCurrent = time && Math.abs(now - time.bounds.last) < CURRENT_WITHIN_MS;
+  const isRelative = time && time.range !== "all" && !time.range.includes("/");
+  return {
+    ...state,
+    time: time?.field.name ?? state.time ?? (scope.model.time ? undefined : ""),
+    range: time?.range,
+    end: isRelative ? (state.end ?? (isCurrent ? "now" : timeText(time.bounds.last))) : undefined,
+    measures: measures.map(({ name }) => name),
+    dimensions: dimensions.map(({ name }) => name),
+    pivotRows: pivotRows?.name,
+    pivotColumns: pivotColumns?.name,
+    joins: neededJoins(scope.joins, new Set(used.map(({ join }) => join))),
+    title: undefined,
   };
 }

@@ -1,13 +1,18 @@
-import { useState } from "react";
+import { createContext, useContext, useState } from "react";
 import { Dialog, Route, Timing } from "../../components/basics";
-import { duration, percent } from "../../lib/format";
+import { duration, signedPercent } from "../../lib/format";
 import { openInEditor } from "../../lib/hooks";
+import { BoundMeasure } from "./measures";
 import { Value } from "./state";
 import { Executed } from "./useTile";
+
+/** Whether the page is inside another site, whose visitors see no SQL, timings or links into the console. */
+export const EmbeddedContext = createContext(false);
 
 /** The time and route of a tile's slowest statement. A click shows all its statements. */
 export function Statements({ title, executed }: { title: string; executed?: Executed[] }) {
   const [isOpen, setOpen] = useState(false);
+  if (useContext(EmbeddedContext)) return null;
   if (!executed?.length) return <span className="statements" />;
   const { elapsed_ms, route } = executed
     .map(({ result }) => result.statistics)
@@ -41,17 +46,19 @@ export function Statements({ title, executed }: { title: string; executed?: Exec
   );
 }
 
-/** Neither direction is coloured as good: more latency is not good news. */
-export function Change({ value, previous }: { value: number | null; previous?: number | null }) {
+interface ChangeProps {
+  measure: BoundMeasure;
+  value: number | null;
+  previous?: number | null;
+}
+
+/** Neither direction is coloured as good: more latency is not good news. A percentage changes by points. */
+export function Change({ measure, value, previous }: ChangeProps) {
   if (value == null || !previous) return <span className="change muted">–</span>;
   const change = (value - previous) / Math.abs(previous);
-  const sign = change > 0 ? "+" : change < 0 ? "−" : "";
-  return (
-    <span className={change < 0 ? "change down" : "change"}>
-      {sign}
-      {percent(Math.abs(change))}
-    </span>
-  );
+  const text =
+    measure.format === "percent" ? signedPercent(value - previous).replace("%", "pp") : signedPercent(change);
+  return <span className={change < 0 ? "change down" : "change"}>{text}</span>;
 }
 
 /** Quotes show the spaces at a value's ends, without which two values would look the same. */

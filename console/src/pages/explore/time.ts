@@ -116,6 +116,9 @@ export interface Extent {
   hasClock: boolean;
   /** Of monthly figures, the month. */
   resolution: Grain;
+  now: number;
+  /** Whether `last` is the present, so that presets are the same for every viewer. */
+  followsClock?: boolean;
 }
 
 /** The coarsest grain that keeps these times apart. They are in descending order. */
@@ -127,38 +130,89 @@ export function resolutionOf(times: number[]): Grain {
 }
 
 /** The longest preset whose previous period has data too. */
-export function defaultRange({ first, last, resolution }: Extent): string {
+export function defaultRange(extent: Extent): string {
+  const { first, resolution } = extent;
   if (GRAINS[resolution] > GRAINS.month) return "all";
   const covers = (key: string) => {
-    const { amount, unit } = PRESETS.get(key)!;
-    return floor(first, unit) <= add(floor(last, unit), 1 - 2 * amount, unit);
+    const { previous } = resolveRange(key, extent, "previous");
+    return !!previous && !beginsWithin(previous, extent) && first < previous.end;
   };
   return ["12m", "90d", "30d", "14d", "7d"].find(covers) ?? "all";
 }
 
-export function resolveRange(range: string, extent: Extent): { current: Period; previous?: Period } {
+/** Whether a noticeable part of the period lies before the first row. */
+export const beginsWithin = ({ start, end }: Period, { first, resolution }: Extent) =>
+  floor(first, resolution) - start > 0.005 * (end - start);
+
+/** The end of the time that the newest row stands for: its minute, its day, or the month of a monthly figure. */
+export function coveredEnd({ last, hasClock, resolution }: Extent): number {
+  const unit = resolution === "week" || (!hasClock && GRAINS[resolution] < DAY) ? "day" : resolution;
+  return add(floor(last, unit), 1, unit);
+}
+
+/** Up to when all rows have arrived. Later ones are shown, but not compared. */
+function completeEnd(extent: Extent, isClockRange: boolean): number {
+  const { last, now, hasClock, resolution, followsClock } = extent;
+  // Data may be loaded only once a day, and a viewer's own newest row says nothing about that.
+  if (followsClock) return floor(now, isClockRange ? "minute" : MONTHS[resolution] ? resolution : "day");
+  const end = coveredEnd(extent);
+  if (hasClock && resolution === "minute") return end;
+  // A date has no zone, and ends up to 12 hours later than in UTC.
+  const isOpen = end > now - (hasClock ? 0 : 12 * HOUR);
+  return isOpen ? floor(last, MONTHS[resolution] || resolution === "hour" ? resolution : "day") : end;
+}
+
+export type Comparison = "previous" | "year" | "off";
+
+export interface Periods {
+  current: Period;
+  /** As long as the complete part of the current one. */
+  previous?: Period;
+  /** That part, where the current period has further rows. */
+  compared?: Period;
+}
+
+function currentPeriod(range: string, extent: Extent): Period {
   const finest = extent.hasClock ? "minute" : "day";
   const through = (unit: Grain) => add(floor(extent.last, unit), 1, unit);
-  if (range === "all") return { current: { start: floor(extent.first, finest), end: through(finest) } };
-  const withPrevious = (start: number, end: number, amount: number, unit: Grain) => ({
-    current: { start, end },
-    previous: { start: add(start, -amount, unit), end: add(end, -amount, unit) },
-  });
+  if (range === "all") return { start: floor(extent.first, finest), end: through(finest) };
   const preset = PRESETS.get(range);
-  if (preset?.isToDate) {
-    const start = floor(extent.last, preset.unit);
-    const end = add(floor(add(extent.last, -1, preset.unit), "day"), 1, "day");
-    return { current: { start, end: through("day") }, previous: { start: add(start, -1, preset.unit), end } };
-  }
+  if (preset?.isToDate) return { start: floor(extent.last, preset.unit), end: through("day") };
   const [start, end] = preset
     ? [add(through(preset.unit), -preset.amount, preset.unit), through(preset.unit)]
     : range.split("/").map(parseTime);
   if (!(start < end) || [start, end].some((wall) => wall !== floor(wall, finest))) {
     throw new Error(`The time range "${range}" does not fit this time column.`);
   }
-  const isWholeMonths = !preset?.unit.match(/minute|hour|day/) && [start, end].every((at) => at === floor(at, "month"));
-  if (isWholeMonths) return withPrevious(start, end, Math.round((end - start) / GRAINS.month), "month");
-  return withPrevious(start, end, (end - start) / MINUTE, "minute");
+  return { start, end };
+}
+
+/** How far back the comparison lies. Days go back by whole weeks, so that Mondays meet Mondays. */
+function offset({ start, end }: Period, preset: Preset | undefined, comparison: Comparison): [number, Grain] {
+  const isMonths = preset ? !!MONTHS[preset.unit] : [start, end].every((wall) => wall === floor(wall, "month"));
+  const roundUp = (length: number, step: number) => Math.ceil(length / step) * step;
+  if (isMonths) {
+    const months = preset?.isToDate ? MONTHS[preset.unit]! : Math.round((end - start) / GRAINS.month);
+    return [roundUp(months, comparison === "year" ? 12 : 1), "month"];
+  }
+  const step = comparison === "year" ? 364 * DAY : end - start > DAY ? GRAINS.week : MINUTE;
+  return [roundUp(end - start, step) / MINUTE, "minute"];
+}
+
+export function resolveRange(range: string, extent: Extent, comparison: Comparison): Periods {
+  const current = currentPeriod(range, extent);
+  if (range === "all" || comparison === "off") return { current };
+  const preset = PRESETS.get(range);
+  const complete = completeEnd(extent, preset?.unit === "minute" || preset?.unit === "hour");
+  const isMonthly = !!MONTHS[extent.resolution];
+  const end = isMonthly && preset?.isToDate ? complete : Math.min(current.end, complete);
+  if (end <= current.start) return { current };
+  const [amount, unit] = offset(current, preset, comparison);
+  // Through 28 February is compared with through 28 January, not with all of January.
+  const last = preset?.isToDate && !isMonthly ? 1 : 0;
+  const previous = { start: add(current.start, -amount, unit), end: add(end - last, -amount, unit) + last };
+  const hasLaterRows = end < current.end && end <= extent.last;
+  return { current, previous, compared: hasLaterRows ? { start: current.start, end } : undefined };
 }
 
 /** The grains that give a readable chart of the period, and the best of them. */
@@ -184,13 +238,14 @@ const DATE = { month: "short", day: "numeric" } as const;
 const CLOCK = { hour: "2-digit", minute: "2-digit" } as const;
 const YEAR = { year: "numeric" } as const;
 
-/** Short for an axis, or in full. */
-export function bucketLabel(wall: number, grain: Grain, isFull = false): string {
+/** Short for an axis, with the year for a long axis, or in full. */
+export function bucketLabel(wall: number, grain: Grain, form: "short" | "year" | "full" = "short"): string {
+  const isFull = form === "full";
   if (grain === "year") return format(wall, YEAR);
   if (grain === "quarter") return `Q${new Date(wall).getUTCMonth() / 3 + 1} ${format(wall, YEAR)}`;
   if (grain === "month") return format(wall, { month: "short", ...YEAR });
   if (GRAINS[grain] < DAY) return format(wall, isFull ? { ...DATE, ...CLOCK } : wall % DAY ? CLOCK : DATE);
-  if (!isFull) return format(wall, DATE);
+  if (!isFull) return format(wall, form === "year" ? { ...DATE, ...YEAR } : DATE);
   return grain === "week"
     ? `Week of ${format(wall, { ...DATE, ...YEAR })}`
     : format(wall, { weekday: "short", ...DATE, ...YEAR });

@@ -1,6 +1,8 @@
 import { query, Result } from "../../lib/api";
+import { relationTitle } from "../../lib/columns";
 import { useLoad } from "../../lib/hooks";
 import { Scope } from "./scope";
+import { duplicateKeySQL, joinHead, Source } from "./statements";
 
 export const LIVE_MS = 5_000;
 
@@ -11,7 +13,7 @@ export interface Executed {
 export type Run = (sql: string) => Promise<unknown[][]>;
 
 // The statements name the page's zone themselves, and must not depend on the one that the user's role has set.
-const OPTIONS = { numbers: "text", settings: { timezone: "UTC" } } as const;
+export const QUERY_OPTIONS = { numbers: "text", settings: { timezone: "UTC" } } as const;
 
 const running = new Map<string, { result: Promise<Result>; controller: AbortController; readers: number }>();
 
@@ -19,7 +21,7 @@ const running = new Map<string, { result: Promise<Result>; controller: AbortCont
 function sharedQuery(sql: string, signal: AbortSignal): Promise<Result> {
   signal.throwIfAborted();
   const controller = new AbortController();
-  const entry = running.get(sql) ?? { result: query(sql, OPTIONS, controller.signal), controller, readers: 0 };
+  const entry = running.get(sql) ?? { result: query(sql, QUERY_OPTIONS, controller.signal), controller, readers: 0 };
   const forget = () => running.get(sql) === entry && running.delete(sql);
   const leave = () => --entry.readers === 0 && forget() && entry.controller.abort();
   running.set(sql, entry);
@@ -31,21 +33,50 @@ function sharedQuery(sql: string, signal: AbortSignal): Promise<Result> {
   });
 }
 
-/** Loads when `keys` change, and repeatedly on a live page. Keeps the statements that it ran, for the tile's footer. */
+/** A key that no constraint keeps unique may have got a duplicate since the page opened, which would multiply sums. */
+export async function checkJoins({ joins }: Source, sql: string, signal: AbortSignal) {
+  const unsure = joins.filter((join) => !join.isConstrained && sql.includes(joinHead(join)));
+  const checks = unsure.map(async ({ relation, referenced }) => {
+    if (!(await sharedQuery(duplicateKeySQL(relation, referenced), signal)).rows.length) return;
+    const error = new Error(`${relationTitle(relation)} has several rows with the same ${referenced.join(", ")}.`);
+    throw Object.assign(error, {
+      hint: "Joining it would count rows twice. Remove the duplicates, or its columns here.",
+    });
+  });
+  await Promise.all(checks);
+}
+
+export async function pageQuery(source: Source, sql: string, signal: AbortSignal): Promise<Result> {
+  return (await Promise.all([sharedQuery(sql, signal), checkJoins(source, sql, signal)]))[0];
+}
+
+const loading = new Set<Promise<unknown>>();
+
+/** When no tile that is loading now still is. */
+export const tilesSettled = () => Promise.allSettled([...loading]);
+
+/**
+ * Loads when `keys` change, and at each tick of a live page, whose tiles then show their answers together. Keeps the
+ * statements that it ran, for the tile's footer.
+ */
 export function useTile<T>(scope: Scope, keys: unknown[], load: (run: Run) => Promise<T>) {
-  return useLoad(
+  const key = JSON.stringify(keys);
+  const loaded = useLoad(
     async (signal) => {
       const started: Promise<Executed>[] = [];
-      const value = await load(async (sql) => {
-        const executed = sharedQuery(sql, signal).then((result) => ({ sql, result }));
+      const work = load(async (sql) => {
+        const executed = pageQuery(scope, sql, signal).then((result) => ({ sql, result }));
         started.push(executed);
         return (await executed).result.rows;
       });
-      return { value, executed: await Promise.all(started) };
+      loading.add(work);
+      const value = await work.finally(() => loading.delete(work));
+      if (scope.tick) await tilesSettled();
+      return { key, value, executed: await Promise.all(started) };
     },
-    [JSON.stringify(keys), scope.isLive],
-    scope.isLive ? LIVE_MS : undefined,
+    [key, scope.tick],
   );
+  return { ...loaded, isLoading: loaded.isLoading && loaded.data?.key !== key };
 }
 
 /** Null also for NaN and the infinities, which have no place on an axis. */

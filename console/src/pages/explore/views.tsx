@@ -2,17 +2,20 @@ import { CSSProperties, useState } from "react";
 import { Card, Empty, ErrorNote, Note, Select } from "../../components/basics";
 import { Grid } from "../../components/Grid";
 import { Icon } from "../../components/Icon";
-import { downloadCSV } from "../../lib/csv";
 import { count, plural } from "../../lib/format";
+import { useAction } from "../../lib/hooks";
+import { exportRows } from "./exports";
+import { Field } from "./fields";
 import { DimensionTable, Leaderboard } from "./Leaderboard";
-import { measureTitle } from "./measures";
+import { bindMeasure } from "./measures";
 import { MeasureTile } from "./MeasureTile";
-import { DimensionPicker, MeasurePicker } from "./pickers";
+import { DimensionPicker, FieldSelect, MeasurePicker, RankSelect } from "./pickers";
+import { SPLIT_VALUES, topValues } from "./ranking";
 import { Scope } from "./scope";
-import { ExploreState, measureKey } from "./state";
+import { ExploreState, ROWS } from "./state";
 import { rowsSQL, totalSQL } from "./statements";
-import { Statements } from "./tileParts";
-import { customRange } from "./time";
+import { Statements, ValueLabel } from "./tileParts";
+import { customRange, periodLabel } from "./time";
 import { useTile } from "./useTile";
 
 const ROWS_MAX = 1_000;
@@ -22,17 +25,41 @@ interface Props {
   update: (change: Partial<ExploreState>) => void;
 }
 
+function SplitLegend({ scope, split }: { scope: Scope; split: Field }) {
+  const keys = [totalSQL({ scope }, [scope.rank]), split.name];
+  const { data } = useTile(scope, keys, (run) => topValues(run, scope, split, SPLIT_VALUES));
+  return (
+    <div className="row wrap split-key" role="list" aria-label={`First values of ${split.label}`}>
+      {data?.value.map((value, index) => (
+        <small key={index} className={`row part-${index}`} role="listitem">
+          <i />
+          <ValueLabel value={value} />
+        </small>
+      ))}
+    </div>
+  );
+}
+
 function Measures({ scope, update }: Props) {
   const [hovered, setHovered] = useState<number>();
-  const { time, measures } = scope;
+  const { time, measures, split, dimensions } = scope;
   return (
     <div className="card measures">
       <header className="row filters">
         <MeasurePicker scope={scope} update={update} />
         {time && <Select label="by" options={time.grains} value={time.grain} onChange={(grain) => update({ grain })} />}
+        {time && dimensions.length > 0 && (
+          <FieldSelect
+            label="split by"
+            none="nothing"
+            fields={dimensions}
+            value={split}
+            onChange={(name) => update({ split: name })}
+          />
+        )}
         <span className="grow" />
-        {time?.previous && (
-          <small className="key muted">
+        {time?.previous && !split && (
+          <small className="key muted" title={periodLabel(time.previous)}>
             <i />
             This period
             <i className="earlier" />
@@ -40,10 +67,11 @@ function Measures({ scope, update }: Props) {
           </small>
         )}
       </header>
+      {split && <SplitLegend scope={scope} split={split} />}
       <div className="measure-list" style={{ "--measures": measures.length } as CSSProperties}>
         {measures.map((measure) => (
           <MeasureTile
-            key={measureKey(measure)}
+            key={measure.key}
             scope={scope}
             measure={measure}
             hovered={hovered}
@@ -57,22 +85,16 @@ function Measures({ scope, update }: Props) {
 }
 
 function Dimensions({ scope, update }: Props) {
-  const { measures, rank, dimensions } = scope;
-  const titles = measures.map(measureTitle);
+  const { dimensions } = scope;
   return (
     <div className="card">
       <header className="row filters">
         <DimensionPicker scope={scope} update={update} />
-        <Select
-          label="ranked by"
-          options={titles}
-          value={measureTitle(rank)}
-          onChange={(title) => update({ rank: measureKey(measures[titles.indexOf(title)]) })}
-        />
+        <RankSelect label="ranked by" scope={scope} update={update} />
       </header>
       <div className="boards">
-        {dimensions.map((name) => (
-          <Leaderboard key={name} scope={scope} dimension={name} update={update} />
+        {dimensions.map((field) => (
+          <Leaderboard key={field.name} scope={scope} dimension={field} update={update} />
         ))}
       </div>
       {!dimensions.length && (
@@ -85,17 +107,19 @@ function Dimensions({ scope, update }: Props) {
 }
 
 export function Overview({ expanded, ...props }: Props & { expanded?: string }) {
-  const dimension = props.scope.dimensions.find((name) => name === expanded);
+  const dimension = props.scope.dimensions.find(({ name }) => name === expanded);
   return (
     <div className={props.scope.time ? "overview" : "overview timeless"}>
       <Measures {...props} />
-      {dimension ? <DimensionTable key={dimension} dimension={dimension} {...props} /> : <Dimensions {...props} />}
+      {dimension ? <DimensionTable key={expanded} dimension={dimension} {...props} /> : <Dimensions {...props} />}
     </div>
   );
 }
 
 export function Rows({ scope }: { scope: Scope }) {
-  const statements = [rowsSQL(scope, ROWS_MAX), totalSQL({ scope }, [{ aggregate: "count", column: "" }])];
+  const exporting = useAction();
+  const rowCount = bindMeasure(ROWS, () => undefined, scope.model.file)!;
+  const statements = [rowsSQL(scope, ROWS_MAX), totalSQL({ scope }, [rowCount])];
   const { data, error, isLoading } = useTile(scope, statements, (run) => Promise.all(statements.map(run)));
   const result = error ? undefined : data?.executed[0].result;
   const total = Number(data?.value[1][0][0]);
@@ -106,16 +130,16 @@ export function Rows({ scope }: { scope: Scope }) {
         {plural(total, "row")}
       </span>
       <Statements title="the rows" executed={data!.executed} />
-      <button onClick={() => downloadCSV(result)}>
+      <button disabled={exporting.isBusy} onClick={() => exporting.run(() => exportRows(scope))}>
         <Icon name="download" />
-        CSV
+        Export all
       </button>
     </>
   );
   return (
     <div className="rows" aria-busy={isLoading}>
       <Card title="Matching rows" actions={actions}>
-        <ErrorNote error={error} />
+        <ErrorNote error={error ?? exporting.error} />
         {!data && !error && <Note>Loading…</Note>}
         {result &&
           (result.rows.length ? <Grid columns={result.columns} rows={result.rows} /> : <Note>No rows match.</Note>)}

@@ -1,0 +1,52 @@
+// What a page leaves out, and what its comparison covers.
+import { count } from "../../lib/format";
+import { Scope, TimeScope } from "./scope";
+import { ExploreState } from "./state";
+import { beginsWithin, bucketLabel, periodLabel } from "./time";
+
+const rowsHave = (rows: number) => (rows === 1 ? "1 row has" : `${count(rows)} rows have`);
+
+function leftOut({ bounds: { undated, earlier, later }, field, range }: TimeScope): string[] {
+  const fate = range === "all" ? "counted, but not plotted" : "not in this range";
+  const outliers = later + (range === "all" ? earlier : 0);
+  return [
+    ...(undated ? [`${rowsHave(undated)} no ${field.label}: ${fate}.`] : []),
+    ...(outliers && !range.includes("/")
+      ? [`${rowsHave(outliers)} a ${field.label} far from the others: ${fate}.`]
+      : []),
+  ];
+}
+
+function comparison({ previous, compared, extent }: TimeScope): string[] {
+  const first = bucketLabel(extent.first, "day", "year");
+  return [
+    ...(compared ? [`Changes cover ${periodLabel(compared)}, as the rest is incomplete.`] : []),
+    ...(previous && beginsWithin(previous, extent)
+      ? [`The data begins on ${first}, after the previous period does.`]
+      : []),
+  ];
+}
+
+export function Notices({ scope, update }: { scope: Scope; update: (change: Partial<ExploreState>) => void }) {
+  const { omitted, time } = scope;
+  const [missing, compared] = time ? [leftOut(time), comparison(time)] : [[], []];
+  return (
+    <>
+      {omitted.length > 0 && (
+        <p className="warning" role="status">
+          Left out, because you cannot read their columns or they no longer exist: {omitted.join(", ")}.
+        </p>
+      )}
+      {missing.length + compared.length > 0 && (
+        <p className="remarks muted" role="status">
+          {[...compared, ...missing].join(" ")}{" "}
+          {missing.length > 0 && time?.range !== "all" && (
+            <button className="link" onClick={() => update({ range: "all", grain: undefined })}>
+              Show all time
+            </button>
+          )}
+        </p>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,97 @@
+// A dashboard within the console: with its title, its model, and saving and embedding.
+import { useState } from "react";
+import { Icon } from "../../components/Icon";
+import { SaveDialog } from "../../components/Saved";
+import { relationTitle } from "../../lib/columns";
+import { attempt, useLoad, useSession, useTitle } from "../../lib/hooks";
+import { SavedItem } from "../../lib/saved";
+import { Dashboard } from "./Dashboard";
+import { EmbedDialog } from "./EmbedDialog";
+import { datasetStatus } from "./model";
+import { ModelEditor } from "./ModelEditor";
+import { RelatedTables } from "./RelatedTables";
+import { pinned, Scope } from "./scope";
+import { exploreLink, ExploreState, formatState, parseState, savedPageLink } from "./state";
+import { LIVE_MS } from "./useTile";
+
+const SAVING =
+  "All users of the tenant see its name and the values of its filters. " +
+  "Each opens it with their own privileges and row policies.";
+
+interface Props {
+  state: ExploreState;
+  /** What is saved under the state's title. */
+  saved?: SavedItem;
+  show: (state: ExploreState) => void;
+  onSaved: (state: ExploreState) => void;
+}
+
+export function RelationPage({ state, saved, show, onSaved }: Props) {
+  const { user } = useSession();
+  const { relation, title, isLive } = state;
+  const status = useLoad(() => datasetStatus(relation, user.tenant), [isLive], isLive ? LIVE_MS : undefined);
+  const [dialog, setDialog] = useState<"model" | "embed" | "save">();
+  const close = () => setDialog(undefined);
+  const savedState = saved && attempt(() => parseState(saved.content)).value;
+  const isChanged = savedState && formatState({ ...savedState, title }) !== formatState(state);
+  useTitle(title ?? relationTitle(relation));
+
+  const heading = (
+    <>
+      <a href="#explore" className="muted">
+        Explore
+      </a>
+      <Icon name="chevron" />
+      <span className="clip">{title ?? relationTitle(relation)}</span>
+      {title && (
+        <a className="badge clip" href={exploreLink(relation)}>
+          {relationTitle(relation)}
+        </a>
+      )}
+      {isChanged && (
+        <a className="badge busy" href={savedPageLink(saved.name)} title="Go back to the page as it is saved">
+          Changed · Reset
+        </a>
+      )}
+    </>
+  );
+
+  function actions(scope: Scope | undefined, reloadModel: () => void) {
+    const saving = scope && dialog === "save" && pinned(state, scope, Date.now());
+    return (
+      <>
+        {scope && <RelatedTables scope={scope} />}
+        <button disabled={!scope} onClick={() => setDialog("model")}>
+          Model
+        </button>
+        {savedState && <button onClick={() => setDialog("embed")}>Embed</button>}
+        <button className="primary" disabled={!scope} onClick={() => setDialog("save")}>
+          <Icon name="save" />
+          Save
+        </button>
+        {scope && dialog === "model" && <ModelEditor scope={scope} onSaved={reloadModel} onClose={close} />}
+        {savedState && dialog === "embed" && <EmbedDialog name={saved.name} state={savedState} onClose={close} />}
+        {saving && (
+          <SaveDialog
+            kind="pages"
+            name={title ?? relationTitle(relation)}
+            content={formatState(saving)}
+            about={SAVING}
+            onSaved={(name) => onSaved({ ...saving, title: name })}
+            onClose={close}
+          />
+        )}
+      </>
+    );
+  }
+
+  return (
+    <Dashboard state={state} show={show} origin={{ tenant: user.tenant }} heading={heading} actions={actions}>
+      {status.data?.reason && (
+        <p className="warning" role="status">
+          <strong>This data may be out of date.</strong> {status.data.reason}
+        </p>
+      )}
+    </Dashboard>
+  );
+}
