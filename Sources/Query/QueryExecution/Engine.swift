@@ -64,10 +64,13 @@ package final class Engine: Sendable {
                 return try attempt(request, held, number, control)
             } catch {
                 let isRewritten = request.routed?.isRewritten ?? false
-                guard request.calls?.awaitAnswers != true,
-                    let retry = policy.retry(after: error, of: request.text.sql, isRewritten: isRewritten),
-                    prepare(&request, for: retry, after: error, holdsExecutor: held != nil)
-                else { throw request.text.located(policy.reported(error)) }
+                var runsAgain = false
+                while !runsAgain {
+                    guard request.calls?.awaitAnswers != true,
+                        let retry = policy.retry(after: error, of: request.text.sql, isRewritten: isRewritten)
+                    else { throw request.text.located(policy.reported(error)) }
+                    runsAgain = prepare(&request, for: retry, after: error, holdsExecutor: held != nil)
+                }
                 // Side effects happen once: the next run gets the values that this one drew.
                 _ = request.replay?.rewind()
                 request.calls?.restart()
@@ -75,7 +78,7 @@ package final class Engine: Sendable {
         }
     }
 
-    /// False if running again cannot help.
+    /// False if this kind of retry cannot help.
     private func prepare(
         _ request: inout EngineRequest, for retry: QueryRetries.Retry, after error: LeibrixError, holdsExecutor: Bool
     ) -> Bool {

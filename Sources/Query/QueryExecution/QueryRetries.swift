@@ -8,7 +8,8 @@ package struct QueryRetries: Sendable {
     package enum Retry: Sendable, Equatable {
         /// A relation was replaced, or outgrew its statistics, after the plan was made.
         case replan
-        /// A per-epoch aggregate may evaluate expressions for rows that the query as written drops first.
+        /// A per-epoch aggregate may evaluate expressions for rows that the query as written drops first. And
+        /// kernels hold their groups in memory, where the plain plan can spill them.
         case withoutAcceleration
         /// Cached plans and results give way to a running statement. Pointless if they held nothing.
         case afterFreeingMemory
@@ -32,7 +33,10 @@ package struct QueryRetries: Sendable {
             replans += 1
             return replans <= Self.replansMax ? .replan : nil
         }
-        if error.code == .memoryBudget { return exchange(&hasFreedMemory, with: true) ? nil : .afterFreeingMemory }
+        if error.code == .memoryBudget {
+            guard exchange(&hasFreedMemory, with: true) else { return .afterFreeingMemory }
+            return isRewritten && !exchange(&hasDroppedAcceleration, with: true) ? .withoutAcceleration : nil
+        }
         if isRewritten, error.mayBeOfRewrite, !exchange(&hasDroppedAcceleration, with: true) {
             return .withoutAcceleration
         }

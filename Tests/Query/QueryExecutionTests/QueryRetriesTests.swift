@@ -55,7 +55,9 @@ import Testing
         let caution = try #require(Caution(against: overflow, in: "SELECT 1"))
         #expect(retries(overflow) == [.cautiously(caution)])
         #expect(retries(overflow, isRewritten: true) == [.withoutAcceleration, .cautiously(caution)])
-        #expect(retries(LeibrixError(.memoryBudget, ""), isRewritten: true) == [.afterFreeingMemory])
+        let outOfMemory = LeibrixError(.memoryBudget, "")
+        #expect(retries(outOfMemory) == [.afterFreeingMemory])
+        #expect(retries(outOfMemory, isRewritten: true) == [.afterFreeingMemory, .withoutAcceleration])
         #expect(retries(LeibrixError(.cancelled, ""), isRewritten: true).isEmpty)
     }
 

@@ -111,7 +111,8 @@ MEASURES = [
     "sum((s.attrs->>'n')::int)", "bool_or(s.qty > 4)", "max(s.device::text)", "min(s.t::date)", "count(s.product)",
 ]  # fmt: skip
 FILTERS = [
-    "s.qty > {n}", "s.t >= '2025-10-26 0{n}:30:00+00'", "s.ratio >= 0", "s.ratio <> 0", "s.ratio < 'nan'", "s.ratio = -0.0",
+    "s.qty > {n}", "s.t >= '2025-10-26 0{n}:30:00+00'", "s.ratio >= 0", "s.ratio <> 0", "s.ratio < 'nan'",
+    "s.ratio = -0.0",
     "(s.qty = 1 OR s.currency = 'USD' AND s.amount > 40)", "NOT (s.qty = 1 OR s.store = 2)", "s.attrs->>'a' = 'x{n}'",
     "s.note LIKE '%{n}7'", "(s.t AT TIME ZONE 'Europe/Berlin') > '2025-10-26 02:30'",
     "s.product IN (SELECT id FROM {products} WHERE kind = {n})",
