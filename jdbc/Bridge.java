@@ -107,6 +107,10 @@ public final class Bridge {
     private String connect(String directory, String url, List<String> login) throws Exception {
         Properties properties = new Properties();
         for (int at = 0; at < login.size(); at += 2) properties.setProperty(login.get(at), login.get(at + 1));
+        // Otherwise Connector/J reports a tinyint(1) as a BIT, and reads its 2 as true.
+        if (url.startsWith("jdbc:mysql:") && !url.contains("tinyInt1isBit")) {
+            properties.setProperty("tinyInt1isBit", "false");
+        }
         connection = findDriver(directory, url).connect(url, properties);
         if (connection == null) throw new Failure("driver", "its driver refuses it");
         attempt(() -> connection.setReadOnly(true));

@@ -149,7 +149,7 @@ final class Cell {
         if (value == null) return null;
         if (value.equals(LocalDateTime.MAX) || value.equals(LocalDateTime.MIN)) return date(value.toLocalDate());
         if (reader.equals("nanos") && (value.isBefore(NANOS_MIN) || value.isAfter(NANOS_MAX))) {
-            throw refusal("value", "has a time outside the years 1678 to 2261, which TIMESTAMP_NS holds");
+            throw refusal("rounding", "has a time outside the years 1678 to 2261, which TIMESTAMP_NS holds");
         }
         return date(value.toLocalDate()) + " " + clock(value.toLocalTime()) + zone;
     }

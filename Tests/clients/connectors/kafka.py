@@ -250,6 +250,8 @@ with running:
         server.execute("ALTER SOURCE changes SET (on_data_loss = 'continue')")
         has("changes", 1, 2, 3)
         server.reports("source", "changes", "IDLE", "truncated")
+        events(*({"op": "c", "after": {"id": n, "note": "", "day": n - 2147472696}} for n in (4, 5)))
+        server.expect("SELECT day::text FROM changes_rows WHERE id > 3 ORDER BY id", [("infinity",), ("-infinity",)])
         mark = unchanged["note"]
         spellings = [list(mark.encode()), {mark: mark}, f'{{"{mark}":"{mark}"}}',
                      ["b68a35a7-17ad-35b3-af2a-ae46edb4545a"], [base64.b64encode(mark.encode()).decode()]]

@@ -1,9 +1,10 @@
-"""Catalogs of type jdbc, with Debian's drivers for H2 and PostgreSQL.
+"""Catalogs of type jdbc, with Debian's drivers for H2, SQLite and PostgreSQL.
 
   jdbc_source.py LEIBRIX FOLDER
 """
 import glob
 import os
+import sqlite3
 import subprocess
 import sys
 import threading
@@ -92,10 +93,12 @@ JAVA = f"{folder}/quick-java"
 with open(JAVA, "w") as script:
     script.write('#!/bin/sh\nexec java -XX:TieredStopAtLevel=1 "$@"\n')
 os.chmod(JAVA, 0o755)
-with open(f"{folder}/h2.sql", "w") as script:
-    script.write(H2)
-subprocess.run([JAVA, "-cp", "/usr/share/java/h2.jar", "org.h2.tools.RunScript", "-user", "sa",
-                "-password", "h2-s3cr3t", "-url", f"jdbc:h2:{folder}/shop", "-script", f"{folder}/h2.sql"], check=True)
+ENDS = "CREATE TABLE ends (until TIMESTAMP(7)); INSERT INTO ends VALUES '9999-12-31 23:59:59.9999999';"
+for database, text in ("shop", H2), ("ends", ENDS):
+    with open(f"{folder}/h2.sql", "w") as script:
+        script.write(text)
+    subprocess.run([JAVA, "-cp", "/usr/share/java/h2.jar", "org.h2.tools.RunScript", "-user", "sa", "-password",
+                    "h2-s3cr3t", "-url", f"jdbc:h2:{folder}/{database}", "-script", f"{folder}/h2.sql"], check=True)
 # Read-only, so that several processes may open the file.
 H2_OPTIONS = f"type = 'jdbc', uri = 'jdbc:h2:{folder}/shop;ACCESS_MODE_DATA=r', user = 'sa', password = 'h2-s3cr3t'"
 
@@ -168,6 +171,20 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
         server.execute("ALTER CATALOG pg SET (allow_rounding = true)")
         server.execute("REFRESH DATASET thirds")
         equal(rows("SELECT share::VARCHAR FROM thirds"), [("0.6666666667",)])
+
+    @checked
+    def wide_values():
+        """SQLite's REAL keeps its 8 bytes, and with allow_rounding a TIMESTAMP(7) reaches the year 9999"""
+        os.symlink("/usr/share/java/sqlite-jdbc.jar", f"{DRIVERS}/sqlite.jar")
+        sqlite3.connect(f"{folder}/a.db").executescript("CREATE TABLE r (x real); INSERT INTO r VALUES (16777217.25)")
+        server.execute(f"CREATE CATALOG lite WITH (type = 'jdbc', uri = 'jdbc:sqlite:{folder}/a.db')")
+        load("reals", "lite.r")
+        equal(rows("SELECT x FROM reals"), [(16777217.25,)])
+        server.execute(f"CREATE CATALOG rounded WITH ({H2_OPTIONS.replace('shop', 'ends')}, allow_rounding = true)")
+        load("ends", "rounded.ends")
+        equal(rows("SELECT until::text FROM ends"), [("9999-12-31 23:59:59.999999",)])
+        for sql in "DATASET reals", "DATASET ends", "CATALOG lite", "CATALOG rounded":
+            server.execute(f"DROP {sql}")
 
     @checked
     def counted():

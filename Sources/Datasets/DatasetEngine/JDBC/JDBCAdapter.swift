@@ -67,7 +67,10 @@ final class JDBCAdapter: SourceAdapter {
             guard names.insert(ColumnDefinition.folded(column.name)).inserted else {
                 throw ServerAdapter.unfit(column.name, "differs from another only in case", hint: hint)
             }
-            guard let mapping = column.mapping(options, product: source.product) else {
+            let servesNanos = use.columns.contains {
+                $0.name == source.shown(column.name) && $0.type == .timestampNanos
+            }
+            guard let mapping = column.mapping(options, product: source.product, servesNanos: servesNanos) else {
                 throw ServerAdapter.unfit(column.name, "is of type \(column.typeName), which is not read", hint: hint)
             }
             return Field(name: source.shown(column.name), sourceSQL: source.quoted(column.name), mapping: mapping)

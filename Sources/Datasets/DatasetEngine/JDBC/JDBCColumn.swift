@@ -34,8 +34,9 @@ struct JDBCColumn: Sendable {
         isSigned = json["signed"]?.bool ?? true
     }
 
-    /// nil for a type that has no text. `product` is the source's name for itself.
-    func mapping(_ options: JDBCOptions, product: String) -> Mapping? {
+    /// nil for a type that has no text. `product` is the source's name for itself. `servesNanos` is true where the
+    /// dataset has the column as TIMESTAMP_NS already, which it keeps.
+    func mapping(_ options: JDBCOptions, product: String, servesNanos: Bool) -> Mapping? {
         switch (code, typeName) {
         case (_, "uuid"), (_, "uniqueidentifier"): ("UUID", "text")
         case (_, "json"), (_, "jsonb"): ("JSON", "text")
@@ -44,6 +45,9 @@ struct JDBCColumn: Sendable {
             ("TIMESTAMPTZ", "instant")
         case (_, "binary_float"): ("FLOAT", "float")
         case (_, "binary_double"): ("DOUBLE", "double")
+        case ("REAL", _) where product == "SQLite": ("DOUBLE", "double")
+        // Microseconds reach the year 9999, which many tables have for "no end".
+        case ("TIMESTAMP", _) where options.allowsRounding && !servesNanos: ("TIMESTAMP", "timestamp")
         case ("DOUBLE", "money"), (_, "timetz"): Self.text
         // MySQL's TIME is a duration of up to 838 hours, and its tinyint(1) holds more than 0 and 1.
         case ("TIME", _) where product == "MySQL" || product == "MariaDB": Self.text

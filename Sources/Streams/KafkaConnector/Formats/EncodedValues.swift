@@ -68,7 +68,7 @@ struct EncodedValues {
     func value(_ raw: Value, _ known: ConnectType?, for column: DataType.Field) throws(RecordFault) -> Value? {
         switch (raw, column.type.base) {
         case (.integer, .timestamp), (.integer, .timestampTZ), (.double, .timestamp), (.double, .timestampTZ):
-            if known == .days, case .integer(let days) = raw { return .date(Int32(clamping: days)) }
+            if known == .days, case .integer(let days) = raw { return Self.date(Int32(clamping: days)) }
             let unit = if case .timestamp(let own)? = known { own } else { self.unit }
             guard let micros = unit.micros(raw) else { throw Self.unknownUnit(raw, column) }
             // Debezium writes infinity as nearly the largest number.
@@ -80,13 +80,18 @@ struct EncodedValues {
             }
             return .time(Int64(micros))
         case (.integer(let days), .date) where known == .days || known == nil && isDebezium:
-            return Int32(exactly: days).map(Value.date)
+            return Int32(exactly: days).map(Self.date)
         case (.structure(let fields), _) where known == .variableDecimal && Self.holdsNumbers(column.type):
             guard fields.count == 2, case .integer(let scale) = fields[0].value, case .blob(let bytes) = fields[1].value
             else { return nil }
             return try Self.decimal(bytes, scale: Int(scale), column)
         default: return nil
         }
+    }
+
+    /// Debezium writes the infinite dates as two days of the year -5877611.
+    private static func date(_ days: Int32) -> Value {
+        .date(days == -2_147_472_692 ? .max : days == -2_147_472_691 ? -.max : days)
     }
 
     private static func holdsNumbers(_ type: DataType) -> Bool {
