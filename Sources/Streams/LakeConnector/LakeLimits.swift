@@ -25,4 +25,6 @@ enum LakeLimits {
     static let checkpointActionsMax = 200_000
     static let snapshotsMax = 500
     static let retentionMS: Int64 = 86_400_000
+    /// Iceberg's own default, for branches other than the sink's.
+    static let branchAgeMS: Int64 = 5 * 86_400_000
 }

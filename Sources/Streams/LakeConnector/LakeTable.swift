@@ -37,6 +37,9 @@ protocol LakeTable: AnyObject {
     func commit(_ files: [DataFile], replacing replaced: [DataFile], by writer: LakeWriter, epoch: Int64)
         throws(LeibrixError) -> Bool
 
+    /// Gives the table a sink's columns; false where another commit came first.
+    func evolve(to wanted: SchemaWish, by writer: LakeWriter) throws(LeibrixError) -> Bool
+
     /// The writer's live files that may be compacted now.
     func ownFiles(of writer: LakeWriter) throws(LeibrixError) -> OwnFiles
     /// Writes a checkpoint where the format has them, and removes the writer's expired versions and their files.
@@ -52,11 +55,28 @@ extension LakeTable {
         }
     }
 
+    func refusal(_ reason: String) -> LeibrixError {
+        LeibrixError(
+            .streamSchema, "a sink cannot write to \(location): \(reason)",
+            hint: "Adapt the stream with CAST and AS, or let the sink create a table.")
+    }
+
     func unreadable(_ reason: String) -> LeibrixError {
         LeibrixError(
             .streamSourceFailed, "\(location) cannot be followed: \(reason)",
             hint: "Create the source again with start = 'latest', or use a dataset.")
     }
+}
+
+/// The columns of a sink that follows its input's schema.
+struct SchemaWish {
+    /// Their ids mean nothing.
+    var schema: TableSchema
+    /// See `ConnectorContext.columnOrigins`.
+    var origins: [String: String]
+    /// Empty for a sink that appends. One with a key is about to write every row again.
+    var key: [String]
+    var replacesRows: Bool
 }
 
 struct LakeFile {

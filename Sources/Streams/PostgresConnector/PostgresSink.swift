@@ -10,12 +10,12 @@ package enum PostgresSinks {
     package static func add(to registry: ConnectorRegistry) {
         for kind in ["postgres", "postgresql"] {
             let options = PostgresAddress.options + SinkBatching.options + SinkDeadLetters.options + ["table", "key"]
-            registry.addTransactionalSink(kind, options: options, PostgresSink.init)
+            registry.addTransactionalSink(kind, options: options + ["replace_rows"], PostgresSink.init)
         }
     }
 }
 
-final class PostgresSink: TransactionalSink {
+final class PostgresSink: ReplacingSink {
     /// A row of CSV for COPY, and where its values are.
     private struct Line: Equatable {
         var bytes: [UInt8]
@@ -33,6 +33,10 @@ final class PostgresSink: TransactionalSink {
     private let epochTable: String
     private let names: [String]
     let key: [Int]
+    let replacesRows: Bool
+    let followsSchema = false
+    /// Whether the transaction of a replacement is open.
+    private var isStaging = false
     private let deadLetters: SinkDeadLetters?
     private var session: (connection: LibPQConnection, target: PostgresTarget)?
     private var replacement: String?
@@ -54,6 +58,7 @@ final class PostgresSink: TransactionalSink {
         epochTable = (path.dropLast() + ["leibrix_sink_epochs"]).joined(separator: ".")
         names = spec.columns.map { sqlIdentifier($0.name) }
         key = try options.columns("key", among: spec.columns)
+        replacesRows = try options.replacesRows(key: key)
         batching = try SinkBatching(rowsMax: 65_536, intervalMS: 100).overridden(by: &options)
         deadLetters = try SinkDeadLetters(spec, context, &options)
         if context.hasChanges, key.isEmpty {
@@ -64,6 +69,7 @@ final class PostgresSink: TransactionalSink {
     }
 
     private var list: String { names.joined(separator: ", ") }
+    private var keyList: String { key.map { names[$0] }.joined(separator: ", ") }
 
     var notice: String? { deadLetters?.notice ?? replacement }
 
@@ -93,24 +99,55 @@ final class PostgresSink: TransactionalSink {
         return epoch == 0 ? nil : epoch
     }
 
+    func hasRows() throws(LeibrixError) -> Bool {
+        try session?.connection.rows("SELECT 1 FROM \(table) LIMIT 1").isEmpty == false
+    }
+
     func commit(_ parts: [SinkRows], epoch new: Int64) throws(LeibrixError) {
-        let advance = "UPDATE \(epochTable) SET epoch = \(new) WHERE sink = \(sqlString(identity)) AND epoch = \(epoch)"
-        guard let (connection, target) = session, try connection.rows("BEGIN; \(advance) RETURNING 1").count == 1 else {
-            throw LeibrixError(.streamRejected, "another writer has advanced the sink's epoch in \(epochTable)")
-        }
-        deadLetters?.discard()
-        let lines = try lines(parts, target)
-        if let deadLetters {
-            try connection.rows("SET CONSTRAINTS ALL IMMEDIATE")
-            try writeAccepted(lines[...], connection, target) { line, error in
-                deadLetters.add(parts[line.part].batch.row(line.row), reason: error.message)
-            }
-            try deadLetters.write(epoch: new)
-        } else {
-            try write(lines[...], connection, target)
-        }
+        let (connection, target) = try advance(to: new, after: "BEGIN;")
+        try write(parts, epoch: new, connection, target)
         try connection.rows("COMMIT")
         epoch = new
+    }
+
+    /// The rows are upserted in one open transaction. Deleting all of them first would cascade, and fire triggers.
+    func stage(_ parts: [SinkRows], epoch new: Int64) throws(LeibrixError) {
+        let start = "BEGIN; CREATE TEMP TABLE leibrix_kept ON COMMIT DROP AS SELECT \(keyList) FROM leibrix_stage;"
+        let (connection, target) = try advance(to: new, after: isStaging ? "" : start)
+        (isStaging, epoch) = (true, new)
+        try write(parts, epoch: new, connection, target)
+        try connection.rows("DELETE FROM leibrix_stage")
+    }
+
+    func commitReplacement(epoch new: Int64) throws(LeibrixError) {
+        try stage([], epoch: new)
+        let matches = key.map { "k.\(names[$0]) = t.\(names[$0])" }.joined(separator: " AND ")
+        try session?.connection.rows(
+            "ANALYZE leibrix_kept; DELETE FROM \(table) t WHERE NOT EXISTS (SELECT FROM leibrix_kept k WHERE \(matches)); COMMIT"
+        )
+        isStaging = false
+    }
+
+    private func advance(to new: Int64, after start: String) throws(LeibrixError) -> (LibPQConnection, PostgresTarget) {
+        let advance = "UPDATE \(epochTable) SET epoch = \(new) WHERE sink = \(sqlString(identity)) AND epoch = \(epoch)"
+        guard let (connection, target) = session, try connection.rows("\(start) \(advance) RETURNING 1").count == 1
+        else {
+            throw LeibrixError(.streamRejected, "another writer has advanced the sink's epoch in \(epochTable)")
+        }
+        return (connection, target)
+    }
+
+    private func write(_ parts: [SinkRows], epoch: Int64, _ connection: LibPQConnection, _ target: PostgresTarget)
+        throws(LeibrixError)
+    {
+        deadLetters?.discard()
+        let lines = try lines(parts, target)
+        guard let deadLetters else { return try write(lines[...], connection, target) }
+        try connection.rows("SET CONSTRAINTS ALL IMMEDIATE")
+        try writeAccepted(lines[...], connection, target) { line, error in
+            deadLetters.add(parts[line.part].batch.row(line.row), reason: error.message)
+        }
+        try deadLetters.write(epoch: epoch)
     }
 
     private func write(_ lines: ArraySlice<Line>, _ connection: LibPQConnection, _ target: PostgresTarget)
@@ -125,6 +162,7 @@ final class PostgresSink: TransactionalSink {
         try connection.putCopyData(buffer)
         try connection.endCopy()
         if key.isEmpty { return }
+        if isStaging { try connection.rows("INSERT INTO leibrix_kept SELECT \(keyList) FROM leibrix_stage") }
         guard let reinsert = target.reinsert else {
             try connection.rows(target.merge)
             return
@@ -214,5 +252,5 @@ final class PostgresSink: TransactionalSink {
         }
     }
 
-    func close() { session = nil }
+    func close() { (session, isStaging) = (nil, false) }
 }

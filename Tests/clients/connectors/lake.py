@@ -234,6 +234,52 @@ with running:
         server.execute("DROP SOURCE mixed CASCADE")
 
     @checked
+    def table_retention():
+        """expiry keeps what a table's properties and branches retain; Delta's checkpoints have the stats it asks for"""
+        iceberg, delta, held = (f"{FOLDER}/promised/{name}" for name in ("i", "d", "held"))
+        every = {"delta.checkpointInterval": "2"}
+        write_deltalake(held, ids(-1), configuration=every | {"delta.logRetentionDuration": "interval 30 days"})
+        options = "commit_rows = 1, compaction = true, snapshots_max = 1"
+        server.run(f"""CREATE SOURCE promised (id int);
+            CREATE SINK i FROM promised INTO ICEBERG (path = '{iceberg}', commit_rows = 1);
+            CREATE SINK d FROM promised INTO DELTA (path = '{delta}', {options})""")
+        commit_each("('i', 'd')", [f"INSERT INTO promised VALUES ({n})" for n in range(3)])
+        with open(f"{iceberg}/metadata/v4.metadata.json") as file:
+            metadata = json.load(file)
+        metadata["properties"]["history.expire.min-snapshots-to-keep"] = "4"
+        metadata["refs"]["audit"] = {"type": "branch", "snapshot-id": metadata["current-snapshot-id"],
+                                     "min-snapshots-to-keep": 2, "max-snapshot-age-ms": 1}
+        with open(f"{iceberg}/metadata/v5.metadata.json", "w") as file:
+            json.dump(metadata, file)
+        server.execute("ALTER SINK i SET (snapshots_max = 1)")
+        # As the sink's own commit, so that the log may be deleted past it.
+        with open(f"{delta}/_delta_log/{0:020}.json") as file:
+            actions = [json.loads(line) for line in file if "protocol" not in json.loads(line)]
+        actions[1]["metaData"]["configuration"] |= every | {"delta.checkpoint.writeStatsAsStruct": "true",
+                                                            "delta.checkpoint.writeStatsAsJson": "false"}
+        with open(f"{delta}/_delta_log/{4:020}.json", "w") as file:
+            file.writelines(json.dumps(action) + "\n" for action in actions)
+        with open(f"{delta}/_delta_log/{1:020}.crc", "w") as file:
+            file.write("{}")
+        server.execute(f"CREATE SINK held FROM promised INTO DELTA (path = '{held}', {options})")
+        server.restart()
+        for first in 3, 8:
+            commit_each("('i', 'd', 'held')", [f"INSERT INTO promised VALUES ({n})" for n in range(first, first + 5)])
+            server.restart()
+        equal(sorted(s.sequence_number for s in StaticTable.from_metadata(iceberg).snapshots()), [2, 3, 10, 11, 12, 13])
+        equal(count_files("promised/held/_delta_log/*.checkpoint.parquet"), 5)
+        equal(count_files("promised/d/_delta_log/*.crc"), 0)
+        adds = pq.read_table(max(glob.glob(f"{delta}/_delta_log/*.checkpoint.parquet")))["add"].drop_null().to_pylist()
+        assert not any("stats" in add for add in adds)
+        equal(sorted(add["stats_parsed"]["maxValues"]["id"] for add in adds), list(range(len(adds))))
+        equal(DeltaTable(delta).to_pyarrow_table().sort_by("id"), ids(*range(13)))
+        wider = f"CREATE OR REPLACE SINK d AS SELECT id, 'x' AS tag FROM promised INTO DELTA (path = '{delta}'{{}})"
+        server.refuses(wider.format(""), 'no column "tag"')
+        server.run(wider.format(", follow_schema = true") + ";\nINSERT INTO promised VALUES (13);\nCHECKPOINT")
+        equal(DeltaTable(delta).to_pyarrow_table().sort_by("id")["tag"].to_pylist(), [None] * 13 + ["x"])
+        server.execute("DROP SOURCE promised CASCADE")
+
+    @checked
     def upserts():
         """an Iceberg sink with a key follows a table's updates and deletes, through compactions"""
         server.run(f"""CREATE TABLE stock (id int PRIMARY KEY, n int);

@@ -27,13 +27,38 @@ public protocol TransactionalSink: AnyObject {
     /// Commits all rows together with the epoch of the last, or nothing.
     func commit(_ rows: [SinkRows], epoch: Int64) throws(LeibrixError)
 
+    /// Whether the target has any row. Follows `recover`.
+    func hasRows() throws(LeibrixError) -> Bool
+
     func close()
+}
+
+/// A sink with a key that can put its first rows in the place of all that its target has.
+package protocol ReplacingSink: TransactionalSink {
+    /// The option `replace_rows`.
+    var replacesRows: Bool { get }
+    /// The option `follow_schema`: whether it gives its target the columns that it has itself.
+    var followsSchema: Bool { get }
+
+    /// As `commit`, but nobody sees the rows yet. After an error the replacement is given up.
+    func stage(_ rows: [SinkRows], epoch: Int64) throws(LeibrixError)
+    /// One commit, after which the target has the staged rows and no others.
+    func commitReplacement(epoch: Int64) throws(LeibrixError)
+}
+
+extension OptionReader {
+    package mutating func replacesRows(key: [Int]) throws(LeibrixError) -> Bool {
+        guard try boolean("replace_rows") == true else { return false }
+        guard key.isEmpty else { return true }
+        throw LeibrixError(.streamConnector, "replace_rows needs a sink with a key", hint: "Name the key's columns.")
+    }
 }
 
 extension TransactionalSink {
     public var key: [Int] { [] }
     public var notice: String? { nil }
     public func resume(after epoch: Int64) throws(LeibrixError) {}
+    public func hasRows() throws(LeibrixError) -> Bool { false }
 }
 
 /// Consecutive rows of a stream.

@@ -54,6 +54,10 @@ public struct ConnectorContext: Sendable {
     package var defersPlaceCheck = false
     /// Set for a source with shards.
     package var shard: SourceShard?
+    /// A sink's input never has two rows with one key, and retracts a row before it changes it.
+    package var hasUniqueKey = false
+    /// By a sink's column: a name for the table's column that it shows, which stays when that is renamed.
+    package var columnOrigins: [String: String] = [:]
 
     public init() {}
 }

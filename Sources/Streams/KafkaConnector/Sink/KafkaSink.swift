@@ -86,6 +86,18 @@ final class KafkaSink: TransactionalSink {
         return try consumer.committedOffset()
     }
 
+    /// A topic that cannot be asked is still written to.
+    func hasRows() -> Bool {
+        guard let consumer = try? KafkaClient(options, ["enable.auto.commit": "false"]),
+            let count = try? consumer.partitionCount()
+        else { return false }
+        for partition in 0..<count {
+            guard let offsets = try? consumer.offsets(of: partition) else { return false }
+            if !offsets.isEmpty { return true }
+        }
+        return false
+    }
+
     func commit(_ parts: [SinkRows], epoch: Int64) throws(LeibrixError) {
         guard let producer else { throw LeibrixError(.internal, "the sink is not connected") }
         deadLetters?.discard()

@@ -120,11 +120,7 @@ final class DeltaTable: LakeTable {
     func create(for writer: LakeWriter) throws(LeibrixError) {
         let columns = writer.schema.fields
         guard try storage.names(in: log.folder, containing: ".json").allSatisfy({ $0.hasPrefix(".") }) else { return }
-        let fields: [JSON] = columns.map { column in
-            let type = Self.types.first { $0.value == column.type }?.key ?? "\(column.type)".lowercased()
-            return ["name": .string(column.name), "type": .string(type), "nullable": true, "metadata": [:]]
-        }
-        let schema: JSON = ["type": "struct", "fields": .array(fields)]
+        let schema: JSON = ["type": "struct", "fields": .array(columns.map(Self.field))]
         var needs: JSON = ["minReaderVersion": 1, "minWriterVersion": 2]
         if columns.contains(where: { $0.type == .timestamp }) {
             needs = [
@@ -140,6 +136,26 @@ final class DeltaTable: LakeTable {
         ]
         try storage.createFolder(log.folder)
         _ = try write("CREATE TABLE", [["protocol": needs], ["metaData": metadata]], by: writer)
+    }
+
+    private static func field(_ column: TableSchema.Field) -> JSON {
+        let type = types.first { $0.value == column.type }?.key ?? "\(column.type)".lowercased()
+        return ["name": .string(column.name), "type": .string(type), "nullable": true, "metadata": [:]]
+    }
+
+    /// Without column mapping, columns can only be added.
+    func evolve(to wanted: SchemaWish, by writer: LakeWriter) throws(LeibrixError) -> Bool {
+        let names = Set(columns.map { $0.name.lowercased() })
+        let added = wanted.schema.fields.filter { !names.contains($0.name.lowercased()) }
+        if added.isEmpty { return true }
+        if let column = added.first(where: { $0.type == .timestamp }),
+            head.requirements["writerFeatures"]?.array?.contains("timestampNtz") != true
+        {
+            throw refusal("column \"\(column.name)\" needs the feature timestampNtz, which it lacks")
+        }
+        let schema: JSON = ["type": "struct", "fields": .array(fields + added.map(Self.field))]
+        let changed = metadata.merging(["schemaString": .string(schema.text())])
+        return try write("ADD COLUMNS", [["metaData": changed]], by: writer)
     }
 
     func epoch(of writer: String) -> Int64? { head.transactionVersion(of: writer) }

@@ -99,6 +99,17 @@ final class FolderCatalog: IcebergCatalog {
         return try advance(metadata, changes, by: writer)
     }
 
+    func commit(_ update: SchemaUpdate, onto metadata: JSON, by writer: LakeWriter) throws(LeibrixError) -> Bool {
+        var changes: JSON = ["properties": (metadata["properties"] ?? [:]).merging(update.properties)]
+        if let schema = update.schema {
+            changes = changes.merging([
+                "schemas": .array((metadata["schemas"]?.array ?? []) + [schema]),
+                "current-schema-id": schema["schema-id"] ?? .null, "last-column-id": .integer(update.lastColumnID),
+            ])
+        }
+        return try advance(metadata, changes, by: writer)
+    }
+
     func remove(snapshots ids: Set<Int64>, from metadata: JSON, by writer: LakeWriter) throws(LeibrixError) -> Bool {
         try removeUnlogged(metadata, by: writer)
         func isKept(_ item: JSON) -> Bool { !ids.contains(item["snapshot-id"]?.integer ?? 0) }

@@ -44,10 +44,21 @@ extension IcebergTable {
     func commit(_ files: [DataFile], replacing replaced: [DataFile], by writer: LakeWriter, epoch: Int64)
         throws(LeibrixError) -> Bool
     {
+        try commit(files, replacing: replaced, isWhole: false, by: writer, epoch: epoch)
+    }
+
+    /// A snapshot that has these files and no others.
+    func overwrite(with files: [DataFile], by writer: LakeWriter, epoch: Int64) throws(LeibrixError) -> Bool {
+        try commit(files, replacing: [], isWhole: true, by: writer, epoch: epoch)
+    }
+
+    private func commit(
+        _ files: [DataFile], replacing replaced: [DataFile], isWhole: Bool, by writer: LakeWriter, epoch: Int64
+    ) throws(LeibrixError) -> Bool {
         let (id, sequence) = (
             Int64(Random.integer(UInt64.self) >> 2), (metadata["last-sequence-number"]?.integer ?? 0) &+ 1
         )
-        let (open, others) = try currentManifests(writer)
+        let (open, others) = isWhole ? ([], []) : try currentManifests(writer)
         var kept = open
         var entries = files.map { ManifestEntry(.added, snapshotID: id, sequence: sequence, file: $0) }
         if !replaced.isEmpty || kept.count >= LakeLimits.mergedManifestsMin * (writer.key.isEmpty ? 1 : 2) {
@@ -76,11 +87,12 @@ extension IcebergTable {
             listPath, ManifestFile.list(list, snapshotID: id, parentID: parent, sequence: sequence), replacing: true)
         manifests.add(list, at: listPath)
         let operation: JSON =
-            !replaced.isEmpty ? "replace" : files.contains(where: \.isDeletes) ? "overwrite" : "append"
+            !replaced.isEmpty
+            ? "replace" : isWhole && parent != nil || files.contains(where: \.isDeletes) ? "overwrite" : "append"
         var snapshot: JSON = [
             "snapshot-id": .integer(id), "sequence-number": .integer(sequence), "timestamp-ms": .nowMS,
             "manifest-list": .string(listPath), "schema-id": metadata["current-schema-id"] ?? 0,
-            "summary": totals(added: files, removed: replaced).merging([
+            "summary": totals(added: files, removed: replaced, onto: isWhole ? nil : history.first).merging([
                 "operation": operation, "leibrix.sink": .string(writer.identity), "leibrix.epoch": .string("\(epoch)"),
             ]),
         ]
@@ -88,7 +100,7 @@ extension IcebergTable {
         return try catalog.commit(snapshot, onto: metadata, by: writer)
     }
 
-    private func totals(added: [DataFile], removed: [DataFile]) -> JSON {
+    private func totals(added: [DataFile], removed: [DataFile], onto parent: JSON?) -> JSON {
         let measures: [(name: String, removal: String, of: (DataFile) -> Int)] = [
             ("data-files", "deleted", { $0.isDeletes ? 0 : 1 }),
             ("records", "deleted", { $0.isDeletes ? 0 : $0.records }),
@@ -101,7 +113,7 @@ extension IcebergTable {
             let (more, fewer) = (added.map(measure).reduce(0, +), removed.map(measure).reduce(0, +))
             if more > 0 { members.append(.init("added-" + name, .string("\(more)"))) }
             if fewer > 0 { members.append(.init("\(removal)-\(name)", .string("\(fewer)"))) }
-            let before = history.isEmpty ? 0 : history[0]["summary"]?["total-" + name]?.string.flatMap { Int($0) }
+            let before = parent == .none ? 0 : parent?["summary"]?["total-" + name]?.string.flatMap { Int($0) }
             if let before { members.append(.init("total-" + name, .string("\(before &+ more &- fewer)"))) }
         }
         return .object(members)

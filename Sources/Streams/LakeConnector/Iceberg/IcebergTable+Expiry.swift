@@ -1,6 +1,6 @@
 // Expiry of a sink's own snapshots.
 //
-// 1. Choose them: never the one that holds its epoch, nor one that a tag or branch names.
+// 1. Choose them: never the one that holds its epoch, nor one that a tag or a branch retains.
 // 2. Remove them from the metadata, and load that again: only what is really gone counts.
 // 3. Delete the sink's files that they referred to and no remaining snapshot does. A crash here leaves orphans.
 internal import Base
@@ -33,11 +33,38 @@ extension IcebergTable {
         let position = history.first { Self.writer(of: $0) == writer.identity }
         var pinned: Set = [version, position?["snapshot-id"]?.integer, own.first?["snapshot-id"]?.integer]
         for ref in metadata["refs"]?.members ?? [] { pinned.insert(ref.value["snapshot-id"]?.integer) }
-        let oldestMS = (JSON.nowMS.integer ?? 0) - retention.ageMS
+        for branch in metadata["refs"]?.members ?? [] where branch.value["type"] == "branch" {
+            pinned.formUnion(retained(by: branch))
+        }
+        let oldestMS =
+            (JSON.nowMS.integer ?? 0) - (retention.ageMS ?? setting("max-snapshot-age-ms") ?? LakeLimits.retentionMS)
         return own.enumerated().filter { rank, snapshot in
             (rank >= retention.versionsMax || snapshot["timestamp-ms"]?.integer ?? .max < oldestMS)
                 && !pinned.contains(snapshot["snapshot-id"]?.integer)
         }.map(\.element)
+    }
+
+    private func setting(_ name: String, of branch: JSON? = nil) -> Int64? {
+        let property = metadata["properties"]?["history.expire." + name]?.string.flatMap { Int64($0) }
+        return (branch?[name]?.integer ?? property).map { max($0, 0) }
+    }
+
+    /// The ancestors that a branch keeps ("Snapshot Retention Policy" of the specification). Where neither it nor the
+    /// table names an age, the main branch leaves that to the sink.
+    private func retained(by branch: JSON.Member) -> [Int64?] {
+        let ageMS =
+            setting("max-snapshot-age-ms", of: branch.value) ?? (branch.name == "main" ? nil : LakeLimits.branchAgeMS)
+        let oldestMS = ageMS.map { (JSON.nowMS.integer ?? 0) - $0 } ?? .max
+        let count = setting("min-snapshots-to-keep", of: branch.value) ?? 1
+        var left = Dictionary(snapshots.map { ($0["snapshot-id"]?.integer, $0) }) { $1 }
+        var (kept, next) = ([Int64?](), branch.value["snapshot-id"]?.integer)
+        while let snapshot = left.removeValue(forKey: next),
+            kept.count < count || snapshot["timestamp-ms"]?.integer ?? .max >= oldestMS
+        {
+            kept.append(next)
+            next = snapshot["parent-snapshot-id"]?.integer
+        }
+        return kept
     }
 
     /// Data files first, and lists last.

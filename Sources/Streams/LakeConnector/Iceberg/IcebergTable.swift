@@ -14,6 +14,8 @@ protocol IcebergCatalog: AnyObject {
     func commit(_ snapshot: JSON, onto metadata: JSON, by writer: LakeWriter) throws(LeibrixError) -> Bool
     /// false where the table has changed since `metadata`.
     func remove(snapshots ids: Set<Int64>, from metadata: JSON, by writer: LakeWriter) throws(LeibrixError) -> Bool
+    /// Makes the schema current; false where the table has changed since `metadata`.
+    func commit(_ update: SchemaUpdate, onto metadata: JSON, by writer: LakeWriter) throws(LeibrixError) -> Bool
 }
 
 final class IcebergTable: LakeTable {

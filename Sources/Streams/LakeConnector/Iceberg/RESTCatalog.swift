@@ -70,6 +70,19 @@ final class RESTCatalog: IcebergCatalog {
         try update(metadata, [["action": "remove-snapshots", "snapshot-ids": .array(ids.sorted().map(JSON.integer))]])
     }
 
+    func commit(_ change: SchemaUpdate, onto metadata: JSON, by writer: LakeWriter) throws(LeibrixError) -> Bool {
+        var updates: [JSON] = [["action": "set-properties", "updates": change.properties]]
+        if let schema = change.schema {
+            updates.append(["action": "add-schema", "schema": schema, "last-column-id": .integer(change.lastColumnID)])
+            updates.append(["action": "set-current-schema", "schema-id": .integer(-1)])
+        }
+        let requirements: JSON = [
+            ["type": "assert-table-uuid", "uuid": metadata["table-uuid"] ?? .null],
+            ["type": "assert-current-schema-id", "current-schema-id": metadata["current-schema-id"] ?? 0],
+        ]
+        return try client.commit(table, requirements: requirements, updates: .array(updates))
+    }
+
     /// false where the main branch has moved on.
     private func update(_ metadata: JSON, _ updates: JSON) throws(LeibrixError) -> Bool {
         let current = metadata["current-snapshot-id"]?.integer.flatMap { $0 == -1 ? nil : $0 }

@@ -55,6 +55,9 @@ struct Compaction {
         (commits, keepsDeletes) = (Array(all.suffix(count)), own.hasOthers || count < all.count)
     }
 
+    /// Of upserts that are all that a table will have.
+    init(whole commits: [[DataFile]]) { (self.commits, keepsDeletes) = (commits, false) }
+
     private static func tier(rows: Int) -> Int {
         rows < LakeLimits.compactionFanIn ? 0 : 1 + tier(rows: rows / LakeLimits.compactionFanIn)
     }

@@ -8,17 +8,25 @@ internal import Connectors
 internal import DuckDBKit
 internal import IcebergWriter
 
-final class LakeSink: TransactionalSink {
-    static let options = ["primary_key", "partition_by"] + SinkBatching.options + MaintenanceOptions.names
+final class LakeSink: ReplacingSink {
+    static let options =
+        ["primary_key", "partition_by", "replace_rows", "follow_schema"] + SinkBatching.options
+        + MaintenanceOptions.names
 
     let batching: SinkBatching
     let key: [Int]
+    let replacesRows: Bool
+    let followsSchema: Bool
     private(set) var notice: String?
     private let table: any LakeTable
     private let columns: [DataType.Field]
     private let maintenance: MaintenanceOptions
     private let partitioning: PartitionOption?
     private var hasCheckedPartitioning: Bool
+    private let origins: [String: String]
+    private let hasUniqueKey: Bool
+    /// The files of a replacement, batch by batch.
+    private var staged: [[DataFile]] = []
     private var identity = ""
     private var epoch: Int64 = 0
     private var commitsUntilMaintenance = 0
@@ -45,6 +53,9 @@ final class LakeSink: TransactionalSink {
                 hint: "Cast it to a decimal.")
         }
         (self.table, self.key, columns, hasCheckedPartitioning) = (table, key, spec.columns, !context.isNew)
+        (origins, hasUniqueKey) = (context.columnOrigins, context.hasUniqueKey)
+        replacesRows = try options.replacesRows(key: key)
+        followsSchema = try options.boolean("follow_schema") ?? false
         batching = try SinkBatching(rowsMax: 122_880, intervalMS: 10_000).overridden(by: &options)
         maintenance = try MaintenanceOptions(&options)
         partitioning = try PartitionOption.take(&options, among: spec.columns)
@@ -73,6 +84,7 @@ final class LakeSink: TransactionalSink {
     func recover(identity: String) throws(LeibrixError) -> Int64? {
         self.identity = identity
         if try !table.refresh() { try createTable() }
+        if followsSchema { try evolve() }
         let spec = try describe().spec
         if !hasCheckedPartitioning, let partitioning, partitioning != PartitionOption(spec) {
             throw refusal("it exists, and is not partitioned as partition_by says")
@@ -86,8 +98,37 @@ final class LakeSink: TransactionalSink {
         try requireLastCommit()
     }
 
+    func hasRows() -> Bool {
+        guard let newest = (table as? IcebergTable)?.history.first else { return false }
+        return newest["summary"]?["total-records"] != "0"
+    }
+
+    private func ownSchema() throws(LeibrixError) -> TableSchema {
+        try TableSchema(columns.map { DataType.Field($0.name, Self.portable($0.type)) })
+    }
+
+    private func evolve() throws(LeibrixError) {
+        let wish = SchemaWish(
+            schema: try ownSchema(), origins: origins, key: key.map { columns[$0].name }, replacesRows: replacesRows)
+        try committing { () throws(LeibrixError) in
+            try table.requireExisting()
+            if let obstacle = table.writeObstacle { throw refusal(obstacle) }
+            return try table.evolve(to: wish, by: LakeWriter(identity: identity, schema: wish.schema))
+        }
+    }
+
+    /// Repeats an attempt while another writer comes first.
+    private func committing(_ attempt: () throws(LeibrixError) -> Bool) throws(LeibrixError) {
+        for _ in 0..<LakeLimits.conflictsMax where try attempt() { return }
+        throw conflict
+    }
+
+    private var conflict: LeibrixError {
+        LeibrixError(.streamRejected, "the commit to \(table.location) conflicts with another writer's")
+    }
+
     private func createTable() throws(LeibrixError) {
-        let schema = try TableSchema(columns.map { DataType.Field($0.name, Self.portable($0.type)) })
+        let schema = try ownSchema()
         var partitioning = partitioning ?? .unpartitioned
         // Among several timestamps, nothing tells which one the rows arrive by.
         let times = schema.fields.filter { PartitionSpec.Transform.hour.applies(to: $0.type) }
@@ -106,7 +147,9 @@ final class LakeSink: TransactionalSink {
         let known = table.columns
         let targets = try columns.map { (column) throws(LeibrixError) in
             guard let position = known.firstIndex(where: { $0.name == column.name }),
-                [column.type.base, Self.portable(column.type)].contains(known[position].type)
+                let type = known[position].type,
+                [column.type.base, Self.portable(column.type)].contains(type)
+                    || followsSchema && Self.portable(column.type).isPromoted(to: type)
             else { throw refusal("it has no column \"\(column.name)\" of type \(column.type)") }
             return known[position]
         }
@@ -126,11 +169,7 @@ final class LakeSink: TransactionalSink {
             retention: maintenance.retention(table))
     }
 
-    private func refusal(_ reason: String) -> LeibrixError {
-        LeibrixError(
-            .streamSchema, "a sink cannot write to \(table.location): \(reason)",
-            hint: "Adapt the stream with CAST and AS, or let the sink create a table.")
-    }
+    private func refusal(_ reason: String) -> LeibrixError { table.refusal(reason) }
 
     /// Going on would leave a gap that nobody sees.
     private func requireLastCommit() throws(LeibrixError) {
@@ -155,10 +194,32 @@ final class LakeSink: TransactionalSink {
             try requireLastCommit()
             guard current.schema == writer.schema, current.spec == writer.spec else { break }
         }
-        throw LeibrixError(.streamRejected, "the commit to \(table.location) conflicts with another writer's")
+        throw conflict
     }
 
-    private func write(_ parts: [SinkRows], _ writer: LakeWriter) throws(LeibrixError) -> [DataFile] {
+    func stage(_ parts: [SinkRows], epoch: Int64) throws(LeibrixError) {
+        staged.append(try write(parts, try describe(), isStaged: true))
+    }
+
+    func commitReplacement(epoch new: Int64) throws(LeibrixError) {
+        guard let iceberg = table as? IcebergTable else { throw refusal("only Iceberg has keys") }
+        let (writer, parts) = (try describe(), Compaction(whole: exchange(&staged, with: [])))
+        var files = parts.inputs
+        // A delete does not apply to the files of its own commit.
+        if files.contains(where: \.isDeletes) {
+            files = try parts.run(table, writer)
+            for file in parts.inputs { try table.storage.remove(file.path) }
+        }
+        try committing { () throws(LeibrixError) in
+            guard try describe().schema == writer.schema else { throw conflict }
+            return try iceberg.overwrite(with: files, by: writer, epoch: new)
+        }
+        epoch = new
+    }
+
+    private func write(_ parts: [SinkRows], _ writer: LakeWriter, isStaged: Bool = false) throws(LeibrixError)
+        -> [DataFile]
+    {
         var rows: [[Value]] = []
         var changes = NetChanges<[Value], [Value]>()
         for part in parts {
@@ -189,8 +250,10 @@ final class LakeSink: TransactionalSink {
             }
         }
         // A table without a snapshot has nothing to delete.
-        guard !key.isEmpty, table.version != IcebergTable.noSnapshot else { return files }
-        let keys = changes.all.map { change in key.map { change.last[$0] } }
+        guard !key.isEmpty, isStaged ? !staged.isEmpty : table.version != IcebergTable.noSnapshot else { return files }
+        let keys = changes.all.filter { !isStaged || !hasUniqueKey || $0.before != nil }
+            .map { change in key.map { change.last[$0] } }
+        if keys.isEmpty { return files }
         return try files
             + table.storage.withRelation(keys, key.map { columns[$0] }) { (relation) throws(LeibrixError) in
                 try table.write(deletes: Self.select(writer.key, from: relation), by: writer)

@@ -30,7 +30,8 @@ extension String {
 
 /// A version expires when it is older than `ageMS`, or not among the newest `versionsMax`.
 struct Retention {
-    var ageMS = LakeLimits.retentionMS
+    /// nil where the sink names none.
+    var ageMS: Int64?
     var versionsMax = LakeLimits.snapshotsMax
 }
 
@@ -47,13 +48,17 @@ struct MaintenanceOptions {
         compacts = try options.boolean("compaction")
         expires = try options.boolean("expire_snapshots") ?? (hasLimits ? true : nil)
         if let age = try options.duration("snapshot_retention") {
-            limits.ageMS = Int64(age.months) * 31 * 86_400_000 + age.milliseconds
+            limits.ageMS = age.millisecondsMax
         }
         if let count = try options.integer("snapshots_max", in: 1...100_000) { limits.versionsMax = Int(count) }
     }
 
     func compacts(_ table: any LakeTable) -> Bool { compacts ?? table.isMaintained }
     func retention(_ table: any LakeTable) -> Retention? { expires ?? table.isMaintained ? limits : nil }
+}
+
+extension CalendarDuration {
+    var millisecondsMax: Int64 { Int64(months) * 31 * 86_400_000 + milliseconds }
 }
 
 /// The option `partition_by`.

@@ -24,6 +24,8 @@ extension StreamObject {
         add("late", lateName)
         if let stateTTLMicros { members.append(.init("state_ttl", .integer(stateTTLMicros))) }
         if isPaused { members.append(.init("paused", .bool(true))) }
+        add("identity", inheritedIdentity)
+        if let pinnedColumns { members.append(.init("pinned", .array(pinnedColumns.map { .string($0) }))) }
         add("input", input)
         add("connector", connector)
         add("format", format)
@@ -73,6 +75,8 @@ extension StreamObject {
         isPaused = json["paused"] == .bool(true)
         stateTTLMicros = json["state_ttl"]?.integer
         lateName = json["late"]?.string
+        inheritedIdentity = json["identity"]?.string
+        pinnedColumns = json["pinned"]?.array?.compactMap(\.string)
         input = json["input"]?.string
         connector = json["connector"]?.string
         format = json["format"]?.string

@@ -51,6 +51,8 @@ public struct StreamObject: Sendable, Hashable {
     public var stateTTLMicros: Int64?
     /// Tables that the query follows.
     public var tables: [TableInput] = []
+    /// Set once it has started again: the only columns that its stars stand for, each as "TABLE-ID.NAME".
+    var pinnedColumns: [String]?
     /// Tables and datasets that its joins ask by key.
     public var lookups: [LookupInput] = []
     /// Names of lookup tables that its joins ask, in lower case.
@@ -69,6 +71,8 @@ public struct StreamObject: Sendable, Hashable {
     public var table: [String]?
     /// A sink with a key may keep a copy of its input. Those of earlier releases have none in their checkpoints.
     var mayCopyInput = true
+    /// What the sink that it continues was called at its target.
+    var inheritedIdentity: String?
     /// ALTER SINK … PAUSE
     var isPaused = false
 
@@ -90,7 +94,12 @@ public struct StreamObject: Sendable, Hashable {
     var hiddenStream: String { "\(name)\u{1}sink" }
 
     /// Making a view again may take long, and fail: the control store keeps the definition meanwhile.
-    var staysUntilReplaced: Bool { kind == .view && failure != nil && lateName == nil }
+    var staysUntilReplaced: Bool {
+        kind == .view && failure != nil && lateName == nil || failure == TableReshaping.suspension
+    }
+
+    /// Whether no change of its input is held back.
+    var emitsAtOnce: Bool { [nil, .changes, .onUpdate].contains(emit) }
 
     /// Where a sink's rows come from.
     var readsFrom: String { query == nil ? input ?? "" : hiddenStream }

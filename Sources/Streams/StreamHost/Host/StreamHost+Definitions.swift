@@ -34,7 +34,7 @@ extension StreamHost {
         if object.kind == .sink, object.table == nil { object.mayCopyInput = !SinkInput.hasUniqueKey(object, self) }
         let failed = self.object(object.name).flatMap { $0.staysUntilReplaced ? $0 : nil }
         defer { if let failed { state.withLock { $0.objects[failed.name] = $0.objects[failed.name] ?? failed } } }
-        if !object.tables.isEmpty {
+        if !object.tables.isEmpty || object.options.contains(where: { $0.name == "replace_rows" }) {
             return try createFollowing(ShardPlanner(self).placed(object), orReplace: orReplace)
         }
         try defining { () throws(LeibrixError) in

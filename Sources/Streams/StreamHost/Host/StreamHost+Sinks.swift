@@ -4,6 +4,7 @@ internal import Columnar
 internal import Connectors
 internal import Platform
 internal import StreamEngine
+internal import TableEngine
 
 extension StreamHost {
     /// Makes what a sink reads, and the sink, which starts later. At a restart a sink whose target is not there is kept, with its error.
@@ -51,7 +52,10 @@ extension StreamHost {
         context.hasCheckpoints = true
         context.deadLetterFolder = configuration.directory.map { $0 + "/bad/sinks" }
         (context.isNew, context.defersPlaceCheck) = (!isRecovering, isRecovering)
+        let inheritedIdentity = isRecovering ? nil : object.inheritedIdentity
+        if inheritedIdentity != nil { context.isNew = false }
         context.hasChanges = changes != .append
+        (context.hasUniqueKey, context.columnOrigins) = (!object.mayCopyInput, columnOrigins(of: object))
         grant(&context)
         context.tableFormats = configuration.tableFormats
         let columns = columns.map { DataType.Field($0.name, $0.type.followed) }
@@ -61,6 +65,11 @@ extension StreamHost {
         if let sink = try configuration.connectors.makeTransactionalSink(spec, context) {
             let writer = TransactionalWriter(sink, types: columns.map(\.type), path: path, configuration)
             writer.origin = (spec, context)
+            if let inheritedIdentity { writer.inherit(inheritedIdentity, before: object.createdAt) }
+            if writer.replacesRows, !isRecovering {
+                try requireFirstRows(of: object)
+                writer.beginReplacement(after: object.createdAt)
+            }
             if !sink.key.isEmpty { writer.input = SinkInput(object, changes, self) }
             return (writer, access, try configuration.connectors.makePacing(spec, context))
         }
@@ -68,6 +77,32 @@ extension StreamHost {
         let writer = ConnectorWriter(
             sink, types: columns.map(\.type), path: path, disk: configuration.disk, fault: configuration.fault)
         return (writer, access, try configuration.connectors.makePacing(spec, context))
+    }
+
+    /// Of a sink of one table. The names that it selects are taken for that table's.
+    private func columnOrigins(of sink: StreamObject) -> [String: String] {
+        guard sink.tables.count == 1, let table = tables?.catalog.table(sink.tables[0].tableID) else { return [:] }
+        return Dictionary(table.columns.map { ($0.name, "\(table.id.rawValue).\($0.attributeNumber)") }) { $1 }
+    }
+
+    /// One that starts without rows would empty its target.
+    private func requireFirstRows(of sink: StreamObject) throws(LeibrixError) {
+        let hasRows = sink.tables.isEmpty ? try beginsWithRows(sink) : true
+        if hasRows, sink.sharding == nil, sink.emitsAtOnce { return }
+        throw LeibrixError(
+            .streamConnector, "replace_rows needs a sink that starts with the rows of a table or a materialized view",
+            hint: "Write CREATE SINK … AS SELECT … FROM one of those, without EMIT EVERY or windows.")
+    }
+
+    /// Once a new sink has been given its first rows. Does nothing for one that does not replace its target's.
+    func commitReplacement(of object: StreamObject) throws(LeibrixError) {
+        let (runner, position) = state.withLock { ($0.sinks[object.name], $0.durable) }
+        guard let runner, let writer = runner.writer as? TransactionalWriter, writer.replacesRows else { return }
+        StreamTasks(self).catchUp([object])
+        if let error = StreamMemory(self).stopReason(object) { throw error }
+        try runner.writeAll(through: position, waitMS: nil) { () throws(LeibrixError) in try writer.commitReplacement()
+        }
+        configuration.fault("sink-replaced")
     }
 
     func startSink(_ object: StreamObject) {
@@ -95,7 +130,7 @@ extension StreamHost {
 
     func sinkStatus(_ name: String) -> SinkStatus {
         var status = state.withLock { $0.sinks[name] }?.status ?? SinkStatus()
-        status.error = status.error ?? status.notice
+        status.error = status.error ?? status.notice ?? object(name).flatMap { SinkNotices($0, self).missedColumn }
         return status
     }
 }

@@ -144,5 +144,8 @@ extension StateAccount {
 
 extension StreamObject {
     /// The state that system tables show while it has a failure.
-    var failedState: String { failure?.hasPrefix(StreamMemory.reason) == true ? "STOPPED" : "FAILED" }
+    var failedState: String {
+        if failure == TableReshaping.suspension { return "RETRYING" }
+        return failure?.hasPrefix(StreamMemory.reason) == true ? "STOPPED" : "FAILED"
+    }
 }

@@ -77,6 +77,30 @@ package struct ViewMaintenance: Sendable {
         return names
     }
 
+    /// Step 1 for views and sinks that `TableReshaping` has chosen. `finish` must be given their names.
+    func suspend(_ objects: [StreamObject]) throws(LeibrixError) {
+        try host.suspensions.locked { (suspended) throws(LeibrixError) in
+            try host.defining { () throws(LeibrixError) in
+                // Privileges and the like may have changed since they were chosen.
+                let current = objects.compactMap { chosen -> StreamObject? in
+                    guard var object = host.object(chosen.name), object.number == chosen.number else { return nil }
+                    (object.pinnedColumns, object.declared) = (chosen.pinnedColumns, chosen.declared)
+                    (object.inheritedIdentity, object.mayCopyInput) = (chosen.inheritedIdentity, true)
+                    return object
+                }
+                try park(current.filter { $0.kind == .sink }, reason: TableReshaping.suspension)
+                try park(current.filter { $0.kind != .sink })
+            }
+            suspended += objects.map(\.name)
+        }
+    }
+
+    func isSuspended(_ name: String) -> Bool {
+        var isSuspended = false
+        try? host.suspensions.locked { (suspended) throws(LeibrixError) in isSuspended = suspended.contains(name) }
+        return isSuspended
+    }
+
     /// Step 3. The commit is decided, so what fails here is recorded with the view and not thrown.
     package func finish(_ names: [String] = [], dropping dropped: [String: Int64] = [:]) {
         guard !names.isEmpty || !dropped.isEmpty || host.objects.contains(where: { $0.failure == Self.rebuilding })

@@ -124,6 +124,37 @@ final class SinkRunner: Sendable {
         return hasAnswered
     }
 
+    /// Writes all rows up to a durable position now, and then runs `last` on the sink's thread. Throws what fails, and
+    /// `streamRejected` where it may not write or takes longer than `waitMS`.
+    func writeAll(
+        through position: Int64, waitMS: Int?, then last: @escaping @Sendable () throws(LeibrixError) -> Void = {}
+    )
+        throws(LeibrixError)
+    {
+        let refusal = LeibrixError(.streamRejected, "the sink does not take its rows")
+        let (bell, outcome) = (Doorbell(), Outcome())
+        pool.start { [self] in
+            do throws(LeibrixError) {
+                try checkAccess()
+                try open()
+                while !hasWritten(through: position) {
+                    let before = state.withLock { $0.cursor }
+                    _ = try step(isPaced: false)
+                    if let denial = state.withLock({ $0.denial }) { throw denial }
+                    guard state.withLock({ $0.cursor > before && !$0.isStopped }) else { throw refusal }
+                }
+                try access.restricting(last)
+            } catch { outcome.failure.withLock { $0 = error } }
+            bell.ring()
+        }
+        guard bell.wait(milliseconds: waitMS) else { throw refusal }
+        if let error = outcome.failure.withLock({ $0 }) { throw error }
+    }
+
+    private final class Outcome: Sendable {
+        let failure = Lock<LeibrixError?>(nil)
+    }
+
     private func writeCollected() {
         guard state.withLock({ $0.isOpen && !$0.isPaused }) else { return }
         do throws(LeibrixError) { _ = try step(isPaced: false) } catch {

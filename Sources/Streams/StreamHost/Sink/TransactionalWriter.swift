@@ -20,11 +20,19 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
     private let types: [DataType]
     private let path: String?
     private let configuration: StreamHostConfiguration
-    private var identity = "leibrix-" + Value.hexadecimal(Random.bytes(12))
+    /// Does not change once the writer is open.
+    private(set) var identity = "leibrix-" + Value.hexadecimal(Random.bytes(12))
     private var committed: Int64?
     private var attempted: Int64?
     private var isConnected = false
+    /// While the first rows are staged: the epoch of the last.
+    private var staged: Result<Int64, LeibrixError>?
+    private var hasStagedRows = false
+    private let foundOtherRows = Lock<Bool?>(nil)
     let batching: SinkBatching?
+    let key: [Int]
+    let replacesRows: Bool
+    let followsSchema: Bool
     /// Set before the sink starts, where it has a key.
     var input: SinkInput?
     /// What the connector was made from. Set before the sink starts.
@@ -33,8 +41,25 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
 
     init(_ sink: any TransactionalSink, types: [DataType], path: String?, _ configuration: StreamHostConfiguration) {
         (self.sink, self.types, self.path, self.configuration) = (sink, types, path, configuration)
-        batching = sink.batching
+        (batching, key) = (sink.batching, sink.key)
+        replacesRows = (sink as? any ReplacingSink)?.replacesRows ?? false
+        followsSchema = (sink as? any ReplacingSink)?.followsSchema ?? false
     }
+
+    /// Before it starts: goes on under the name of a sink whose epochs were at most `position`.
+    func inherit(_ identity: String, before position: Int64) { (self.identity, attempted) = (identity, position) }
+
+    /// Before it starts: rows are staged until `commitReplacement`.
+    func beginReplacement(after position: Int64) { staged = .success(position) }
+
+    func commitReplacement() throws(LeibrixError) {
+        guard let epoch = try staged?.get(), let sink = sink as? any ReplacingSink else { return }
+        try commit(epoch: epoch) { () throws(LeibrixError) in try sink.commitReplacement(epoch: epoch) }
+        staged = nil
+    }
+
+    /// Whether a new sink with a key has met rows at its target.
+    var hasFoundOtherRows: Bool { foundOtherRows.withLock { $0 == true } }
 
     var notice: String? { sink.notice }
 
@@ -80,6 +105,10 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
     private func recover() throws(LeibrixError) {
         isConnected = false
         sink.close()
+        if hasStagedRows, case .success? = staged {
+            staged = .failure(
+                LeibrixError(.streamRejected, "the sink was disconnected while it replaced its target's rows"))
+        }
         if let options = newOptions.withLock({ $0 }) {
             sink = try makeSink(options) ?? sink
             newOptions.withLock { if $0 == options { $0 = nil } }
@@ -94,11 +123,31 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
         }
         try save()
         try sink.resume(after: committed ?? 0)
+        if origin?.context.isNew == true, !key.isEmpty, !replacesRows, foundOtherRows.withLock({ $0 == nil }) {
+            let hasRows = try sink.hasRows()
+            foundOtherRows.withLock { $0 = hasRows }
+        }
         isConnected = true
     }
 
     func write(_ entries: [OutputEntry], through position: Int64) throws(LeibrixError) {
+        if let staged {
+            // Retrying could block the statement for ever, so the error is kept for it.
+            guard case .success = staged, let sink = sink as? any ReplacingSink else { return }
+            hasStagedRows = true
+            self.staged = Result { () throws(LeibrixError) in
+                try sink.stage(try unwrittenRows(of: entries, through: position), epoch: position)
+                return position
+            }
+            return
+        }
         if !isConnected || newOptions.withLock({ $0 != nil }) { try recover() }
+        let rows = try unwrittenRows(of: entries, through: position)
+        if rows.isEmpty { return }
+        try commit(epoch: position) { () throws(LeibrixError) in try sink.commit(rows, epoch: position) }
+    }
+
+    private func unwrittenRows(of entries: [OutputEntry], through position: Int64) throws(LeibrixError) -> [SinkRows] {
         // A commit that reported an error may have happened.
         var rows: [SinkRows] = []
         var unwritten: [OutputEntry] = []
@@ -110,16 +159,19 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
             unwritten.append(entry)
             rows.append(SinkRows(batch, weights: entry.weights) { entry.page.epoch(left.lowerBound + $0) })
         }
-        if rows.isEmpty { return }
         if let remaining = try input?.remainingRows(after: unwritten, key: sink.key) {
             guard let batch = remaining.withDecimals(types) else { throw .notStreamed }
             rows.append(SinkRows(batch, weights: []) { _ in position })
         }
+        return rows
+    }
+
+    private func commit(epoch position: Int64, _ body: () throws(LeibrixError) -> Void) throws(LeibrixError) {
         attempted = max(position, attempted ?? 0)
         try save()
         configuration.fault("sink-prepared")
         isConnected = false
-        try sink.commit(rows, epoch: position)
+        try body()
         configuration.fault("sink-decided")
         (isConnected, committed) = (true, position)
         try save()

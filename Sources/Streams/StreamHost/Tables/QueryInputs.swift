@@ -70,12 +70,12 @@ struct QueryInputs {
                 let key = table.columns.filter { table.primaryKey?.columns.contains($0.attributeNumber) ?? true }
                 words.add(key.filter(\.type.canStream).map(\.name))
             }
-            object.tables.append(try Self.input(table, words, isExact: isExact))
+            object.tables.append(try Self.input(table, words, pinned: object.pinnedColumns, isExact: isExact))
         }
     }
 
-    private static func input(_ table: TableDefinition, _ mentioned: MentionedNames, isExact: Bool) throws(LeibrixError)
-        -> TableInput
+    private static func input(_ table: TableDefinition, _ mentioned: MentionedNames, pinned: [String]?, isExact: Bool)
+        throws(LeibrixError) -> TableInput
     {
         var input = TableInput(id: table.id.rawValue, schema: table.schema, name: table.name, columns: [], places: [])
         func add(_ place: Int) {
@@ -84,6 +84,7 @@ struct QueryInputs {
             input.places.append(place)
         }
         for (place, column) in table.columns.enumerated() where mentioned.contains(column.name) {
+            if pinned?.contains("\(table.id.rawValue).\(column.name)") == false { continue }
             guard column.type.canStream else {
                 throw LeibrixError(
                     .streamNotSupported,

@@ -6,6 +6,8 @@
 // 4. The others' feed is brought as far as the new one, and the new one takes its place. From here on a commit is one record for all.
 // 5. The control store gets the object, and its name can be read.
 //
+// A sink that replaces its target's rows commits them between 4 and 5, also one that reads views alone.
+//
 // A crash before 5 leaves records of an object that nobody knows, which the replay passes over, and a reader that is dropped.
 internal import Base
 public import Catalog
@@ -29,7 +31,8 @@ extension StreamHost {
                 do throws(LeibrixError) {
                     // What it writes it writes while rows come: nobody holds a whole table in memory.
                     startSink(made.object)
-                    try load(made.object)
+                    if !made.object.tables.isEmpty { try load(made.object) }
+                    try commitReplacement(of: made.object)
                 } catch {
                     try? defining { () throws(LeibrixError) in for one in made.all.reversed() { try? forget(one) } }
                     throw error
