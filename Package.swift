@@ -61,7 +61,7 @@ let rooms: [Room] = [
     Room(0, "Native/CXXHash", .c),
     Room(0, "Native/CKafka", .c, links: ["confluent-kafka"]),
     Room(0, "Native/CLibPQ", .c, links: ["pq"]),
-    Room(0, "Native/CMariaDB", .c, links: ["mariadb", "zstd"]),
+    Room(0, "Native/CMariaDB", .c, links: ["mariadb", "z", "zstd"]),
     Room(0, "Native/CWslay", .c, links: ["wslay", "crypto"]),
     Room(0, "Native/CRE2", .c, links: ["re2", "stdc++"]),
     Room(0, "Native/CAsmJit", .c, links: ["asmjit", "stdc++"]),
@@ -148,7 +148,10 @@ let rooms: [Room] = [
     Room(3, "Streams/ConnectorTestKit", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Connectors"]),
     Room(3, "Streams/JournalConnector", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "Catalog", "Connectors"]),
     Room(3, "Streams/LookupCache", uses: ["Base", "Platform", "Columnar"]),
-    Room(3, "Streams/Mirrors", uses: ["Backoff", "Base", "Platform", "Columnar", "Catalog", "SQLPlanning", "Analyzer", "TableEngine"]),
+    Room(3, "Streams/Mirrors", uses: [
+        "Backoff", "Base", "Platform", "Columnar", "PostgresInput", "SQLSyntax", "Catalog", "SQLPlanning", "Analyzer",
+        "TableEngine",
+    ]),
     Room(3, "Streams/PostgresConnector", uses: [
         "CLibPQ", "Base", "Platform", "Columnar", "PostgresInput", "DuckDBKit", "Catalog", "Connectors", "Mirrors",
     ]),
@@ -296,6 +299,7 @@ let tests: [(path: String, uses: [String])] = [
     ]),
     ("Streams/ConnectorsTests", ["Connectors", "PostgresInput", "DuckDBKit", "StreamEngine", "SQLPlanning", "Catalog", "Columnar", "Base", "Platform"]),
     ("Streams/CheckpointSegmentsTests", ["CheckpointSegments", "Base", "Platform"]),
+    ("Streams/MirrorsTests", ["Mirrors", "MySQLConnector", "Catalog", "Columnar", "Base", "Platform"]),
     ("Streams/LookupCacheTests", ["LookupCache", "Columnar", "Base", "Platform"]),
     ("Streams/StreamOracleTests", ["Nexmark", "StreamEngine", "DuckDBKit", "SQLPlanning", "Columnar", "Base", "Platform"]),
     ("Streams/StreamHostTests", [

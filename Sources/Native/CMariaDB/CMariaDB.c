@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+#include <zlib.h>
 
 // The archive and the wheel bring their own client library, with its authentication plugins in a folder beside it.
 static void use_bundled_plugins(MYSQL *connection) {
@@ -68,4 +69,13 @@ const uint8_t *lbx_mysql_read_event(MYSQL *connection, size_t *size) {
 int lbx_mysql_is_readable(MYSQL *connection) {
 	struct pollfd wanted = {mysql_get_socket(connection), POLLIN, 0};
 	return poll(&wanted, 1, 0) > 0;
+}
+
+int lbx_mysql_inflate(const uint8_t *input, uint32_t size, int has_header, uint8_t *output, uint32_t capacity) {
+	z_stream stream = {.next_in = (Bytef *)input, .avail_in = size, .next_out = output, .avail_out = capacity};
+	if (inflateInit2(&stream, has_header ? MAX_WBITS : -MAX_WBITS) != Z_OK)
+		return 1;
+	int status = inflate(&stream, Z_FINISH);
+	inflateEnd(&stream);
+	return status != Z_STREAM_END || stream.avail_out != 0;
 }

@@ -20,6 +20,11 @@ package protocol ChangeSource: AnyObject {
     /// nil where there is no such table. Throws `incompatibleSchema` for one whose changes cannot be captured, or
     /// only with harm to the source.
     func describe(_ name: [String], slot: String) throws(LeibrixError) -> SourceTable?
+    /// For each schema and name, a text that changes with the table's description; empty where there is no such
+    /// table. One query, however many they are.
+    func versions(of paths: [[String]]) throws(LeibrixError) -> [String]
+    /// The schema and name that a table has now. nil where it is gone, or where only the log tells.
+    func path(ofRenamed table: SourceTable) throws(LeibrixError) -> [String]?
     /// Where the log will have shown every schema change made so far. nil for a log that shows none.
     func schemaHorizon() throws(LeibrixError) -> UInt64?
     /// Whether the log has a schema change of the table after a position.
@@ -129,8 +134,13 @@ package struct Alteration: Sendable, Equatable {
 /// Tables are numbered as `follow` was given them.
 package enum ChangeEvent {
     /// An insert has no `old`, a delete no `new`. `old` has at least the key; nil in `new` is an unchanged value.
-    case row(table: Int, old: [Value?]?, new: [Value?]?)
+    /// `cascades` is false where the session had turned foreign keys off.
+    case row(table: Int, old: [Value?]?, new: [Value?]?, cascades: Bool = true)
     case truncate(table: Int)
+    /// The rows that follow look as described, but a column may have been replaced by one of the same name.
+    case redescribed(table: Int)
+    /// To another schema and name. Another table may have taken its place.
+    case renamed(table: Int, to: [String])
     /// The rows that follow have other columns.
     case altered(table: Int, Alteration?)
     /// The log does not tell what became of the table's rows: it needs a new snapshot.
@@ -143,7 +153,17 @@ package enum ChangeEvent {
 }
 
 extension LeibrixError {
-    /// A scan has ended early because DDL waits for it at the source, where writers would queue behind that DDL.
+    private static let mendableNote = "A later migration of the source may change that."
+
+    /// An `incompatibleSchema` that the source's description shows. A mirror that it stops restarts when it has gone.
+    package static func mendable(_ message: String, hint: String?) -> LeibrixError {
+        LeibrixError(.incompatibleSchema, message, detail: mendableNote, hint: hint)
+    }
+
+    var isMendable: Bool { detail == Self.mendableNote }
+
+    /// A scan has to be repeated: DDL has changed its table since the snapshot, or waits for it at the source, where
+    /// writers would queue behind that DDL.
     package static var scanYielded: LeibrixError {
         LeibrixError(.serializationFailure, "the scan gave way to a schema change at the source", hint: "Try again.")
     }
@@ -151,3 +171,6 @@ extension LeibrixError {
 
 /// Throws once the caller should stop waiting.
 package typealias CancellationCheck = @Sendable () throws(LeibrixError) -> Void
+
+/// Runs an IMPORT MIRRORS as a user. Returns why its first table failed.
+package typealias RunImport = @Sendable (_ statement: String, _ user: String) async throws(LeibrixError) -> String?

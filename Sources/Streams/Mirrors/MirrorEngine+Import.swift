@@ -4,23 +4,50 @@ internal import Platform
 
 /// IMPORT MIRRORS
 extension MirrorEngine {
-    /// With the mirror that each has already. Throws where the source is not set up for mirrors.
+    /// With the mirror that each has already. Throws where the source is not set up for mirrors. In a followed schema,
+    /// a table that was excepted or whose mirror was dropped is not implied.
     package func importableTables(of catalog: String, check: @escaping CancellationCheck) async throws(LeibrixError)
         -> [(path: [String], isImplied: Bool, mirror: DatasetName?)]
     {
         try await runTask(of: catalog, check: check) { replication in
             try replication.requireSetup()
-            let names = replication.mirrors.map {
-                ($0.source.path, DatasetName(schema: $0.table.schema, name: $0.table.name))
+            let names = replication.mirrors.flatMap { mirror in
+                mirror.source.paths.map { ($0, DatasetName(schema: mirror.table.schema, name: mirror.table.name)) }
             }
+            let known = SchemaFollowing(of: catalog, in: replication.engine).known
             let mirrors = Dictionary(names) { $1 }
-            return try replication.source.tables().map { ($0.path, $0.isImplied, mirrors[$0.path]) }
+            return try replication.source.tables().map {
+                ($0.path, $0.isImplied && (mirrors[$0.path] != nil || known[$0.path] == nil), mirrors[$0.path])
+            }
         }
     }
 
     /// A column list or a WHERE clause belongs to one table.
-    package func checkImport(_ options: [SpecOption]) throws(LeibrixError) {
-        _ = try MirrorOptions(options, isNew: false)
+    package func checkImport(_ options: [SpecOption], isLimited: Bool) throws(LeibrixError) {
+        guard try MirrorOptions(options, isNew: false).followsSchema != nil, isLimited else { return }
+        throw LeibrixError(
+            .invalidOption, "follow_schema does not go with LIMIT TO", hint: "Leave tables out with EXCEPT.")
+    }
+
+    /// After an import: begins or ends following its schema, if its options say so. `source` starts with the catalog.
+    package func follow(
+        _ source: [String], into schema: String?, except: [[String]], owner: String, options: [SpecOption],
+        check: @escaping CancellationCheck
+    ) async throws(LeibrixError) {
+        let (options, namespace) = (try MirrorOptions(options, isNew: false), Array(source.dropFirst()))
+        if options.followsSchema != true, SchemaFollowing(of: source[0], in: tables).schemas.isEmpty { return }
+        try await runTask(of: source[0], check: check) { replication in
+            try replication.noteMirrors { following in
+                for path in except where following.known[path] == nil {
+                    following.known[path] = SchemaFollowing.excepted
+                }
+                guard let follows = options.followsSchema else { return }
+                following.schemas.removeAll { $0.namespace == namespace }
+                guard follows else { return }
+                following.schemas.append(
+                    FollowedSchema(namespace: namespace, schema: schema, owner: owner, options: options.sql))
+            }
+        }
     }
 
     /// Returns when the snapshot is committed: for each mirror, why it could not be created.
@@ -29,7 +56,13 @@ extension MirrorEngine {
         options: [SpecOption], check: @escaping CancellationCheck
     ) async throws(LeibrixError) -> [LeibrixError?] {
         let options = try MirrorOptions(options, isNew: false)
-        let wanted = mirrors.map { (empty: emptyTable($0.dataset, owner: owner), source: $0.table) }
+        let discovered = state(of: catalog)?.discovery.withLock { $0.importing } ?? []
+        let wanted = mirrors.map { mirror in
+            var empty = emptyTable(mirror.dataset, owner: owner)
+            // Nobody has seen what a new table holds, so default privileges do not apply.
+            if discovered.contains(mirror.table) { empty.privileges = [] }
+            return (empty: empty, source: mirror.table)
+        }
         return try await runTask(of: catalog, check: check) { try $0.create(wanted, options) }
     }
 

@@ -5,8 +5,37 @@ internal import Platform
 internal import TableEngine
 
 extension MirrorEngine {
+    package func systemTables(tenant: String) -> [SystemTable] {
+        [mirrorsTable(tenant: tenant), unmirroredTable(tenant: tenant)]
+    }
+
+    /// leibrix.unmirrored: the tables of followed schemas that have no mirror, and the columns that mirrors lack.
+    private func unmirroredTable(tenant: String) -> SystemTable {
+        let columns = ["tenant", "catalog", "source", "column_name", "reason"].map { DataType.Field($0, .varchar) }
+        return SystemTable(schema: "leibrix", name: "unmirrored", columns: columns) {
+            [weak self] () throws(LeibrixError) in
+            guard let self else { return [] }
+            var rows: [[String?]] = []
+            for following in SchemaFollowing.all(in: tables) {
+                var reasons =
+                    state(of: following.catalog)?.discovery.withLock { $0.refusals.mapValues(\.reason) } ?? [:]
+                for (path, id) in following.known {
+                    let reason = id == SchemaFollowing.excepted ? "EXCEPT named it" : "its mirror was dropped"
+                    reasons[path] = tables.catalog.table(TableID(id))?.mirror == nil ? reason : nil
+                }
+                rows += reasons.map { [following.catalog, $0.key.joined(separator: "."), nil, $0.value] }
+            }
+            for mirror in MirroredTable.all(in: tables.catalog) {
+                rows += mirror.omittedColumns.map {
+                    [mirror.origin.catalog, mirror.source.text, $0, "it is generated, and the source's log omits it"]
+                }
+            }
+            return rows.map { row in [Value.string(tenant)] + row.map { Value.optional($0) } }
+        }
+    }
+
     /// leibrix.mirrors
-    package func systemTable(tenant: String) -> SystemTable {
+    private func mirrorsTable(tenant: String) -> SystemTable {
         let texts = ["tenant", "schema", "mirror", "catalog", "source", "slot", "state", "error"].map {
             DataType.Field($0, .varchar)
         }
@@ -19,9 +48,10 @@ extension MirrorEngine {
             [weak self] () throws(LeibrixError) in
             guard let self else { return [] }
             let all = MirroredTable.all(in: tables.catalog)
+            let paused = Dictionary(grouping: all, by: \.origin.catalog).mapValues(tables.isPaused)
             return all.map { mirror in
                 let names = [tenant, mirror.table.schema, mirror.table.name, mirror.origin.catalog, mirror.source.text]
-                let isPaused = self.tables.isPaused(all.filter { $0.origin.catalog == mirror.origin.catalog })
+                let isPaused = paused[mirror.origin.catalog] == true
                 return names.map(Value.string) + self.progress(of: mirror, isPaused: isPaused)
                     + self.verification(of: mirror)
             }
@@ -39,7 +69,12 @@ extension MirrorEngine {
     }
 
     private func status(of mirror: MirroredTable) -> MirrorStatus {
-        if let failure = mirror.origin.failure { return MirrorStatus(state: .stopped, error: failure) }
+        if let failure = mirror.origin.failure {
+            let isDropped =
+                mirror.isDroppedAtSource
+                && SchemaFollowing(of: mirror.origin.catalog, in: tables).schema(of: mirror.source.path) != nil
+            return MirrorStatus(state: isDropped ? .dropped : .stopped, error: failure)
+        }
         if suspension.withLock({ $0 }) != nil { return MirrorStatus(state: .paused) }
         if let reason = mirror.state.staleReason {
             guard let failure = taskFailure(of: mirror) else {

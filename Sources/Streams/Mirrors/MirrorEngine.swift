@@ -8,13 +8,16 @@ package final class MirrorEngine: Sendable {
     /// Looks a catalog up, and checks that the tenant may reach it. Called again after every failure.
     package typealias MakeSource =
         @Sendable (_ catalog: String, @escaping CancellationCheck) throws(LeibrixError) -> any ChangeSource
-    /// Names a stream, sink or policy that may use a column of a table.
-    package typealias FindDependent = @Sendable (TableDefinition, _ column: String) -> String?
+
+    final class Importer: Sendable {
+        let run = Lock<Callback<RunImport>?>(nil)
+    }
 
     struct Configuration {
         let tables: TableEngine
         let makeSource: MakeSource
-        let findDependent: FindDependent
+        let readers: any MirrorReaders
+        let importer = Importer()
     }
 
     private let configuration: Configuration
@@ -24,8 +27,13 @@ package final class MirrorEngine: Sendable {
     let suspension = Lock<LeibrixError?>(nil)
     var tables: TableEngine { configuration.tables }
 
-    package init(_ tables: TableEngine, findDependent: @escaping FindDependent, makeSource: @escaping MakeSource) {
-        configuration = Configuration(tables: tables, makeSource: makeSource, findDependent: findDependent)
+    package init(_ tables: TableEngine, readers: any MirrorReaders, makeSource: @escaping MakeSource) {
+        configuration = Configuration(tables: tables, makeSource: makeSource, readers: readers)
+    }
+
+    /// Before `start`. Without it no followed schema gains a mirror.
+    package func importNewTables(by run: @escaping RunImport) {
+        configuration.importer.run.withLock { $0 = Callback(run) }
     }
 
     /// Before `start`, where the replication slots may be another server's. Statements on mirrors throw `reason`.
@@ -33,7 +41,7 @@ package final class MirrorEngine: Sendable {
 
     package func start() {
         let catalogs = SlotMark.all(in: tables).map(\.catalog) + tables.catalog.tables.compactMap(\.mirror?.catalog)
-        for catalog in Set(catalogs) { _ = try? worker(catalog) }
+        for catalog in Set(catalogs + SchemaFollowing.all(in: tables).map(\.catalog)) { _ = try? worker(catalog) }
     }
 
     /// Before the table engine closes. Blocks.
@@ -125,6 +133,7 @@ package final class MirrorEngine: Sendable {
                 sqlState: "2BP01")
         }
         guard let worker = workers.withLock({ $0?[catalog] }) else { return nil }
+        try await worker.forgetSchemas()
         try? await worker.runTask { replication in
             try replication.shared.log.hold(check: replication.check) { try replication.dropUnusedSlots() }
         }

@@ -8,6 +8,8 @@ struct MirrorState: Sendable, Equatable {
     var filter: String?
     /// Why the mirror has left the log, and waits for a snapshot.
     var staleReason: String?
+    /// Whether it was stopped by its source's description, and restarts when that fits again.
+    var awaitsSource = false
     /// Why it may differ from its source, until a verification has shown otherwise.
     var doubt: String?
     /// Whether a verification has begun since the doubt last arose.
@@ -28,12 +30,13 @@ extension MirrorState {
             "doubt_in_check": .bool(isDoubtInCheck), "verify_interval_ms": .optional(verifyIntervalMS),
             "proven_micros": .integer(provenMicros), "verified_micros": .optional(verification?.micros),
             "verified": .optional(verification?.result.rawValue),
-            "different_ranges": .optional(verification?.differentRanges),
+            "different_ranges": .optional(verification?.differentRanges), "awaits_source": .bool(awaitsSource),
         ]
     }
 
     init(coded json: JSON) {
         (filter, staleReason, doubt) = (json["filter"]?.string, json["stale"]?.string, json["doubt"]?.string)
+        awaitsSource = json["awaits_source"]?.bool ?? false
         isDoubtInCheck = json["doubt_in_check"]?.bool ?? false
         (verifyIntervalMS, provenMicros) = (json["verify_interval_ms"]?.integer, json["proven_micros"]?.integer ?? 0)
         guard let result = json["verified"]?.string.flatMap(Verification.Result.init(rawValue:)) else { return }
@@ -51,12 +54,14 @@ struct Verification: Sendable, Equatable {
     var differentRanges: Int64
 }
 
-/// The clauses of CREATE MIRROR, or the options of ALTER MIRROR … SET.
+/// The clauses of CREATE MIRROR, or the options of IMPORT MIRRORS or ALTER MIRROR … SET.
 package struct MirrorOptions: Sendable {
     private(set) var columns: [String]?
     private(set) var filter: String?
     private(set) var hasOrderedEnums = false
     private(set) var verifyIntervalMS: Int64? = MirrorLimits.verifyIntervalMS
+    /// Of an import. nil leaves what an earlier one has said.
+    private(set) var followsSchema: Bool?
 
     package init(_ options: [SpecOption], isNew: Bool, isAlteration: Bool = false) throws(LeibrixError) {
         var reader = try OptionReader(options, subject: "mirror")
@@ -69,6 +74,8 @@ package struct MirrorOptions: Sendable {
             }
             filter = try reader.text("where")
         }
+        let isImport = !isNew && !isAlteration
+        if isImport { followsSchema = try reader.boolean("follow_schema") }
         if !isAlteration { hasOrderedEnums = try reader.boolean("ordered_enums") ?? false }
         if let option = reader.take("verify_interval") {
             let text = option.value.plainText?.lowercased() ?? ""
@@ -80,6 +87,13 @@ package struct MirrorOptions: Sendable {
                 throw reader.invalid(option, takes: "'off', or seconds to days, such as '6 hours'")
             }
         }
-        try reader.finish(allowed: ["verify_interval"] + (isAlteration ? [] : ["ordered_enums"]))
+        let others = (isAlteration ? [] : ["ordered_enums"]) + (isImport ? ["follow_schema"] : [])
+        try reader.finish(allowed: ["verify_interval"] + others)
+    }
+
+    /// What an import says of each of its mirrors, as a WITH list.
+    var sql: String {
+        let interval = verifyIntervalMS.map { CalendarDuration(milliseconds: $0).description } ?? "off"
+        return "ordered_enums = \(hasOrderedEnums), verify_interval = \(sqlString(interval))"
     }
 }

@@ -17,6 +17,11 @@ struct MirroredTable: Sendable {
     var isFollowed: Bool { isRunning && state.staleReason == nil }
     var mark: SlotMark { SlotMark(slot: origin.slot, catalog: origin.catalog) }
 
+    /// The source's generated columns, unless a column list has left them out anyway.
+    var omittedColumns: [String] {
+        source.hasColumnList ? [] : (source.generatedColumns ?? [:]).sorted { $0.key < $1.key }.map(\.value)
+    }
+
     var layout: String {
         JSON.object((source.coded.members ?? []) + [JSON.Member("state", state.coded)]).text()
     }
@@ -48,18 +53,11 @@ extension MirroredTable {
         self.init(
             table: empty, origin: MirrorOrigin(catalog: catalog, slot: "", layout: ""), source: source,
             state: MirrorState(filter: options.filter, verifyIntervalMS: options.verifyIntervalMS))
-        for column in columns { table.append(column, isKey: source.key.contains(column.name)) }
+        for column in columns { table.append(column) }
         _ = try RowFilter(state.filter, columns: columns)
         origin.layout = layout
         table.mirror = origin
-        let key = source.key.compactMap { name in table.columns.first { $0.name == name }?.attributeNumber }
-        if key.isEmpty { return }
-        var name = table.name + "_pkey"
-        while engine.catalog.lookup(schema: table.schema, name: name) != nil { name += "1" }
-        let index = IndexDefinition(
-            id: engine.makeID(), name: name, keys: key.map { .init(.column($0)) }, isUnique: true)
-        table.indexes = [index]
-        table.keys = [KeyConstraint(id: engine.makeID(), name: name, kind: .primary, columns: key, index: index.id)]
+        table.addIndexes(of: source, engine)
     }
 }
 
@@ -92,6 +90,12 @@ extension SourceTable {
         guard !mirrored.isEmpty, Set(mirrored.map { $0.name.lowercased() }).count == mirrored.count else {
             throw LeibrixError(.incompatibleSchema, "\(text) has no columns, or names that differ only in case")
         }
+        for column in columns where key.contains(column.name) {
+            guard case .list = column.type else { continue }
+            throw LeibrixError(
+                .incompatibleSchema, "the key of \(text) has the array \"\(column.name)\", which cannot be indexed",
+                hint: "CREATE DATASET reads any table.")
+        }
         guard let refusal = mirrored.compactMap(\.refusal).first else { return }
         throw LeibrixError(
             .incompatibleSchema, refusal, hint: "Leave it out with a column list. CREATE DATASET reads any table.")
@@ -99,12 +103,48 @@ extension SourceTable {
 }
 
 extension TableDefinition {
-    mutating func append(_ column: SourceTable.Column, isKey: Bool) {
+    mutating func append(_ column: SourceTable.Column) {
         columns.append(
             TableColumn(
                 attributeNumber: nextAttributeNumber, name: column.name, type: column.storedType,
-                modifier: column.modifier, isNotNull: isKey))
+                modifier: column.modifier))
         nextAttributeNumber += 1
+    }
+
+    /// nil unless it has all of these columns.
+    func attributeNumbers(_ names: [String]) -> [Int16]? {
+        let numbers = names.compactMap { name in columns.first { $0.name == name }?.attributeNumber }
+        return numbers.count == names.count ? numbers : nil
+    }
+
+    /// Gives a mirror its source's key, and an index for each cascade, which finds the rows of a parent.
+    mutating func addIndexes(of source: SourceTable, _ engine: TableEngine) {
+        if primaryKey == nil, let key = attributeNumbers(source.key), !key.isEmpty {
+            let index = makeIndex("pkey", on: key, isUnique: true, engine)
+            indexes.append(index)
+            keys = [KeyConstraint(id: engine.makeID(), name: index.name, kind: .primary, columns: key, index: index.id)]
+            for place in columns.indices { columns[place].isNotNull = key.contains(columns[place].attributeNumber) }
+        }
+        for cascade in source.cascades {
+            guard let numbers = attributeNumbers(cascade.columns), !indexes.contains(where: { $0.columns == numbers })
+            else { continue }
+            let suffix = cascade.columns.joined(separator: "_") + "_idx"
+            indexes.append(makeIndex(suffix, on: numbers, isUnique: false, engine))
+        }
+    }
+
+    private func makeIndex(_ suffix: String, on columns: [Int16], isUnique: Bool, _ engine: TableEngine)
+        -> IndexDefinition
+    {
+        var wanted = "\(name)_\(suffix)"
+        let former = engine.catalog.table(id)?.indexes.map(\.name) ?? []
+        while indexes.contains(where: { $0.name == wanted })
+            || !former.contains(wanted) && engine.catalog.lookup(schema: schema, name: wanted) != nil
+        {
+            wanted += "1"
+        }
+        return IndexDefinition(
+            id: engine.makeID(), name: wanted, keys: columns.map { .init(.column($0)) }, isUnique: isUnique)
     }
 }
 
@@ -131,7 +171,7 @@ struct SlotMark: Equatable {
     private var transactionPrefix: String { "mirror-gtid/\(slot)/" }
 
     static func all(in engine: TableEngine) -> [SlotMark] {
-        engine.sinkNames.compactMap { name in
+        engine.sinkNames.filter { $0.hasPrefix("mirror/") }.compactMap { name in
             let parts = name.unicodeScalars.split(separator: "/", maxSplits: 2).map { String($0) }
             return parts.count == 3 && parts[0] == "mirror" ? SlotMark(slot: parts[1], catalog: parts[2]) : nil
         }
@@ -193,6 +233,10 @@ enum MirrorLimits {
     static let groupCommitNanos: UInt64 = 25_000_000
     /// Between two checks of the source's schema, and between two commits of a position without rows.
     static let checkNanos: UInt64 = 2_000_000_000
+    /// How long one check describes tables. The log is applied for as long before it goes on with the rest.
+    static let describeNanos: UInt64 = 250_000_000
+    /// So often one unchanged table is described, for what its version does not show.
+    static let recheckNanos: UInt64 = 10_000_000_000
     /// A source that has sent nothing for this long is not shown as streaming.
     static let silenceNanos: UInt64 = 10_000_000_000
     /// A smaller transaction is not blamed when the tables' memory is full.
@@ -207,6 +251,18 @@ enum MirrorLimits {
     static let snapshotWaitsMS = [2_000, 4_000, 8_000, 16_000, 32_000, 64_000, 128_000]
     /// A snapshot starts again when its tables are altered meanwhile.
     static let snapshotAttemptsMax = 10
+    /// After so many snapshots of its own accord within the period, a mirror rests before each further one.
+    static let snapshotBurst = 5
+    static let snapshotPeriodNanos: UInt64 = 600_000_000_000
+    /// It rests at least this long, and four times as long as its last snapshot took.
+    static let snapshotRestNanos: UInt64 = 2_000_000_000
+    /// InnoDB's own limit is 15.
+    static let cascadeDepthMax = 32
+    /// A followed schema adds no mirror to a catalog that has so many.
+    static let followedMirrorsMax = 2_000
+    static let discoveredTablesMax = 100
+    /// How long a refused table is left alone unless it changes. It doubles with each refusal.
+    static let refusalRestNanos: ClosedRange<UInt64> = 30_000_000_000...86_400_000_000_000
     static let formerColumnsMax = 256
     static let filterBytesMax = 16 << 10
     /// The same for a verification, during which the catalog's log is not applied.

@@ -53,6 +53,13 @@ package struct SourceTable: Sendable, Equatable {
     package var rewriteMarks: [String] = []
     /// Columns as they were before a migration: the log may still have rows of that time.
     package var formerColumns: [Column] = []
+    package var foreignKeys: [SourceForeignKey] = []
+    /// The names of the columns that the log omits, by number. nil as an earlier release stored it.
+    package var generatedColumns: [Int: String]? = [:]
+    /// The schema and name that it was mirrored under, once it has been renamed.
+    var firstPath: [String]?
+    /// False for the mirrors of earlier releases.
+    var describesForeignKeys = true
     /// With a column list, columns that the source gains are not mirrored.
     var hasColumnList = false
     /// Whether enums are stored as enums, and not as text.
@@ -67,7 +74,27 @@ package struct SourceTable: Sendable, Equatable {
 
     package var path: [String] { [schema, name] }
     package var text: String { schema + "." + name }
+    package var cascades: [SourceForeignKey] { foreignKeys.filter(\.cascades) }
     var mirroredColumns: [Column] { columns.filter(\.isMirrored) }
+    /// The names that its mirror claims, the one that takes precedence first.
+    var paths: [[String]] { firstPath.map { [$0, path] } ?? [path] }
+
+    mutating func move(to new: [String]) {
+        firstPath = new == paths[0] ? nil : paths[0]
+        (schema, name) = (new[0], new[1])
+    }
+
+    /// Keeps what an earlier description had decided, so that no release takes its own improvement for a change.
+    mutating func adoptChoices(of earlier: SourceTable) {
+        firstPath = path == earlier.paths[0] ? nil : earlier.paths[0]
+        describesForeignKeys = earlier.describesForeignKeys
+        if !describesForeignKeys { foreignKeys = cascades }
+        let known = Dictionary(earlier.columns.compactMap { column in column.number.map { ($0, column) } }) { $1 }
+        for (place, column) in columns.enumerated() {
+            guard let old = column.number.flatMap({ known[$0] }), old.declared == column.declared else { continue }
+            (columns[place].type, columns[place].paddedLength) = (old.type, old.paddedLength)
+        }
+    }
 
     mutating func setOrderedEnums(_ isOrdered: Bool) {
         hasOrderedEnums = isOrdered
@@ -77,6 +104,7 @@ package struct SourceTable: Sendable, Equatable {
     /// Whether rows that were read under this description are valid under a later one.
     func isContinued(by later: SourceTable) -> Bool {
         identity == later.identity && key == later.key && (capture == nil || capture == later.capture)
+            && cascades == later.cascades
             && columns.elementsEqual(later.columns) {
                 $0.hasDefinition(of: $1) && $0.invariants.isSubset(of: $1.invariants)
             }
@@ -84,19 +112,25 @@ package struct SourceTable: Sendable, Equatable {
 
     func isDescribed(by later: SourceTable) -> Bool {
         isContinued(by: later) && capture == later.capture && rewriteMarks == later.rewriteMarks
+            && path == later.path && foreignKeys == later.foreignKeys
+            && (generatedColumns ?? [:]) == (later.generatedColumns ?? [:])
             && columns.map(\.invariants) == later.columns.map(\.invariants)
     }
 }
 
 extension SourceTable {
     var coded: JSON {
-        [
+        let generated = generatedColumns?.sorted { $0.key < $1.key }.map { JSON.Member("\($0.key)", .string($0.value)) }
+        return [
             "schema": .string(schema), "name": .string(name), "identity": .string(identity),
             "columns": .array(columns.map(\.coded)), "key": .array(key.map(JSON.string)),
             "capture": .optional(capture),
             "rewrite_marks": .array(rewriteMarks.map(JSON.string)),
             "former_columns": .array(formerColumns.map(\.coded)), "has_column_list": .bool(hasColumnList),
-            "has_ordered_enums": .bool(hasOrderedEnums),
+            "has_ordered_enums": .bool(hasOrderedEnums), "foreign_keys": .array(foreignKeys.map(\.coded)),
+            "describes_foreign_keys": .bool(describesForeignKeys),
+            "first_path": firstPath.map(JSON.init(names:)) ?? .null,
+            "generated_columns": generated.map { JSON.object($0) } ?? .null,
         ]
     }
 
@@ -111,6 +145,12 @@ extension SourceTable {
         formerColumns = json["former_columns"]?.array?.compactMap(Column.init(coded:)) ?? []
         hasColumnList = json["has_column_list"]?.bool ?? false
         hasOrderedEnums = json["has_ordered_enums"]?.bool ?? false
+        foreignKeys = json["foreign_keys"]?.array?.map(SourceForeignKey.init(coded:)) ?? []
+        describesForeignKeys = json["describes_foreign_keys"]?.bool ?? false
+        firstPath = json["first_path"]?.names
+        generatedColumns = json["generated_columns"]?.members.map { members in
+            Dictionary(members.map { (Int($0.name) ?? 0, $0.value.string ?? "") }) { $1 }
+        }
         // The first format had the columns' numbers behind the three words of the identity.
         let words = identity.split(separator: " ", omittingEmptySubsequences: false)
         guard json["state"] == nil, words.count == 3 + columns.count else { return }

@@ -33,6 +33,10 @@ package final class MySQLChangeSource: ChangeSource {
         try server.describe(name)
     }
 
+    package func versions(of paths: [[String]]) throws(LeibrixError) -> [String] { try server.versions(of: paths) }
+
+    package func path(ofRenamed table: SourceTable) -> [String]? { nil }
+
     package func schemaHorizon() throws(LeibrixError) -> UInt64? { try server.logEnd().packed }
 
     package func isAltered(_ table: SourceTable, after position: UInt64) throws(LeibrixError) -> Bool {
@@ -42,7 +46,7 @@ package final class MySQLChangeSource: ChangeSource {
         try server.statements(of: [FollowedTable(table: table, after: position)], at: BinlogPosition(packed: position))
             .read(to: end) { event in
                 switch event {
-                case .altered, .invalidated: isAltered = true
+                case .altered, .invalidated, .renamed: isAltered = true
                 default: break
                 }
             }

@@ -10,6 +10,7 @@ extension MySQLServer {
     /// A stream of the tables' changes.
     func stream(_ tables: [FollowedTable], at start: BinlogPosition) throws(LeibrixError) -> BinlogStream {
         var labels: [[Int]: String] = [:]
+        var hashColumns: [Int: Int] = [:]
         var prepared: [String: Set<Int>] = [:]
         var unsearched: [BinlogPosition]?
         let lookups = BinlogDecoder.Lookups(
@@ -29,13 +30,29 @@ extension MySQLServer {
                 let (table, key) = (tables[number].table, [number, column, place])
                 if labels[key] == nil { labels[key] = try label(place, of: table.columns[column], in: table) }
                 return labels[key]
+            },
+            hasHashColumns: { [self] (number, count) throws(LeibrixError) -> Bool? in
+                if hashColumns[number] ?? 0 < count {
+                    hashColumns[number] = try hashColumnCount(of: tables[number].table)
+                }
+                return hashColumns[number].map { $0 >= count }
             })
-        return try BinlogStream(self, BinlogDecoder(tables, at: start, ignoresCase: try ignoresCase(), lookups))
+        return try open(tables, at: start, lookups)
     }
 
     /// A stream that skips rows.
     func statements(of tables: [FollowedTable], at start: BinlogPosition) throws(LeibrixError) -> BinlogStream {
-        try BinlogStream(self, BinlogDecoder(tables, at: start, ignoresCase: try ignoresCase(), nil))
+        try open(tables, at: start, nil)
+    }
+
+    /// The protocol's offset has 32 bits, so a later place is reached by reading its file from the beginning.
+    private func open(_ tables: [FollowedTable], at start: BinlogPosition, _ lookups: BinlogDecoder.Lookups?)
+        throws(LeibrixError) -> BinlogStream
+    {
+        let first = start.offset > UInt32.max ? start.fileStart : start
+        let stream = try BinlogStream(self, BinlogDecoder(tables, at: first, ignoresCase: try ignoresCase(), lookups))
+        try stream.read(to: start.packed)
+        return stream
     }
 
     /// nil without GTIDs.

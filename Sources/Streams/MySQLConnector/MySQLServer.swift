@@ -125,9 +125,12 @@ final class MySQLServer {
 
 enum MySQLError {
     static let syntax: UInt32 = 1064
+    static let noColumn: UInt32 = 1054
     static let tableAccess: UInt32 = 1142
     static let columnAccess: UInt32 = 1143
+    static let noTable: UInt32 = 1146
     static let lockWaitTimeout: UInt32 = 1205
     static let privilege: UInt32 = 1227
+    static let definitionChanged: UInt32 = 1412
     static let executionTimeout: UInt32 = 3024
 }

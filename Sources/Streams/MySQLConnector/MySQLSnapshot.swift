@@ -29,6 +29,11 @@ final class MySQLSnapshot {
 
     init(_ server: MySQLServer, of tables: [SourceTable], waitMS: Int) throws(LeibrixError) {
         (self.server, connection) = (server, try MySQLConnection.make(server.catalog))
+        let timeouts =
+            try server.isMariaDB()
+            ? ["max_statement_time", "idle_transaction_timeout", "idle_readonly_transaction_timeout"]
+            : ["max_execution_time"]
+        try connection.rows("SET SESSION " + timeouts.map { $0 + " = 0" }.joined(separator: ", "))
         try connection.rows("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ")
         try connection.rows("START TRANSACTION WITH CONSISTENT SNAPSHOT")
         let reported = try connection.rows("SHOW STATUS LIKE 'binlog_snapshot_%'", width: 2)
@@ -81,8 +86,11 @@ final class MySQLSnapshot {
     private func replace(_ changes: [ChangeEvent], in tables: [SourceTable]) -> Bool {
         replacements = [:]
         for change in changes {
-            guard case .row(let number, let old, let new) = change, !tables[number].key.isEmpty else { return false }
+            guard case .row(let number, let old, let new, _) = change, !tables[number].key.isEmpty else {
+                return false
+            }
             let (table, key) = (tables[number], tables[number].keyPlaces)
+            if let old, Self.mayCascade(from: table, old: old, new: new, among: tables) { return false }
             for (image, isKept) in [(old, false), (new, true)] {
                 guard let row = image?.map({ $0 ?? Value.null }) else { continue }
                 replacements[table.path, default: [:]].updateValue(isKept ? row : nil, forKey: key.map { row[$0] })
@@ -91,7 +99,23 @@ final class MySQLSnapshot {
         return true
     }
 
+    private static func mayCascade(from table: SourceTable, old: [Value?], new: [Value?]?, among tables: [SourceTable])
+        -> Bool
+    {
+        let referenced = tables.flatMap(\.cascades).filter { $0.parent == table.path }.flatMap(\.parentColumns)
+        return table.columns.indices.contains { place in
+            referenced.contains(table.columns[place].name) && new.map { $0[place] != old[place] } ?? true
+        }
+    }
+
     func scan(_ table: SourceTable, _ body: ([Value]) throws(LeibrixError) -> Void) throws(LeibrixError) {
+        do throws(LeibrixError) { try read(table, body) } catch {
+            let altered = [MySQLError.definitionChanged, MySQLError.noTable, MySQLError.noColumn]
+            throw altered.contains(connection.errorNumber) ? .scanYielded : error
+        }
+    }
+
+    private func read(_ table: SourceTable, _ body: ([Value]) throws(LeibrixError) -> Void) throws(LeibrixError) {
         let types = table.columns.map { MySQLType($0.declared) }
         let list = zip(types, table.columns).map { $1.isMirrored ? $0.selecting(sqlIdentifier($1.name)) : "NULL" }
         let (replaced, key) = (replacements[table.path] ?? [:], table.keyPlaces)

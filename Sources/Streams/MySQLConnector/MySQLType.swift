@@ -10,10 +10,14 @@ struct MySQLType {
         "year": .smallInt,
         "float": .real, "double": .double, "bit": .unsignedBigInt, "date": .date, "datetime": .timestamp,
         "timestamp": .timestampTZ,
-        "time": .interval, "json": .json, "enum": .varchar, "set": .varchar,
+        "time": .interval, "json": .json, "enum": .varchar, "set": .varchar, "uuid": .uuid, "inet": .varchar,
     ]
     private static let unsigned: [String: DataType] = ["smallint": .integer, "int": .bigInt, "bigint": .unsignedBigInt]
 
+    /// Ends the declaration of the column that says until when a row of a system-versioned table was current.
+    static let rowEndSuffix = " row end"
+
+    /// Without digits: both inet4 and inet6 are "inet".
     let name: String
     let characterSet: String
     let isUnsigned: Bool

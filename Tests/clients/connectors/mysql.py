@@ -4,7 +4,6 @@ TEST_GTID=ON turns MySQL's GTIDs on, and TEST_EARLIER names the executable of an
 """
 import contextlib
 import datetime as dt
-import getpass
 import os
 import re
 import signal
@@ -12,16 +11,9 @@ import subprocess
 import threading
 
 from check import done, equal
-from peers import DEPS, EARLIER, FOLDER, KILLS, PROGRAM, Leibrix, Peer, checked, eventually, repeating, running
+from mysql_peer import CATALOG, IS_MYSQL, USER, MySQL
+from peers import EARLIER, FOLDER, KILLS, PROGRAM, Leibrix, checked, eventually, repeating, running
 
-# isort: split
-import pymysql
-
-IS_MYSQL = os.environ.get("TEST_MYSQL") == "8"
-USER = """CREATE USER cdc@localhost IDENTIFIED BY 'secret';
-    GRANT SELECT, REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO cdc@localhost"""
-CATALOG = """CREATE CATALOG {} WITH (type = 'mysql', host = '127.0.0.1', port = {}, user = 'cdc', password = 'secret',
-    database = 'shop')"""
 DOCUMENT = """'{"a": [1, -70000, 5000000000, 1.5, true, null], "bb": {"é": "x\\\\n"}}'"""
 VALUES = {
     "tinyint": (-128, 127), "tinyint unsigned": (0, 255), "smallint unsigned": (0, 65535), "mediumint": (-8388608, 1),
@@ -38,39 +30,6 @@ VALUES = {
     "enum('👍','👎','?') COLLATE utf8mb4_bin": (2, 3), "set('a','🙂','b?') COLLATE utf8mb4_bin": (7, 2),
     "json": (DOCUMENT, "json_array(1.50, date '2026-01-01', repeat('x', 70000), 70000)"),
 }
-
-
-class MySQL(Peer):
-    stop_signal = signal.SIGKILL
-
-    def __init__(self, number=1, *options):
-        self.options = [f"--server-id={number}", *options]
-        super().__init__()
-
-    def prepare(self):
-        common = ["--no-defaults", f"--user={getpass.getuser()}", f"--datadir={self.folder}/data"]
-        program = f"{DEPS}/mysql-server/bin/mysqld" if IS_MYSQL else "/usr/sbin/mariadbd"
-        install = [program, *common, "--initialize-insecure"]
-        if not IS_MYSQL:
-            install = ["mariadb-install-db", *common, "--auth-root-authentication-method=normal"]
-        subprocess.run(install, check=True, capture_output=True)
-        return [program, *common, "--bind-address=127.0.0.1", f"--port={self.port}", f"--socket={self.folder}/socket",
-                "--loose-mysqlx=OFF", *self.options, "--log-bin=log", "--binlog-format=ROW",
-                "--default-time-zone=+00:00", "--character-set-server=utf8mb4", "--performance-schema=OFF",
-                "--binlog-ignore-db=unlogged", f"--loose-gtid-mode={os.environ.get('TEST_GTID', 'OFF')}",
-                "--loose-enforce-gtid-consistency=ON"]
-
-    def session(self):
-        """A function that runs statements, and returns the rows of the last."""
-        cursor = pymysql.connect(host="127.0.0.1", port=self.port, user="root", autocommit=True).cursor()
-
-        def run(script):
-            for sql in script.split(";"):
-                cursor.execute(sql)
-            return list(cursor.fetchall())
-
-        run("CREATE DATABASE IF NOT EXISTS shop; USE shop")
-        return run
 
 
 def mirror(name):
@@ -284,12 +243,116 @@ with running:
             server.run("VERIFY MIRROR audited REPAIR;\nVERIFY MIRROR audited")
         same("audited")
 
+    def special():
+        """MariaDB's hidden hash columns, compressed columns, uuid and addresses; its timeouts end no snapshot"""
+        rows = """({0}1, '11111111-2222-4333-8444-555555555500', '1::', '1.2.3.0', repeat('é', 400), 'x', '{0}a'),
+            ({0}2, 'aaaaaaaa-bbbb-1ccc-8ddd-eeeeeeeeee00', '::ffff:1.2.3.4', NULL, '', repeat('z', 250), '{0}b'),
+            ({0}3, '00000000-0000-0000-0000-000000000000', '1:0:2:3:4:5:6:7', '0.0.0.0', NULL, '', '{0}c'),
+            ({0}4, '0190a1b2-c3d4-7e5f-a607-18293a4b5c6d', '::1', '9.9.9.9', 'short', NULL, '{0}d')""".format
+        source(f"""CREATE TABLE special (id int PRIMARY KEY, u uuid, six inet6, four inet4, body text COMPRESSED,
+            line varchar(300) COMPRESSED, url varchar(2000), UNIQUE (url)); INSERT INTO special VALUES {rows(1)};
+            CREATE TABLE lengthy (id int PRIMARY KEY, a int, b text);
+            INSERT INTO lengthy SELECT seq, 0, repeat('x', 2000) FROM seq_1_to_10000""")
+        server.execute("CREATE MIRROR special FROM shop.special")
+        source(f"INSERT INTO special VALUES {rows(2)}; DELETE FROM special WHERE id = 13")
+        source(f"""ALTER TABLE special ADD UNIQUE (url, id); SET column_compression_zlib_wrap = ON;
+            INSERT INTO special VALUES {rows(3)}""")
+        query = "SELECT id, CAST(u AS char(36)), six, four, body, line, url FROM special ORDER BY 1"
+        server.expect(query, source(query))
+        server.execute("VERIFY MIRROR special")
+        equal(server.reloads("special"), 0)
+        source("SET GLOBAL max_statement_time = 0.25")
+        try:
+            server.run("CREATE MIRROR lengthy FROM shop.lengthy WHERE upper(lower(b)) <> '';\nDROP MIRROR lengthy")
+        finally:
+            source("SET GLOBAL max_statement_time = 0")
+
+    def versioned():
+        """the mirror of a system-versioned table has its current rows only"""
+        source("""CREATE TABLE hidden (id int PRIMARY KEY, a int, url varchar(2000), UNIQUE (url))
+                WITH SYSTEM VERSIONING;
+            SET system_versioning_alter_history = KEEP; ALTER TABLE hidden ADD b int;
+            CREATE TABLE shown (id int PRIMARY KEY, a int, since timestamp(6) GENERATED ALWAYS AS ROW START,
+                until timestamp(6) GENERATED ALWAYS AS ROW END, b int, PERIOD FOR system_time (since, until))
+                WITH SYSTEM VERSIONING""")
+        for name in "hidden", "shown":
+            source(f"INSERT INTO {name} (id, a, b) VALUES (1, 1, 1), (2, 2, 2); UPDATE {name} SET a = 0")
+            server.execute(f"CREATE MIRROR {name} FROM shop.{name}")
+            source(f"""UPDATE {name} SET b = 7; DELETE FROM {name} WHERE id = 1; DELETE HISTORY FROM {name};
+                INSERT INTO {name} (id, a, b) VALUES (3, 3, 3); UPDATE {name} SET id = 4 WHERE id = 3""")
+            same(name)
+            server.execute(f"VERIFY MIRROR {name}")
+            equal(server.reloads(name), 0)
+
+    if not IS_MYSQL:
+        checked(special)
+        checked(versioned)
+
+    @checked
+    def cascades():
+        """cascading keys are applied here: chains, SET NULL, a table's own, and not with foreign_key_checks off"""
+        source("""CREATE DATABASE family; USE family; CREATE TABLE land (id int PRIMARY KEY, n int);
+            CREATE TABLE city (id int, land int, PRIMARY KEY (land, id),
+                FOREIGN KEY (land) REFERENCES land (id) ON DELETE CASCADE ON UPDATE CASCADE);
+            CREATE TABLE street (id int PRIMARY KEY, land int, city int,
+                FOREIGN KEY (land, city) REFERENCES city (land, id) ON DELETE SET NULL ON UPDATE CASCADE);
+            CREATE TABLE staff (id int PRIMARY KEY, boss int,
+                FOREIGN KEY (boss) REFERENCES staff (id) ON DELETE CASCADE);
+            CREATE TABLE tag (name varchar(9) PRIMARY KEY);
+            CREATE TABLE tagged (id int, name varchar(9), FOREIGN KEY (name) REFERENCES tag (name) ON DELETE CASCADE);
+            INSERT INTO land VALUES (1, 0), (2, 0), (3, 0), (4, 0);
+            INSERT INTO city SELECT a.id, b.id FROM land a, land b;
+            INSERT INTO street SELECT 9 * land + id, land, id FROM city;
+            INSERT INTO staff VALUES (1, NULL), (2, 1), (3, 2), (4, 2), (5, 5), (6, NULL);
+            INSERT INTO tag VALUES ('a'), ('b'); INSERT INTO tagged VALUES (1, 'a'), (2, 'A'), (3, 'b')""")
+        equal({row[2] for row in server.rows("IMPORT MIRRORS FROM shop.family")}, {"CREATED"})
+
+        def all_same():
+            for name in "land", "city", "street", "staff", "tag", "tagged":
+                query = f"SELECT * FROM {name}"
+                eventually(lambda query=query: sorted(map(repr, server.rows(query))), sorted(map(repr, source(query))))
+
+        source("""BEGIN; INSERT INTO city VALUES (9, 1); UPDATE land SET id = 7 WHERE id = 1; UPDATE land SET n = 1;
+            DELETE FROM land WHERE id = 2; DELETE FROM staff WHERE id IN (1, 5); COMMIT;
+            REPLACE INTO land VALUES (4, 4);
+            SET foreign_key_checks = 0; DELETE FROM land WHERE id = 3; SET foreign_key_checks = 1""")
+        all_same()
+        for name in "city", "street", "staff":
+            server.is_sound(name)
+            equal(server.reloads(name), 0)
+        server.run("VERIFY MIRROR street;\nDROP INDEX city_land_idx")
+        source("UPDATE land SET id = 8 WHERE id = 7; DELETE FROM tag WHERE name = 'a'")
+        all_same()
+        source("ALTER TABLE land MODIFY n text; DELETE FROM land WHERE id = 8")
+        all_same()
+        keys = "SELECT conrelid::regclass::text FROM pg_constraint WHERE contype = 'f' AND confrelid = 'city'::regclass"
+        equal(server.rows(keys), [("street",)])
+        server.execute("DROP MIRROR land")
+        server.reports("mirror", "street", "STOPPED", "cascading foreign key to family.city")
+        server.execute("CREATE MIRROR land FROM shop.family.land")
+        server.is_sound("street")
+        source("USE shop")
+
+    @checked
+    def passing_keys():
+        """a cascading key that exists only between two checks, and a table that is renamed, are followed"""
+        for name in "above", "below", "moving_on":
+            mirror(name)
+        server.execute("ALTER MIRROR above PAUSE")
+        source("""ALTER TABLE below ADD CONSTRAINT brief FOREIGN KEY (id) REFERENCES above (id) ON DELETE CASCADE;
+            DELETE FROM above; ALTER TABLE below DROP FOREIGN KEY brief;
+            RENAME TABLE moving_on TO moved_on; INSERT INTO moved_on VALUES (4, 5, 6)""")
+        server.execute("ALTER MIRROR above RESUME")
+        same("below")
+        server.expect("SELECT * FROM moving_on ORDER BY 1", source("SELECT * FROM moved_on ORDER BY 1"))
+
     @checked
     def refusals():
         """what the binlog does not tell in full is refused, or stops the mirror"""
         for name in "minimal", "prepared":
             mirror(name)
-        source("CREATE TABLE child (id int, FOREIGN KEY (id) REFERENCES minimal (id) ON DELETE CASCADE)")
+        source("""CREATE TABLE unmirrored (id int PRIMARY KEY);
+            CREATE TABLE child (id int, FOREIGN KEY (id) REFERENCES unmirrored (id) ON DELETE CASCADE)""")
         server.refuses("CREATE MIRROR child FROM shop.child", "cascading")
         source("CREATE DATABASE unlogged; CREATE TABLE unlogged.t (id int)")
         server.refuses("CREATE MIRROR t FROM shop.unlogged.t", "out of the binlog")

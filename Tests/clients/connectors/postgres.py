@@ -234,7 +234,7 @@ with running:
         server.expect("TABLE guarded_sum", [(10,)])
         source.execute("ALTER TABLE guarded RENAME n TO m; ALTER TABLE evolving ALTER n TYPE text")
         server.reports("mirror", "guarded", "STOPPED", "guarded_sum depends on it")
-        server.reports("mirror", "evolving", "STOPPED", "changed its type")
+        same("evolving")
 
     @checked
     def enums():

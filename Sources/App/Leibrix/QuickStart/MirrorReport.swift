@@ -39,7 +39,9 @@ struct MirrorReport {
             }
         }
         defer { ticker.stop() }
-        let failed = try await rows("IMPORT MIRRORS FROM \(source)").filter { $0[2] == "FAILED" }
+        let failed = try await rows("IMPORT MIRRORS FROM \(source) WITH (follow_schema = true)").filter {
+            $0[2] == "FAILED"
+        }
         for row in failed { progress.line("  \(row[1]) FAILED: \(row[3])") }
         return failed.count
     }
@@ -70,6 +72,6 @@ struct MirrorReport {
                 DROP PUBLICATION \(slot);
                 """)
         }
-        return mirrors.count - streaming
+        return mirrors.count - streaming - mirrors.count { $0[2] == "DROPPED" }
     }
 }

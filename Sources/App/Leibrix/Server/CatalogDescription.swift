@@ -23,7 +23,7 @@ final class CatalogDescription: Sendable {
     private let database: String
     private let ofCluster: [SystemTable]
     private let archive: SystemTable
-    let mirrors = Lock<SystemTable?>(nil)
+    let mirrors = Lock<[SystemTable]>([])
     private let clusterTables: ClusterTables?
     private let quotas: QuotaSource
     private let sql = Lock<SQLServer?>(nil)
@@ -103,7 +103,7 @@ final class CatalogDescription: Sendable {
             + ofMirrors + audit
     }
 
-    private var ofMirrors: [SystemTable] { mirrors.withLock { $0.map { [$0] } ?? [] } }
+    private var ofMirrors: [SystemTable] { mirrors.withLock { $0 } }
     private var ofSQL: [SystemTable] { sql.withLock { $0 }.map { $0.systemTables.map(whole) } ?? [] }
 
     private var audit: [SystemTable] {

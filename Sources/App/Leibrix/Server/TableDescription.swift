@@ -4,14 +4,16 @@ internal import Catalog
 internal import Columnar
 internal import Doorway
 internal import DuckDBKit
+internal import Mirrors
 internal import PostgresCatalog
 internal import SQLSyntax
 internal import Session
 
 struct TableDescription {
     private let catalog: TableCatalog
+    private let mirroredKeys: [TableID: [ForeignKey]]
 
-    init(_ catalog: TableCatalog) { self.catalog = catalog }
+    init(_ catalog: TableCatalog) { (self.catalog, mirroredKeys) = (catalog, MirrorForeignKeys.all(in: catalog)) }
 
     var relations: [CatalogSnapshot.Relation] {
         catalog.tables.map(relation) + catalog.sequences.map(relation) + catalog.views.map(relation) + catalog.types.filter { !$0.fields.isEmpty }.map(relation)
@@ -196,7 +198,7 @@ struct TableDescription {
             return constraint
         }
         constraints += checks(table, of: nil)
-        constraints += table.foreignKeys.compactMap { foreignKey($0, table) }
+        constraints += (table.foreignKeys + mirroredKeys[table.id, default: []]).compactMap { foreignKey($0, table) }
         for place in constraints.indices { constraints[place].comment = table.constraintComments[TableID(constraints[place].oid)] }
         return constraints
     }

@@ -93,7 +93,7 @@ final class TenantParts: Sendable {
             name == nil ? datasets : nil, tables, streams, principals, tenant: tenant.name, database: name, quotas,
             cluster, archive: Archiving.systemTable(configuration.integrations.archive.running))
         self.description = description
-        description.mirrors.withLock { [mirrors] in $0 = mirrors?.systemTable(tenant: tenant.name) }
+        description.mirrors.withLock { [mirrors] in $0 = mirrors?.systemTables(tenant: tenant.name) ?? [] }
         let relations = relations
         // Roles and databases are the directory's.
         catalog = PostgresCatalog(
@@ -171,6 +171,7 @@ final class TenantParts: Sendable {
         tables.startMaintenance()
         streams?.start()
         if let streams { TaskHome.start(streams) }
+        mirrors?.attach(to: sql)
         mirrors?.start()
         tails?.start()
     }

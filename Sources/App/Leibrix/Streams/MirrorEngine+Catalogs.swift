@@ -1,5 +1,6 @@
 internal import Base
 internal import Catalog
+internal import Columnar
 internal import ControlStore
 internal import Mirrors
 internal import MySQLConnector
@@ -9,22 +10,22 @@ internal import StreamHost
 internal import TableEngine
 
 extension MirrorEngine: MirrorAdministration {
+    /// Before the mirrors start: followed schemas import their new tables through this server.
+    func attach(to sql: SQLServer) {
+        importNewTables { [weak sql] (statement, user) async throws(LeibrixError) -> String? in
+            // source, mirror, status, reason
+            let row = try await sql?.runInBackground([statement], as: user, named: "follow schema")
+            guard case .string(let reason)? = row?.last else { return nil }
+            return reason
+        }
+    }
+
     /// Mirrors of the tenant's catalogs, within the hosts that it may reach.
     convenience init(
         _ tables: TableEngine, _ streams: StreamHost, tenant: String, store: any ControlStore, _ rules: PlaceRules
     ) {
-        let findDependent: FindDependent = { table, column in
-            // A stream reads whole rows, so it depends on every column.
-            if let object = streams.dependents(on: table).first {
-                return "\(object.kind.rawValue.lowercased()) \(object.name)"
-            }
-            guard let datasets = try? store.load().datasets.values else { return "a policy that could not be read" }
-            let policies = datasets.filter { $0.spec.tenant == tenant }.flatMap(\.spec.access.policies)
-            return policies.first { $1.condition.mayName(table.name) && $1.condition.mayRead(column: column) }.map {
-                "policy \($0.key)"
-            }
-        }
-        self.init(tables, findDependent: findDependent) { (name, stop) throws(LeibrixError) -> any ChangeSource in
+        let readers = HostReaders(streams, tenant: tenant, store: store)
+        self.init(tables, readers: readers) { (name, stop) throws(LeibrixError) -> any ChangeSource in
             guard let catalog = try store.load().catalogs[TenantName(tenant, name)] else {
                 throw LeibrixError(
                     .undefinedCatalog, "catalog \"\(name)\" does not exist", hint: "SHOW CATALOGS lists them.")

@@ -14,3 +14,6 @@ int lbx_mysql_request_binlog(MYSQL *connection, const char *file, unsigned long 
 const uint8_t *lbx_mysql_read_event(MYSQL *connection, size_t *size);
 
 int lbx_mysql_is_readable(MYSQL *connection);
+
+// Inflates the value of a compressed column, with or without zlib's header. 0 if that fills `output` exactly.
+int lbx_mysql_inflate(const uint8_t *input, uint32_t size, int has_header, uint8_t *output, uint32_t capacity);

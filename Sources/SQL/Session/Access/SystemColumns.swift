@@ -159,6 +159,7 @@ struct SystemColumns: Sendable {
                 max_cpu_time_ms on_limit
                 """,
             owner: "folders buckets hosts"),
+        "unmirrored": .init(all: "tenant catalog", administrators: "source column_name reason"),
         "users": .init(all: "name tenant has_password is_administrator"),
         "visibility": .init(all: "relation column visible_to"),
         "workers": .init(all: "worker address draining used_bytes capacity_bytes version"),

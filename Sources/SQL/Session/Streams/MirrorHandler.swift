@@ -19,7 +19,12 @@ package protocol MirrorAdministration: Sendable {
         _ mirrors: [(table: [String], dataset: DatasetName)], from catalog: String, owner: String,
         options: [SpecOption], check: @escaping @Sendable () throws(LeibrixError) -> Void
     ) async throws(LeibrixError) -> [LeibrixError?]
-    func checkImport(_ options: [SpecOption]) throws(LeibrixError)
+    func checkImport(_ options: [SpecOption], isLimited: Bool) throws(LeibrixError)
+    /// After an import: begins or ends following its schema, if its options say so.
+    func follow(
+        _ source: [String], into schema: String?, except: [[String]], owner: String, options: [SpecOption],
+        check: @escaping @Sendable () throws(LeibrixError) -> Void
+    ) async throws(LeibrixError)
     func refresh(_ table: TableDefinition, check: @escaping @Sendable () throws(LeibrixError) -> Void)
         async throws(LeibrixError)
     /// Returns a notice with the result. Throws where the rows differ and are not repaired.

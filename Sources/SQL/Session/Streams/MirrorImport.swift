@@ -7,7 +7,6 @@ internal import TableEngine
 
 /// One IMPORT MIRRORS. The tables that can be mirrored are loaded from one snapshot, and appear together.
 struct MirrorImport {
-    /// The schema of each is checked at the source every two seconds.
     private static let tablesMax = 1_000
 
     let context: StatementContext
@@ -22,7 +21,7 @@ struct MirrorImport {
     /// A row for each table.
     func run(_ control: StatementControl) async throws(LeibrixError) -> [[String?]] {
         let (mirrors, options) = (try MirrorHandler(context).administration(), request.options.map(\.spec))
-        try mirrors.checkImport(options)
+        try mirrors.checkImport(options, isLimited: !request.limitTo.isEmpty)
         guard context.tables?.hasDefined != true else {
             throw LeibrixError(
                 .failedTransaction, "IMPORT MIRRORS cannot follow definitions of tables in one query",
@@ -44,6 +43,11 @@ struct MirrorImport {
         let errors = try await mirrors.create(
             wanted, from: catalog, owner: context.user.name, options: options, check: control.check)
         for (item, error) in zip(wanted, errors) { failures[item.table] = error }
+        let chosen = Set(items.map(\.table))
+        let others = listed.filter { $0.isImplied && $0.path.starts(with: namespace) && !chosen.contains($0.path) }
+        try await mirrors.follow(
+            [catalog] + namespace, into: request.schema?.name, except: request.except.isEmpty ? [] : others.map(\.path),
+            owner: context.user.name, options: options, check: control.check)
         return items.map { table, name -> [String?] in
             let source = ([catalog] + table).joined(separator: ".")
             if let mirror = existing[table] { return [source, mirror.description, "EXISTS", nil] }

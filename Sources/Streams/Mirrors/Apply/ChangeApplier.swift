@@ -8,6 +8,7 @@ enum MirrorInterruption: Error {
     case needsSnapshot(TableID, reason: String)
     /// Its source has another description.
     case altered(TableID, Alteration?)
+    case renamed(TableID, to: [String])
     /// The log does not fit its rows or columns.
     case rejected(TableID, LeibrixError)
     case failed(TableID, LeibrixError)
@@ -19,7 +20,11 @@ final class ChangeApplier {
     private let mark: SlotMark
     private let ids: [TableID]
     private let tables: [TableChanges]
+    private let mirrors: [MirroredTable]
+    /// By parent.
+    private let cascades: [[Cascade]]
     private var transaction: MirrorTransaction?
+    private var redescribed: Set<Int> = []
     /// Tables that may lack changes, so that a change of a missing row is no surprise.
     private var doubted: Set<Int>
     /// Tables whose doubt this applier has stored.
@@ -37,22 +42,24 @@ final class ChangeApplier {
         continuing transaction: MirrorTransaction? = nil
     ) throws {
         (self.engine, self.mark, self.position, self.transaction) = (engine, mark, position, transaction)
-        ids = mirrors.map(\.id)
+        (ids, self.mirrors, cascades) = (mirrors.map(\.id), mirrors, try Cascade.all(among: mirrors))
         tables = try mirrors.map { mirror in try blaming(mirror.id) { try TableChanges(mirror) } }
         doubted = Set(mirrors.indices.filter { mirrors[$0].state.doubt != nil })
     }
 
     var hasChanges: Bool { transaction != nil }
 
+    /// The mirrors whose descriptions have to be confirmed before the next commit.
+    func takeRedescribed() -> [MirroredTable] { exchange(&redescribed, with: []).map { mirrors[$0] } }
+
     func apply(_ event: ChangeEvent) throws {
         isBetweenTransactions = false
         switch event {
-        case .row(let table, let old, let new):
-            let transaction = try openTransaction()
-            if try !blaming(ids[table], { try tables[table].apply(old: old, new: new, transaction) }) {
-                try doubt(table, "a row may have entered the filter with values that the log omits")
-            }
-            if tables[table].isFull { try flush(table) }
+        case .row(let table, let old, let new, let isCascading):
+            try change(table, old: old, new: new)
+            if isCascading, let old { try cascade(from: table, old: old, new: new, depth: 0) }
+        case .redescribed(let table): redescribed.insert(table)
+        case .renamed(let table, let path): throw MirrorInterruption.renamed(ids[table], to: path)
         case .truncate(let table): try tables[table].truncate(try openTransaction())
         case .altered(let table, let alteration): throw MirrorInterruption.altered(ids[table], alteration)
         case .invalidated(let table):
@@ -62,6 +69,41 @@ final class ChangeApplier {
             throw MirrorInterruption.rejected(ids[table], LeibrixError(.incompatibleSchema, reason))
         case .commit(let end, let micros):
             (position, commitMicros, isBetweenTransactions) = (max(position, end), micros ?? commitMicros, true)
+        }
+    }
+
+    private func change(_ table: Int, old: [Value?]?, new: [Value?]?) throws {
+        let transaction = try openTransaction()
+        if try !blaming(ids[table], { try tables[table].apply(old: old, new: new, transaction) }) {
+            try doubt(table, "a row may have entered the filter with values that the log omits")
+        }
+        if tables[table].isFull { try flush(table) }
+    }
+
+    /// Changes the rows that refer to a parent's row, and then those that refer to them.
+    private func cascade(from parent: Int, old: [Value?], new: [Value?]?, depth: Int) throws {
+        for link in cascades[parent] {
+            let action = new == nil ? link.key.onDelete : link.key.onUpdate
+            let before = link.parentColumns.map { old[$0] ?? Value.null }
+            let after = new.map { new in link.parentColumns.map { new[$0] ?? Value.null } }
+            guard action != .ignore, before != after, !before.contains(where: \.isNull) else { continue }
+            guard depth < MirrorLimits.cascadeDepthMax else {
+                throw MirrorInterruption.needsSnapshot(ids[link.child], reason: "a cascade did not end")
+            }
+            if !link.key.comparesBytes { try doubt(link.child, "a cascade compared texts by the source's collation") }
+            try flush(link.child)
+            let base = try openTransaction().base
+            let rows = try tables[link.child].rows(with: before, in: link.columns, index: link.index, base)
+            let values = action == .setNull ? before.map { _ in Value.null } : after
+            let changes = rows.map { row -> (old: [Value?], new: [Value?]?) in
+                guard let values else { return (row, nil) }
+                var changed = row
+                for (column, value) in zip(link.columns, values) { changed[column] = value }
+                return (row, changed)
+            }
+            // All first, or a cascade that comes back to this table would find some of them again.
+            for row in changes { try change(link.child, old: row.old, new: row.new) }
+            for row in changes { try cascade(from: link.child, old: row.old, new: row.new, depth: depth + 1) }
         }
     }
 
@@ -123,7 +165,9 @@ final class ChangeApplier {
 
 /// What is wrong with one table stops that mirror alone.
 func blaming<T>(_ id: TableID, _ body: () throws -> T) throws -> T {
-    let lasting: [ErrorCode] = [.incompatibleSchema, .memoryBudget, .limitExceeded, .constraint]
+    let lasting: [ErrorCode] = [
+        .incompatibleSchema, .memoryBudget, .limitExceeded, .constraint, .notSupported, .duplicateRelation,
+    ]
     do { return try body() } catch let error as LeibrixError where lasting.contains(error.code) {
         throw MirrorInterruption.failed(id, error)
     }

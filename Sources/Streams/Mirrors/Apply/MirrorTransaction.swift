@@ -7,9 +7,10 @@ internal import TableEngine
 /// A transaction of the table engine for a thread that may block. It rolls back unless it is committed.
 final class MirrorTransaction {
     let base: TableTransaction
+    private let engine: TableEngine
 
     init(_ engine: TableEngine) throws(LeibrixError) {
-        base = try engine.begin()
+        (base, self.engine) = (try engine.begin(), engine)
         base.writesMirrors = true
     }
 
@@ -58,15 +59,23 @@ final class MirrorTransaction {
     }
 
     /// Gives a mirror its source's new columns. Added ones are NULL.
-    func reshape(_ id: TableID, _ migration: Migration) throws(LeibrixError) {
+    func reshape(_ id: TableID, _ migration: Migration, addsKey: Bool) throws(LeibrixError) {
         try statement { (base) throws(LeibrixError) in
-            let old = try definition(id)
-            let (new, sources) = migration.reshape(old)
-            if new == old { return .done }
-            let keepsRows =
-                new.storedTypes == old.storedTypes
-                && new.columns.map(\.attributeNumber) == old.columns.map(\.attributeNumber)
-            return keepsRows ? try base.alterTable(new) : try base.rewriteTable(new, columns: sources)
+            let shape = migration.reshape(try definition(id), addsKey: addsKey, engine)
+            if shape.new == shape.old { return .done }
+            return shape.keepsRows
+                ? try base.alterTable(shape.new) : try base.rewriteTable(shape.new, columns: shape.sources)
+        }
+    }
+
+    /// Gives views the types that their columns have after a change.
+    func retypeViews(_ change: MirrorChange, from catalog: TableCatalog) throws(LeibrixError) {
+        for view in change.catalog.views where catalog.view(view.id)?.columns != view.columns {
+            try statement { (base) throws(LeibrixError) in
+                guard var stored = base.catalog.view(view.id), stored.sql == view.sql else { return .done }
+                stored.columns = view.columns
+                return try base.put(stored)
+            }
         }
     }
 

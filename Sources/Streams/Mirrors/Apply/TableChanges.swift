@@ -8,6 +8,7 @@ final class TableChanges {
     private let table: TableID
     private let index: TableID?
     let mapping: RowMapping
+    private let sourceWidth: Int
     /// Stored rows to delete: their key, and how many have it.
     private var removed: [[Value]: (key: [Value], count: Int)] = [:]
     /// Rows to insert, in the source's order; nil where one was deleted again.
@@ -19,6 +20,7 @@ final class TableChanges {
 
     init(_ mirror: MirroredTable) throws(LeibrixError) {
         (table, index, mapping) = (mirror.id, mirror.table.primaryKey?.index, try RowMapping(mirror))
+        sourceWidth = mirror.source.columns.count
     }
 
     var isFull: Bool {
@@ -99,6 +101,32 @@ final class TableChanges {
         }
         try transaction.insert(added.compactMap(\.self), into: table)
         clear()
+    }
+
+    /// The stored rows that have these values in these columns of the source, laid out as the source's. After a flush.
+    func rows(with values: [Value], in columns: [Int], index: TableID?, _ base: TableTransaction) throws(LeibrixError)
+        -> [[Value?]]
+    {
+        var candidates: [RowID] = []
+        if let index {
+            let handle = try base.index(index, of: table)
+            guard let key = try handle.index.key(values) else { return [] }
+            base.range(handle, from: .inclusive(key), to: .inclusive(key)) { row in
+                candidates.append(row)
+                return true
+            }
+        } else {
+            candidates = try base.rows(of: table, versionsMax: .max) ?? []
+        }
+        let wanted = values.map(RowMapping.hashable)
+        var found: [[Value?]] = []
+        for candidate in candidates {
+            guard let stored = try base.values(table, candidate) else { continue }
+            var row = [Value](repeating: Value.null, count: sourceWidth)
+            for case (let source?, let value) in zip(mapping.sources, stored) { row[source] = value }
+            if columns.map({ RowMapping.hashable(row[$0]) }) == wanted { found.append(row) }
+        }
+        return found
     }
 
     private func clear() { (removed, added, addedByKey, pendingBytes) = ([:], [], [:], 0) }

@@ -2,7 +2,7 @@ internal import Catalog
 internal import Platform
 
 struct MirrorStatus: Sendable {
-    enum State: String { case connecting, snapshotting, streaming, retrying, paused, stopped }
+    enum State: String { case connecting, snapshotting, streaming, retrying, paused, stopped, dropped }
 
     var state = State.connecting
     var lagBytes: Int64?
@@ -38,6 +38,8 @@ final class CatalogState: Sendable {
     let progress = Lock<SnapshotProgress?>(nil)
     /// Why a mirror's last background snapshot or verification failed.
     let failures = Lock<[TableID: String]>([:])
+    let checks = Lock<[TableID: TableCheck]>([:])
+    let discovery = Lock(Discovery())
     /// Rung when a mirror may need a snapshot or a verification.
     let taskDue = Doorbell()
 }

@@ -57,6 +57,19 @@ final class CatalogWorker: Sendable {
         try await statements.run { [self] () throws(LeibrixError) in for mark in marks { try mark.forget(in: tables) } }
     }
 
+    /// Ends the following of schemas. Needs no source.
+    func forgetSchemas() async throws(LeibrixError) {
+        try await statements.run { [self] () throws(LeibrixError) in
+            if SchemaFollowing(of: catalog, in: tables).schemas.isEmpty { return }
+            let outcome = try? shared.log.hold(check: {}) {
+                var following = SchemaFollowing(of: catalog, in: tables)
+                following.schemas = []
+                return Result { () throws(LeibrixError) in try following.store(in: tables) }
+            }
+            try outcome?.get()
+        }
+    }
+
     /// Returns when all threads have left the table engine. Blocks.
     func stop() {
         retire()
@@ -75,10 +88,19 @@ final class CatalogWorker: Sendable {
         shared.taskDue.ring()
     }
 
+    /// Whether there is a log to follow, or a schema to watch.
+    private var hasWork: Bool {
+        SlotMark.all(in: tables).contains { $0.catalog == catalog }
+            || !SchemaFollowing(of: catalog, in: tables).schemas.isEmpty
+            || tables.catalog.tables.contains {
+                $0.mirror?.catalog == catalog && MirroredTable($0)?.state.awaitsSource == true
+            }
+    }
+
     private func followLog() {
         var retryMS = MirrorLimits.retryMS.lowerBound
         while !isStopping {
-            guard SlotMark.all(in: tables).contains(where: { $0.catalog == catalog }) else {
+            guard hasWork else {
                 followerDue.wait(milliseconds: MirrorLimits.idleMS)
                 continue
             }
@@ -171,7 +193,8 @@ final class CatalogWorker: Sendable {
                 return try body(
                     Replication(
                         catalog: catalog, engine: tables, source: source, shared: shared,
-                        dependent: configuration.findDependent, clock: .system, check: check))
+                        readers: configuration.readers, runImport: configuration.importer.run.withLock { $0?.call },
+                        clock: .system, check: check))
             }
         } catch {
             throw error as? LeibrixError ?? LeibrixError(.internal, "\(error)")

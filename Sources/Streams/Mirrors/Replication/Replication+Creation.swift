@@ -19,11 +19,19 @@ extension Replication {
         try requireSetup()
         let new = try newMirror(empty, from: name, options, beside: mirrors)
         try snapshot(SnapshotRequest(ids: [new.id], new: [new], requested: new.id))
-        return new.source.mirroredColumns.filter { $0.isEnum && $0.labels == nil }.map { column in
+        try noteMirrors()
+        let generated = new.omittedColumns.map {
             LeibrixError(
-                .incompatibleSchema, "enum column \"\(column.name)\" is mirrored as text, and sorts alphabetically",
-                hint: "WITH (ordered_enums = true) keeps the source's order for ORDER BY, min, max and comparisons.")
+                .incompatibleSchema, "generated column \"\($0)\" is left out, since the source's log omits it",
+                hint: "A view can compute it.")
         }
+        return generated
+            + new.source.mirroredColumns.filter { $0.isEnum && $0.labels == nil }.map { column in
+                LeibrixError(
+                    .incompatibleSchema, "enum column \"\(column.name)\" is mirrored as text, and sorts alphabetically",
+                    hint: "WITH (ordered_enums = true) keeps the source's order for ORDER BY, min, max and comparisons."
+                )
+            }
     }
 
     /// From one snapshot, in one transaction. Returns, for each, why it was left out.
@@ -42,6 +50,11 @@ extension Replication {
                         .duplicateObject, "another table of this import gets the name \"\(empty.name)\"",
                         hint: "CREATE MIRROR gives it another.")
                 }
+                // A followed schema may have been faster.
+                let isThere = existing.contains {
+                    $0.source.path == name && $0.table.schema == empty.schema && $0.table.name == empty.name
+                }
+                if isThere { continue }
                 new.append(try newMirror(empty, from: name, options, beside: existing))
             } catch {
                 guard refusals.contains(error.code) else { throw error }
@@ -49,6 +62,7 @@ extension Replication {
             }
         }
         let failed = new.isEmpty ? [:] : try snapshot(SnapshotRequest(ids: Set(new.map(\.id)), new: new))
+        try noteMirrors()
         return wanted.map { refused[$0.empty.id] ?? failed[$0.empty.id] }
     }
 
@@ -60,7 +74,7 @@ extension Replication {
                 .undefinedSourceTable, "catalog \"\(catalog)\" has no table \(name.joined(separator: "."))",
                 hint: "Write catalog.schema.table.")
         }
-        if let other = others.first(where: { $0.source.path == table.path }) {
+        if let other = others.first(where: { $0.source.paths.contains(table.path) }) {
             throw LeibrixError(
                 .duplicateObject, "\(table.text) already has the mirror \"\(other.table.name)\"",
                 hint: "A view gives it a second name.")

@@ -1,139 +1,158 @@
-// A log does not show every change of a schema, and some only with the table's next write. So the source is asked.
+// A log does not show every change of a schema, and some only with the table's next write. So the source is asked: in
+// one query for the versions of all tables, and then for the descriptions of those whose versions are new.
 internal import Base
 internal import Catalog
 internal import Platform
 internal import TableEngine
 
-/// Differences that were seen, with the position by which the log should have explained them.
+/// What one run of following the log knows about its checks.
 struct SchemaCheck {
+    /// Differences that were seen, with the position by which the log should have explained them.
     fileprivate var explainedBy: [TableID: UInt64] = [:]
+    /// Whether the last check ran out of time before it had described every table that was due.
+    fileprivate(set) var isIncomplete = false
+}
+
+/// What a table's last description showed.
+struct TableCheck {
+    enum Outcome {
+        /// Its mirror has that description.
+        case equal
+        /// Capturing it does the source no harm.
+        case harmless
+        case refused
+    }
+
+    /// Read before the description.
+    var version: String
+    var outcome: Outcome
+    var nanos: UInt64
 }
 
 extension Replication {
-    func describe(_ mirror: MirroredTable, slot: String? = nil) throws(LeibrixError) -> SourceTable {
-        guard let table = try source.describe(mirror.source.path, slot: slot ?? mirror.origin.slot) else {
-            throw LeibrixError(.incompatibleSchema, "\(mirror.source.text) no longer exists")
-        }
-        return table
-    }
-
-    func isUnchanged(_ mirror: MirroredTable) throws(LeibrixError) -> Bool {
-        mirror.source.isDescribed(by: try describe(mirror))
+    /// A table of a mirror, or of a snapshot in progress.
+    private struct Watched {
+        let id: TableID
+        let table: SourceTable
+        var mirror: MirroredTable?
     }
 
     /// Checks that each table may still be captured, and releases all others at the source. With the `position` that
     /// the log is applied to, it also interrupts a followed mirror whose source has changed.
     func inspect(_ schemas: inout SchemaCheck, at position: UInt64?) throws {
-        let (claim, running) = (shared.claim.withLock { $0 }, running)
-        var captured: [SourceTable] = []
-        for table in claim.map({ Array($0.tables.values) }) ?? [] {
-            do throws(LeibrixError) {
-                if try source.describe(table.path, slot: "") != nil { captured.append(table) }
-            } catch {
-                // The snapshot finds that out itself.
-                guard error.code == .incompatibleSchema else { throw error }
-            }
+        let (claimed, all) = (shared.claim.withLock { $0?.tables } ?? [:], mirrors)
+        let own = all.filter { $0.isFollowed || ($0.isRunning || $0.state.awaitsSource) && claimed[$0.id] == nil }
+        let ids = Set(own.map(\.id))
+        let watched =
+            own.map { Watched(id: $0.id, table: $0.source, mirror: $0) }
+            + claimed.filter { !ids.contains($0.key) }.map { Watched(id: $0.key, table: $0.value) }
+        let versions = try versions(of: watched.map(\.table))
+        let deadline = clock.monotonicNanos() + MirrorLimits.describeNanos
+        schemas.isIncomplete = false
+        for (count, place) in duePlaces(watched, versions, isApplying: position != nil).enumerated() {
+            schemas.isIncomplete = count > 0 && clock.monotonicNanos() > deadline
+            if schemas.isIncomplete { break }
+            let outcome = try examine(watched[place], among: all, &schemas, at: position)
+            let checked = TableCheck(version: versions[place], outcome: outcome, nanos: clock.monotonicNanos())
+            shared.checks.withLock { [id = watched[place].id] in $0[id] = checked }
         }
-        for mirror in running where mirror.isFollowed || claim?.tables[mirror.id] == nil {
-            captured.append(mirror.source)
-            let current = try blaming(mirror.id) { try source.describe(mirror.source.path, slot: mirror.origin.slot) }
-            guard mirror.isFollowed, let position else { continue }
-            let table = try blaming(mirror.id) { try current ?? describe(mirror) }
-            try blaming(mirror.id) { try refuseOverlap(of: table, with: table.ancestors, among: running) }
-            if mirror.source.isDescribed(by: table) { continue }
-            if schemas.explainedBy[mirror.id] == nil { schemas.explainedBy[mirror.id] = try source.schemaHorizon() }
-            if position >= schemas.explainedBy[mirror.id] ?? 0 { throw MirrorInterruption.altered(mirror.id, nil) }
+        let checks = shared.checks.withLock { checks in
+            checks = checks.filter { ids.contains($0.key) || claimed[$0.key] != nil }
+            return checks
         }
+        let captured = watched.filter { $0.mirror?.isRunning ?? (checks[$0.id]?.outcome != .refused) }
         for mark in SlotMark.all(in: engine) where mark.catalog == catalog {
-            try source.capture(only: captured, slot: mark.slot)
+            try source.capture(only: captured.map(\.table), slot: mark.slot)
         }
+        // A table that was renamed must not be taken for a new one.
+        if !schemas.isIncomplete, schemas.explainedBy.isEmpty, !engine.isPaused(all) { try discover(beside: all) }
     }
 
-    /// The log names either a partition or the table above it, never both.
-    func refuseOverlap(of table: SourceTable, with paths: [[String]], among others: [MirroredTable])
-        throws(LeibrixError)
-    {
-        guard let other = others.first(where: { paths.contains($0.source.path) }) else { return }
-        throw LeibrixError(
-            .incompatibleSchema,
-            "\(table.text) shares partitions with \(other.source.text), which has the mirror \"\(other.table.name)\"",
-            hint: "Mirror the partitioned table only, and select the partition's rows in a view.")
+    private func versions(of tables: [SourceTable]) throws(LeibrixError) -> [String] {
+        var versions = try source.versions(of: tables.flatMap(\.paths))[...]
+        return tables.map { table in table.paths.compactMap { _ in versions.popFirst() }.joined(separator: "/") }
     }
 
-    /// Throws `incompatibleSchema` where something here depends on a column that would change.
-    func migration(of mirror: MirroredTable, to current: SourceTable, _ alteration: Alteration?) throws(LeibrixError)
-        -> Migration
-    {
-        let migration = try Migration(from: mirror.source, to: current, alteration)
-        let filtered = try RowMapping(mirror).filter?.columns.map { mirror.table.columns[$0].name } ?? []
-        for (column, change) in migration.changes + migration.relabelings {
-            // The filter sees labels as text.
-            let isChanged = migration.changes.contains { $0.column == column }
-            let own = isChanged && filtered.contains(column) ? "the mirror's WHERE clause" : nil
-            guard
-                let object = own ?? engine.catalog.dependent(on: column, of: mirror.table)
-                    ?? dependent(mirror.table, column)
-            else { continue }
-            throw LeibrixError(
-                .incompatibleSchema, "\(change), and \(object) depends on it",
-                hint: own == nil ? "Drop that, then REFRESH MIRROR." : "Drop the mirror and create it again.")
-        }
-        return migration
-    }
-
-    /// Gives a followed mirror its source's new description, in place where its rows stay valid.
-    func migrate(_ mirror: MirroredTable, _ alteration: Alteration?) throws {
-        let current = try blaming(mirror.id) { try describe(mirror) }
-        let unexplained = MirrorInterruption.needsSnapshot(mirror.id, reason: "\(current.text) was altered repeatedly")
-        if let alteration {
-            // The description is that of the log's end.
-            if try source.isAltered(mirror.source, after: alteration.position) { throw unexplained }
-        } else if mirror.source.isDescribed(by: current) {
-            throw unexplained
-        }
-        try blaming(mirror.id) {
-            let migration = try migration(of: mirror, to: current, alteration)
-            if let reason = migration.reloadReason { throw MirrorInterruption.needsSnapshot(mirror.id, reason: reason) }
-            let transaction = try MirrorTransaction(engine)
-            try transaction.reshape(mirror.id, migration)
-            try transaction.update(mirror.id) { mirror in
-                mirror.source = migration.table
-                if let doubt = migration.doubt { mirror.state.raiseDoubt(doubt) }
+    /// Changed tables first, then those that were never described, and now and then the one that has waited longest.
+    private func duePlaces(_ watched: [Watched], _ versions: [String], isApplying: Bool) -> [Int] {
+        let (checks, now) = (shared.checks.withLock { $0 }, clock.monotonicNanos())
+        var (changed, unknown, unchanged) = ([Int](), [Int](), [(place: Int, nanos: UInt64)]())
+        for (place, one) in watched.enumerated() {
+            guard let last = checks[one.id] else {
+                unknown.append(place)
+                continue
             }
-            if let alteration {
-                try mirror.mark.advance(to: alteration.position, nil, in: engine, transaction)
-                try mirror.mark.setLastTransaction(nil, in: engine, transaction)
+            let isOpen = isApplying && one.mirror?.isFollowed == true && last.outcome != .equal
+            // What has stopped a mirror may have gone here, too.
+            let isStopped = one.mirror.map { !$0.isRunning && !$0.isDroppedAtSource } ?? false
+            if last.version != versions[place] || isOpen || isStopped && now - last.nanos > MirrorLimits.recheckNanos {
+                changed.append(place)
+            } else {
+                unchanged.append((place, last.nanos))
             }
-            try transaction.commit()
         }
-    }
-}
-
-extension TableCatalog {
-    /// A view or foreign key that may use a column. A view counts if its text has the name, or a star.
-    fileprivate func dependent(on column: String, of table: TableDefinition) -> String? {
-        if let view = views.first(where: { $0.reads.contains(table.id) && $0.definition.mayRead(column: column) }) {
-            return "view \(view.name)"
-        }
-        let keys = table.keys.flatMap { table.columnNames($0.columns) }
-        guard keys.contains(column) else { return nil }
-        return tables.first { $0.foreignKeys.contains { $0.referencedTable == table.id } }.map { "table \($0.name)" }
-    }
-}
-
-extension String {
-    /// Whether this SQL has all words of a name.
-    package func mayName(_ name: String) -> Bool {
-        func words(_ text: String) -> Set<Substring> {
-            Set(text.lowercased().split { !$0.isLetter && !$0.isNumber && $0 != "_" })
-        }
-        return words(name).isSubset(of: words(self))
+        let isIdle = now - (checks.values.map(\.nanos).max() ?? now) >= MirrorLimits.recheckNanos
+        let oldest = isIdle ? unchanged.min { $0.nanos < $1.nanos } : nil
+        return changed + unknown + (oldest.map { [$0.place] } ?? [])
     }
 
-    /// Whether this SQL may read a column: by its name, by TABLE, or by a star other than that of count(*).
-    package func mayRead(column: String) -> Bool {
-        let marks = Array(filter { !$0.isWhitespace })
-        let hasStar = marks.indices.contains { marks[$0] == "*" && ($0 == 0 || marks[$0 - 1] != "(") }
-        return hasStar || mayName(column) || mayName("table") || mayName("natural")
+    private func examine(
+        _ watched: Watched, among all: [MirroredTable], _ schemas: inout SchemaCheck, at position: UInt64?
+    ) throws -> TableCheck.Outcome {
+        guard let mirror = watched.mirror, mirror.isRunning else {
+            do throws(LeibrixError) {
+                if let mirror = watched.mirror { return try restart(mirror, among: all) }
+                return try source.describe(watched.table.path, slot: "") == nil ? .refused : .harmless
+            } catch {
+                // A snapshot finds that out itself.
+                guard error.code == .incompatibleSchema else { throw error }
+                return .refused
+            }
+        }
+        let current = try blaming(mirror.id) { try locate(mirror, slot: mirror.origin.slot) }
+        guard mirror.isFollowed, let position else { return .harmless }
+        if let current {
+            let others = current.ancestors.isEmpty ? [] : all.filter(\.isRunning)
+            try blaming(mirror.id) { try refuseOverlap(of: current, with: current.ancestors, among: others) }
+            if mirror.source.isDescribed(by: current) {
+                schemas.explainedBy[mirror.id] = nil
+                return .equal
+            }
+        }
+        if schemas.explainedBy[mirror.id] == nil { schemas.explainedBy[mirror.id] = try source.schemaHorizon() }
+        if position >= schemas.explainedBy[mirror.id] ?? 0 { throw MirrorInterruption.altered(mirror.id, nil) }
+        return .harmless
+    }
+
+    /// Has a stopped mirror take a new snapshot. Throws while that would stop it again.
+    private func restart(_ mirror: MirroredTable, among all: [MirroredTable]) throws(LeibrixError) -> TableCheck.Outcome
+    {
+        guard !engine.isPaused(all) else { return .refused }
+        let (current, others) = (try describe(mirror), all.filter(\.isRunning))
+        try refuseOverlap(of: current, with: current.ancestors + current.partitions, among: others)
+        var later = mirror
+        later.source = try migration(of: mirror, to: current, nil).table
+        for key in later.source.cascades {
+            let parent = key.parent == later.source.path ? later : others.first { $0.source.path == key.parent }
+            if let obstacle = Cascade.obstacle(to: key, of: later, parent) { throw obstacle }
+        }
+        try update([mirror.id]) { mirror in
+            (mirror.origin.failure, mirror.state.awaitsSource) = (nil, false)
+            mirror.state.staleReason = "what had stopped it has gone"
+        }
+        Log.info("mirrors.restarted", .text("mirror", mirror.table.name))
+        return .harmless
+    }
+
+    /// Interrupts a mirror whose rows were read with columns that the source no longer has.
+    func confirmDescriptions(of mirrors: [MirroredTable]) throws {
+        if mirrors.isEmpty { return }
+        let checks = shared.checks.withLock { $0 }
+        for (mirror, version) in zip(mirrors, try versions(of: mirrors.map(\.source))) {
+            if let last = checks[mirror.id], last.outcome == .equal, last.version == version { continue }
+            guard mirror.source.isContinued(by: try blaming(mirror.id, { try describe(mirror) })) else {
+                throw MirrorInterruption.altered(mirror.id, nil)
+            }
+        }
     }
 }

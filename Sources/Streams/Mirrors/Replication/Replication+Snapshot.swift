@@ -7,6 +7,9 @@
 // 5. The log from S to P is applied to the loaded rows, or that from P to S to the others. The transaction commits.
 //
 // So readers never see a mirror half loaded, and all followed mirrors of a catalog show one moment of the source.
+//
+// Streams cannot follow a commit that changes both the columns and the rows of a table. So step 3 gives the old rows the
+// new columns first, unless the readers have to start again anyway, and can do so from the new rows after step 5.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -20,57 +23,89 @@ struct SnapshotRequest {
     var requested: TableID?
     /// Whether only the key ranges that differ are replaced.
     var repairs = false
+    /// Why mirrors were left out.
+    fileprivate var failures: [TableID: LeibrixError] = [:]
+    /// How often each has interrupted an attempt. The worst is read first, which leaves DDL the least time.
+    fileprivate var interruptions: [TableID: Int] = [:]
+
+    init(ids: Set<TableID>, new: [MirroredTable] = [], requested: TableID? = nil, repairs: Bool = false) {
+        (self.ids, self.new, self.requested, self.repairs) = (ids, new, requested, repairs)
+    }
 
     func creates(_ id: TableID) -> Bool { new.contains { $0.id == id } }
 }
 
 /// These methods expect `shared.task` to be held, and take the log themselves.
 extension Replication {
+    private typealias Plan = (mirror: MirroredTable, migration: Migration)
+
     /// Returns why the mirrors failed that were left out.
     @discardableResult
     func snapshot(_ request: SnapshotRequest) throws -> [TableID: LeibrixError] {
         defer { shared.claim.withLock { $0 = nil } }
         var request = request
-        var failures: [TableID: LeibrixError] = [:]
-        for _ in 0..<MirrorLimits.snapshotAttemptsMax + request.ids.count {
+        let unsettled = LeibrixError(
+            .sourceUnavailable, "the source table was altered during each attempt to load it", hint: "Try again later.")
+        var attempts = 0
+        while attempts < MirrorLimits.snapshotAttemptsMax + request.ids.count {
             defer {
                 source.close()
                 shared.progress.withLock { $0 = nil }
             }
             do {
-                try attemptSnapshot(request)
-                return failures
+                try attemptSnapshot(&request)
+                return request.failures
             } catch MirrorInterruption.failed(let id, let error), MirrorInterruption.rejected(let id, let error) {
                 try withLog { try stop([id], because: error) }
-                if id == request.requested { throw error }
-                request.ids.remove(id)
-                failures[id] = error
+                try leaveOut(id, because: error, &request)
+                continue
+            } catch MirrorInterruption.altered(let id, _) {
+                request.interruptions[id, default: 0] += 1
+                if request.creates(id), request.interruptions[id] == MirrorLimits.snapshotAttemptsMax {
+                    try leaveOut(id, because: unsettled, &request)
+                    attempts = 0
+                }
+            } catch MirrorInterruption.renamed(let id, let path) {
+                try withLog { if !isClaimed(path, besides: id) { try update([id]) { $0.source.move(to: path) } } }
             } catch is MirrorInterruption {
-                continue
             } catch let error as LeibrixError where error.code == LeibrixError.scanYielded.code {
-                continue
             } catch let error as LeibrixError where error.code == .changesLost {
                 try withLog { if shared.claim.withLock({ $0 }).map(isCurrent) == true { try loseLog(error) } }
             }
+            attempts += 1
         }
-        throw LeibrixError(
-            .sourceUnavailable, "the source table was altered during each attempt to load it", hint: "Try again later.")
+        throw unsettled
+    }
+
+    private func leaveOut(_ id: TableID, because error: LeibrixError, _ request: inout SnapshotRequest) throws {
+        if id == request.requested { throw error }
+        request.ids.remove(id)
+        request.failures[id] = error
     }
 
     /// False once the other mirrors have moved to another server.
     private func isCurrent(_ claim: CatalogState.Claim) -> Bool { followed.allSatisfy { $0.mark == claim.mark } }
 
     private func wanted(by request: SnapshotRequest) -> [MirroredTable] {
-        (mirrors + request.new).filter { request.ids.contains($0.id) }
+        (mirrors + request.new).filter { request.ids.contains($0.id) }.sorted {
+            (request.interruptions[$1.id] ?? 0, $0.id.rawValue) < (request.interruptions[$0.id] ?? 0, $1.id.rawValue)
+        }
     }
 
-    private func attemptSnapshot(_ request: SnapshotRequest) throws {
-        guard let (claim, isNew) = try withLog({ try makeClaim(request) }) else { return }
+    private func attemptSnapshot(_ request: inout SnapshotRequest) throws {
+        guard let (claim, isNew) = try withLog({ try makeClaim(&request) }) else { return }
+        let request = request
         let position = try openSnapshot(claim, isNew: isNew)
         let plans = try withLog { try detach(request, claim) }
         let transaction = try MirrorTransaction(engine)
         let loaded = try plans.map { plan in
-            try blaming(plan.mirror.id) { try load(plan.mirror, plan.migration, request, claim.mark, transaction) }
+            do {
+                return try blaming(plan.mirror.id) {
+                    try load(plan.mirror, plan.migration, request, claim.mark, transaction)
+                }
+            } catch let error as LeibrixError where error.code == LeibrixError.scanYielded.code {
+                throw MirrorInterruption.altered(plan.mirror.id, nil)
+            }
         }
         source.endSnapshot()
         for mirror in loaded { _ = try redescribe(mirror, from: mirror.source, claim.mark) }
@@ -80,37 +115,85 @@ extension Replication {
             let end = max(position, claim.mark.position(in: engine))
             let applier = try beginApplying(loaded, claim.mark, after: position, until: end, continuing: transaction)
             while applier.position < end { try readGroup(into: applier, mayCommit: false) }
-            if let first = loaded.first { try blaming(first.id) { try applier.commit(readFrom: source) } }
+            shared.checks.withLock { checks in for mirror in loaded { checks[mirror.id] = nil } }
+            let changes = try adaptDependents(to: plans, transaction)
+            try suspendingReaders(for: changes, transaction) {
+                if let first = loaded.first { try blaming(first.id) { try commit(applier) } }
+            }
             reportStreaming(lagBytes: nil)
         }
         shared.failures.withLock { failures in for id in request.ids { failures[id] = nil } }
     }
 
-    /// Step 1. nil where no mirror is left to load.
-    private func makeClaim(_ request: SnapshotRequest) throws -> (CatalogState.Claim, isNew: Bool)? {
-        shared.claim.withLock { $0 = nil }
-        try dropUnusedSlots()
-        let (wanted, existing) = (wanted(by: request), followed.first?.mark)
-        if wanted.isEmpty { return nil }
-        let mark = try existing ?? SlotMark(slot: source.makeSlotName(), catalog: catalog)
-        var claim = CatalogState.Claim(mark: mark, tables: [:])
-        for mirror in wanted {
-            let others = running + request.new.filter { claim.tables[$0.id] != nil }
-            claim.tables[mirror.id] = try blaming(mirror.id) {
-                let table = try describe(mirror, slot: mark.slot)
-                let isJoining = !mirror.isRunning || request.creates(mirror.id)
-                try refuseOverlap(
-                    of: table, with: table.ancestors + (isJoining ? table.partitions : []), among: others)
+    /// The changes of definitions that step 5 commits together with rows.
+    private func adaptDependents(to plans: [Plan], _ transaction: MirrorTransaction) throws -> [MirrorChange] {
+        var (catalog, changes) = (engine.catalog, [MirrorChange]())
+        for (mirror, migration) in plans {
+            let found = try blaming(mirror.id) { try change(of: mirror.id, migration, addsKey: true, in: catalog) }
+            guard var change = found else { continue }
+            change.replacesRows =
+                change.old.columns.map(\.definition) != change.new.columns.map(\.definition)
+                || change.old.columns.map(\.attributeNumber) != change.new.columns.map(\.attributeNumber)
+            // A sink was created meanwhile: the next attempt prepares for it.
+            if readers.obstacle(to: change) != nil { throw MirrorInterruption.altered(mirror.id, nil) }
+            try transaction.retypeViews(change, from: catalog)
+            catalog = change.catalog
+            changes.append(change)
+        }
+        return changes
+    }
+
+    /// The tables of the request, which gains the mirrors that cascades connect them with.
+    private func describeWanted(_ request: inout SnapshotRequest, slot: String) throws -> [TableID: SourceTable] {
+        let failures = request.failures
+        let all = (mirrors + request.new).filter { failures[$0.id] == nil }
+        let byPath = Dictionary(all.map { ($0.source.path, $0) }) { $1 }
+        let children = all.filter { $0.isRunning && !$0.source.cascades.isEmpty }
+        var (open, others) = (wanted(by: request)[...], running)
+        var described: [MirroredTable] = []
+        while var mirror = open.popFirst() {
+            let formerPath = mirror.source.path
+            mirror.source = try blaming(mirror.id) { [mirror, isNew = request.creates(mirror.id)] in
+                let table = try describe(mirror, slot: slot)
+                let partitions = !mirror.isRunning || isNew ? table.partitions : []
+                try refuseOverlap(of: table, with: table.ancestors + partitions, among: others)
                 return try migration(of: mirror, to: table, nil).table
             }
+            if request.creates(mirror.id) { others.append(mirror) }
+            described.append(mirror)
+            let paths = mirror.source.paths + [formerPath]
+            let related =
+                mirror.source.cascades.compactMap { byPath[$0.parent] }
+                + children.filter { $0.source.cascades.contains { paths.contains($0.parent) } }
+            for other in related where request.ids.insert(other.id).inserted { open.append(other) }
         }
+        for mirror in described {
+            for key in mirror.source.cascades {
+                let parent = described.first { $0.source.path == key.parent }
+                if let error = Cascade.obstacle(to: key, of: mirror, parent) {
+                    throw MirrorInterruption.failed(mirror.id, error)
+                }
+            }
+        }
+        return Dictionary(described.map { ($0.id, $0.source) }) { $1 }
+    }
+
+    /// Step 1. nil where no mirror is left to load.
+    private func makeClaim(_ request: inout SnapshotRequest) throws -> (CatalogState.Claim, isNew: Bool)? {
+        shared.claim.withLock { $0 = nil }
+        try dropUnusedSlots()
+        if wanted(by: request).isEmpty { return nil }
+        let existing = followed.first?.mark
+        let mark = try existing ?? SlotMark(slot: source.makeSlotName(), catalog: catalog)
+        let claim = CatalogState.Claim(mark: mark, tables: try describeWanted(&request, slot: mark.slot))
         if existing == nil {
             // The name is durable before the slot exists, so that no crash leaves a slot that nobody knows of.
             let transaction = try MirrorTransaction(engine)
             try transaction.base.setSinkEpoch(mark.name, 0)
             try transaction.commit()
         }
-        shared.claim.withLock { [claim] in $0 = claim }
+        shared.claim.withLock { $0 = claim }
+        shared.checks.withLock { checks in for id in claim.tables.keys { checks[id] = nil } }
         return (claim, existing == nil)
     }
 
@@ -128,27 +211,35 @@ extension Replication {
     }
 
     /// Step 3.
-    private func detach(_ request: SnapshotRequest, _ claim: CatalogState.Claim) throws
-        -> [(mirror: MirroredTable, migration: Migration)]
-    {
-        var plans: [(mirror: MirroredTable, migration: Migration)] = []
-        let preparation = try MirrorTransaction(engine)
-        for mirror in wanted(by: request) {
+    private func detach(_ request: SnapshotRequest, _ claim: CatalogState.Claim) throws -> [Plan] {
+        let reason = request.repairs ? "it is being repaired" : "it is being refreshed"
+        func leave(_ mirror: inout MirroredTable) { mirror.state.staleReason = mirror.state.staleReason ?? reason }
+        var plans: [Plan] = []
+        for var mirror in wanted(by: request) {
             guard let claimed = claim.tables[mirror.id] else { continue }
-            let table = try redescribe(mirror, from: claimed, claim.mark)
-            let migration = try blaming(mirror.id) { try self.migration(of: mirror, to: table, nil) }
-            // Streams cannot follow a commit that changes both the columns and the rows of a table.
-            if engine.hasChangeReaders(mirror.id) {
-                try blaming(mirror.id) { try preparation.reshape(mirror.id, migration) }
+            let (id, table) = (mirror.id, try redescribe(mirror, from: claimed, claim.mark))
+            try blaming(id) {
+                var migration = try self.migration(of: mirror, to: table, nil)
+                if try reshapesFirst(id, migration) {
+                    try reshapeInPlace(id, migration, addsKey: false) { (transaction) throws(LeibrixError) in
+                        try transaction.update(id, leave)
+                    }
+                    mirror = try stored(id)
+                    migration = try Migration(from: mirror.source, to: table, nil)
+                }
+                plans.append((mirror, migration))
             }
-            try preparation.update(mirror.id) {
-                $0.state.staleReason =
-                    $0.state.staleReason ?? (request.repairs ? "it is being repaired" : "it is being refreshed")
-            }
-            plans.append((mirror, migration))
         }
-        try preparation.commit()
+        try update(plans.map(\.mirror.id), leave)
         return plans
+    }
+
+    private func reshapesFirst(_ id: TableID, _ migration: Migration) throws(LeibrixError) -> Bool {
+        guard engine.hasChangeReaders(id), var change = try change(of: id, migration, addsKey: true, in: engine.catalog)
+        else { return false }
+        try readers.requireReady(for: change)
+        change.replacesRows = true
+        return change.keepsLayout || readers.obstacle(to: change) != nil
     }
 
     /// Interrupts the snapshot if the table is no longer what it was opened for.
@@ -164,12 +255,12 @@ extension Replication {
         _ old: MirroredTable, _ migration: Migration, _ request: SnapshotRequest, _ mark: SlotMark,
         _ transaction: MirrorTransaction
     ) throws(LeibrixError) -> MirroredTable {
-        let repairs = request.repairs && migration.reshape(old.table).table == old.table
+        let repairs = request.repairs && migration.reshape(old.table, addsKey: true, engine).new == old.table
         try transaction.statement { (base) throws(LeibrixError) in
             if request.creates(old.id) { return try base.createTable(old.table) }
             return repairs ? try base.lockTable(old.id) : try base.truncate(old.id)
         }
-        try transaction.reshape(old.id, migration)
+        try transaction.reshape(old.id, migration, addsKey: true)
         var mirror = old
         mirror.table = try transaction.definition(old.id)
         (mirror.source, mirror.origin.slot, mirror.origin.failure) = (migration.table, mark.slot, nil)

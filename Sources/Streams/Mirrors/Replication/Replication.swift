@@ -10,7 +10,9 @@ struct Replication {
     let engine: TableEngine
     let source: any ChangeSource
     let shared: CatalogState
-    let dependent: MirrorEngine.FindDependent
+    let readers: any MirrorReaders
+    /// nil until the server can run statements.
+    let runImport: RunImport?
     let clock: Clock
     let check: CancellationCheck
 
@@ -43,6 +45,7 @@ struct Replication {
                     .objectInUse, "the mirrors of catalog \"\(catalog)\" are paused",
                     hint: "This advances all of them: ALTER MIRROR … RESUME first.", sqlState: "55000")
             }
+            try readers.resume([], check: check)
             return try body()
         }
     }
@@ -77,6 +80,7 @@ struct Replication {
 
     /// Applies the log until the set of mirrors changes, one needs attention, or somebody else wants the log.
     func follow() throws {
+        try readers.resume([], check: check)
         try dropUnusedSlots()
         try handlingInterruptions { followed.isEmpty || isPaused ? try watch() : try applyLog() }
     }
@@ -99,19 +103,23 @@ struct Replication {
         let start = mark.position(in: engine)
         var schemas = SchemaCheck()
         try inspect(&schemas, at: start)
+        // The applier knows the indexes of cascades.
+        let indexes = followed.map(\.table.indexes)
         let applier = try beginApplying(followed, mark, after: start, until: nil)
         var checkDue: UInt64 = 0
         while !shared.log.isWanted {
             if version != engine.catalog.version {
                 version = engine.catalog.version
-                if self.followed.map(\.id) != followed.map(\.id) { return }
+                let current = self.followed
+                if current.map(\.id) != followed.map(\.id) { return }
+                if current.map(\.table.indexes) != indexes { return }
             }
             try readGroup(into: applier, mayCommit: true)
             let isCheckDue = clock.monotonicNanos() >= checkDue
             // The position is committed without rows, too: the slot must advance while only other tables are busy.
             guard applier.hasChanges || isCheckDue else { continue }
             let delay = applier.hasChanges ? applier.commitMicros : nil
-            try applier.commit(readFrom: source)
+            try commit(applier)
             if let delay { shared.status.withLock { $0.lagMicros = max(0, clock.wallMicros() &- delay) } }
             guard isCheckDue else { continue }
             // A snapshot will read the log again from its own position.
@@ -122,8 +130,14 @@ struct Replication {
             if applier.position > start || behind == 0 || shared.status.withLock({ $0.state != .retrying }) {
                 reportStreaming(lagBytes: behind)
             }
-            checkDue = clock.monotonicNanos() + MirrorLimits.checkNanos
+            let restNanos = schemas.isIncomplete ? MirrorLimits.describeNanos : MirrorLimits.checkNanos
+            checkDue = clock.monotonicNanos() + restNanos
         }
+    }
+
+    func commit(_ applier: ChangeApplier) throws {
+        try confirmDescriptions(of: applier.takeRedescribed())
+        try applier.commit(readFrom: source)
     }
 
     func reportStreaming(lagBytes: Int64?) {
@@ -142,7 +156,7 @@ struct Replication {
                 let applier = try beginApplying(followed, mark, after: mark.position(in: engine), until: end)
                 while applier.position < end {
                     try readGroup(into: applier, mayCommit: true)
-                    try applier.commit(readFrom: source)
+                    try commit(applier)
                 }
             }
         }
@@ -181,7 +195,7 @@ struct Replication {
                 // The rows before a logged schema change cannot be read again once the mirror has been migrated.
                 if case .altered(let table, .some) = event, mayCommit {
                     guard applier.isBetweenTransactions else { return try applier.apply(.invalidated(table: table)) }
-                    try applier.commit(readFrom: source)
+                    try commit(applier)
                 }
                 try applier.apply(event)
             }
@@ -204,6 +218,8 @@ struct Replication {
             }
         } catch MirrorInterruption.needsSnapshot(let id, let reason) {
             try leaveLog([id], because: reason)
+        } catch MirrorInterruption.renamed(let id, let path) {
+            try leaveLog([id], because: "its table was renamed", movingTo: isClaimed(path, besides: id) ? nil : path)
         } catch MirrorInterruption.failed(let id, let error) {
             try stop([id], because: error)
         } catch let error as LeibrixError where error.code == .changesLost {
@@ -241,11 +257,12 @@ struct Replication {
     }
 
     /// The mirrors keep their rows until their next snapshot, which is taken in the background.
-    func leaveLog(_ ids: [TableID], because reason: String) throws(LeibrixError) {
+    func leaveLog(_ ids: [TableID], because reason: String, movingTo path: [String]? = nil) throws(LeibrixError) {
         try update(ids) { mirror in
             guard mirror.isFollowed else { return }
             Log.info("mirrors.snapshot_due", .text("mirror", mirror.table.name), .text("reason", reason))
             mirror.state.staleReason = reason
+            if let path { mirror.source.move(to: path) }
         }
     }
 
@@ -253,7 +270,9 @@ struct Replication {
         try update(ids) { mirror in
             Log.warning("mirrors.stopped", .text("mirror", mirror.table.name), .text("error", error.message))
             mirror.origin.failure = "\(error.message). \(error.hint ?? "REFRESH MIRROR takes a new snapshot.")"
+            mirror.state.awaitsSource = error.isMendable
         }
+        shared.checks.withLock { checks in for id in ids { checks[id] = nil } }
     }
 }
 

@@ -15,13 +15,24 @@ struct TaskSchedule {
 
     private var snapshots: [TableID: Pause] = [:]
     private var verifications: [TableID: Pause] = [:]
+    /// Each mirror's latest successful snapshots.
+    private var recent: [TableID: [ClosedRange<UInt64>]] = [:]
+
+    /// A table that is altered all the time must not have its source scanned all the time.
+    private func isResting(_ id: TableID, nanos: UInt64) -> Bool {
+        guard let runs = recent[id], runs.count >= MirrorLimits.snapshotBurst, let last = runs.last else {
+            return false
+        }
+        return nanos < last.upperBound + max(MirrorLimits.snapshotRestNanos, 4 * (last.upperBound - last.lowerBound))
+    }
 
     mutating func next(of mirrors: [MirroredTable], nanos: UInt64, micros: Int64) -> Task? {
         let stale = mirrors.filter { $0.isRunning && !$0.isFollowed }.map(\.id)
         snapshots = snapshots.filter { stale.contains($0.key) }
         verifications = verifications.filter { entry in mirrors.contains { $0.id == entry.key } }
         // Together they come back at one moment of the source. After a failure one must not hold up the others.
-        let untried = stale.filter { snapshots[$0] == nil }
+        recent = recent.filter { ($0.value.last?.upperBound ?? 0) + MirrorLimits.snapshotPeriodNanos > nanos }
+        let untried = stale.filter { snapshots[$0] == nil && !isResting($0, nanos: nanos) }
         if !untried.isEmpty { return Task(ids: untried, isVerification: false) }
         let waiting = snapshots.filter { $0.value.untilNanos <= nanos }
         if let id = waiting.min(by: { $0.value.untilNanos < $1.value.untilNanos })?.key {
@@ -46,6 +57,11 @@ struct TaskSchedule {
                 snapshots[id] =
                     hasFailed
                     ? Pause(failures: failures, untilNanos: nanos.upperBound + UInt64(waitMS) * 1_000_000) : nil
+                if hasFailed { continue }
+                let runs = recent[id, default: []].filter {
+                    $0.upperBound + MirrorLimits.snapshotPeriodNanos > nanos.lowerBound
+                }
+                recent[id] = (runs + [nanos]).suffix(MirrorLimits.snapshotBurst)
                 continue
             }
             let least = Backoff(first: MirrorLimits.verifyRestNanos, longest: .max).wait(doublings: failures)

@@ -32,6 +32,12 @@ final class RowFilter {
         self.program = program
     }
 
+    /// The names of the columns that a condition reads. Throws where it does not fit the table.
+    static func columnNames(_ condition: String?, of table: SourceTable) throws(LeibrixError) -> [String] {
+        let columns = table.mirroredColumns
+        return try RowFilter(condition, columns: columns)?.columns.map { columns[$0].name } ?? []
+    }
+
     /// The filter sees labels as text.
     private static func orders(_ expression: Expression, by columns: Set<String>) -> Bool {
         let operands: [Expression] =

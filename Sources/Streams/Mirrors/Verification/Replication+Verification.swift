@@ -75,11 +75,13 @@ extension Replication {
         guard try isUnchanged(mirror) else {
             if let horizon = try source.schemaHorizon() { try advance(to: horizon) }
             var schemas = SchemaCheck()
+            shared.checks.withLock { $0[id] = TableCheck(version: "", outcome: .harmless, nanos: 0) }
             try handlingInterruptions { try inspect(&schemas, at: .max) }
             return nil
         }
-        let position = try source.beginSnapshot(
-            of: [mirror.source], slot: mirror.origin.slot, isNew: false, waitMS: waitMS)
+        // The source has to know which tables' changes may cascade to it.
+        let tables = mirror.source.cascades.isEmpty ? [mirror.source] : followed.map(\.source)
+        let position = try source.beginSnapshot(of: tables, slot: mirror.origin.slot, isNew: false, waitMS: waitMS)
         try advance(to: position)
         let before = mirror.source
         mirror = try followedMirror(id)

@@ -1,6 +1,7 @@
 // A column's values in row events. Except for texts and bytes they are spelled as a SELECT would, and then share the
 // snapshot's conversion, so the two cannot disagree.
 internal import Base
+internal import CMariaDB
 internal import Columnar
 internal import Mirrors
 
@@ -20,12 +21,20 @@ struct BinlogColumn {
         case timestamp = 17
         case dateTime = 18
         case time = 19
+        case compressedBlob = 140
+        case compressedVarchar = 141
         case json = 245
         case decimal = 246
         case blob = 252
         case string = 254
         case geometry = 255
     }
+
+    /// The types of MariaDB's hidden columns.
+    static let hashCode = Code.longLong.rawValue
+    static let periodCode = Code.timestamp.rawValue
+    /// The server's own limit, max_allowed_packet.
+    private static let valueBytesMax: UInt64 = 1 << 30
 
     /// MySQL's latin1 is Windows-1252: these are the bytes 0x80 to 0x9F.
     private static let latin1 = Array("€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8D}Ž\u{8F}\u{90}‘’“”•–—˜™š›œ\u{9D}žŸ".unicodeScalars)
@@ -38,8 +47,10 @@ struct BinlogColumn {
     init(_ number: UInt8, _ type: MySQLType, _ metadata: inout LogReader) throws(LeibrixError) {
         (code, self.type) = (Code(rawValue: number), type)
         switch code {
-        case .float, .double, .timestamp, .dateTime, .time, .json, .blob, .geometry: first = Int(try metadata.byte())
-        case .varchar, .bit, .decimal, .string: (first, second) = (Int(try metadata.byte()), Int(try metadata.byte()))
+        case .float, .double, .timestamp, .dateTime, .time, .json, .blob, .compressedBlob, .geometry:
+            first = Int(try metadata.byte())
+        case .varchar, .compressedVarchar, .bit, .decimal, .string:
+            (first, second) = (Int(try metadata.byte()), Int(try metadata.byte()))
         default: break
         }
     }
@@ -47,8 +58,8 @@ struct BinlogColumn {
     /// Of the length before a text or bytes; nil for other types.
     private var lengthBytes: Int? {
         switch code {
-        case .varchar: second > 0 ? 2 : 1
-        case .blob, .geometry: first
+        case .varchar, .compressedVarchar: second > 0 ? 2 : 1
+        case .blob, .compressedBlob, .geometry: first
         // Two bits of the first byte are the inverted high bits of the length.
         case .string where type.name != "enum" && type.name != "set": first & 0x30 == 0x30 ? 1 : 2
         default: nil
@@ -81,7 +92,12 @@ struct BinlogColumn {
     }
 
     private func string(lengthBytes: Int, _ reader: inout LogReader) throws(LeibrixError) -> Value {
-        let bytes = try reader.take(try reader.littleEndian(lengthBytes))
+        var bytes = try reader.take(try reader.littleEndian(lengthBytes))
+        if code == .compressedBlob || code == .compressedVarchar { bytes = try Self.inflated(bytes) }
+        if type.name == "uuid" || type.name == "inet" {
+            let whole = Array(bytes) + repeatElement(0, count: max(0, second - bytes.count))
+            return try type.value(type.name == "uuid" ? Value.hexadecimal(whole) : Self.addressText(whole))
+        }
         guard type.characterSet == "latin1" else {
             let padding = type.name == "binary" ? max(0, second - bytes.count) : 0
             return try type.value(selected: Array(bytes) + repeatElement(0, count: padding))
@@ -90,6 +106,37 @@ struct BinlogColumn {
             String(
                 String.UnicodeScalarView(
                     bytes.map { $0 & 0xE0 == 0x80 ? Self.latin1[Int($0 & 31)] : UnicodeScalar($0) })))
+    }
+
+    /// A header byte, which is zero before plain bytes. Otherwise: 8 for zlib (4 bits) · no zlib header (1) · the size
+    /// of the length (3), then that length, big-endian, and the deflated bytes.
+    private static func inflated(_ bytes: ArraySlice<UInt8>) throws(LeibrixError) -> ArraySlice<UInt8> {
+        guard let header = bytes.first, header != 0 else { return bytes.dropFirst() }
+        var reader = LogReader(bytes.dropFirst())
+        let size = try reader.bigEndian(Int(header & 7))
+        guard header >> 4 == 8, size <= valueBytesMax else { throw LogReader.malformed }
+        var plain = [UInt8](repeating: 0, count: Int(size))
+        let (input, hasHeader) = (Array(reader.rest), Int32(header & 8 == 0 ? 1 : 0))
+        guard unsafe lbx_mysql_inflate(input, UInt32(input.count), hasHeader, &plain, UInt32(size)) == 0 else {
+            throw LogReader.malformed
+        }
+        return plain[...]
+    }
+
+    /// As MariaDB writes it: it shortens the first longest run of zeros, also one of a single group.
+    private static func addressText(_ bytes: [UInt8]) -> String {
+        let dotted = bytes.suffix(4).map { String($0) }.joined(separator: ".")
+        guard bytes.count == 16 else { return dotted }
+        let groups = (0..<8).map { Int(bytes[2 * $0]) << 8 | Int(bytes[2 * $0 + 1]) }
+        var gap = 0..<0
+        for start in groups.indices {
+            let length = groups[start...].prefix { $0 == 0 }.count
+            if length > gap.count { gap = start..<start + length }
+        }
+        if gap == 0..<6 { return "::" + dotted }
+        if gap == 0..<5, groups[5] == 0xFFFF { return "::ffff:" + dotted }
+        let parts = gap.isEmpty ? [groups[...]] : [groups[..<gap.lowerBound], groups[gap.upperBound...]]
+        return parts.map { $0.map { String($0, radix: 16) }.joined(separator: ":") }.joined(separator: "::")
     }
 
     private func text(_ reader: inout LogReader) throws(LeibrixError) -> String {

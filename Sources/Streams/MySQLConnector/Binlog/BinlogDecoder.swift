@@ -46,12 +46,17 @@ struct BinlogDecoder {
     /// LOG_EVENT_THREAD_SPECIFIC_F: a name in the statement may be that of a temporary table.
     private static let usesTemporaryTables: UInt64 = 4
 
+    /// NO_FOREIGN_KEY_CHECKS_F of a rows event.
+    private static let ignoresForeignKeys: UInt64 = 2
+
     /// What the log itself does not tell.
     struct Lookups {
         /// The tables that an XA transaction changes which was prepared before the stream began. nil if unknown.
         var prepared: (_ xid: String) throws(LeibrixError) -> Set<Int>?
         /// A label of an ENUM or SET. nil if unknown.
         var label: (_ table: Int, _ column: Int, _ place: Int) throws(LeibrixError) -> String?
+        /// Whether the table has at least so many hidden hash columns. nil for a server that has none.
+        var hasHashColumns: (_ table: Int, _ count: Int) throws(LeibrixError) -> Bool?
     }
 
     private let tables: [FollowedTable]
@@ -91,14 +96,18 @@ struct BinlogDecoder {
         let (micros, kind) = (Int64(try reader.littleEndian(4)) * 1_000_000, Kind(rawValue: try reader.byte()))
         let server = try reader.littleEndian(4)
         let (size, end, flags) = (try reader.littleEndian(4), try reader.littleEndian(4), try reader.littleEndian(2))
-        if !isNested, end > size, [.format, .xid, .query, .compressedTransaction].contains(kind) {
+        // The format event at a stream's start, and a rotation, say nothing of where the stream is.
+        let mayWrap = kind != .format && kind != .rotate
+        let next = mayWrap ? position.unwrapped(end) : end
+        // A stream cannot start beyond 4 GB.
+        if !isNested, end > size, next == end, [.format, .xid, .query, .compressedTransaction].contains(kind) {
             // The server rewrites parts of a format event; its time is that of the file's creation.
             let bytes = event.prefix(9) + (kind == .format ? [] : event.dropFirst(19).prefix(256))
             let digest = bytes.reduce(UInt64(0xCBF2_9CE4_8422_2325)) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
             anchor = LogAnchor(position: position.at(end - size).packed, digest: digest ^ digest >> 32)
         }
         // MariaDB may leave the offset out of the events inside a transaction.
-        if !isNested { position.advance(to: end == 0 && kind == .tableMap ? position.offset + 1 : end) }
+        if !isNested { position.advance(to: end == 0 && kind == .tableMap ? position.offset + 1 : next) }
         switch kind {
         case nil, .format: return []
         case .rotate:
@@ -182,11 +191,22 @@ struct BinlogDecoder {
         case .alter(let name, var alteration):
             alteration.position = position.packed
             events = named([name]).map { isCertain ? .altered(table: $0, alteration) : .invalidated(table: $0) }
+        case .rename(let names): events = named(names).map { rename($0, by: names, isCertain: isCertain) }
         case .replace(let names): events = named(names).map { .invalidated(table: $0) }
         case .dropSchema(let name):
             events = wanted.filter { isSame(name, tables[$0].table.schema) }.map { .invalidated(table: $0) }
         }
         return touched.isEmpty ? events + [commit(nil)] : events
+    }
+
+    /// One statement may move a table several times, and another into its place.
+    private func rename(_ table: Int, by names: [LoggedStatement.Name], isCertain: Bool) -> ChangeEvent {
+        var path = tables[table].table.path
+        for place in stride(from: 1, to: names.count, by: 2) where names[place - 1].elementsEqual(path, by: isSame) {
+            path = names[place]
+        }
+        return isCertain && path != tables[table].table.path
+            ? .renamed(table: table, to: path) : .invalidated(table: table)
     }
 
     private var doubts: [ChangeEvent] {
@@ -211,21 +231,27 @@ struct BinlogDecoder {
         let path = [schema, try reader.terminatedText()]
         guard let table = tables.firstIndex(where: { $0.table.path == path }) else { return [] }
         touched.insert(table)
-        guard lookups != nil, wanted.contains(table) else { return [] }
+        guard let lookups, tables[table].after < position.packed else { return [] }
         let codes = try reader.take(try reader.packed())
-        guard codes.count == types[table].count else {
-            return [
-                .unreadable(
-                    table: table,
-                    reason:
-                        "the binlog has \(codes.count) columns for \(tables[table].table.text), not \(types[table].count)"
-                )
-            ]
+        let period = tables[table].table.identity == SourceTable.hiddenPeriodIdentity ? 2 : 0
+        let hidden = codes.dropFirst(types[table].count)
+        let hashes = hidden.dropFirst(period)
+        let fits =
+            codes.count >= types[table].count + period && hashes.allSatisfy { $0 == BinlogColumn.hashCode }
+            && hidden.prefix(period).allSatisfy { $0 == BinlogColumn.periodCode }
+        guard fits, let hasHashes = hashes.isEmpty ? true : try lookups.hasHashColumns(table, hashes.count) else {
+            let reason =
+                "the binlog has \(codes.count) columns for \(tables[table].table.text), not \(types[table].count)"
+            return [.unreadable(table: table, reason: reason)]
         }
+        // The keys were dropped since, or a column was added behind the log's back.
+        guard hasHashes else { return [.invalidated(table: table)] }
+        let all =
+            types[table] + hidden.map { MySQLType($0 == BinlogColumn.hashCode ? "binary bigint" : "binary timestamp") }
         var metadata = LogReader(try reader.take(try reader.packed()))
         mapped[id] = (
             table,
-            try zip(codes, types[table]).map { (code, type) throws(LeibrixError) in
+            try zip(codes, all).map { (code, type) throws(LeibrixError) in
                 try BinlogColumn(code, type, &metadata)
             }
         )
@@ -238,17 +264,19 @@ struct BinlogDecoder {
         guard kind.rawValue <= Kind.delete.rawValue else {
             throw LeibrixError(.notSupported, "binlog_row_value_options and log_bin_compress must be off")
         }
-        try reader.take(2)
+        let cascades = try reader.littleEndian(2) & Self.ignoresForeignKeys == 0
         if kind.rawValue >= Kind.insert.rawValue { try reader.take(Int(try reader.littleEndian(2)) - 2) }
         _ = try reader.packed()
         let (hasOld, hasNew) = (kind != .insert && kind != .insertV1, kind != .delete && kind != .deleteV1)
         for _ in 0..<(hasOld && hasNew ? 2 : 1) where try reader.bits(columns.count).contains(false) {
             throw LeibrixError(.notSupported, "a row was logged without binlog_row_image = FULL")
         }
-        func image() throws(LeibrixError) -> [Value?] {
+        let (described, rowEnd) = (tables[table].table.columns, tables[table].table.rowEndPlace)
+        // nil for a row of a system-versioned table's history.
+        func image() throws(LeibrixError) -> [Value?]? {
             var values = [Value?](repeating: Value.null, count: columns.count)
             for (column, isNull) in try reader.bits(columns.count).enumerated() where !isNull {
-                guard tables[table].table.columns[column].isMirrored else {
+                guard column == rowEnd || column < described.count && described[column].isMirrored else {
                     try columns[column].skip(&reader)
                     continue
                 }
@@ -257,13 +285,22 @@ struct BinlogDecoder {
                     throw LeibrixError(.changesLost, "no row has this label any more")
                 }
             }
+            if let rowEnd, !Self.isEndOfTime(values[rowEnd]) { return nil }
+            values.removeLast(columns.count - described.count)
             return values
         }
         var events: [ChangeEvent] = []
         while !reader.rest.isEmpty {
-            events.append(.row(table: table, old: hasOld ? try image() : nil, new: hasNew ? try image() : nil))
+            let (old, new) = (hasOld ? try image() : nil, hasNew ? try image() : nil)
+            if old != nil || new != nil { events.append(.row(table: table, old: old, new: new, cascades: cascades)) }
         }
         return events
+    }
+
+    /// The last TIMESTAMP, in 2038 or, from MariaDB 11.5 on, in 2106.
+    private static func isEndOfTime(_ value: Value?) -> Bool {
+        guard case .timestampTZ(let micros)? = value else { return false }
+        return [Int64(Int32.max), Int64(UInt32.max)].contains { $0 * 1_000_000 + 999_999 == micros }
     }
 
     /// (field packed · length packed · value packed)… 0 | zstd. Field 3 is the uncompressed size.
@@ -285,6 +322,14 @@ struct BinlogDecoder {
             events += try decode(try nested.take(try length.littleEndian(4)), isNested: true)
         }
         return events
+    }
+}
+
+extension SourceTable {
+    /// Among the binlog's columns.
+    fileprivate var rowEndPlace: Int? {
+        identity == Self.hiddenPeriodIdentity
+            ? columns.count + 1 : columns.firstIndex { $0.declared.hasSuffix(MySQLType.rowEndSuffix) }
     }
 }
 

@@ -72,5 +72,11 @@ struct BinlogPosition {
 
     func at(_ offset: UInt64) -> BinlogPosition { BinlogPosition(packed: file << 36 | offset & Self.offsetMask) }
 
+    /// The offset that an event after this position means by its 32 bits. One transaction can make a file larger.
+    func unwrapped(_ end: UInt64) -> UInt64 {
+        let step = UInt32(truncatingIfNeeded: end &- offset)
+        return end == 0 || end >= offset || step > Int32.max ? end : offset + UInt64(step)
+    }
+
     mutating func advance(to offset: UInt64) { packed = max(packed, at(offset).packed) }
 }

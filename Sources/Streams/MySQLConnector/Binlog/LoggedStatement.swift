@@ -15,7 +15,9 @@ enum LoggedStatement: Equatable {
     case decideXA(String, isCommit: Bool)
     case truncate(Name)
     case alter(Name, Alteration)
-    /// These tables were dropped, renamed, or changed in a way that `Alteration` does not describe.
+    /// Each old name with its new one, in the statement's order.
+    case rename([Name])
+    /// These tables were dropped, or changed in a way that `Alteration` does not describe.
     case replace([Name])
     case dropSchema(String)
     /// Logged as text by a session with another binlog_format. Its triggers and functions may change any table.
@@ -31,7 +33,7 @@ enum LoggedStatement: Equatable {
 }
 
 private struct StatementParser {
-    private static let indexWords = ["index", "key", "fulltext", "spatial", "unique", "constraint", "foreign", "check"]
+    private static let indexWords = ["index", "key", "fulltext", "spatial", "unique", "constraint", "check"]
     private static let harmlessClauses = [
         "algorithm", "alter", "analyze", "auto_increment", "character", "charset", "coalesce", "collate", "comment",
         "default", "disable", "enable", "engine", "force", "key_block_size", "lock", "optimize", "partition", "rebuild",
@@ -55,7 +57,7 @@ private struct StatementParser {
             skip("table")
             return name().map(LoggedStatement.truncate) ?? .harmless
         case "alter": return alter()
-        case "rename" where accept("table", "tables"): return .replace(names())
+        case "rename" where accept("table", "tables"): return .rename(names())
         case "drop" where accept("table", "tables"): return .replace(names())
         case "drop" where accept("database", "schema"),
             "create" where accept("or") && accept("replace") && accept("database", "schema"):
@@ -88,7 +90,9 @@ private struct StatementParser {
                 let isRename = clause.first?.word == "rename"
                 parser.tokens = isRename ? clause.dropFirst() : clause.drop { $0.word != "table" }.dropFirst()
                 parser.skip("to", "as")
-                if let other = parser.name() { others.append(other) }
+                guard let other = parser.name() else { continue }
+                if isRename { return .rename([table, other]) }
+                others.append(other)
                 continue
             }
             changesColumns = changesColumns || isOfColumn
@@ -96,11 +100,13 @@ private struct StatementParser {
         return !isUnderstood ? .replace([table] + others) : changesColumns ? .alter(table, alteration) : .harmless
     }
 
-    /// Whether the clause changes columns; nil where it may change rows or the key, or is not known.
+    /// Whether the clause changes columns or foreign keys; nil where it may change rows or the key, or is not known.
     private mutating func clause(_ alteration: inout Alteration) -> Bool? {
         guard let verb = tokens.popFirst()?.word else { return false }
         let object = tokens.first?.word ?? ""
         if tokens.contains(where: { $0.word == "primary" }) || ["system", "period"].contains(object) { return nil }
+        // A constraint that is dropped by its name alone may be a foreign key.
+        if tokens.contains(where: { $0.word == "foreign" }) || verb == "drop" && object == "constraint" { return true }
         if ["add", "drop", "rename"].contains(verb), Self.indexWords.contains(object) { return false }
         if object == "partition", verb == "add" || verb == "drop" { return verb == "add" ? false : nil }
         skip("column", "if", "exists")

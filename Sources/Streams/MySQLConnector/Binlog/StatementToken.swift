@@ -5,7 +5,8 @@ struct StatementToken {
     /// In lower case; empty where it is quoted.
     var word: String
 
-    static func all(in statement: ArraySlice<UInt8>) -> [StatementToken] {
+    /// With `hasBackslashNames`, double quotes enclose names, in which a backslash escapes nothing.
+    static func all(in statement: ArraySlice<UInt8>, hasBackslashNames: Bool = false) -> [StatementToken] {
         var (rest, tokens) = (statement, [StatementToken]())
         while let byte = rest.first {
             if rest.starts(with: "/*!".utf8) || rest.starts(with: "/*M!".utf8) {
@@ -20,7 +21,8 @@ struct StatementToken {
             } else if byte <= 32 {
                 rest = rest.dropFirst()
             } else if "`\"'".utf8.contains(byte) {
-                let text = quoted(&rest)
+                let isName = byte == UInt8(ascii: "`") || byte == UInt8(ascii: "\"") && hasBackslashNames
+                let text = quoted(&rest, hasEscapes: !isName)
                 tokens.append(StatementToken(text: byte == UInt8(ascii: "'") ? "" : text, word: ""))
             } else {
                 let count = max(1, rest.prefix(while: isWordPart).count)
@@ -36,11 +38,11 @@ struct StatementToken {
         byte >= 128 || (48...57).contains(byte) || (97...122).contains(byte | 32) || "_$".utf8.contains(byte)
     }
 
-    private static func quoted(_ rest: inout ArraySlice<UInt8>) -> String {
+    private static func quoted(_ rest: inout ArraySlice<UInt8>, hasEscapes: Bool) -> String {
         let quote = rest.removeFirst()
         var bytes: [UInt8] = []
         while let byte = rest.popFirst() {
-            let escapes = byte == quote ? rest.first == quote : byte == UInt8(ascii: "\\") && quote != UInt8(ascii: "`")
+            let escapes = byte == quote ? rest.first == quote : byte == UInt8(ascii: "\\") && hasEscapes
             if byte == quote, !escapes { break }
             bytes.append(escapes ? rest.popFirst() ?? byte : byte)
         }

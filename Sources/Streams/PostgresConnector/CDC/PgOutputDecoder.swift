@@ -45,7 +45,10 @@ struct PgOutputDecoder {
             try reader.take(9)
             let position = try reader.bigEndian(8)
             return [progress(to: position, micros: Int64(bitPattern: try reader.bigEndian(8)) &+ Self.epochMicros)]
-        case "R": try relation(&reader)
+        case "R":
+            guard let table = numbers[try reader.bigEndian(4)] else { break }
+            try relation(of: table, &reader)
+            return [.redescribed(table: table)]
         case "I", "U", "D":
             guard let table = try wantedTable(&reader) else { break }
             guard places[table] != nil else { return [.altered(table: table, nil)] }
@@ -73,8 +76,7 @@ struct PgOutputDecoder {
         numbers[try reader.bigEndian(4)].flatMap { commitLSN ?? 0 >= tables[$0].after ? $0 : nil }
     }
 
-    private mutating func relation(_ reader: inout LogReader) throws(LeibrixError) {
-        guard let table = numbers[try reader.bigEndian(4)] else { return }
+    private mutating func relation(of table: Int, _ reader: inout LogReader) throws(LeibrixError) {
         for _ in 0..<2 { _ = try reader.terminatedText() }
         try reader.take(1)
         let described = tables[table].table

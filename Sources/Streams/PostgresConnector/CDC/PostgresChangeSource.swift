@@ -82,6 +82,14 @@ package final class PostgresChangeSource: ChangeSource {
         }
     }
 
+    package func versions(of paths: [[String]]) throws(LeibrixError) -> [String] {
+        try withControl { (connection) throws(LeibrixError) in try connection.versions(of: paths) }
+    }
+
+    package func path(ofRenamed table: SourceTable) throws(LeibrixError) -> [String]? {
+        try withControl { (connection) throws(LeibrixError) in try connection.path(of: table.oid) }
+    }
+
     /// The log has no DDL.
     package func schemaHorizon() -> UInt64? { nil }
     package func isAltered(_ table: SourceTable, after position: UInt64) -> Bool { false }
@@ -95,7 +103,12 @@ package final class PostgresChangeSource: ChangeSource {
         let connection = try SourceConnection(
             address, isReplication: true, silenceSeconds: Self.replicationSilenceSeconds + waitMS / 1_000, check: check)
         // The server itself has to give up: while it waits for a lock, it does not notice that its client has gone.
-        try connection.rows("SET row_security = off; SET statement_timeout = 0; SET lock_timeout = \(waitMS)")
+        try connection.rows(
+            """
+            SET row_security = off; SET lock_timeout = \(waitMS);
+            SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN
+              ('statement_timeout', 'transaction_timeout', 'idle_in_transaction_session_timeout', 'idle_session_timeout')
+            """)
         // The publication comes first: the log is decoded with the catalog as it was at each position.
         if isNew, try ask("SELECT 1 FROM pg_publication WHERE pubname = '\(slot)'").isEmpty {
             try ask("CREATE PUBLICATION \(slot) WITH (publish_via_partition_root = true)")
@@ -103,7 +116,9 @@ package final class PostgresChangeSource: ChangeSource {
         try checkPublication(slot)
         let published = try published(in: slot)
         for table in tables where published[table.oid] == nil {
-            try connection.rows("ALTER PUBLICATION \(slot) ADD TABLE \(table.relation)")
+            try Self.yieldingToDDL { () throws(LeibrixError) in
+                try connection.rows("ALTER PUBLICATION \(slot) ADD TABLE \(table.relation)")
+            }
         }
         try connection.rows("BEGIN READ ONLY ISOLATION LEVEL REPEATABLE READ")
         // Only a new slot gives a snapshot with its exact position.
@@ -116,31 +131,53 @@ package final class PostgresChangeSource: ChangeSource {
     }
 
     package func scan(_ table: SourceTable, _ row: ([Value]) throws(LeibrixError) -> Void) throws(LeibrixError) {
-        guard let snapshot else { throw LeibrixError(.internal, "a table was scanned without a snapshot") }
         let list = table.columns.map { $0.isMirrored ? sqlIdentifier($0.name) : "NULL" }.joined(separator: ", ")
-        let yieldToWaiters = try waiterProbe(snapshot)
-        try snapshot.query("SELECT \(list) FROM \(table.relation)") { (texts) throws(LeibrixError) in
-            guard texts.count == table.columns.count else { throw LogReader.malformed }
-            try row(
-                try zip(table.columns, texts).map { (column, text) throws(LeibrixError) in
-                    try text.map(column.value(postgres:)) ?? .null
-                })
-            try yieldToWaiters()
+        try scanning(table) { (snapshot) throws(LeibrixError) in
+            let yieldToWaiters = try waiterProbe(snapshot)
+            try snapshot.query("SELECT \(list) FROM \(table.relation)") { (texts) throws(LeibrixError) in
+                guard texts.count == table.columns.count else { throw LogReader.malformed }
+                try row(
+                    try zip(table.columns, texts).map { (column, text) throws(LeibrixError) in
+                        try text.map(column.value(postgres:)) ?? .null
+                    })
+                try yieldToWaiters()
+            }
         }
     }
 
     package func scanBatches(_ table: SourceTable, places: [Int], _ batch: (Batch) throws(LeibrixError) -> Void)
         throws(LeibrixError) -> Bool
     {
-        guard let snapshot else { throw LeibrixError(.internal, "a table was scanned without a snapshot") }
         guard let batches = SnapshotBatches(places.map { table.columns[$0] }) else { return false }
-        let yieldToWaiters = try waiterProbe(snapshot)
-        try unsafe snapshot.copyOut(batches.statement(reading: table.relation)) { (message) throws(LeibrixError) in
-            try unsafe batches.add(message, batch)
-            try yieldToWaiters()
+        try scanning(table) { (snapshot) throws(LeibrixError) in
+            let yieldToWaiters = try waiterProbe(snapshot)
+            try unsafe snapshot.copyOut(batches.statement(reading: table.relation)) { (message) throws(LeibrixError) in
+                try unsafe batches.add(message, batch)
+                try yieldToWaiters()
+            }
         }
         try batches.flush(batch)
         return true
+    }
+
+    /// Throws `scanYielded` unless the table's rows are still those that the snapshot was opened on.
+    private func scanning(_ table: SourceTable, _ body: (SourceConnection) throws(LeibrixError) -> Void)
+        throws(LeibrixError)
+    {
+        guard let snapshot else { throw LeibrixError(.internal, "a table was scanned without a snapshot") }
+        try Self.yieldingToDDL { () throws(LeibrixError) in
+            try snapshot.rows("LOCK TABLE \(table.relation) IN ACCESS SHARE MODE")
+            if try snapshot.isRewritten(table) { throw .scanYielded }
+            try body(snapshot)
+        }
+    }
+
+    /// A table or column that was just described is gone, or has a type that cannot be cast to the described one.
+    private static func yieldingToDDL(_ body: () throws(LeibrixError) -> Void) throws(LeibrixError) {
+        do throws(LeibrixError) { try body() } catch {
+            let isOfDDL = error.code == .sourceUnavailable && ["42P01", "42703", "42846"].contains(error.sqlState)
+            throw isOfDDL ? .scanYielded : error
+        }
     }
 
     /// To be called for each row of a scan. Now and then it checks whether DDL waits for it, and throws `scanYielded`.
@@ -213,7 +250,8 @@ package final class PostgresChangeSource: ChangeSource {
     package func endFollowing() { stream = nil }
 
     package func capture(only tables: [SourceTable], slot: String) throws(LeibrixError) {
-        for (oid, name) in try published(in: slot) where !tables.contains(where: { $0.oid == oid }) {
+        let wanted = Set(tables.map(\.oid))
+        for (oid, name) in try published(in: slot) where !wanted.contains(oid) {
             do throws(LeibrixError) { try ask("ALTER PUBLICATION \(slot) DROP TABLE ONLY \(name)") } catch {
                 // Somebody has the table locked: the next check tries again.
                 guard error.code == .lockNotAvailable else { throw error }

@@ -13,10 +13,17 @@ extension SourceTable {
 }
 
 extension SourceTable.Column {
-    init(name: String, declared: String, oid: UInt32, modifier: Int) {
-        let type = Self.stored(PostgresType[oid]?.dataType, modifier: modifier)
-        self.init(
-            name: name, type: type, declared: declared, paddedLength: oid == 1042 && modifier > 4 ? modifier - 4 : nil)
+    /// `oid` is the type inside all domains, and inside `arrays` arrays of users' types.
+    init(name: String, declared: String, oid: UInt32, modifier: Int, arrays: Int, labels: [String]?) {
+        let known = PostgresType[oid]?.dataType
+        var type = Self.stored(known, modifier: modifier)
+        if arrays > 0 {
+            let isScalar = if case .list = type { false } else { known != nil && oid != 1042 || labels != nil }
+            type = arrays == 1 && isScalar ? .list(type) : .varchar
+        }
+        let isPadded = arrays == 0 && oid == 1042 && modifier > 4
+        self.init(name: name, type: type, declared: declared, paddedLength: isPadded ? modifier - 4 : nil)
+        if arrays == 0 { (self.labels, isEnum) = (labels, labels != nil) }
     }
 
     /// Types without a counterpart, enums among them, become text.

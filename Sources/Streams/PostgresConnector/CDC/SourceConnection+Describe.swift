@@ -8,21 +8,7 @@ extension SourceConnection {
     /// The identity is the table's OID, its kind, and the files of its partitions, which change its rows without a trace
     /// in the log.
     func describe(schema: String, name: String, publication: String) throws(LeibrixError) -> SourceTable? {
-        let found = try rows(
-            """
-            SELECT c.oid, c.relkind::text || c.relpersistence::text, c.relreplident, pg_relation_filenode(c.oid),
-              a.attnum, a.attname, a.atttypid || ' ' || a.atttypmod, coalesce(nullif(t.typbasetype, 0), t.oid),
-              greatest(a.atttypmod, t.typtypmod), i.indnkeyatts,
-              array_position((i.indkey::int2[])[0:i.indnkeyatts - 1], a.attnum),
-              a.attnotnull OR a.atthasdef OR a.atthasmissing, a.xmin,
-              (SELECT json_agg(enumlabel ORDER BY enumsortorder) FROM pg_enum
-               WHERE enumtypid = coalesce(nullif(t.typbasetype, 0), t.oid))
-            FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-            JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped AND a.attgenerated = ''
-            JOIN pg_type t ON t.oid = a.atttypid
-            LEFT JOIN pg_index i ON \(Self.isIdentityIndex)
-            WHERE n.nspname = \(sqlString(schema)) AND c.relname = \(sqlString(name)) ORDER BY a.attnum
-            """, width: 14)
+        let found = try columnRows(schema: schema, name: name)
         guard let first = found.first, let oid = UInt32(first[0]) else { return nil }
         guard ["rp", "pp"].contains(first[1]) else {
             throw LeibrixError(
@@ -31,8 +17,8 @@ extension SourceConnection {
         }
         let key = found.compactMap { row in Int(row[10]).map { ($0, row[5]) } }.sorted(by: <).map(\.1)
         guard key.count == Int(first[9]) || key.isEmpty && first[1] == "rp" && first[2] == "f" else {
-            throw Self.unusableIdentity(
-                of: "\(schema).\(name)",
+            throw .mendable(
+                "\(schema).\(name) has no usable replica identity",
                 hint: "Give it a primary key, or run there: ALTER TABLE \(sqlIdentifierIfNeeded(schema))."
                     + "\(sqlIdentifierIfNeeded(name)) REPLICA IDENTITY FULL;")
         }
@@ -40,11 +26,10 @@ extension SourceConnection {
         let invariants = try invariants(of: oid, publication: publication)
         let columns = found.map { row in
             var column = SourceTable.Column(
-                name: row[5], declared: row[6], oid: UInt32(row[7]) ?? 0, modifier: Int(Int32(row[8]) ?? -1))
+                name: row[5], declared: row[6], oid: UInt32(row[7]) ?? 0, modifier: Int(Int32(row[8]) ?? -1),
+                arrays: Int(row[14]) ?? 0, labels: (try? JSON.parse(row[13]))?.array?.compactMap(\.string))
             (column.number, column.invariants) = (Int(row[4]), Set(invariants[row[4]] ?? []))
             column.startsNull = row[11] == "f" && !family.filledColumns.contains(row[4])
-            column.labels = (try? JSON.parse(row[13]))?.array?.compactMap(\.string)
-            column.isEnum = column.labels != nil
             return column
         }
         let identity = [first[0], first[1], family.files].joined(separator: " ")
@@ -54,7 +39,57 @@ extension SourceConnection {
         )
         // TRUNCATE and VACUUM FULL change only the file; ALTER COLUMN … USING also a column's row in the catalog.
         table.rewriteMarks = [first[3], found.map { $0[12] }.joined(separator: " ")]
+        let generated = (try? JSON.parse(first[15]))?.members ?? []
+        table.generatedColumns = Dictionary(generated.map { (Int($0.name) ?? 0, $0.value.string ?? "") }) { $1 }
+        if first[16] == "t" { table.foreignKeys = try foreignKeys(of: oid) }
         return table
+    }
+
+    /// A row for each column that the log has. Its type is resolved through domains and arrays of users' types.
+    private func columnRows(schema: String, name: String) throws(LeibrixError) -> [[String]] {
+        let wraps = "(t.typtype = 'd' OR t.typcategory = 'A' AND t.oid >= 16384 AND t.typelem <> 0)"
+        return try rows(
+            """
+            SELECT c.oid, c.relkind::text || c.relpersistence::text, c.relreplident, pg_relation_filenode(c.oid),
+              a.attnum, a.attname, a.atttypid || ' ' || a.atttypmod, b.type, b.modifier, i.indnkeyatts,
+              array_position((i.indkey::int2[])[0:i.indnkeyatts - 1], a.attnum),
+              a.attnotnull OR a.atthasdef OR a.atthasmissing, a.xmin,
+              (SELECT json_agg(enumlabel ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = b.type), b.arrays,
+              (SELECT json_object_agg(attnum, attname) FROM pg_attribute
+               WHERE attrelid = c.oid AND attgenerated <> '' AND NOT attisdropped),
+              EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'f')
+            FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+            JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped AND a.attgenerated = ''
+            CROSS JOIN LATERAL (
+              WITH RECURSIVE chain(type, modifier, arrays) AS (
+                SELECT a.atttypid, a.atttypmod, 0
+                UNION ALL SELECT CASE t.typtype WHEN 'd' THEN t.typbasetype ELSE t.typelem END,
+                  greatest(modifier, t.typtypmod), arrays + (t.typtype <> 'd')::int
+                FROM chain JOIN pg_type t ON t.oid = type WHERE \(wraps))
+              SELECT chain.* FROM chain JOIN pg_type t ON t.oid = type WHERE NOT \(wraps)) b
+            LEFT JOIN pg_index i ON \(Self.isIdentityIndex)
+            WHERE n.nspname = \(sqlString(schema)) AND c.relname = \(sqlString(name)) ORDER BY a.attnum
+            """, width: 17)
+    }
+
+    /// The log has the rows that their actions change, so they are descriptions only.
+    private func foreignKeys(of oid: UInt32) throws(LeibrixError) -> [SourceForeignKey] {
+        let lists = [("conkey", "conrelid"), ("confkey", "confrelid")].map { numbers, table in
+            """
+            (SELECT json_agg(attname ORDER BY place) FROM unnest(\(numbers)) WITH ORDINALITY k(number, place)
+             JOIN pg_attribute ON attrelid = \(table) AND attnum = number)
+            """
+        }
+        return try rows(
+            """
+            SELECT conname, nspname, relname, \(lists[0]), \(lists[1])
+            FROM pg_constraint JOIN pg_class p ON p.oid = confrelid JOIN pg_namespace n ON n.oid = relnamespace
+            WHERE conrelid = \(oid) AND contype = 'f' AND conparentid = 0 ORDER BY conname
+            """, width: 5
+        ).map { row in
+            let names = row[3...].map { (try? JSON.parse($0))?.array?.compactMap(\.string) ?? [] }
+            return SourceForeignKey(name: row[0], columns: names[0], parent: [row[1], row[2]], parentColumns: names[1])
+        }
     }
 
     private static let isIdentityIndex = """

@@ -47,13 +47,14 @@ extension StreamHost {
     /// A notice for each source of files that had begun to read when this stream, view or sink of it was made.
     public func missedRows(of name: String) -> [LeibrixError] {
         guard let reader = object(name) else { return [] }
-        let notices = reader.kind == .sink ? SinkNotices(reader, self).atCreation : []
-        if let notice = SinkInput.skippedRows(of: reader, self) { return notices + [notice] }
+        return (reader.kind == .sink ? SinkNotices(reader, self).atCreation : []) + earlierRows(of: reader, named: name)
+    }
+
+    private func earlierRows(of reader: StreamObject, named name: String) -> [LeibrixError] {
+        if let notice = SinkInput.skippedRows(of: reader, self) { return [notice] }
         let inputs = inputs(of: reader)
-        return notices
-            + objects.filter { $0.connector?.lowercased() == "files" && inputs.contains($0.name.lowercased()) }
-            .compactMap { source in
-                guard let runner = runners.withLock({ $0[source.name] }), readers(of: source).count > runner.settings.readersAwaited,
+        return objects.filter { $0.connector?.lowercased() == "files" && inputs.contains($0.name.lowercased()) }.compactMap { source in
+            guard let runner = runners.withLock({ $0[source.name] }), readers(of: source).count > runner.settings.readersAwaited,
                 let rows = engine.report.offset(of: source.name), rows > 0
             else { return nil }
             return LeibrixError(

@@ -121,7 +121,10 @@ import Testing
     }
 
     /// Each starts a server of its own, and the systems that it connects to.
-    @Test(arguments: ["kafka", "postgres", "mysql", "lake", "websocket", "operations", "live", "history", "sharded"])
+    @Test(arguments: [
+        "kafka", "postgres", "mysql", "lake", "websocket", "operations", "live", "history", "sharded", "following",
+        "migrations",
+    ])
     func connectors(name: String) throws {
         let folder = TemporaryFolder("connectors")
         let arguments = ["\(Self.folder)/connectors/\(name).py", BuiltExecutable.leibrix, folder.path]
