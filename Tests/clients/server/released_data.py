@@ -1,0 +1,124 @@
+"""The data directories in Tests/stored/VERSION.tar.xz open whole. usage: released_data.py PROGRAM FOLDER
+
+Each was written by that release, which was killed while its last rows were in the logs alone. A later release's has all
+that the earlier ones have. They are never written again.
+"""
+import hashlib
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+from functools import partial
+from pathlib import Path
+
+from check import check, done, equal
+from own_cluster import failure, get, psycopg, until
+from own_server import Server
+
+program, folder = sys.argv[1:3]
+ROOT = Path(__file__).parents[3]
+# Their catalogs and sinks name this folder.
+PLACE = Path("/tmp/leibrix-released")
+# Of psql's output for the table `every`, which is the same at PostgreSQL 15.
+EVERY_MD5 = "1207e55588ffef5632720b3d09b99b0a"
+
+# By the first release that has it: who asks, a statement, and what psql prints.
+ANSWERS = {
+    "0.2.0": [
+        ("admin", "SELECT t FROM every WHERE id = 900001", "only in the log"),
+        ("admin", "SELECT count(*), sum(total2), count(ref) FROM shop.orders", "2000|4002000.00|1819"),
+        ("admin", "SELECT who FROM shop.best", "w0\nw49\nw48"),
+        ("admin", "SELECT nextval('shop.tickets'), obj_description('shop.orders'::regclass)", "102|what was sold"),
+        ("admin", "SELECT count(*), sum(n) FROM nums", "5000|12502500"),
+        ("admin", "SELECT count(*), sum(n), sum(s) FROM bars", "85|1000|499500"),
+        ("admin", "SELECT sum(n), sum(total) FROM per_who", "2000|2001000.00"),
+        ("admin", "SELECT count(*), max(price) FROM big", "100|999"),
+        ("admin", "SELECT string_agg(datname, ',' ORDER BY datname) FROM pg_database", "leibrix,second"),
+        ("admin", "SELECT has_table_privilege('readers', 'shop.orders', 'SELECT')", "t"),
+        ("admin", "SELECT n FROM more", "1234567890123456789012345678901234567890.50"),
+        ("admin", "SELECT r, ip, p, doc, note FROM more", '[1,5)|192.0.2.1/24|(1,x)|{"k": 1}|row 1'),
+        ("admin", "INSERT INTO more (id) VALUES (2) RETURNING note", "row 2"),
+        ("admin", "TABLE parts_2026", "1|2026-05-05"),
+        ("admin", "SELECT count(*) FROM halves", "1"),
+        ("ana", "TABLE mine", "1|hers"),
+    ],
+    "0.3.0": [
+        ("admin", "SELECT sum(price) = 3.75 FROM imported.prices", "t"),
+        ("admin", "SELECT count(*), sum(n) FROM shop.hours", "4000|8002000"),
+        ("admin", "SELECT count(*) > 0 FROM leibrix.rollups WHERE name = 'by_k'", "t"),
+        ("k3", "SELECT count(n), min(k), max(k) FROM shop.hours", "308|k3|k3"),
+        ("admin", "SELECT count(*), sum(n) FROM stock", "100|5050"),
+        ("admin", "SELECT count(*) FROM leibrix.sinks WHERE error IS NOT NULL", "0"),
+    ],
+    "0.4.0": [
+        ("admin", "SELECT count(*), sum(id) FROM bulk", "400000|80000200000"),
+        ("k3", "SELECT count(*), min(k), max(k) FROM bulk", "57143|k3|k3"),
+        ("admin", "SELECT count(*), sum(n) FROM per_oven", "20000|20001"),
+        ("admin", "SELECT count(*) > 0 FROM leibrix.dataset_indexes WHERE column_name = 'n'", "t"),
+        ("admin", "SELECT sum(n) FROM keyed", "3"),
+    ],
+}
+REFUSED = [
+    ("INSERT INTO shop.orders (who, total) VALUES ('w', -1)", psycopg.errors.CheckViolation),
+    ("INSERT INTO shop.orders (who, total, ref) VALUES ('w', 1, 11)", psycopg.errors.ForeignKeyViolation),
+    ("INSERT INTO shop.orders (who, total, ref) VALUES ('w', 900, 401)", psycopg.errors.UniqueViolation),
+    ("INSERT INTO more (id) VALUES (0)", psycopg.errors.CheckViolation),
+]
+
+
+def numbers(release):
+    return [int(part) for part in release.split(".")]
+
+
+def psql(server, user, sql):
+    command = ["psql", "-XqtA", "-h", "127.0.0.1", "-p", str(server.port), "-U", user, "leibrix", "-c", sql]
+    password = "correct horse" if user == "ana" else "pw"
+    result = subprocess.run(command, capture_output=True, text=True, env={**os.environ, "PGPASSWORD": password})
+    return result.stdout + result.stderr
+
+
+def opens_whole(release):
+    shutil.rmtree(PLACE / "stored", ignore_errors=True)
+    subprocess.run(["tar", "-xf", ROOT / f"Tests/stored/{release}.tar.xz", "-C", PLACE], check=True)
+    with Server(program, f"{PLACE}/stored", "--threads", "2") as server:
+        every = psql(server, "admin", "SELECT * FROM every ORDER BY id")
+        equal(hashlib.md5(every.encode()).hexdigest(), EVERY_MD5)
+        for since, answers in ANSWERS.items():
+            for user, sql, wanted in answers if numbers(since) <= numbers(release) else []:
+                # Rollups and indexes may be built again first.
+                if "leibrix." in sql:
+                    until(lambda user=user, sql=sql, wanted=wanted: psql(server, user, sql).strip() == wanted)
+                equal((sql, psql(server, user, sql).strip()), (sql, wanted))
+        equal([type(failure(server.execute, sql)) for sql, _ in REFUSED], [error for _, error in REFUSED])
+        if numbers(release) >= [0, 4, 0]:
+            assert "answer" in str(json.loads(get(server.http_port, "/api/v1/saved-queries")[1]))
+        server.execute("INSERT INTO trades VALUES ('new', 960, '2026-01-01 00:30:00')")
+    with server:
+        until(lambda: psql(server, "admin", "SELECT count(*) FROM big") == "101\n")
+
+
+def every_release_is_here():
+    released = re.findall(r"^## ([\d.]+) \(\d", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)
+    equal([release for release in released if not list(ROOT.glob(f"Tests/stored/{release}.tar.*"))], [])
+
+
+# With namespaces the folder is this run's own, and the stored mirror's source cannot be somebody's real server.
+unshare = ["unshare", "--net", "--mount"] + (["--map-root-user"] if os.getuid() else [])
+if "IS_ISOLATED" not in os.environ and subprocess.run([*unshare, "true"]).returncode == 0:
+    os.execvpe("unshare", [*unshare, sys.executable, "-B", *sys.argv], {**os.environ, "IS_ISOLATED": "1"})
+if "IS_ISOLATED" in os.environ:
+    PLACE.mkdir(exist_ok=True)
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    subprocess.run(["mount", "--bind", folder, PLACE], check=True)
+else:
+    PLACE.symlink_to(Path(folder).resolve())
+try:
+    check("every release has a directory", every_release_is_here)
+    for path in sorted(ROOT.glob("Tests/stored/*.tar.xz")):
+        check(f"{path.name} opens whole, and goes on", partial(opens_whole, path.name.removesuffix(".tar.xz")))
+finally:
+    if PLACE.is_symlink():
+        PLACE.unlink()
+done()
