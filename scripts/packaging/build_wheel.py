@@ -1,4 +1,4 @@
-"""Builds the Python wheel: python/leibrix, with a self-contained installation as leibrix/_runtime.
+"""Builds the Python wheel: python/leibrix, with a self-contained installation as leibrix/_runtime, and a command.
 
   build_wheel.py INSTALLATION VERSION DIST
 """
@@ -14,7 +14,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 # Debian 12 has glibc 2.36.
 TAG = "py3-none-manylinux_2_36_x86_64"
-UNUSED = shutil.ignore_patterns("include", "pkgconfig", "console", "systemd", "sysusers.d", "man", "bash-completion",
+UNUSED = shutil.ignore_patterns("include", "pkgconfig", "systemd", "sysusers.d", "man", "bash-completion",
                                 "monitoring", "leibrix.yaml", "README.md", "libpystub.so", "tpch.duckdb_extension",
                                 "leibrix-bench")
 
@@ -48,7 +48,9 @@ with tempfile.TemporaryDirectory() as work:
     shutil.copytree(HERE.parents[1] / "python/leibrix", package, ignore=shutil.ignore_patterns("__pycache__"))
     shutil.copytree(installation, package / "_runtime", ignore=UNUSED)
     rename_debian_libraries(package / "_runtime")
+    shutil.copy(HERE.parents[1] / "python/_leibrix_command.py", work)
     info.mkdir()
+    (info / "entry_points.txt").write_text("[console_scripts]\nleibrix = _leibrix_command:main\n")
     (info / "METADATA").write_text((HERE / "METADATA").read_text().replace("@version@", version))
     (info / "WHEEL").write_text(f"Wheel-Version: 1.0\nGenerator: leibrix\nRoot-Is-Purelib: false\nTag: {TAG}\n")
     pack(Path(work), f"{info.name}/RECORD", Path(dist, f"leibrix-{version}-{TAG}.whl"))

@@ -1,5 +1,7 @@
 """The wheel in a virtual environment that also has pandas and polars."""
 import datetime as dt
+import subprocess
+import sys
 from decimal import Decimal
 from importlib import metadata, resources
 from pathlib import Path
@@ -26,6 +28,14 @@ def _() -> None:
     for name in "libduckdb", "libswiftCore", "rdkafka":
         equal([path.startswith(str(package)) for path in mapped if name in path], [True])
     equal([path for path in mapped if "pystub" in path], [])
+
+
+@checked
+def _() -> None:
+    """the wheel has the command, and the console that it serves"""
+    answer = subprocess.check_output([Path(sys.executable).with_name("leibrix"), "version"], text=True)
+    equal(answer.split()[1], leibrix.__version__)
+    assert (resources.files("leibrix") / "_runtime/lib/leibrix/console").is_dir()
 
 
 @checked
