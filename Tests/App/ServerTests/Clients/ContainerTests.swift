@@ -21,4 +21,12 @@ private func isInstalled(_ tool: String) -> Bool {
 
     @Test(.enabled(if: isInstalled("compose/bin/docker-compose"), "needs Docker Compose, which micromamba installs"))
     func compose() throws { try expectAll("compose") }
+
+    @Test(.enabled(if: isInstalled("actionlint/bin/actionlint"), "needs actionlint, which micromamba installs"))
+    func workflow() throws {
+        let root = BuiltExecutable.root
+        let result = try CommandResult.run(
+            "\(root)/.deps/actionlint/bin/actionlint", ["\(root)/.github/workflows/ci.yml"])
+        #expect(result.status == 0, "\(result.output)")
+    }
 }
