@@ -2,13 +2,12 @@
 //
 // Exit codes: 0 done, 1 the work failed, 2 the arguments or the configuration are wrong.
 internal import DatasetEngine
-internal import Glibc
 
 ConnectHooks.install()
 // Not a command for people: a server starts it to read a source (see LoaderMain).
 if Invocation.words.dropFirst().first == "loader", !Invocation.words.contains("--help") {
     // Without a server at the other end the command says what it is.
-    if LoaderMain.run() == 0 { exit(0) }
+    if LoaderMain.run() == 0 { endProcess(0) }
 }
 LoaderMain.isKnownHere()
-exit(await CommandLineTool.run(Array(Invocation.words.dropFirst())))
+endProcess(await CommandLineTool.run(Array(Invocation.words.dropFirst())))

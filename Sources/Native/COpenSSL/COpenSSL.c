@@ -8,6 +8,11 @@
 #include <time.h>
 #include <unistd.h>
 
+// Threads that use OpenSSL may still run when a program that has the library exits.
+__attribute__((constructor)) static void keep_openssl_at_exit(void) {
+	OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
+}
+
 typedef struct {
     unsigned count;
     uint8_t names[];

@@ -45,6 +45,12 @@ def _() -> None:
 
 @checked
 def _() -> None:
+    """a database that is open at exit is stopped before earlier exit handlers run"""
+    equal(run(here / "exit_while_open.c"), "stopped\n")
+
+
+@checked
+def _() -> None:
     """the C example"""
     equal(sorted(run(here.parents[2] / "Examples/c/trades.c").splitlines()), ["ACME 30.75", "BOLT 7.00"])
 

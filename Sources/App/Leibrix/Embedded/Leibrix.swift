@@ -38,6 +38,7 @@ public final class Leibrix: Sendable {
         self.directory = directory
         self.isTemporary = isTemporary
         self.buffer = buffer
+        OpenDatabases.add(self)
     }
 
     deinit { if !isClosed.load(ordering: .relaxed), isTemporary { try? Files.removeTree(directory) } }
@@ -95,16 +96,23 @@ public final class Leibrix: Sendable {
 
     /// Ends running statements, writes what is to be written, and closes. Later calls fail; a second call does nothing.
     public func shutdown() async {
-        guard !isClosed.exchange(true, ordering: .sequentiallyConsistent) else { return }
+        guard beginShutdown() else { return }
+        try? await pool.run { [self] () throws(LeibrixError) in finishShutdown() }
+    }
+
+    /// False if it has begun before.
+    func beginShutdown() -> Bool {
+        guard !isClosed.exchange(true, ordering: .sequentiallyConsistent) else { return false }
         parts.sql.stopAccepting()
         parts.sql.cancelAll()
         parts.datasets.shutdown()
-        let parts = parts
-        let directory = isTemporary ? directory : nil
-        try? await pool.run { () throws(LeibrixError) in
-            parts.close()
-            if let directory { try Files.removeTree(directory) }
-        }
+        return true
+    }
+
+    /// Blocks.
+    func finishShutdown() {
+        parts.close()
+        if isTemporary { try? Files.removeTree(directory) }
     }
 
     /// Prometheus text of every counter.

@@ -36,7 +36,7 @@ enum SQLCommand: Command {
         defer { shell.connection.close() }
         shell.isTiming = arguments.has("timing")
         let running = shell.connection.running
-        Signals.handle([.interrupt]) { _ in if !running.cancel() { exit(130) } }
+        Signals.handle([.interrupt]) { _ in if !running.cancel() { endProcess(130) } }
         let work = arguments.given.filter { $0.name == "command" || $0.name == "file" }
         if work.isEmpty, Console.isTerminal(0), Console.isTerminal(1) { return shell.interact() }
         for (kind, value) in work.isEmpty ? [("file", "-")] : work {

@@ -28,7 +28,7 @@ enum PasswordPrompt {
             case 3:
                 _ = unsafe tcsetattr(0, TCSAFLUSH, &before)
                 Console.write("\n", to: 2)
-                exit(130)
+                endProcess(130)
             case 8, 127: removeLast(&bytes)
             case 21: bytes = []
             default: bytes.append(byte)
