@@ -92,6 +92,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} was restored, and is still paused"
           description: Its mirrors, sources, sinks, uploads and retain wait for leibrix resume.
+      - alert: LeibrixHomeUnconfirmed
+        expr: leibrix_homes_unconfirmed > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} homes are not served since the cluster's store was restored"
+          description: Start all workers, or choose a copy with leibrix status and leibrix cluster rehome.
+      - alert: LeibrixHomeCopyKept
+        expr: leibrix_home_copies_kept > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} copies of homes may have commits that are not served"
+          description: leibrix status lists them. They are never deleted automatically.
       - alert: LeibrixTenantCrashed
         expr: increase(leibrix_tenant_crashes_total[15m]) > 0
         labels: { severity: warning }

@@ -34,12 +34,37 @@ extension ClusterView {
         }
     }
 
-    /// `placing`, `opening`, `serving`, `moving`, `away` or `lost`.
+    /// `placing`, `opening`, `serving`, `moving`, `away`, `lost` or `unconfirmed`.
     public func state(of home: HomeID) -> String {
-        guard let primary = record(of: home)?.primary else { return "placing" }
-        guard let worker = map.workers[primary.worker] else { return "away" }
+        guard let record = record(of: home), let primary = record.primary else { return "placing" }
+        if isUnconfirmed(home, record) { return "unconfirmed" }
+        guard let worker = map.workers[primary.worker], !worker.stalled.contains(home.tenant) else { return "away" }
         if worker.serves(home) { return destination(of: home) == nil ? "serving" : "moving" }
         return worker.copy(of: home) == primary.id ? "opening" : "lost"
+    }
+
+    /// Whether the record comes from a restored store, and the workers have yet to confirm or replace it.
+    private func isUnconfirmed(_ home: HomeID, _ record: HomeRecord) -> Bool {
+        guard record.primary.flatMap({ map.workers[$0.worker] })?.serves(home) != true else { return false }
+        return record.isRestored || record.isOutranked(home, among: map.workers)
+    }
+
+    /// Whole copies at running workers that are neither in use nor known to be contained in the one that is.
+    public var keptCopies: [(home: HomeID, worker: String, mark: CopyMark)] {
+        var kept: [(home: HomeID, worker: String, mark: CopyMark)] = []
+        for worker in workers {
+            for (home, marks) in worker.marks.sorted(by: { $0.key < $1.key }) {
+                let record = home.part == nil ? map.homes[home.tenant] : map.parts[home]
+                for mark in marks {
+                    // A new standby's mark is a moment ahead of the record.
+                    let isInUse =
+                        record?.names(mark.id) == true || mark.primary != nil && mark.primary == record?.primary?.id
+                    if isInUse || record?.isDropped == true || record?.descends(from: mark) == true { continue }
+                    kept.append((home, worker.name, mark))
+                }
+            }
+        }
+        return kept
     }
 
     /// Who may answer a statement of a session in this home: a part's primary alone.
@@ -62,6 +87,12 @@ extension ClusterView {
             return LeibrixError(
                 .notReady, "\(home) has no home", detail: detail,
                 hint: "Try again. If its creation or its drop was interrupted, drop it.")
+        }
+        if state(of: home) == "unconfirmed" {
+            return LeibrixError(
+                .notReady, "\(home) is not served: the cluster's store was restored, and may not name the newest copy",
+                hint: "Start all workers. If one is lost, choose a copy with leibrix status and leibrix cluster rehome."
+            )
         }
         guard home.part != nil else { return Self.homeIsAway(home.tenant, worker, detail: detail) }
         return LeibrixError(

@@ -63,7 +63,7 @@ extension ClusterView {
     func hasLastCopy(_ worker: String, ofSpread shard: TenantName) -> Bool {
         var held = spread(shard).held
         guard var own = held.removeValue(forKey: worker),
-            held.keys.contains(where: { map.workers[$0]?.isDraining == false })
+            held.keys.contains(where: { map.workers[$0].map { !$0.isDraining && !$0.isStopping } ?? false })
         else { return false }
         for other in holders(of: shard) { own.subtract(held[other] ?? []) }
         return !own.isEmpty

@@ -60,7 +60,7 @@ struct WorkerRecords: Sendable {
                 guard superseded[write.key.path] == record.createdMicros else { return write }
                 throw LeibrixError(.cancelled, "dataset \"\(record.spec.name)\" was dropped meanwhile")
             }
-            if changesEpochs, record.spec.revision == defined.spec.revision { record.spec = defined.spec }
+            if changesEpochs, record.spec.revision <= defined.spec.revision { record.spec = defined.spec }
             return .put(.dataset(record))
         }
     }

@@ -199,6 +199,7 @@ public final class WorkerStore: ControlStore, ClusterMember {
     private func heard(_ news: ClusterNews, _ tell: (ClusterChange) -> Void) {
         switch news {
         case .all(let entries, let revision):
+            tie.reportAgain()
             hear(entries.filter { $0.key.hasPrefix(keys.data) }, revision, tell)
             assign(entries.map { .put($0) }, isAll: true, tell)
         case .changes(let changes, _):

@@ -55,6 +55,8 @@ final class WorkerTie: Sendable {
 
     func report(_ report: WorkerReport) { post(.report(report)) }
 
+    func reportAgain() { post(.storeReread) }
+
     private var nowMS: Int64 { Int64(clock.monotonicNanos() / 1_000_000) }
     private func post(_ event: WorkerSession.Event) { pool.start { [weak self] in self?.handle(event) } }
 

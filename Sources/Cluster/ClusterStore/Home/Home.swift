@@ -22,9 +22,14 @@ final class Home: Sendable {
         var moveRetry = (nanos: UInt64(0), pauseMS: 0)
         /// The part was dropped, and nothing of it is left here.
         var isRemoved = false
+        /// A copy whose marker on the disk is older than the record that is known for it.
+        var unmarked: String?
+        /// Workers to which copies keep failing.
+        var avoidedUntilNanos: [String: UInt64] = [:]
     }
 
     private static let movePauseMS = 2_000...60_000
+    private static let avoidedNanos: UInt64 = 600_000_000_000
 
     private let folder: HomeFolder
     private let context: HomeContext
@@ -144,7 +149,12 @@ final class Home: Sendable {
             state.withLock { $0.disk }?.heartbeat()
             if machine.isFenced { return close(engines) }
             let now = Clock.system.monotonicNanos()
-            state.withLock { $0.machine.wanted = now < $0.moveRetry.nanos ? nil : wanted }
+            state.withLock { state in
+                state.machine.wanted = now < state.moveRetry.nanos ? nil : wanted
+                state.avoidedUntilNanos = state.avoidedUntilNanos.filter { workers[$0.key] != nil && now < $0.value }
+                state.machine.unreachable = Set(state.avoidedUntilNanos.keys)
+            }
+            markAgain()
             do throws(LeibrixError) {
                 if machine.isToStart(heard), machine.blank == nil {
                     let id = try folder.create(nil)
@@ -241,6 +251,7 @@ final class Home: Sendable {
             guard let worker = workers[name] else { return }
             do throws(LeibrixError) { try attach(worker, record, &stored) } catch {
                 if name == machine.wanted { postponeMove() }
+                avoid(name)
                 throw error
             }
         case .discard(let id):
@@ -251,6 +262,12 @@ final class Home: Sendable {
                 if state.machine.blank == id { state.machine.blank = nil }
             }
         }
+    }
+
+    /// Not at the first failures: a worker may not have heard of a new tenant yet.
+    private func avoid(_ worker: String) {
+        let until = Clock.system.monotonicNanos() + Self.avoidedNanos
+        state.withLock { if $0.machine.failures >= 3 { $0.avoidedUntilNanos[worker] = until } }
     }
 
     private func postponeMove() {
@@ -299,13 +316,24 @@ final class Home: Sendable {
 
     private func remember(_ record: HomeRecord) throws(LeibrixError) {
         guard let primary = record.primary, primary.worker == context.worker else { return }
+        var unmarked: String?
         do throws(LeibrixError) { try folder.mark(primary.id, record) } catch {
             // A full disk must not keep a home closed. The older marker errs towards asking the store.
             guard record.standby == nil, machine.copies[primary.id] != nil else { throw error }
+            unmarked = primary.id
         }
         state.withLock { state in
+            state.unmarked = unmarked
             state.machine.copies[primary.id] = record
             if state.machine.blank == primary.id { state.machine.blank = nil }
+        }
+    }
+
+    /// Once the disk has room commits follow, and an older marker would let the copy pass for one without them.
+    private func markAgain() {
+        guard state.withLock({ $0.unmarked }) != nil else { return }
+        recording.withLock { _ in
+            if let record = state.withLock({ $0.machine.copies[$0.unmarked ?? ""] }) { try? remember(record) }
         }
     }
 

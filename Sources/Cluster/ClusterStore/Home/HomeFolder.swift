@@ -62,6 +62,8 @@ public struct HomeFolder: Sendable {
     /// The whole copy that was in use last.
     public func newestCopy() throws(LeibrixError) -> String? { newest(of: try read().copies) }
 
+    public func marks() throws(LeibrixError) -> [CopyMark] { CopyMark.all(of: try read().copies) }
+
     func newest(of copies: [String: HomeRecord]) -> String? {
         copies.filter { $0.value.names($0.key) }.keys.max { markedNanos($0) < markedNanos($1) }
     }

@@ -227,6 +227,7 @@ public final class HomeKeeper: Sendable {
     public func describe(in report: inout WorkerReport) {
         let homes = state.withLock { $0.homes }
         (report.homes, report.copies, report.parts) = ([], [:], [:])
+        report.marks = homes.mapValues { CopyMark.all(of: $0.machine.copies) }.filter { !$0.value.isEmpty }
         for (id, home) in homes {
             if id.part == nil {
                 if home.isServing { report.homes.insert(id.tenant) }

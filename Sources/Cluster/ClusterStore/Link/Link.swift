@@ -35,11 +35,14 @@ public final class Link: @unchecked Sendable {
     public var unread: [UInt8] { input.isEmpty ? [] : input.bytes(at: 0, count: input.count) }
 
     /// Sends a request; `answer` reads what comes of it. Throws `io` when the worker cannot be reached.
-    public static func open(_ worker: WorkerReport, _ request: JSON, secret: String, tls: TLSClientContext?, on loop: EventLoop) async throws(LeibrixError) -> Link {
+    public static func open(
+        _ worker: WorkerReport, _ request: JSON, secret: String, tls: TLSClientContext?, on loop: EventLoop,
+        deadline: UInt64 = .max
+    ) async throws(LeibrixError) -> Link {
         guard let (host, port) = worker.link.flatMap(WorkerReport.endpoint) else {
             throw LeibrixError(.notReady, "worker \(worker.name) has no cluster.link", hint: "Bring it to this release.")
         }
-        let deadline = loop.nowNanos &+ greetingNanos
+        let deadline = min(deadline, loop.nowNanos &+ greetingNanos)
         let link = Link(try await Socket.connect(host: host, port: port, on: loop, deadline: deadline))
         do throws(LeibrixError) {
             if let tls { try await link.socket.startTLS(with: host, tls, applicationProtocols: [], deadline: deadline) }

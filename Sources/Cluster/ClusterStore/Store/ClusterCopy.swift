@@ -41,9 +41,9 @@ extension ClusterKeys {
             for home in copy[member]?.members ?? [] {
                 // What a running worker has written there is newer.
                 let key = prefix + home.name
-                if let text = home.value.string {
-                    _ = try client.transact(if: [.createRevision(key, 0)], [.put(key, text)])
-                }
+                guard var record = home.value.string.map({ HomeRecord($0) }) else { continue }
+                record.isRestored = record.primary != nil
+                _ = try client.transact(if: [.createRevision(key, 0)], [.put(key, record.text)])
             }
         }
         for start in stride(from: 0, to: found.count, by: Self.putsAtOnce) {

@@ -13,6 +13,18 @@ public struct HomeRecord: Sendable, Hashable {
         }
     }
 
+    /// How a term ended. A restored store can give one term to two primaries, so a term's number does not identify it.
+    struct EndedTerm: Sendable, Hashable {
+        var term: Int64
+        /// The id of its primary's copy.
+        var primary: String?
+        /// Of its last record.
+        var version: Int64
+    }
+
+    /// A copy that was away for more terms is kept until an operator deletes it.
+    static let lineageMax = 64
+
     /// Names a history. Records of different histories have no order, and never cause each other's copies to be deleted.
     public var origin: String
     /// The fencing token: one more for each new primary.
@@ -29,6 +41,10 @@ public struct HomeRecord: Sendable, Hashable {
     public var nextID: Int64?
     /// Of a part: it is gone for good, and the copies that the record names are to be deleted like any other.
     public var isDropped = false
+    /// It was loaded from a saved file, and no worker has confirmed it yet.
+    public var isRestored = false
+    /// The latest terms that led to this one, oldest first. Earlier releases recorded none.
+    var lineage: [EndedTerm] = []
 
     public init(origin: String, primary: Copy?, standby: Copy? = nil) {
         self.origin = origin
@@ -41,12 +57,14 @@ public struct HomeRecord: Sendable, Hashable {
         var next = self
         next.version += 1
         next.standby = standby
+        next.isRestored = false
         return next
     }
 
     /// The first record of the next term.
     public func with(primary: Copy?) -> HomeRecord {
         var next = with(standby: nil)
+        next.lineage = lineage.suffix(Self.lineageMax - 1) + [asEndedTerm]
         next.term += 1
         next.primary = primary
         (next.views, next.nextID) = (nil, nil)
@@ -54,6 +72,20 @@ public struct HomeRecord: Sendable, Hashable {
     }
 
     public func precedes(_ other: HomeRecord) -> Bool { origin == other.origin && (term, version) < (other.term, other.version) }
+
+    private var asEndedTerm: EndedTerm { EndedTerm(term: term, primary: primary?.id, version: version) }
+
+    /// Whether this record follows from the one that a copy was last used under. Only then does its primary have every
+    /// commit that the copy acknowledged.
+    public func descends(from mark: CopyMark) -> Bool {
+        guard mark.origin == origin, (mark.term, mark.version) < (term, version) else { return false }
+        guard let own = (lineage + [asEndedTerm]).first(where: { $0.term == mark.term }) else {
+            // A release without lineages ended that term.
+            return lineage.count < Self.lineageMax
+        }
+        return own.primary == mark.primary && mark.version <= own.version
+    }
+
     public func names(_ id: String) -> Bool { primary?.id == id || standby?.id == id }
 
     /// Of a tenant: forget-home has begun this history, and nothing was stored since.
@@ -67,8 +99,10 @@ public struct HomeRecord: Sendable, Hashable {
         let record: JSON = [
             "format": 1, "origin": .string(origin), "term": .integer(term), "version": .integer(version), "primary": json(primary), "standby": json(standby),
         ]
+        let terms = lineage.map { JSON.array([.integer($0.term), .optional($0.primary), .integer($0.version)]) }
         let shared: JSON = [
             "views": .optional(views), "next_id": .optional(nextID), "dropped": isDropped ? .bool(true) : .null,
+            "restored": isRestored ? .bool(true) : .null, "lineage": lineage.isEmpty ? .null : .array(terms),
         ]
         return JSON.object((record.members ?? []) + (shared.members ?? []).filter { !$0.value.isNull }).text()
     }
@@ -86,5 +120,12 @@ public struct HomeRecord: Sendable, Hashable {
         (self.origin, self.term, self.version, primary, standby) = (origin, term, version, copy("primary"), copy("standby"))
         (views, nextID) = (json["views"]?.string, json["next_id"]?.integer)
         isDropped = json["dropped"]?.bool ?? false
+        isRestored = json["restored"]?.bool ?? false
+        lineage = (json["lineage"]?.array ?? []).compactMap { item in
+            guard let fields = item.array, fields.count == 3, let term = fields[0].integer,
+                let version = fields[2].integer
+            else { return nil }
+            return EndedTerm(term: term, primary: fields[1].string, version: version)
+        }
     }
 }

@@ -7,6 +7,13 @@
 // Leases only decide when a standby tries. Commits under `synchronous_commit = local` are exempt from the first rule.
 //
 // A home moves by the same steps: the primary makes the wanted worker its standby, closes, and names that copy as the primary.
+//
+// A store that was restored may have forgotten promotions, so what the workers know outranks it:
+//
+//   4. No copy is served while a running worker has one of a later term.
+//   5. A primary whose last record the store cannot vouch for opens only once that record's standby reports that it was
+//      never promoted.
+//   6. A whole copy is deleted only if the record's lineage shows that its commits were passed on.
 
 public struct HomeState: Sendable {
     public enum Step: Sendable, Hashable {
@@ -44,6 +51,8 @@ public struct HomeState: Sendable {
     public var hearsPrimary = false
     /// Steps that failed in a row. Each try to make a standby goes to another worker.
     public var failures = 0
+    /// Running workers to which copies keep failing. A working standby is not given up for one of them.
+    public var unreachable: Set<String> = []
 
     public init(worker: String, part: HomePart? = nil, wantsStandby: Bool) {
         self.worker = worker
@@ -55,7 +64,15 @@ public struct HomeState: Sendable {
 
     /// A copy that nobody can have taken over, for it had no standby: it may be served without asking the store.
     public var undisputed: HomeRecord? {
-        copies.sorted { $0.key < $1.key }.first { $0.value.primary == own($0.key) && $0.value.standby == nil }?.value
+        lastServed.flatMap { $0.standby == nil ? $0 : nil }
+    }
+
+    /// The last record of a copy that was the primary here, unless another copy here is of a later one.
+    private var lastServed: HomeRecord? {
+        let whole = copies.filter { $0.value.names($0.key) }
+        return whole.sorted { $0.key < $1.key }.first { id, known in
+            known.primary == own(id) && !whole.values.contains(where: known.precedes)
+        }?.value
     }
 
     /// The record that makes the blank copy the home; nil where there is a home.
@@ -72,7 +89,8 @@ public struct HomeState: Sendable {
 
     /// The record that lets the primary go on without its standby; nil when it is the primary no more.
     public func release(_ record: HomeRecord?) -> HomeRecord? {
-        guard let opened, let known = copies[opened], let record, record.primary == own(opened), !record.isDropped
+        guard let opened, let known = copies[opened], let record, record.primary == own(opened), !record.isDropped,
+            !mayHaveForgotten(record, known)
         else { return nil }
         return (record.precedes(known) ? known : record).with(standby: nil)
     }
@@ -84,14 +102,16 @@ public struct HomeState: Sendable {
             return opened != nil ? .close : (copies.keys.min() ?? blank).map { .discard($0) }
         }
         if let record, let id = superseded(by: record, home, workers) { return .discard(id) }
-        guard let opened else { return stepWhileClosed(record, workers) }
-        guard let known = copies[opened] else { return record?.primary == nil ? nil : .close }
-        if isFenced { return .close }
+        guard let opened else { return stepWhileClosed(record, home, workers) }
+        guard let known = copies[opened] else {
+            return recovery(record, home, workers) ?? (record?.primary == nil ? nil : .close)
+        }
+        if isFenced || known.overtaker(of: home, among: workers) != nil { return .close }
         // The store has lost its past, or never got the record that names the standby.
         guard let record, !record.precedes(known) else { return .write(known.with(standby: nil)) }
         guard record.primary == own(opened) else { return .close }
         let alone = record.with(standby: nil)
-        guard record.standby == feeding else { return .write(alone) }
+        guard record.standby == feeding, !record.isRestored else { return .write(alone) }
         let isLeaving = workers[worker]?.isDraining ?? false
         let destination = able(workers).first { $0 == wanted }
         guard let standby = record.standby else {
@@ -106,30 +126,68 @@ public struct HomeState: Sendable {
         }
         guard let report = workers[standby.worker] else { return nil }
         if report.isDraining { return candidate(home, workers) == nil ? nil : .write(alone) }
-        return isLeaving ? .handOver(record.with(primary: standby)) : nil
+        if isLeaving { return .handOver(record.with(primary: standby)) }
+        let hasBetter = sharesZone(standby.worker, workers) && !inOtherZones(workers).isEmpty
+        return hasBetter ? .write(alone) : nil
     }
 
-    private func stepWhileClosed(_ record: HomeRecord?, _ workers: [String: WorkerReport]) -> Step? {
-        if let known = undisputed, record?.precedes(known) ?? true { return .open(known.with(standby: nil)) }
+    /// Puts this worker's own last record in the place of an earlier or missing one.
+    private func recovery(_ record: HomeRecord?, _ home: HomeID, _ workers: [String: WorkerReport]) -> Step? {
+        guard let known = lastServed, record?.precedes(known) ?? true, isConfirmed(known, home, workers) else {
+            return nil
+        }
+        return .open(known.with(standby: nil))
+    }
+
+    /// Whether the workers show that nobody took over after this record of a primary here.
+    private func isConfirmed(_ known: HomeRecord, _ home: HomeID, _ workers: [String: WorkerReport]) -> Bool {
+        guard known.overtaker(of: home, among: workers) == nil else { return false }
+        guard let standby = known.standby else { return true }
+        return workers[standby.worker]?.marks[home]?.contains { $0.id == standby.id } ?? false
+    }
+
+    /// Whether the store may have lost a promotion that followed the record which a primary here knows.
+    private func mayHaveForgotten(_ record: HomeRecord, _ known: HomeRecord) -> Bool {
+        guard known.standby != nil, !known.precedes(record) else { return false }
+        // A marker is written before the store, so it may be one write ahead.
+        return record.isRestored || record.precedes(known) && known != record.with(standby: known.standby)
+    }
+
+    private func stepWhileClosed(_ record: HomeRecord?, _ home: HomeID, _ workers: [String: WorkerReport]) -> Step? {
+        if let step = recovery(record, home, workers) { return step }
         if isToStart(record) { return claim(record).map { .open($0) } }
-        guard let record, let primary = record.primary else { return nil }
+        guard let record, let primary = record.primary, record.overtaker(of: home, among: workers) == nil else {
+            return nil
+        }
         guard primary.worker == worker else {
-            guard let standby = record.standby, standby.worker == worker, copies[standby.id] != nil, workers[primary.worker] == nil, !hearsPrimary else { return nil }
+            let isGone = workers[primary.worker]?.stalled.contains(home.tenant) ?? true
+            guard let standby = record.standby, standby.worker == worker, let known = copies[standby.id], isGone,
+                !hearsPrimary, !record.precedes(known), !record.isOutranked(home, among: workers)
+            else { return nil }
             return .open(record.with(primary: standby))
         }
         guard let known = copies[primary.id] else {
             // A claim whose answer was lost; or else the disk is.
             return primary.id == blank ? .open(record.with(standby: nil)) : record.standby.map { .write(record.with(primary: $0)) }
         }
+        if record.isRestored, let former = known.primary, former != primary {
+            // It was handed over here and never opened, so its former primary may have taken it back.
+            guard workers[former.worker]?.marks[home]?.contains(where: { $0.id == former.id }) == true else {
+                return nil
+            }
+        }
+        guard !mayHaveForgotten(record, known) || isConfirmed(known, home, workers) else { return nil }
         guard record.precedes(known) else { return .open(record.with(standby: nil)) }
-        // A store that has forgotten more than the last write may have forgotten a promotion too.
-        return known == record.with(standby: known.standby) ? .open(known.with(standby: nil)) : nil
+        return known.primary == primary ? .open(known.with(standby: nil)) : nil
     }
 
     /// An old copy stays until its successor has shown that it opens.
     private func superseded(by record: HomeRecord, _ home: HomeID, _ workers: [String: WorkerReport]) -> String? {
         if let primary = record.primary, workers[primary.worker]?.serves(home) != true { return nil }
-        return copies.filter { $0.key != opened && !record.names($0.key) && $0.value.precedes(record) }.keys.min()
+        return copies.filter { id, known in
+            guard id != opened, !record.names(id) else { return false }
+            return known.names(id) ? record.descends(from: CopyMark(id, known)) : known.precedes(record)
+        }.keys.min()
     }
 
     /// Workers that can take a copy. An older release may be unable to open this one's files.
@@ -139,8 +197,18 @@ public struct HomeState: Sendable {
         return able.filter { part == nil || $0.hostsParts }.map(\.name)
     }
 
+    private func sharesZone(_ other: String, _ workers: [String: WorkerReport]) -> Bool {
+        workers[worker]?.zone != nil && workers[worker]?.zone == workers[other]?.zone
+    }
+
+    private func inOtherZones(_ workers: [String: WorkerReport]) -> [String] {
+        able(workers).filter { !sharesZone($0, workers) && !unreachable.contains($0) }
+    }
+
     private func candidate(_ home: HomeID, _ workers: [String: WorkerReport]) -> String? {
-        let ranked = able(workers).map { (ConsistentHash.weight(home.hashKey, $0), $0) }.sorted { $0 > $1 }
+        let apart = workers[worker]?.zone == nil ? [] : inOtherZones(workers)
+        let ranked = (apart.isEmpty ? able(workers) : apart).map { (ConsistentHash.weight(home.hashKey, $0), $0) }
+            .sorted { $0 > $1 }
         return ranked.isEmpty ? nil : ranked[failures % ranked.count].1
     }
 

@@ -78,7 +78,7 @@ public struct MasterMachine: Sendable {
         // A new leader hears of assignments to workers that it never saw: their time away begins now.
         for name in Set(assigned.values.joined()) where workers[name] == nil && absent[name] == nil { absent[name] = nowMS }
         absent = absent.filter { nowMS - $0.value < patienceMS * 4 }
-        let candidates = workers.values.filter { !$0.isDraining }.map { PlacementCandidate($0.name, capacityBytes: $0.capacityBytes) }
+        let candidates = workers.values.filter { !$0.isDraining }.map { PlacementCandidate($0) }
             .sorted { $0.name < $1.name }
         guard !candidates.isEmpty else { return gone() }
         let groups = Dictionary(grouping: units.keys.sorted()) { units[$0]?.parent ?? $0 }
@@ -91,9 +91,11 @@ public struct MasterMachine: Sendable {
         for (family, members) in Dictionary(grouping: wanted, by: { groups[$0.name]?.first.flatMap { units[$0]?.family } }) {
             placed.merge((family.map { EvenShards(family: $0) } ?? strategy).place(members, on: candidates, current: current)) { $1 }
         }
+        let zones = Zones(candidates)
         let changes = wanted.flatMap { group in
             let (old, new) = (current[group.name] ?? [], placed[group.name] ?? [])
-            return assignments(groups[group.name] ?? [], on: old.filter(new.contains) + new.filter { !old.contains($0) }, nowMS)
+            let order = zones.interleaved(old.filter(new.contains) + new.filter { !old.contains($0) })
+            return assignments(groups[group.name] ?? [], on: order, nowMS)
         }
         return changes + gone()
     }

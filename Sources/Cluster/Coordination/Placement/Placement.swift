@@ -20,11 +20,15 @@ public struct PlacementUnit: Sendable, Hashable {
 public struct PlacementCandidate: Sendable, Hashable {
     public var name: String
     public var capacityBytes: Int64
+    public var zone: String?
 
-    public init(_ name: String, capacityBytes: Int64 = 1) {
+    public init(_ name: String, capacityBytes: Int64 = 1, zone: String? = nil) {
         self.name = name
         self.capacityBytes = capacityBytes
+        self.zone = zone
     }
+
+    init(_ worker: WorkerReport) { self.init(worker.name, capacityBytes: worker.capacityBytes, zone: worker.zone) }
 }
 
 public protocol PlacementStrategy: Sendable {
@@ -53,9 +57,10 @@ public struct ConsistentHash: PlacementStrategy {
 
     public func place(_ units: [PlacementUnit], on workers: [PlacementCandidate], current: [String: [String]]) -> [String: [String]] {
         var placed: [String: [String]] = [:]
+        let zones = Zones(workers)
         for unit in units {
             let ranked = workers.map { (Self.weight(unit.name, $0.name), $0.name) }.sorted { $0 > $1 }
-            placed[unit.name] = ranked.prefix(unit.copies).map(\.1)
+            placed[unit.name] = Array(zones.interleaved(ranked.map(\.1)).prefix(unit.copies))
         }
         return placed
     }
@@ -78,7 +83,8 @@ struct EvenShards: PlacementStrategy {
 
     func place(_ units: [PlacementUnit], on workers: [PlacementCandidate], current: [String: [String]]) -> [String: [String]] {
         let chosen = ConsistentHash().place([PlacementUnit(family, copies: units.reduce(0) { $0 + $1.copies })], on: workers, current: [:])[family] ?? []
-        return LeastLoaded(byCapacity: false).place(units, on: chosen.map { PlacementCandidate($0) }, current: current)
+        let equals = workers.filter { chosen.contains($0.name) }.map { PlacementCandidate($0.name, zone: $0.zone) }
+        return LeastLoaded(byCapacity: false).place(units, on: equals, current: current)
     }
 }
 
@@ -91,15 +97,17 @@ public struct LeastLoaded: PlacementStrategy {
 
     public func place(_ units: [PlacementUnit], on workers: [PlacementCandidate], current: [String: [String]]) -> [String: [String]] {
         let known = Dictionary(workers.map { ($0.name, $0) }) { first, _ in first }
+        let zones = Zones(workers)
         var load = known.mapValues { _ in 0.0 }
         var placed: [String: [String]] = [:]
         for unit in units {
-            placed[unit.name] = (current[unit.name] ?? []).filter { known[$0] != nil }.prefix(unit.copies).map { $0 }
+            placed[unit.name] = zones.keeping(
+                (current[unit.name] ?? []).filter { known[$0] != nil }, copies: unit.copies)
             for worker in placed[unit.name] ?? [] { load[worker]? += cost(unit, known[worker]) }
         }
         for unit in units {
             while let here = placed[unit.name], here.count < min(unit.copies, workers.count) {
-                guard let next = Self.least(load, except: here) else { break }
+                guard let next = Self.least(load, except: here, zones) else { break }
                 placed[unit.name]?.append(next)
                 load[next]? += cost(unit, known[next])
             }
@@ -112,18 +120,23 @@ public struct LeastLoaded: PlacementStrategy {
         byCapacity ? Double(unit.bytes + 1) / Double(max(worker?.capacityBytes ?? 1, 1)) : 1
     }
 
-    private static func least(_ load: [String: Double], except here: [String]) -> String? {
-        load.lazy.filter { !here.contains($0.key) }.min { ($0.value, $0.key) < ($1.value, $1.key) }?.key
+    private static func least(_ load: [String: Double], except here: [String], _ zones: Zones) -> String? {
+        let ranks = load.filter { !here.contains($0.key) }.map {
+            (zones.neighbours(of: $0.key, among: here), $0.value, $0.key)
+        }
+        return ranks.min(by: <)?.2
     }
 
     /// Moves one copy at a time from the fullest to the emptiest, as long as that brings the two nearer to each other.
     private func balance(_ units: [PlacementUnit], _ known: [String: PlacementCandidate], _ placed: inout [String: [String]], _ load: inout [String: Double]) {
+        let zones = Zones(Array(known.values))
         for _ in 0..<units.count * 2 {
             guard let full = load.max(by: { ($0.value, $0.key) < ($1.value, $1.key) }), let empty = load.min(by: { ($0.value, $0.key) < ($1.value, $1.key) })
             else { return }
             let gap = full.value - empty.value
             let movable = units.filter { unit in
                 let here = placed[unit.name] ?? []
+                guard zones.allowsMove(from: full.key, to: empty.key, among: here) else { return false }
                 return here.contains(full.key) && !here.contains(empty.key) && cost(unit, known[full.key]) + cost(unit, known[empty.key]) <= gap
             }
             guard let unit = movable.max(by: { ($0.bytes, $1.name) < ($1.bytes, $0.name) }), let at = placed[unit.name]?.firstIndex(of: full.key) else { return }

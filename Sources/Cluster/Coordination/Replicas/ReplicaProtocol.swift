@@ -12,6 +12,8 @@ public enum ReplicaProtocol {
     /// A ParameterStatus for gateways: a digest of the session's user and settings, or empty while it must not leave
     /// its worker.
     public static let sessionDigest: String = "leibrix.session_digest"
+    /// A ParameterStatus for gateways: the milliseconds after which the session's statements end; 0 for never.
+    public static let statementTimeout: String = "leibrix.statement_timeout_ms"
 }
 
 /// Why a replica did not run a statement. Its raw value is the error's SQLSTATE, which no client gets.

@@ -46,7 +46,7 @@ public struct SpreadMachine: Sendable {
     /// How long a worker that is away keeps its periods.
     private let patienceMS: Int64
     private var workers: [String: WorkerReport] = [:]
-    private var away: [String: (sinceMS: Int64, capacityBytes: Int64)] = [:]
+    private var away: [String: (sinceMS: Int64, candidate: PlacementCandidate)] = [:]
     private var covered: [String: (token: Int64, sinceMS: Int64)] = [:]
     private var settled: [String: Inputs] = [:]
 
@@ -54,10 +54,11 @@ public struct SpreadMachine: Sendable {
 
     /// Before each round of decisions, with the running workers and the names of all spread datasets.
     public mutating func observe(_ reports: [WorkerReport], datasets: Set<String>, nowMS: Int64) {
-        let running = Dictionary(reports.filter { $0.periods != nil }.map { ($0.name, $0) }) { $1 }
+        var running = Dictionary(reports.filter { $0.periods != nil }.map { ($0.name, $0) }) { $1 }
+        for report in reports where report.isStopping { running[report.name]?.isDraining = true }
         for (name, report) in workers where running[name] == nil {
             // One that was draining is not expected back.
-            away[name] = (report.isDraining ? nowMS - patienceMS : nowMS, report.capacityBytes)
+            away[name] = (report.isDraining ? nowMS - patienceMS : nowMS, PlacementCandidate(report))
         }
         workers = running
         away = away.filter { running[$0.key] == nil && nowMS - $0.value.sinceMS < patienceMS * 4 + 1 }
@@ -70,7 +71,7 @@ public struct SpreadMachine: Sendable {
         -> Decision
     {
         let running = workers.values.filter { !$0.isDraining }.sorted { $0.name < $1.name }
-            .map { PlacementCandidate($0.name, capacityBytes: $0.capacityBytes) }
+            .map { PlacementCandidate($0) }
         let awaited = awaited(of: placement, nowMS: nowMS)
         let inputs = Inputs(dataset: dataset, candidates: running + awaited, placement: placement)
         if awaited.isEmpty, settled[name] == inputs { return Decision(servesCandidate: false, placement: placement) }
@@ -99,10 +100,10 @@ public struct SpreadMachine: Sendable {
         var awaited: [PlacementCandidate] = []
         for name in placement.workers where workers[name] == nil {
             let usual = workers.values.reduce(0) { $0 + $1.capacityBytes } / Int64(max(workers.count, 1))
-            let known = away[name] ?? (sinceMS: nowMS, capacityBytes: usual)
+            let known = away[name] ?? (sinceMS: nowMS, candidate: PlacementCandidate(name, capacityBytes: usual))
             away[name] = known
             guard nowMS - known.sinceMS < patienceMS else { continue }
-            awaited.append(PlacementCandidate(name, capacityBytes: known.capacityBytes))
+            awaited.append(known.candidate)
         }
         return awaited
     }

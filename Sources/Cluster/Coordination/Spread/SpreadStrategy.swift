@@ -44,6 +44,8 @@ private struct PeriodDeal {
     private let weights: [Double]
     private let total: Double
     private let workers: [String]
+    private let indexes: [String: Int]
+    private let zones: Zones
     private let copies: Int
     private var targets: [Double]
     private var loads: [Double]
@@ -57,6 +59,8 @@ private struct PeriodDeal {
         weights = periods.map { byCapacity ? Double(rows[$0] ?? 1) : 1 }
         total = weights.reduce(0, +)
         workers = ranked.map(\.name)
+        indexes = Dictionary(zip(ranked.map(\.name), 0...)) { first, _ in first }
+        zones = Zones(candidates)
         loads = ranked.map { _ in 0 }
         targets = loads
         holders = periods.map { _ in [] }
@@ -82,15 +86,15 @@ private struct PeriodDeal {
     mutating func hash() {
         for period in periods.indices {
             let ranked = workers.indices.map { (hash(period, $0), $0) }.sorted { $0 > $1 }
-            for (_, worker) in ranked.prefix(copies) { add(period, to: worker) }
+            let chosen = zones.interleaved(ranked.map { workers[$0.1] }).prefix(copies)
+            for worker in chosen.compactMap({ indexes[$0] }) { add(period, to: worker) }
         }
     }
 
     mutating func keep(_ current: [Int64: [String]]) {
-        let indexes = Dictionary(zip(workers, 0...)) { first, _ in first }
         for period in periods.indices {
-            let staying = (current[periods[period]] ?? []).compactMap { indexes[$0] }
-            for worker in staying.prefix(copies) { add(period, to: worker) }
+            let staying = zones.keeping((current[periods[period]] ?? []).filter { indexes[$0] != nil }, copies: copies)
+            for worker in staying.compactMap({ indexes[$0] }) { add(period, to: worker) }
         }
     }
 
@@ -102,10 +106,11 @@ private struct PeriodDeal {
             while holders[period].count < copies {
                 let ranks = workers.indices.filter { !holders[period].contains($0) }.map { worker in
                     let turn = holders[period].isEmpty ? lastHeld[worker] : hash(period, worker)
-                    return (fullness(loads[worker] + weights[period], worker), turn, worker)
+                    let neighbours = zones.neighbours(of: workers[worker], among: holders[period].map { workers[$0] })
+                    return (neighbours, fullness(loads[worker] + weights[period], worker), turn, worker)
                 }
                 guard let next = ranks.min(by: <) else { break }
-                add(period, to: next.2)
+                add(period, to: next.3)
             }
             for worker in holders[period] { lastHeld[worker] = UInt64(period + 1) }
         }
@@ -137,6 +142,8 @@ private struct PeriodDeal {
             for giver in holders[period] { owed[giver] += weight * givingRates[giver] }
             guard deficit >= weight / 2, !isPaced || credit >= weight / 2 else { continue }
             let givers = holders[period].filter { giver in
+                let names = holders[period].map { workers[$0] }
+                guard zones.allowsMove(from: workers[giver], to: workers[taker], among: names) else { return false }
                 let surplus = loads[giver] - targets[giver]
                 let isFairer = surplus > Self.epsilon && surplus + deficit > weight * (1 + Self.epsilon)
                 return isFairer && (!isPaced || owed[giver] > 0)

@@ -19,6 +19,14 @@ public struct WorkerReport: Sendable, Hashable {
     public var copies: [String: String] = [:]
     /// The parts of which it has a whole copy.
     public var parts: [HomeID: PartStatus] = [:]
+    /// All its whole copies, of tenants and of parts.
+    public var marks: [HomeID: [CopyMark]] = [:]
+    /// Tenants whose process here was ended because it hung: their standbys are to take over.
+    public var stalled: Set<String> = []
+    /// Workers of one zone may fail together.
+    public var zone: String?
+    /// It got SIGTERM. Unlike a drained one it is expected back, and gives up only its periods.
+    public var isStopping = false
     /// False for a release in which only tenants have homes.
     public var hostsParts = true
     /// Of each dataset that is spread by date, the periods in its memory; nil for a release without such datasets.
@@ -63,6 +71,8 @@ public struct WorkerReport: Sendable, Hashable {
             "copies": .object(copies.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .string($0.value)) }),
             "parts": hostsParts ? PartStatus.json(parts) : .null,
             "periods": periodsJSON,
+            "marks": CopyMark.json(marks), "stalled": .array(stalled.sorted().map { .string($0) }),
+            "zone": .optional(zone), "stopping": .bool(isStopping),
             "serving": .object(serving.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .integer($0.value)) }),
         ]
     }
@@ -84,6 +94,10 @@ public struct WorkerReport: Sendable, Hashable {
         for member in json["copies"]?.members ?? [] { copies[member.name] = member.value.string }
         hostsParts = json["parts"]?.array != nil
         parts = PartStatus.all(in: json["parts"])
+        marks = CopyMark.all(in: json["marks"])
+        stalled = Set(json["stalled"]?.array?.compactMap(\.string) ?? [])
+        zone = json["zone"]?.string
+        isStopping = json["stopping"]?.bool ?? false
         periods = json["periods"]?.members.map { members in
             Dictionary(members.map { ($0.name, PeriodList.periods($0.value.string ?? "")) }) { $1 }
         }

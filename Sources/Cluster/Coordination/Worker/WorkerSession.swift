@@ -13,6 +13,8 @@ public struct WorkerSession: Sendable {
         case report(WorkerReport)
         /// It was written under this lease.
         case reported(WorkerReport, lease: Int64)
+        /// The store was read anew. If it was restored, it has an earlier report under the same lease.
+        case storeReread
         case tick
     }
 
@@ -61,6 +63,9 @@ public struct WorkerSession: Sendable {
             guard under == lease else { return [] }
             writingSinceMS = nil
             written = report
+            return write(nowMS)
+        case .storeReread:
+            written = nil
             return write(nowMS)
         case .tick:
             guard let lease else { return nowMS - askedMS >= Self.retryMS ? ask(nowMS) : [] }

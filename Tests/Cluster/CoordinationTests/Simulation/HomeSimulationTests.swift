@@ -13,6 +13,7 @@ private final class HomeCluster {
     var breaches: [String] = []
     var numbers = 0
     var fenced = 0
+    var losesDisks = true
 
     let part: HomePart?
     var wanted: String?
@@ -37,6 +38,14 @@ private final class HomeCluster {
         guard record == old else { return false }
         record = new
         return true
+    }
+
+    /// The store goes back to an earlier record: from a saved file, or from a snapshot that looks like any other store.
+    func restore(_ earlier: HomeRecord?, isLoaded: Bool) {
+        record = earlier
+        guard isLoaded else { return }
+        record?.standby = nil
+        record?.isRestored = true
     }
 
     func check(_ log: [Int], _ name: String) {
@@ -66,6 +75,7 @@ private final class HomeWorker {
     var report: WorkerReport? {
         var report = WorkerReport(name: state.worker, address: "", isDraining: world.nowMS < until.draining)
         (report.link, report.homes) = ("", state.isPrimary ? ["t"] : [])
+        report.marks[HomeID("t", cluster.part)] = CopyMark.all(of: state.copies)
         if let part = cluster.part, state.isPrimary {
             report.parts[HomeID("t", part)] = PartStatus(copy: "", isServing: true)
         }
@@ -106,7 +116,8 @@ private final class HomeWorker {
         (until.down, following) = (end, [])
         close()
         // One disk at a time: the other copy is whole, and no write that would give it up is on its way.
-        guard world.strikes(oneIn: 2), let record = cluster.record, let primary = record.primary, let standby = record.standby,
+        guard cluster.losesDisks, world.strikes(oneIn: 2), let record = cluster.record, let primary = record.primary,
+            let standby = record.standby,
             [primary, standby].allSatisfy({ cluster.worker($0.worker)?.logs[$0.id] != nil }), cluster.replace(record, record.with(standby: standby))
         else { return }
         (state, logs) = (HomeState(worker: state.worker, part: cluster.part, wantsStandby: true), [:])
@@ -162,7 +173,7 @@ private final class HomeWorker {
                 state.failures += 1
                 return
             }
-            let copy = HomeRecord.Copy(worker: name, id: "v\(record.version)")
+            let copy = HomeRecord.Copy(worker: name, id: "v\(cluster.numbers)-\(state.worker)")
             (standby.logs[copy.id], standby.state.copies[copy.id]) = (logs[state.opened ?? ""] ?? [], record.with(standby: copy))
             standby.following.insert(copy.id)
             state.feeding = copy
@@ -192,6 +203,31 @@ private final class HomeWorker {
             fenced += cluster.fenced
         }
         #expect(takeovers > count && fenced > count)
+    }
+
+    /// With a loaded file nothing forks. After a snapshot an old copy may serve while the newer ones are away.
+    @Test(arguments: [true, false]) func aRestoredStoreDeletesNoAcknowledgedCommit(isLoaded: Bool) {
+        var (forgotten, unconfirmed) = (0, 0)
+        let count: UInt64 = ProcessInfo.processInfo.environment["LEIBRIX_SOAK"] == nil ? 150 : 10_000
+        for seed in 0..<count {
+            let cluster = HomeCluster(seed: seed)
+            cluster.losesDisks = false
+            cluster.world.run(until: 5_000)
+            guard let saved = cluster.record else { continue }
+            cluster.world.run(until: 20_000)
+            if cluster.record?.term != saved.term { forgotten += 1 }
+            cluster.restore(saved, isLoaded: isLoaded)
+            cluster.world.run(until: 35_000)
+            cluster.world.isHostile = false
+            cluster.world.run(until: 45_000)
+            let kept = Set(cluster.workers.flatMap(\.logs.values).joined())
+            #expect(kept.isSuperset(of: cluster.acknowledged), "seed \(seed)")
+            guard isLoaded else { continue }
+            #expect(cluster.breaches.isEmpty, "seed \(seed)")
+            if !cluster.workers.contains(where: \.state.isPrimary) { unconfirmed += 1 }
+        }
+        // A primary that missed the loss of its standby has nobody to confirm it, and waits for an operator.
+        #expect(forgotten > count / 5 && unconfirmed <= count / 20)
     }
 
     @Test func aPartThatKeepsMovingLosesNoCommitAndArrives() {
