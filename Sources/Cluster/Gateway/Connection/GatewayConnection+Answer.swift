@@ -30,6 +30,8 @@ extension GatewayConnection {
             let step = try forward(worker, &progress)
             guard step == .copyIn || (step == .more && (progress.isSeen || !progress.holds || output.count > GatewayLimits.heldBytes)) else { continue }
             progress.isSeen = true
+            // Nobody else can answer any more.
+            watchForTimeout(worker)
             try await flush()
             guard step == .copyIn else { continue }
             progress.isCopying = true
@@ -40,6 +42,19 @@ extension GatewayConnection {
             try await worker.socket.flush(worker.output)
         }
     }
+
+    func probe(_ worker: String) -> WorkerProbe {
+        WorkerProbe(directory: directory, tls: configuration.workers, loop: socket.loop, worker: worker, tenant: tenant)
+    }
+
+    /// A worker that hangs cannot enforce statement_timeout, so the gateway does.
+    func watchForTimeout(_ worker: WorkerConnection) {
+        worker.probe = worker.statementTimeoutMS == 0 ? nil : probe(worker.name)
+        worker.probeAtNanos = socket.loop.nowNanos &+ worker.statementTimeoutMS * 1_000_000
+    }
+
+    /// For an exchange that another worker can answer instead.
+    func watchForSilence(_ worker: WorkerConnection) { (worker.probe, worker.probeAtNanos) = (probe(worker.name), 0) }
 
     /// All whole messages that are there go to `output` in one piece.
     private func forward(_ worker: WorkerConnection, _ progress: inout Progress) throws(LeibrixError) -> Turn.Step {

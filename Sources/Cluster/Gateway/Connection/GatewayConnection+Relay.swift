@@ -89,6 +89,8 @@ extension GatewayConnection {
             }
             try checkDismissal(made)
             var progress = Progress(holds: owed.isIdle && exchange.repeats(hasHome: false) == .freely)
+            let mayLeave = progress.holds && hasAlternative(to: made, names)
+            if mayLeave { watchForSilence(made) } else { watchForTimeout(made) }
             do throws(LeibrixError) {
                 if owed.isIdle, made.isOpen, let refusal = try await catchUp(made, binds ? nil : exchange.needs, isReadOnly: isGuarded) {
                     progress.isFinal = true
@@ -110,6 +112,9 @@ extension GatewayConnection {
                 guard owed.isIdle, journal.isMovable, !journal.isListening, !progress.isCopying else {
                     let mayBeDone = progress.mayHaveRun && (owed.status == .idle || exchange.runs.contains { $0.kind == .commit })
                     throw dismissal?.error ?? Self.lost("the session's worker was lost", hint: "Connect again.", isDone: mayBeDone)
+                }
+                if made.isSilent, !mayLeave {
+                    return try await give(up: repeats == .freely ? Self.timedOut : Self.unknown)
                 }
                 guard repeats == .freely || (repeats == .readOnly && !binds), !progress.isSeen, socket.loop.nowNanos < deadline else {
                     return try await give(up: repeats == .freely ? Self.interrupted : Self.unknown)
@@ -137,6 +142,13 @@ extension GatewayConnection {
             journal.record(exchange, .init(completed: progress.completed, hasFailed: progress.error != nil, isIdle: turn.isIdle && turn.isSynced), &made.applied)
             return try await flush()
         }
+    }
+
+    /// Whether the session could go on at another worker that is as good.
+    private func hasAlternative(to made: WorkerConnection, _ names: Set<String>) -> Bool {
+        guard journal.isMovable, !journal.isListening, !hasHome else { return false }
+        let route = directory.route(tenant, names, database: database)
+        return route.best.contains { $0.name != made.name && !route.shunned.contains($0.name) }
     }
 
     /// Whether a statement that failed is worth sending again, now that the cluster's latest change has had time to spread.
@@ -170,6 +182,9 @@ extension GatewayConnection {
         return !directory.view.datasets(of: tenant, among: exchange.names).isEmpty
     }
 
+    private static let timedOut = LeibrixError(
+        .statementTimeout, "canceling statement due to statement timeout",
+        hint: "Its worker does not respond. Run it again.")
     static let interrupted = lost("the worker that ran the statement was lost", hint: "Run it again.", isDone: false)
     static let unknown = lost("the worker that ran the statement was lost", hint: "Look whether it was before you run it again.", isDone: true)
 

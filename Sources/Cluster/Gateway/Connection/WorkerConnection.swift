@@ -21,15 +21,23 @@ final class WorkerConnection {
     var term: HomeTerm?
     /// As the worker last reported it. Empty while the session's queries must not go to a replica.
     private(set) var sessionDigest = ""
+    /// As the worker last reported it; 0 for none.
+    private(set) var statementTimeoutMS: UInt64 = 0
+    /// With one, waiting for the worker ends once it fails a probe, but not before `probeAtNanos`.
+    var probe: WorkerProbe?
+    var probeAtNanos: UInt64 = 0
+    /// It failed a probe.
+    private(set) var isSilent = false
     private var hasLeft = false
-
-    private static let digestName: [UInt8] = Array(ReplicaProtocol.sessionDigest.utf8) + [0]
 
     /// Throws what the worker says against the session, and `io` when it cannot be reached or takes too long.
     init(
-        _ worker: WorkerReport, _ startup: [UInt8], secret: String, tls: TLSClientContext?, on loop: EventLoop, deadline: UInt64
+        _ worker: WorkerReport, _ startup: [UInt8], secret: String, tls: TLSClientContext?, on loop: EventLoop,
+        deadline: UInt64,
+        probe: WorkerProbe? = nil
     ) async throws(LeibrixError) {
         name = worker.name
+        self.probe = probe
         socket = try await Self.connect(worker, tls, on: loop, deadline: deadline)
         do throws(LeibrixError) {
             output.append(bytes: startup)
@@ -78,11 +86,16 @@ final class WorkerConnection {
         }
     }
 
-    /// Whether the ParameterStatus that begins there is the session's digest, which is not for the client.
+    /// Whether the ParameterStatus that begins there is the session's digest or timeout, which are not for the client.
     func takeDigest(at start: Int, _ length: Int) -> Bool {
         let body = input.bytes(at: start + 5, count: length - 5)
-        guard body.starts(with: Self.digestName) else { return false }
-        sessionDigest = String(decoding: body.dropFirst(Self.digestName.count).dropLast(), as: UTF8.self)
+        let name = body.prefix { $0 != 0 }
+        let value = String(decoding: body.dropFirst(name.count + 1).dropLast(), as: UTF8.self)
+        switch String(decoding: name, as: UTF8.self) {
+        case ReplicaProtocol.sessionDigest: sessionDigest = value
+        case ReplicaProtocol.statementTimeout: statementTimeoutMS = UInt64(UInt32(value) ?? 0)
+        default: return false
+        }
         return true
     }
 
@@ -154,9 +167,11 @@ final class WorkerConnection {
     func message(_ deadline: UInt64 = .max) async throws(LeibrixError) -> Int {
         while true {
             if let length = wholeMessage(at: 0) { return length }
-            switch try await socket.read(into: input, max: GatewayLimits.readBytes, deadline: deadline) {
+            switch try await socket.read(into: input, deadline: deadline, probe: probe, probeAt: probeAtNanos) {
             case .bytes: continue
-            case .timedOut: throw LeibrixError(.io, "worker \(name) does not answer", sqlState: "08006")
+            case .timedOut:
+                isSilent = true
+                throw LeibrixError(.io, "worker \(name) does not answer", sqlState: "08006")
             case .end, .interrupted: throw LeibrixError(.io, "worker \(name) is gone", sqlState: "08006")
             }
         }

@@ -17,7 +17,8 @@ struct RequestRouter: RequestForwarder {
     private struct Progress {
         var mayHaveRun = false
         var isSeen = false
-        var isAtReplica = false
+        /// Of a replica, which is given up when it hangs.
+        var probe: WorkerProbe?
     }
 
     func authentication(user: String, isLoopback: Bool) throws(LeibrixError) -> Authentication {
@@ -90,12 +91,14 @@ struct RequestRouter: RequestForwarder {
             ticket = chosen
             return nil
         }
-        var (opening, progress) = (opening, Progress(isAtReplica: true))
+        let probe = WorkerProbe(
+            directory: directory, tls: configuration.workers, loop: client.loop, worker: replica.name, tenant: tenant)
+        var (opening, progress) = (opening, Progress(probe: probe))
         opening.database = ReplicaProtocol.database
         opening.settings.append((ReplicaProtocol.anchorSetting, home))
         var isWhole = true
         do throws(LeibrixError) { try await relay(request, opening, client, key, replica, &progress) } catch {
-            if error.code == .io, client.isOpen { directory.shun(replica.name) }
+            if error.code == .io, client.isOpen { probe.avoidWhileSilent() }
             guard progress.isSeen else {
                 router.refused(chosen, shape, ReplicaRefusal(rawValue: error.sqlState) ?? .notCurrent)
                 return nil
@@ -130,13 +133,15 @@ struct RequestRouter: RequestForwarder {
             client.whenPeerCloses(nil)
             link.socket.close()
         }
-        try await link.answer(client.loop.nowNanos &+ configuration.waitNanos)
+        let isAtReplica = progress.probe != nil
+        try await link.answer(
+            client.loop.nowNanos &+ (isAtReplica ? GatewayLimits.loginNanos : configuration.waitNanos))
         let (buffer, output) = (ByteBuffer(), ByteBuffer())
         buffer.append(bytes: request)
         progress.mayHaveRun = true
         try await link.socket.flush(buffer)
         var isLive = false
-        while case .bytes = try await link.socket.read(into: buffer) {
+        while case .bytes = try await link.socket.read(into: buffer, probe: progress.isSeen ? nil : progress.probe) {
             if !progress.isSeen { isLive = HTTPResponse.isLive(buffer.bytes(at: 0, count: min(buffer.count, 1_024))) }
             // A subscription's rows go on at once. A chunk ends with a line feed, which the end marker never holds.
             if isLive, buffer[buffer.count - 1] == UInt8(ascii: "\n") {
@@ -146,7 +151,7 @@ struct RequestRouter: RequestForwarder {
             let count = buffer.count - end.count
             let isWhole = count >= 0 && buffer.bytes(at: count, count: end.count) == end
             guard isWhole || count > (progress.isSeen ? 0 : GatewayLimits.readBytes) else { continue }
-            if progress.isAtReplica, !progress.isSeen, let refusal = Self.refusal(in: buffer) {
+            if isAtReplica, !progress.isSeen, let refusal = Self.refusal(in: buffer) {
                 throw refusal.error("it refused the request")
             }
             progress.isSeen = true

@@ -103,6 +103,8 @@ extension GatewayConnection {
         do throws(LeibrixError) {
             let session = try await connection(to: replica, purpose)
             directory.use(session.worker, for: key)
+            watchForSilence(session.worker)
+            watchForTimeout(anchor)
             guard try await session.follow(journal, anchor) else {
                 avoid(replica.name)
                 return .notCurrent
@@ -127,7 +129,7 @@ extension GatewayConnection {
             if ReplicaRefusal(rawValue: error.sqlState) == nil { directory.replicas.report(error, of: replica.name) }
             replicas.connections.removeAll { $0.purpose == purpose }
             avoid(replica.name)
-            if error.code == .io { directory.shun(replica.name) }
+            if error.code == .io { probe(replica.name).avoidWhileSilent() }
             output.truncate(to: 0)
             turn = owed
             // 57P02: the tenant's process died, perhaps of this statement, which must not take the home along.
@@ -167,7 +169,8 @@ extension GatewayConnection {
         } else {
             let worker = try await WorkerConnection(
                 replica, ReplicaConnection.startup(startup, for: purpose), secret: secret, tls: configuration.workers,
-                on: socket.loop, deadline: socket.loop.nowNanos &+ GatewayLimits.loginNanos)
+                on: socket.loop, deadline: socket.loop.nowNanos &+ GatewayLimits.loginNanos,
+                probe: probe(replica.name))
             session = ReplicaConnection(purpose, worker)
         }
         // One in a transaction block and one outside, at each replica.

@@ -36,6 +36,10 @@ final class GatewayDirectory: Sendable {
         /// By tenant, anchor and datasets.
         var replicas: [[String]: [WorkerReport]] = [:]
         var shunnedUntilNanos: [String: UInt64] = [:]
+        /// Workers that failed a probe, and have not answered one since.
+        var suspects: Set<String> = []
+        /// When each last answered a probe, by worker and tenant.
+        var respondedNanos: [[String]: UInt64] = [:]
         var isDraining = false
     }
 
@@ -101,7 +105,7 @@ final class GatewayDirectory: Sendable {
             let datasets = state.view.datasets(of: tenant, among: words)
             var route = state.routes[[tenant] + datasets] ?? Self.route(tenant, datasets, state.view)
             if state.routes.count < GatewayLimits.routesMax { state.routes[[tenant] + datasets] = route }
-            route.shunned = state.shunnedUntilNanos.compactMap { $0.value > now ? $0.key : nil }
+            route.shunned = state.shunnedUntilNanos.compactMap { $0.value > now ? $0.key : nil } + state.suspects
             return route
         }
     }
@@ -123,7 +127,9 @@ final class GatewayDirectory: Sendable {
             let key = [tenant, anchor] + named
             let all = state.replicas[key] ?? state.view.replicas(of: anchor, tenant: tenant, datasets: named)
             if state.replicas.count < GatewayLimits.routesMax { state.replicas[key] = all }
-            let reachable = all.filter { state.shunnedUntilNanos[$0.name] ?? 0 <= now }
+            let reachable = all.filter {
+                state.shunnedUntilNanos[$0.name] ?? 0 <= now && !state.suspects.contains($0.name)
+            }
             return reachable.isEmpty ? nil : (reachable, home != nil)
         }
     }
@@ -149,6 +155,24 @@ final class GatewayDirectory: Sendable {
 
     /// A worker that died keeps its lease for a while: not every statement should find that out anew.
     func shun(_ worker: String) { state.withLock { $0.shunnedUntilNanos[worker] = Clock.system.monotonicNanos() + GatewayLimits.shunNanos } }
+
+    /// False if it is suspected already.
+    func suspect(_ worker: String) -> Bool { state.withLock { $0.suspects.insert(worker).inserted } }
+    func clearSuspicion(of worker: String) { state.withLock { _ = $0.suspects.remove(worker) } }
+
+    /// One probe serves all the statements that wait for a worker.
+    func responded(_ worker: String, tenant: String) {
+        let now = Clock.system.monotonicNanos()
+        state.withLock { state in
+            state.respondedNanos = state.respondedNanos.filter { $0.value + GatewayLimits.silenceNanos > now }
+            state.respondedNanos[[worker, tenant]] = now
+        }
+    }
+
+    func hasRespondedLately(_ worker: String, tenant: String) -> Bool {
+        let last = state.withLock { $0.respondedNanos[[worker, tenant]] }
+        return last.map { $0 + GatewayLimits.silenceNanos > Clock.system.monotonicNanos() } ?? false
+    }
 
     func nextTurn() -> Int {
         state.withLock { state in

@@ -14,6 +14,9 @@ enum GatewayLimits {
     static let triesMax = 6
     /// How long a worker that could not be reached is tried last.
     static let shunNanos: UInt64 = 2_000_000_000
+    /// After so long without a byte of an answer the worker is probed, and has `probeNanos` to respond.
+    static let silenceNanos: UInt64 = 500_000_000
+    static let probeNanos: UInt64 = 2_000_000_000
     /// How much later than a worker the gateway is expected to hear the store's news.
     static let newsNanos: UInt64 = 50_000_000
     /// How often a statement waits as long for a worker that lacks a dataset which the gateway knows.

@@ -162,6 +162,6 @@ struct SystemColumns: Sendable {
         "unmirrored": .init(all: "tenant catalog", administrators: "source column_name reason"),
         "users": .init(all: "name tenant has_password is_administrator"),
         "visibility": .init(all: "relation column visible_to"),
-        "workers": .init(all: "worker address draining used_bytes capacity_bytes version"),
+        "workers": .init(all: "worker address draining used_bytes capacity_bytes version zone"),
     ]
 }

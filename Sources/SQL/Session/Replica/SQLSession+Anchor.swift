@@ -27,7 +27,9 @@ extension SQLSession {
             transaction.holdsSnapshot || work.definitions != 0 || work.drafts != nil || !work.accessChanges.isEmpty
             || !work.userChanges.isEmpty || !work.views.isEmpty
         let digest = isPinned ? "" : settings.digest(user: user, login: login)
-        guard digest != status.withLock({ exchange(&$0.reportedDigest, with: digest) }) else { return [] }
-        return [(ReplicaProtocol.sessionDigest, digest)]
+        let timeout = String(timeoutMS)
+        let both = digest + " " + timeout
+        guard both != status.withLock({ exchange(&$0.reportedDigest, with: both) }) else { return [] }
+        return [(ReplicaProtocol.sessionDigest, digest), (ReplicaProtocol.statementTimeout, timeout)]
     }
 }

@@ -286,7 +286,7 @@ extension SQLSession {
     }
 
     /// The session's statement_timeout, or the tenant's if that is shorter.
-    private var timeoutMS: Int {
+    var timeoutMS: Int {
         let own = derived.statementTimeoutMS
         guard let tenant = tenant?.statementTimeoutMS, tenant > 0 else { return own }
         return own > 0 ? min(own, Int(tenant)) : Int(tenant)
