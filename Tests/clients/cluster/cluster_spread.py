@@ -17,7 +17,7 @@ import lakes
 from answers import answer, route, rows, same, value
 from certificates import Authority, SecretVolume, shown
 from check import check, checked, done, equal
-from own_cluster import Cluster, add_file, failure, free_ports, get, until
+from own_cluster import Cluster, add_file, failure, free_ports, get, read, until
 from own_server import Server, refusal
 
 program, folder, rounds = sys.argv[1], sys.argv[2], int(sys.argv[3]) if sys.argv[3:] else 0
@@ -360,6 +360,38 @@ def run_checks():
         until(lambda: len(placement("ticks")) == 4)
         on_both("DROP DATASET ticks")
         until(lambda: not value(spread, "SELECT count(*) FROM leibrix.assignments WHERE dataset = 'ticks'"))
+
+    @checked
+    def replaced():
+        """a new definition cures a changed schema, and one that cannot be loaded leaves the old one"""
+        days = "FROM (SELECT i, date '2020-01-01' + i::int AS d FROM range(6) r(i))"
+        add_file(f"{cluster.lake}/changing", f"SELECT d, i AS v {days}")
+        options = "time_column = 'd', granularity = 'day', spread = 'round-robin', replicas = 1, fallback = false"
+        define = "CREATE OR REPLACE DATASET changing FROM lake.changing {} WITH ({})".format
+        spread.execute(define("", options))
+        spread.execute("REFRESH DATASET changing; COMMENT ON DATASET changing IS 'stays'")
+        os.remove(f"{cluster.lake}/changing/0.parquet")
+        add_file(f"{cluster.lake}/changing", f"SELECT d, 'v' || i AS v {days}")
+        equal(refusal(spread, "REFRESH DATASET changing").diag.source_function, "LBX-5003")
+        spread.execute(define("WHERE v <> 'v0'", options))
+        equal(rows(spread, "SELECT count(*), min(v) FROM changing"), [(5, "v1")])
+        equal(value(spread, "SELECT obj_description('changing'::regclass)"), "stays")
+        equal(refusal(spread, define("", options.replace("'day'", "'week'"))).sqlstate, "0A000")
+        refusal(spread, define("WHERE v::int > 0", options))
+        add_file(f"{cluster.lake}/changing", f"SELECT d + 3 AS d, 'w' AS v {days}")
+        spread.execute("REFRESH DATASET changing")
+        equal(rows(spread, "SELECT count(*), min(v) FROM changing"), [(11, "v1")])
+        equal(len({worker for _, worker in placement("changing")}), 2)
+
+    @checked
+    def stopped():
+        """SIGTERM moves a worker's periods before it leaves"""
+        cluster.workers[1].stop()
+        assert "worker.last-copy" not in read(f"{cluster.workers[1].folder}/log")
+        equal(value(spread, "SELECT count(*) FROM changing WHERE random() < 2"), 11)
+        cluster.workers[1].start()
+        spread.execute("DROP DATASET changing")
+        until(lambda: len({worker for _, worker in placement("events")}) == 2)
 
     spread.execute("ALTER DATASET events SET (replicas = 2)")
     placement("events")

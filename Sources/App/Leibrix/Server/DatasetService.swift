@@ -75,8 +75,32 @@ final class DatasetService: DatasetDefinitions {
         if let old = definition(of: name), !options.contains(where: { $0.name.lowercased() == "dialect" }) {
             options.append(SpecOption("dialect", .string((old.dialect ?? .duckDB).rawValue)))
         }
+        if let old = definition(of: name), old.isSpread {
+            return try await replaceSpread(old, source: source, options: completed(options))
+        }
         try await engine.replaceDataset(
             tenant: tenant, name: name, source: source, options: completed(options), check: check)
+    }
+
+    /// Returns when statements read the new definition. If it cannot be loaded, the old one is put back.
+    private func replaceSpread(_ old: DatasetSpec, source: [String], options: [SpecOption]) async throws(LeibrixError) {
+        try await engine.redefineSpread(old.key, source: source, options: options, check: check)
+        do throws(LeibrixError) {
+            // A holder that has not heard of the definition yet refreshes the old one.
+            repeat {
+                try check()
+                try await refreshDataset(old.name)
+            } while !isServedAsDefined(old.key)
+        } catch {
+            try? await engine.redefineSpread(as: old)
+            throw error
+        }
+    }
+
+    private func isServedAsDefined(_ key: TenantName) -> Bool {
+        guard let cluster, let record = engine.record(key) else { return true }
+        let mark = cluster.member.mayLoad(key) ? record.sourceMark : cluster.member.readyMark(key)
+        return mark?.hasSuffix(record.spec.recordedMark("")) ?? false
     }
 
     func noteFailedImport(of source: [String], as name: DatasetName, _ error: LeibrixError) {

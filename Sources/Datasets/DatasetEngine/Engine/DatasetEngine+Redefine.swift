@@ -76,7 +76,7 @@ extension DatasetEngine {
         let (key, old) = (definition.key, try requireWhole(definition.key))
         guard old.sharding == nil, definition.sharding == nil else {
             throw LeibrixError(
-                .notSupported, "a spread or sharded dataset cannot be replaced in place",
+                .notSupported, "a dataset cannot be replaced in place if it has shards, or is to get shards or spread",
                 hint: "Create another one, and point a view at it when it is READY.")
         }
         let spec = old.replaced(by: definition, revision: max(nowMicros, old.revision + 1))

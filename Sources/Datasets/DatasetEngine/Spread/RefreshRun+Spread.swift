@@ -9,17 +9,21 @@ extension RefreshRun {
     /// the candidate, and statements read that: else a busy source would keep the holders apart for ever.
     private func followedMark(_ dataset: DatasetState) -> SpreadMark? {
         guard let candidate = engine.configuration.readyMark(key), let whole = dataset.spec.wholeKey else { return nil }
+        // The first holder to load a new definition chooses its state.
+        let revision = dataset.spec.recordedMark("")
+        guard candidate.hasSuffix(revision) else { return nil }
+        let followed = SpreadMark(String(candidate.dropLast(revision.count)))
         // REFRESH asks a holder that has loaded. A first load is forced too, and is no reason to leave the snapshot.
         if isForced, dataset.published != nil { return nil }
-        if engine.lagsBehindPlacement(dataset) { return SpreadMark(candidate) }
+        if engine.lagsBehindPlacement(dataset) { return followed }
         let isImpatient = engine.steadyMS > dataset.rereadDueMS + DatasetLimits.shardPatienceMS
         let served = engine.configuration.readyMark(whole)
         return ShardRule.wanted(isFirst: true, first: candidate, whole: served, isImpatient: isImpatient)
-            .map { SpreadMark($0) }
+            .map { SpreadMark(String($0.dropLast(revision.count))) }
     }
 
     func needsSpreadLoad(_ dataset: DatasetState) throws(LeibrixError) -> Bool {
-        guard let own = dataset.record.sourceMark, !engine.lagsBehindPlacement(dataset) else { return true }
+        guard let own = dataset.record.polledMark, !engine.lagsBehindPlacement(dataset) else { return true }
         if followedMark(dataset) == nil {
             let poll = try engine.loader.poll(dataset.spec, catalog)
             if poll.mark != SpreadMark(own).source || isPastWindow(dataset) { return true }
