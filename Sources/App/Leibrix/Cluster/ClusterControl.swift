@@ -52,7 +52,8 @@ public struct ClusterControl: Sendable {
         // Read after the record, so that a takeover in between fails the write below.
         let view = try ClusterReport.read(client)
         let name = database == nil ? "tenant \(tenant)" : home.description
-        let standby = stored.record?.standby?.id
+        // A restored store may name a standby that has fallen behind since.
+        let standby = view.state(of: home) == "unconfirmed" ? nil : stored.record?.standby?.id
         if let alive = view.workers.first(where: { $0.serves(home) || (standby != nil && $0.copy(of: home) == standby) }
         ) {
             throw LeibrixError(

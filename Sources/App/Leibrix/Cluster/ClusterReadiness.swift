@@ -38,7 +38,7 @@ final class GatewayReadiness: Sendable {
         if view.workers.isEmpty { return ["no worker is known"] }
         return gate.reasons {
             let unserved = view.datasets.count { $0.value.token > 0 && view.holders(of: $0.key).isEmpty }
-            let closed = HomeStatus.all(in: view).count { $0.state == "opening" || $0.state == "away" }
+            let closed = HomeStatus.all(in: view).count { ["opening", "away", "unconfirmed"].contains($0.state) }
             return StartupGate.reason("datasets that no worker serves yet", count: unserved)
                 + StartupGate.reason("homes that no worker serves yet", count: closed)
         }
@@ -46,18 +46,20 @@ final class GatewayReadiness: Sendable {
 }
 
 enum WorkerReadiness {
-    /// What a worker that has just started waits for. Without a standby for each home, the next worker's restart would
-    /// interrupt some tenant.
-    static func pending(_ name: String, _ view: ClusterView, startingTenants: Int, wantsStandby: Bool) -> [String] {
+    /// What a worker that has just started waits for.
+    static func pending(_ name: String, _ view: ClusterView, startingTenants: Int) -> [String] {
         // Without its store a worker serves what it has.
         guard view.silentSinceMS == nil else { return StartupGate.reason("tenants starting", count: startingTenants) }
         guard view.map.workers[name] != nil else { return ["the worker has not joined the cluster yet"] }
-        let homes = HomeStatus.all(in: view)
-        let opening = homes.count { $0.state == "opening" && $0.worker == name }
-        let canHaveStandby = wantsStandby && view.workers.count { !$0.isDraining } > 1
-        let alone = canHaveStandby ? homes.count { $0.state == "serving" && $0.standby == nil } : 0
+        let opening = HomeStatus.all(in: view).count { $0.state == "opening" && $0.worker == name }
         return StartupGate.reason("tenants starting", count: startingTenants)
             + StartupGate.reason("homes opening", count: opening)
-            + StartupGate.reason("homes without a standby", count: alone)
+    }
+
+    /// Waited for without a limit: copying a large home takes long, and the next worker's restart would interrupt it.
+    static func missingStandbys(_ view: ClusterView) -> [String] {
+        guard view.silentSinceMS == nil, view.workers.count(where: { !$0.isDraining }) > 1 else { return [] }
+        let alone = HomeStatus.all(in: view).count { $0.state == "serving" && $0.standby == nil }
+        return StartupGate.reason("homes without a standby", count: alone)
     }
 }

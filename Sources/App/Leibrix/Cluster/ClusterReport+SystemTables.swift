@@ -12,13 +12,13 @@ extension ClusterReport {
     private static func workers(_ cluster: HomeKeeper) -> SystemTable {
         let columns: [DataType.Field] = [
             .init("worker", .varchar), .init("address", .varchar), .init("draining", .boolean), .init("used_bytes", .bigInt), .init("capacity_bytes", .bigInt),
-            .init("version", .varchar),
+            .init("version", .varchar), .init("zone", .varchar),
         ]
         return SystemTable(schema: "leibrix", name: "workers", columns: columns) {
             cluster.view.workers.map { worker -> [Value] in
                 [
                     .string(worker.name), .string(worker.address), .boolean(worker.isDraining), .integer(worker.usedBytes), .integer(worker.capacityBytes),
-                    .string(worker.version),
+                    .string(worker.version), worker.zone.map { .string($0) } ?? .null,
                 ]
             }
         }

@@ -24,6 +24,25 @@ public struct ClusterReport: Sendable {
         do throws(EtcdError) { return try ClusterView(client) } catch { throw error.asLeibrixError }
     }
 
+    /// Without the names and addresses of anything.
+    var summary: JSON {
+        [
+            "has_leader": .bool(view.leader != nil), "generation": .integer(view.generation),
+            "store_answers": .bool(view.silentSinceMS == nil), "worker_count": .integer(Int64(view.workers.count)),
+            "datasets": .integer(Int64(view.datasets.count)), "home_count": .integer(Int64(view.homes.count)),
+        ]
+    }
+
+    /// What /status tells a user, or without a login: all to the cluster's administrators and on loopback.
+    func status(on address: ListenAddress, for user: String? = nil) -> JSON {
+        let record = user.flatMap { view.users[$0] }
+        let seesAll =
+            address.isLoopback || record?.isAdministrator == true && record?.tenant == TenantRecord.defaultName
+        guard seesAll else { return summary }
+        let all = json
+        return .object((all.members ?? []) + (summary.members ?? []).filter { all[$0.name] == nil })
+    }
+
     var json: JSON {
         [
             "leader": .optional(view.leader), "generation": .integer(view.generation), "store_answers": .bool(view.silentSinceMS == nil),
@@ -32,6 +51,7 @@ public struct ClusterReport: Sendable {
                     [
                         "name": .string(worker.name), "address": .string(worker.address), "draining": .bool(worker.isDraining),
                         "used_bytes": .integer(worker.usedBytes), "capacity_bytes": .integer(worker.capacityBytes), "datasets": .integer(Int64(worker.serving.count)),
+                        "zone": .optional(worker.zone),
                     ]
                 }),
             "datasets": .integer(Int64(view.datasets.count)),
@@ -61,12 +81,13 @@ public struct ClusterReport: Sendable {
                 }
             ),
             (
-                "workers", ["worker", "address", "state", "tenants", "datasets", "memory", "of", "version"],
+                "workers", ["worker", "address", "state", "tenants", "datasets", "memory", "of", "version", "zone"],
                 view.workers.map { worker in
                     let tenants = view.tenants(at: worker.name).count
                     return [
                         worker.name, worker.address, worker.isDraining ? "draining" : "serving", String(tenants), String(worker.serving.count),
                         ByteSize.spelled(worker.usedBytes), ByteSize.spelled(worker.capacityBytes), worker.version,
+                        worker.zone ?? "",
                     ]
                 }
             ),
@@ -89,7 +110,18 @@ public struct ClusterReport: Sendable {
                     ]
                 }
             ),
-        ] + Self.spreadTables(view)
+        ] + Self.spreadTables(view) + keptCopies
+    }
+
+    /// None while there is nothing to decide.
+    private var keptCopies: [(title: String, columns: [String], rows: [[String]])] {
+        let rows = view.keptCopies.map { home, worker, mark -> [String] in
+            let role = mark.primary == mark.id ? "primary" : mark.primary == nil ? "backup" : "standby"
+            let folder = HomeFolder(home, in: "").relativePath(mark.id)
+            return [home.tenant, worker, String(mark.term), role, folder, home.part?.name ?? ""]
+        }
+        return rows.isEmpty
+            ? [] : [("kept copies", ["tenant", "worker", "term", "was", "folder", "database or source"], rows)]
     }
 
     var homes: [HomeStatus] { HomeStatus.all(in: view) }

@@ -46,7 +46,7 @@ public final class GatewayNode: Sendable {
         postgres = ListenAddress(host: configuration.postgres.host, port: Int(gateway.localPort))
         let state = RoleState(
             reasons: { [readiness] in readiness.reasons(gateway.view) },
-            status: { ClusterReport(gateway.view, members: []).json },
+            status: { ClusterReport(gateway.view, members: []).status(on: configuration.http) },
             metrics: [
                 ("leibrix_connections", "Clients that are connected.", { gateway.connections }),
                 (
@@ -54,7 +54,8 @@ public final class GatewayNode: Sendable {
                     { gateway.view.silentSinceMS == nil ? 0 : 1 }
                 ),
             ],
-            forwarder: gateway.requests, allowedOrigins: configuration.httpOrigins, registry: gateway.metrics)
+            forwarder: gateway.requests, allowedOrigins: configuration.httpOrigins, registry: gateway.metrics,
+            statusForUser: { ClusterReport(gateway.view, members: []).status(on: configuration.http, for: $0) })
         http = try HTTPServer(
             host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state,
             options: try HTTPOptions(configuration, tokens: gateway.tokens))

@@ -62,7 +62,7 @@ public final class MasterNode: Sendable {
         let group = try EventLoopGroup(loops: configuration.reactors)
         let state = RoleState(
             reasons: { (watched.view.leader == nil ? ["no master leads"] : []) + (health?.reasons ?? []) },
-            status: { ClusterReport(watched.view, members: []).json },
+            status: { ClusterReport(watched.view, members: []).status(on: configuration.http) },
             metrics: [
                 ("leibrix_master_leads", "Whether this master leads.", { master.isLeading ? 1 : 0 }),
                 ("leibrix_workers", "Workers that are registered.", { watched.view.workers.count }),
@@ -70,6 +70,14 @@ public final class MasterNode: Sendable {
                 (
                     "leibrix_homes_without_standby", "Tenants whose tables and streams are on one worker alone.",
                     { watched.view.homes.count { $0.record.workers.count == 1 } }
+                ),
+                (
+                    "leibrix_homes_unconfirmed", "Homes that wait for their workers after the store was restored.",
+                    { HomeStatus.all(in: watched.view).count { $0.state == "unconfirmed" } }
+                ),
+                (
+                    "leibrix_home_copies_kept", "Copies of homes that may have commits which the served one lacks.",
+                    { watched.view.keptCopies.count }
                 ),
             ])
         http = try HTTPServer(host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state)

@@ -9,6 +9,7 @@ final class RoleState: HTTPService {
     let allowedOrigins: [String]
     let forwarder: (any RequestForwarder)?
     let sessions: TenantServers? = nil
+    let statusForUser: (@Sendable (String) -> JSON)?
     private let reasons: @Sendable () -> [String]
     private let told: @Sendable () -> JSON
     private let numbers: MetricsRegistry
@@ -16,8 +17,9 @@ final class RoleState: HTTPService {
     init(
         reasons: @escaping @Sendable () -> [String], status: @escaping @Sendable () -> JSON, metrics: [(String, String, @Sendable () -> Int)],
         forwarder: (any RequestForwarder)? = nil, allowedOrigins: [String] = [],
-        registry: MetricsRegistry = MetricsRegistry()
+        registry: MetricsRegistry = MetricsRegistry(), statusForUser: (@Sendable (String) -> JSON)? = nil
     ) {
+        self.statusForUser = statusForUser
         self.forwarder = forwarder
         self.allowedOrigins = allowedOrigins
         self.reasons = reasons

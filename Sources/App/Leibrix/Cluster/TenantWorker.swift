@@ -78,7 +78,9 @@ final class TenantWorker: Sendable {
         switch name {
         case "cluster.view": feed.receive(argument)
         case "cluster.change": state.withLock { enqueue(argument, &$0) }
-        case "cluster.alive": state.withLock { $0.silentTicks = 0 }
+        case "cluster.alive":
+            state.withLock { $0.silentTicks = 0 }
+            link.tell("cluster.alive")
         case "cluster.leave": changes.start { [self] in state.withLock { $0.running }?.engines.handOverHomes() }
         case "cluster.link": if let carried { serve(argument, carried) }
         case "cluster.assignments":

@@ -65,7 +65,8 @@ struct WorkerEngines: Sendable {
         var report = WorkerReport(name: "", address: "")
         homes.describe(in: &report)
         let published = Dictionary(uniqueKeysWithValues: parts.datasets.published.map { ($0.dataset, $0.mark) })
-        return Holdings(published: published, homes: report.homes, copies: report.copies, parts: report.parts)
+        return Holdings(
+            published: published, homes: report.homes, copies: report.copies, parts: report.parts, marks: report.marks)
     }
 
     /// Blocks.

@@ -63,6 +63,7 @@ final class WorkerLinks: Sendable {
             return try await link.reply(try await replicas.answer(kind, request))
         }
         switch kind {
+        case "ping": try await link.reply()
         case "standby": try await homes.follow(link, request)
         case "shard": try await parts.shards?.answer(link, request)
         case "task": try await parts.tasks?.serve(link, request, parts.tenants)
@@ -84,7 +85,7 @@ final class WorkerLinks: Sendable {
         let named = request["tenant"] ?? request["versions"]?.array?.first?["tenant"]
         guard let processes = parts.processes, let tenant = user?.tenant ?? named?.string else { return nil }
         // A process that does not run has neither rows to show nor views to update.
-        if ["rows", "views"].contains(request["kind"]?.string) { return processes.running(tenant) }
+        if ["rows", "views", "ping"].contains(request["kind"]?.string) { return processes.running(tenant) }
         if ReplicaRequest(rawValue: request["kind"]?.string ?? "") != nil { return processes.running(tenant) }
         return try await processes.process(of: tenant)
     }

@@ -12,13 +12,20 @@ struct Holdings: Sendable, Equatable {
     var homes: Set<String> = []
     var copies: [String: String] = [:]
     var parts: [HomeID: PartStatus] = [:]
+    var marks: [HomeID: [CopyMark]] = [:]
 }
 
 extension Holdings {
+    /// What is left on the disk without the process.
+    var unserved: Holdings {
+        Holdings(copies: copies, parts: parts.mapValues { PartStatus(copy: $0.copy) }, marks: marks)
+    }
+
     var json: JSON {
         [
             "published": .object(published.map { JSON.Member($0.name, .optional($1)) }),
             "home": .bool(!homes.isEmpty), "copy": .optional(copies.values.first), "parts": PartStatus.json(parts),
+            "marks": CopyMark.json(marks),
         ]
     }
 
@@ -26,6 +33,7 @@ extension Holdings {
         self.init(homes: json["home"]?.bool == true ? [tenant] : [])
         copies[tenant] = json["copy"]?.string
         parts = PartStatus.all(in: json["parts"]).filter { $0.key.tenant == tenant }
+        marks = CopyMark.all(in: json["marks"]).filter { $0.key.tenant == tenant }
         for member in json["published"]?.members ?? [] {
             published[TenantName(tenant, member.name)] = .some(member.value.string)
         }

@@ -9,6 +9,8 @@ internal import Reactor
 internal import Session
 
 public final class WorkerNode: Sendable {
+    private final class Departure: Sendable { let hasBegun = Lock(false) }
+
     private static let pollMS = 50
 
     private let server: Server
@@ -17,6 +19,7 @@ public final class WorkerNode: Sendable {
     private let engines: WorkerEngines
     private let listener: Listener
     private let drainMS: Int
+    private let departure = Departure()
 
     public static func start(_ configuration: Configuration) async throws(LeibrixError) -> WorkerNode {
         Log.configure(level: configuration.logLevel, style: [.text: .text, .json: .json][configuration.logFormat])
@@ -44,7 +47,9 @@ public final class WorkerNode: Sendable {
         drainMS = configuration.drainTimeoutMS
         let (engines, tenants) = (WorkerEngines(starting: parts, homes), parts.processes?.worker)
         self.engines = engines
-        signsOfLife = Ticker(name: "worker-alive", milliseconds: 1_000) { tenants?.tellAll("cluster.alive") }
+        signsOfLife = Ticker(name: "worker-alive", milliseconds: WorkerTenants.signOfLifeMS) {
+            tenants?.exchangeSignsOfLife(leaseMS: configuration.cluster.leaseMS)
+        }
         listener = try engines.links.listen(configuration, store)
         store.follow { change in
             tenants?.forward(change)
@@ -55,11 +60,15 @@ public final class WorkerNode: Sendable {
             capacityBytes: Int64(configuration.datasetMemory), version: Version.current)
         let host = configuration.cluster.link.flatMap { ["0.0.0.0", "::"].contains($0.host) ? nil : $0.host } ?? WorkerReport.endpoint(report.address)?.host
         let link = ListenAddress(host: host ?? listener.host, port: Int(listener.localPort)).description
-        reports = Ticker(name: "worker-report", milliseconds: WorkerEngines.tickMS) {
+        reports = Ticker(name: "worker-report", milliseconds: WorkerEngines.tickMS) { [departure] in
             if let processes = parts.processes { tenants?.startNeeded(processes) }
             let holdings = [engines.tick()] + (tenants?.holdings ?? [])
             var report = report
             report.link = link
+            report.zone = configuration.cluster.zone.flatMap { $0.isEmpty ? nil : $0 }
+            report.isStopping = departure.hasBegun.withLock { $0 }
+            report.stalled = tenants?.stalled ?? []
+            report.marks = holdings.reduce([:]) { $0.merging($1.marks) { own, _ in own } }
             report.homes = Set(holdings.flatMap(\.homes))
             report.copies = holdings.reduce([:]) { $0.merging($1.copies) { own, _ in own } }
             report.parts = holdings.reduce([:]) { $0.merging($1.parts) { own, _ in own } }
@@ -84,6 +93,7 @@ public final class WorkerNode: Sendable {
 
     /// Gateways bring nobody here any more, running statements finish, then it leaves.
     public func stop() async {
+        departure.hasBegun.withLock { $0 = true }
         await awaitSuccessors()
         reports.stop()
         engines.links.refuseStandbys()

@@ -2,7 +2,7 @@
 // keeps the lease, the listeners and the control store, and reports for all of them.
 //
 //   worker -> process   cluster.view, cluster.assignments, cluster.change, cluster.link, cluster.alive, cluster.leave
-//   process -> worker   cluster.holdings (note), cluster.willRefresh (call)
+//   process -> worker   cluster.holdings, cluster.alive (notes), cluster.willRefresh (call)
 internal import Base
 internal import Catalog
 internal import ClusterStore
@@ -15,8 +15,16 @@ final class WorkerTenants: Sendable {
         var process: TenantProcess?
         var holdings = Holdings()
         var hasReported = false
+        /// Signs of life that the process has not answered. Counted, not timed: the worker may have been stopped too.
+        var unanswered = 0
+        /// Its last process hung, and no new one has reported yet.
+        var isStalled = false
         var sentAssignments: [String: DatasetAssignment] = [:]
     }
+
+    static let signOfLifeMS = 1_000
+    /// However short the lease is: a process on a crowded machine is slow, not dead.
+    private static let silenceMSMin = 15_000
 
     private let store: WorkerStore
     private let feed: ClusterFeed
@@ -31,8 +39,9 @@ final class WorkerTenants: Sendable {
         self.feed = feed
         self.isolation = isolation
         for folder in try HomeFolder.all(in: directory) where isolation.applies(to: folder.tenant) {
-            let copy = try folder.newestCopy()
+            let (copy, marks) = (try folder.newestCopy(), try folder.marks())
             entries.withLock { entries in
+                entries[folder.tenant, default: Entry()].holdings.marks[folder.home] = marks.isEmpty ? nil : marks
                 if folder.home.part == nil {
                     entries[folder.tenant, default: Entry()].holdings.copies[folder.tenant] = copy
                 } else {
@@ -46,12 +55,14 @@ final class WorkerTenants: Sendable {
 
     var secret: String { store.secret }
     var holdings: [Holdings] { entries.withLock { $0.values.map(\.holdings) } }
+    var stalled: Set<String> { entries.withLock { Set($0.filter(\.value.isStalled).keys) } }
     private var processes: [TenantProcess] { entries.withLock { $0.values.compactMap(\.process) } }
 
     func attach(_ process: TenantProcess) {
         entries.withLock { entries in
             entries[process.tenant, default: Entry()].process = process
             entries[process.tenant]?.sentAssignments = [:]
+            entries[process.tenant]?.unanswered = 0
             feed.subscribe(process.tenant) { process.tell("cluster.view", $0) }
         }
         sendAssignments()
@@ -61,8 +72,7 @@ final class WorkerTenants: Sendable {
     func detach(_ process: TenantProcess) {
         entries.withLock { entries in
             guard let entry = entries[process.tenant], entry.process === process else { return }
-            let parts = entry.holdings.parts.mapValues { PartStatus(copy: $0.copy) }
-            entries[process.tenant] = Entry(holdings: Holdings(copies: entry.holdings.copies, parts: parts))
+            entries[process.tenant] = Entry(holdings: entry.holdings.unserved, isStalled: entry.isStalled)
             feed.unsubscribe(process.tenant)
         }
     }
@@ -73,13 +83,35 @@ final class WorkerTenants: Sendable {
     }
 
     func hear(_ name: String, _ argument: JSON, from process: TenantProcess) {
-        guard name == "cluster.holdings" else { return }
-        let holdings = Holdings(json: argument, of: process.tenant)
+        let holdings = name == "cluster.holdings" ? Holdings(json: argument, of: process.tenant) : nil
         entries.withLock { entries in
             guard entries[process.tenant]?.process === process else { return }
+            entries[process.tenant]?.unanswered = 0
+            guard let holdings else { return }
             entries[process.tenant]?.holdings = holdings
             entries[process.tenant]?.hasReported = true
+            entries[process.tenant]?.isStalled = false
         }
+    }
+
+    /// To be called every `signOfLifeMS`. Ends a process that has not answered for a lease: the worker's own lease would
+    /// keep its homes here for ever.
+    func exchangeSignsOfLife(leaseMS: Int) {
+        let limit = max(leaseMS, Self.silenceMSMin) / Self.signOfLifeMS
+        let hung = entries.withLock { entries in
+            var hung: [TenantProcess] = []
+            for (tenant, entry) in entries {
+                guard let process = entry.process else { continue }
+                entries[tenant]?.unanswered += 1
+                guard entry.unanswered == limit else { continue }
+                entries[tenant]?.holdings = entry.holdings.unserved
+                entries[tenant]?.isStalled = true
+                hung.append(process)
+            }
+            return hung
+        }
+        for process in hung { process.endAsHung(silentMS: limit * Self.signOfLifeMS) }
+        tellAll("cluster.alive")
     }
 
     /// The process must know the set that was just noted: loading an earlier one now would turn the dataset back.

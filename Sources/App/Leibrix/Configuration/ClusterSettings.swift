@@ -13,6 +13,7 @@ public struct ClusterSettings: Sendable {
     /// Where etcd listens for clients.
     public var store: [String] = []
     public var advertise: String?
+    public var zone: String?
     public var link: ListenAddress?
     public var standby = true
     public var requiresStandby = false

@@ -141,6 +141,9 @@ extension Setting {
             "cluster.admin_password_file", \.cluster.adminPasswordFile, .path,
             "File with the password that masters give admin when they create the cluster."),
         Setting("cluster.name", \.cluster.name, .text("NAME"), "This master's or worker's own name, which it keeps."),
+        Setting(
+            "cluster.zone", \.cluster.zone, .text("NAME"),
+            "This worker's zone, rack or machine. Standbys and replicas go to different ones where they can."),
         Setting("cluster.advertise", \.cluster.advertise, .text("HOST:PORT"), default: "pg", "Where gateways reach this worker, if not where it listens."),
         Setting(
             "cluster.link", \.cluster.link, .optionalAddress, default: "a free port on the host of pg",

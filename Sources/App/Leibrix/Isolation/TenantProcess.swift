@@ -209,6 +209,13 @@ final class TenantProcess: ConnectionTaker {
         child.end()
     }
 
+    /// Does not wait for its end, which a disk that hangs can delay for ever.
+    func endAsHung(silentMS: Int) {
+        state.withLock { $0.reason = $0.reason ?? "It did not respond for \(silentMS / 1_000) s." }
+        Log.error("tenant.hung", .text("tenant", tenant), .number("process", processID), .number("silent_ms", silentMS))
+        BlockingPool(name: "tenant-end", threads: 1).start { [self] in child.end() }
+    }
+
     /// Whether nobody needs it: nothing is in it, and nobody has been there for so long. It takes nobody any more then.
     func retires(idleNanos: UInt64) -> Bool {
         state.withLock { state in

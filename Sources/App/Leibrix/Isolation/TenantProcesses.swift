@@ -46,6 +46,8 @@ final class TenantProcesses: Sendable {
     private static let lookMS = 100
     private static let healthyNanos: UInt64 = 30_000_000_000
     private static let pauseMaxMS = 30_000
+    /// After a process has hung, its standbys get this long to take over before the next one claims the homes.
+    private static let takeoverMS = 3_000
     private static let alterMS = 10_000
 
     private let configuration: Configuration
@@ -175,6 +177,7 @@ final class TenantProcesses: Sendable {
         // Read first: whoever starts its successor stops it once more.
         let isAsked = process.isAsked
         let outcome = process.outcome
+        let hasHung = worker?.stalled.contains(process.tenant) ?? false
         worker?.detach(process)
         defer { resources.governor.remove(process: process.processID) }
         guard let slot = slots.withLock({ $0[process.tenant] }) else { return }
@@ -183,7 +186,8 @@ final class TenantProcesses: Sendable {
             state.process = nil
             let lived = Clock.system.monotonicNanos() &- state.startedNanos
             state.failures = lived > Self.healthyNanos ? 0 : state.failures + 1
-            return state.failures < 2 ? 0 : Backoff(500...Self.pauseMaxMS).wait(doublings: state.failures)
+            let pauseMS = state.failures < 2 ? 0 : Backoff(500...Self.pauseMaxMS).wait(doublings: state.failures)
+            return hasHung ? max(pauseMS, Self.takeoverMS) : pauseMS
         }
         guard let pauseMS, !isAsked, !isClosed.withLock({ $0 }) else { return }
         Log.error("tenant.ended", .text("tenant", process.tenant), .number("process", process.processID), .text("outcome", outcome))

@@ -24,6 +24,7 @@ final class CatalogDescription: Sendable {
     private let ofCluster: [SystemTable]
     private let archive: SystemTable
     let mirrors = Lock<[SystemTable]>([])
+    let databaseBytes = Lock<Callback<@Sendable (String) -> Int64?>?>(nil)
     private let clusterTables: ClusterTables?
     private let quotas: QuotaSource
     private let sql = Lock<SQLServer?>(nil)
@@ -196,7 +197,12 @@ final class CatalogDescription: Sendable {
         return zip(relations, described).map(DatasetDescription(described, principals, catalog).complete)
     }
 
-    var live: LiveState { LiveState(settings: { [self] in settings }, activity: { [self] in activity }, locks: { [self] in locks }) }
+    var live: LiveState {
+        var live = LiveState(
+            settings: { [self] in settings }, activity: { [self] in activity }, locks: { [self] in locks })
+        live.databaseBytes = { [self] name in databaseBytes.withLock { $0 }?.call(name) }
+        return live
+    }
 
     private func rows(of name: String) -> [[String: Value]] {
         guard let table = redacted(ofSQL).first(where: { $0.name == name }), let rows = try? table.rows() else {

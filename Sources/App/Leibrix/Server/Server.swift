@@ -75,8 +75,9 @@ public final class Server: Sendable {
         flight = try RPCListener.flight(configuration, group, sessions: sessions)
         mysql = try MySQLListener(configuration, group, sessions: sessions)
         let gate = StartupGate()
+        state.watchDatasets { parts.reasonsNotReady() }
         state.started(parts.servers) {
-            parts.reasonsNotReady() + gate.reasons { parts.pendingAtStartup(configuration.cluster) }
+            parts.pending(at: gate, configuration.cluster)
                 + (parts.archiving?.reasonsNotReady ?? [])
         }
         Certificates.shared.publish(to: parts.metrics)

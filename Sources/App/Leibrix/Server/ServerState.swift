@@ -8,6 +8,7 @@ internal import Workspace
 final class ServerState: HTTPService {
     private struct State {
         var reasons: [@Sendable () -> [String]] = []
+        var datasetReasons: [@Sendable () -> [String]] = []
         var isStarted = false
         var isDraining = false
         var sessions: TenantServers?
@@ -20,6 +21,7 @@ final class ServerState: HTTPService {
 
     private let text: @Sendable () -> String
     private let state = Lock(State())
+    private let datasetGate = StartupGate()
 
     init(
         allowedOrigins: [String] = [], workspace: Workspace? = nil,
@@ -55,11 +57,20 @@ final class ServerState: HTTPService {
 
     func draining() { state.withLock { $0.isDraining = true } }
 
-    func reasonsNotReady() -> [String] {
+    func watchDatasets(_ reasons: @escaping @Sendable () -> [String]) {
+        state.withLock { $0.datasetReasons = [reasons] }
+    }
+
+    func reasonsNotReady() -> [String] { reasons { $0() } }
+
+    /// Datasets count only while they load after the start.
+    func reasonsNotReadyExcludingDatasets() -> [String] { reasons { datasetGate.reasons($0) } }
+
+    private func reasons(ofDatasets counted: (() -> [String]) -> [String]) -> [String] {
         let now = state.withLock { $0 }
         if now.isDraining { return ["the server is shutting down"] }
         guard now.isStarted else { return ["the server is starting"] }
-        return now.reasons.flatMap { $0() }
+        return now.datasetReasons.flatMap { counted($0) } + now.reasons.flatMap { $0() }
     }
 
     func metrics() -> String { text() }

@@ -9,10 +9,10 @@ final class StartupGate: Sendable {
     private let deadlineNanos = Clock.system.monotonicNanos() + waitMaxNanos
     private let isOpen = Lock(false)
 
-    /// What `pending` says, until it first says nothing.
-    func reasons(_ pending: () -> [String]) -> [String] {
-        guard !isOpen.withLock({ $0 }), Clock.system.monotonicNanos() < deadlineNanos else { return [] }
-        let reasons = pending()
+    /// What `pending` and `essential` say, until they first say nothing. The deadline does not apply to `essential`.
+    func reasons(_ pending: () -> [String], essential: () -> [String] = { [] }) -> [String] {
+        guard !isOpen.withLock({ $0 }) else { return [] }
+        let reasons = (Clock.system.monotonicNanos() < deadlineNanos ? pending() : []) + essential()
         if reasons.isEmpty { isOpen.withLock { $0 = true } }
         return reasons
     }
@@ -23,12 +23,14 @@ final class StartupGate: Sendable {
 
 extension ServerParts {
     /// For the gate of a server or worker.
-    func pendingAtStartup(_ cluster: ClusterSettings) -> [String] {
-        guard let homes = tenants.homes else {
-            return StartupGate.reason("tenants starting", count: processes?.startup.count ?? 0)
+    func pending(at gate: StartupGate, _ cluster: ClusterSettings) -> [String] {
+        guard let view = tenants.homes?.view else {
+            return gate.reasons { StartupGate.reason("tenants starting", count: processes?.startup.count ?? 0) }
         }
-        return WorkerReadiness.pending(
-            cluster.name ?? "", homes.view, startingTenants: processes?.worker?.startingCount ?? 0,
-            wantsStandby: cluster.standby)
+        return gate.reasons {
+            WorkerReadiness.pending(cluster.name ?? "", view, startingTenants: processes?.worker?.startingCount ?? 0)
+        } essential: {
+            cluster.standby ? WorkerReadiness.missingStandbys(view) : []
+        }
     }
 }

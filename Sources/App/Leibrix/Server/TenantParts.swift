@@ -182,6 +182,20 @@ final class TenantParts: Sendable {
     /// Rows of the same system tables in other processes, for those who may see everything.
     func include(_ others: @escaping @Sendable (SystemTable) -> [[Value]]) { description.include(others) }
 
+    /// For pg_database_size: the bytes of datasets and tables, as their system tables have them.
+    func bytes() throws(LeibrixError) -> Int64 {
+        var total = description.snapshot().relations.reduce(Int64(0)) { $0 + $1.bytes }
+        for table in tables.systemTables where table.name == "tables" {
+            guard let column = table.position(of: "bytes") else { continue }
+            for row in try table.rows() { if case .integer(let bytes) = row[column] { total += bytes } }
+        }
+        return total
+    }
+
+    func measureDatabases(_ bytes: @escaping @Sendable (String) -> Int64?) {
+        description.databaseBytes.withLock { $0 = Callback(bytes) }
+    }
+
     /// What the first client that looks around would wait for. Blocks.
     func warmUp() { _ = catalog.model }
 

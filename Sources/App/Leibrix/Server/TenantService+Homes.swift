@@ -62,6 +62,19 @@ extension TenantService: HomeEngines {
         return nil
     }
 
+    /// For pg_database_size: asks whichever worker serves the database. Blocks.
+    func bytes(ofDatabase name: String, tenant: String) throws(LeibrixError) -> Int64? {
+        guard let homes, let home = principals.tenant(tenant)?.home(of: name),
+            home.part != nil || homes.view.home(of: tenant) != nil, !homes.serves(home)
+        else { return try ownBytes(ofDatabase: name, tenant: tenant) }
+        let request = DatabaseRequest(home: home, database: name, action: .measure)
+        return try homes.ask(home, request.json, timeoutMS: DatabaseRequest.measureTimeoutMS).integer
+    }
+
+    func ownBytes(ofDatabase name: String, tenant: String) throws(LeibrixError) -> Int64 {
+        try open(TenantPlace(tenant, database: name == SQLServerConfiguration.firstDatabase ? nil : name)).bytes()
+    }
+
     /// Throws `objectInUse` while the home has a table or a stream.
     func dissolveHome(of tenant: String, _ homes: HomeKeeper) throws(LeibrixError) {
         // These will be refused, and must keep what they have.

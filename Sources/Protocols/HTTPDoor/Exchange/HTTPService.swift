@@ -8,10 +8,14 @@ public protocol HTTPService: Sendable {
 
     /// Why the server does not take statements yet or any more; empty when it is ready.
     func reasonsNotReady() -> [String]
+    /// The same for an orchestrator, whose rolling update a dataset that cannot load must not hold up.
+    func reasonsNotReadyExcludingDatasets() -> [String]
     /// Prometheus text.
     func metrics() -> String
     /// An object: version, uptime, what is there.
     func status() -> JSON
+    /// Answers /status for requests with a login, by the user's name; nil where a login adds nothing.
+    var statusForUser: (@Sendable (String) -> JSON)? { get }
     /// Who answers statements; nil while nobody does.
     var sessions: Sessions? { get }
     /// Origins (`https://host[:port]`) whose pages may read the answers; `*` is all.
@@ -25,6 +29,8 @@ public protocol HTTPService: Sendable {
 }
 
 extension HTTPService {
+    public func reasonsNotReadyExcludingDatasets() -> [String] { reasonsNotReady() }
+    public var statusForUser: (@Sendable (String) -> JSON)? { nil }
     public var forwarder: (any RequestForwarder)? { nil }
     public var namedMetrics: (any NamedMetrics)? { nil }
     public var workspace: Workspace? { nil }
@@ -66,9 +72,11 @@ enum HTTPRoutes {
         switch request.path {
         case "/openapi.json": return HTTPResponse(200, OpenAPI.text, contentType: "application/json")
         case "/metrics" where service.namedMetrics != nil && !request.values("authorization").isEmpty: return nil
+        case "/status" where service.statusForUser != nil && !request.values("authorization").isEmpty: return nil
         case "/health": return HTTPResponse(200, "ok\n")
         case "/ready":
-            let reasons = service.reasonsNotReady()
+            let excludesDatasets = request.target == "/ready?exclude=datasets"
+            let reasons = excludesDatasets ? service.reasonsNotReadyExcludingDatasets() : service.reasonsNotReady()
             return reasons.isEmpty ? HTTPResponse(200, "ready\n") : HTTPResponse(503, reasons.joined(separator: "\n") + "\n")
         case "/status": return HTTPResponse(200, service.status().text() + "\n", contentType: "application/json")
         default: return HTTPResponse(200, service.metrics(), contentType: "text/plain; version=0.0.4; charset=utf-8")

@@ -40,6 +40,11 @@ final class QueryRunner<Service: HTTPService> {
                 return try await scrape(request, metrics, body)
             }
             try login.requireEncryption()
+            if request.path == "/status", let status = service.statusForUser {
+                body.plain.append(status(try await authenticate(request).user).text() + "\n")
+                try await body.finish()
+                return !body.endsConnection
+            }
             if ConsoleRoutes.serves(request.path) {
                 try await console.answer(request, body)
                 return !body.endsConnection

@@ -10,9 +10,8 @@ extension CatalogFunctions {
         }
         functions += onRelation("pg_relation_size", [.varchar], .bigInt) { _, relation in .optional(relation?.bytes) }
         functions += onRelation("pg_indexes_size", [], .bigInt) { _, relation in relation == nil ? .null : 0 }
-        for (name, parameter) in [("pg_database_size", DataType.bigInt), ("pg_database_size", .varchar), ("pg_tablespace_size", .bigInt)] {
-            functions.append(strict(name, [parameter], .bigInt) { model, _ in .integer(model.bytes) })
-        }
+        functions +=
+            databaseSizes + [strict("pg_tablespace_size", [.bigInt], .bigInt) { model, _ in .integer(model.bytes) }]
         functions.append(strict("pg_size_pretty", [.bigInt], .varchar) { _, values in .string(Self.prettySize(values[0].signed)) })
         // Of sums and averages.
         functions += [DataType.hugeInt, .double].map { type in
@@ -24,6 +23,25 @@ extension CatalogFunctions {
         functions += constant("pg_tablespace_location", [[.bigInt]], .varchar, "")
         functions += constant("pg_relation_filenode", [[.bigInt]], SystemType.oid, .null)
         return functions
+    }
+
+    private var databaseSizes: [ScalarFunction] {
+        let size: @Sendable (PostgresModel, String) -> Value = { [databaseBytes] model, name in
+            .optional(databaseBytes(name) ?? (name == model.snapshot.database ? model.bytes : nil))
+        }
+        let byNumber = strict("pg_database_size", [.bigInt], .bigInt) { model, values in
+            let found = model.databases.first { model.databaseOID($0.name) == values[0].number }
+            return found.map { size(model, $0.name) } ?? .null
+        }
+        let byName = strict("pg_database_size", [.varchar], .bigInt) { (model, values) throws(LeibrixError) in
+            let name = values[0].text
+            guard model.databases.contains(where: { $0.name == name }) else {
+                throw LeibrixError(
+                    .undefinedDatabase, "database \"\(name)\" does not exist", hint: "pg_database lists them.")
+            }
+            return size(model, name)
+        }
+        return [byNumber, byName]
     }
 
     private static let units = ["bytes", "kB", "MB", "GB", "TB", "PB"]

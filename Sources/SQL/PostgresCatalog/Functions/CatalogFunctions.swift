@@ -13,6 +13,7 @@ struct CatalogFunctions: Sendable {
 
     /// The one that knows a relation, index or constraint of this number.
     let definer: @Sendable (UInt32) -> PostgresModel
+    var databaseBytes: @Sendable (String) -> Int64? = { _ in nil }
     /// Asked for every row of a relation that a transaction may have added to.
     private static let definitionNames: Set<String> = ["pg_get_constraintdef", "pg_get_indexdef", "pg_get_viewdef"]
 

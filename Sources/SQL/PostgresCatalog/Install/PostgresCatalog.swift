@@ -91,7 +91,7 @@ public final class PostgresCatalog: Sendable {
             definer: { [self] oid in
                 let likely = callersModel
                 return likely.defines(oid) ? likely : model(knowing: oid)
-            })
+            }, databaseBytes: live.databaseBytes)
         for function in functions.all { try connection.register(function) }
         for macro in CatalogMacros.statements(relations.name) { try connection.makeSystemMacro(macro) }
         // A name with its schema is looked for in the system catalog, and one without among the relations.

@@ -15,7 +15,7 @@ extension PostgresModel {
         }
     }
 
-    private var databases: [(name: String, owner: String)] {
+    var databases: [(name: String, owner: String)] {
         guard !snapshot.databases.isEmpty else { return [(snapshot.database, snapshot.owner)] }
         return snapshot.databases.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }

@@ -364,6 +364,8 @@ public struct LiveState: Sendable {
     public var settings: @Sendable () -> [Setting]
     public var activity: @Sendable () -> [Activity]
     public var locks: @Sendable () -> [Lock]
+    /// The size of one of the tenant's databases; nil while it is not served. May block.
+    public var databaseBytes: @Sendable (String) -> Int64? = { _ in nil }
     public init(
         settings: @escaping @Sendable () -> [Setting], activity: @escaping @Sendable () -> [Activity], locks: @escaping @Sendable () -> [Lock] = { [] }
     ) {

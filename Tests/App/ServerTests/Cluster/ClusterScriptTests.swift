@@ -4,7 +4,7 @@ import Testing
 @Suite(.serialized) struct ClusterScriptTests {
     @Test(arguments: [
         "tenant_quotas", "cluster_tenants", "cluster_failures", "cluster_databases", "cluster_replicas",
-        "cluster_spread",
+        "cluster_spread", "cluster_hangs", "cluster_manual",
     ])
     func allChecksHold(script: String) throws {
         let folder = TemporaryFolder("cluster")

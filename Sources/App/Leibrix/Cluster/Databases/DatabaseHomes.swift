@@ -78,6 +78,7 @@ final class DatabaseHomes: PartEngines {
             return .optional(try tenants.open(TenantPlace(home.tenant, database: name)).tables.catalog.object(of: role))
         case .drop(let isForced): try lifecycle.dropHere(name, home, isForced: isForced)
         case .copy(let target): try lifecycle.copyHere(name, home, to: target)
+        case .measure: return .integer(try tenants.ownBytes(ofDatabase: name, tenant: home.tenant))
         case .detach:
             // Whatever fails after the marker was written is tried again.
             defer { tenantHomeOpened(home.tenant) }

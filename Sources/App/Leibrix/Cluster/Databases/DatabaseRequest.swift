@@ -11,11 +11,14 @@ struct DatabaseRequest: Sendable {
         case copy(to: HomePart)
         /// Take it out of its tenant's home.
         case detach
+        /// Its size in bytes.
+        case measure
     }
 
     static let kind = "database"
     /// For the actions that copy the whole database.
     static let copyTimeoutMS = 3_600_000
+    static let measureTimeoutMS = 10_000
 
     /// The home in which the sender believes the database to be.
     let home: HomeID
@@ -29,6 +32,7 @@ struct DatabaseRequest: Sendable {
             case .drop(let isForced): ("drop", .bool(isForced))
             case .copy(let target): ("copy", .string(target.text))
             case .detach: ("detach", .null)
+            case .measure: ("measure", .null)
             }
         return [
             "kind": .string(Self.kind), "tenant": .string(home.tenant), "part": .optional(home.part?.text),
@@ -50,6 +54,7 @@ extension DatabaseRequest {
             case "drop": argument.bool.map { .drop(isForced: $0) }
             case "copy": HomePart(argument.string ?? "").map { .copy(to: $0) }
             case "detach": .detach
+            case "measure": .measure
             default: nil
             }
         guard let action else { return nil }
