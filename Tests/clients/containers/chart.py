@@ -1,10 +1,13 @@
 """The Helm chart, rendered by Helm and run as processes, with TLS. usage: chart.py LEIBRIX FOLDER"""
 import base64
+import http.client
 import json
 import os
 import re
+import shutil
 import signal
 import socket
+import ssl
 import sys
 
 import lakes
@@ -12,7 +15,7 @@ import yaml
 from certificates import Authority, SecretVolume, shown
 from check import checked, done, equal
 from containers import ROOT, Container, Host, output, tool
-from own_cluster import failure, one, tenant_process, until
+from own_cluster import failure, one, read, tenant_process, until
 
 PROGRAM, FOLDER = sys.argv[1:3]
 HELM, CHART = ROOT / ".deps/helm/bin/helm", ROOT / "deploy/helm/leibrix"
@@ -20,8 +23,33 @@ VALUES = [
     "--set", "admin.password=p,tls.gatewaySecret=for-clients,tls.clusterSecret=for-pods",
     "--set", "worker.replicas=2,gateway.replicas=1,gateway.preStopSeconds=0,gateway.mysql=true,gateway.flight=true",
     "--set", "gateway.settings.max_connections=20,worker.settings.memory=1000000000",
+    "--set", "backup.claim=backups,backup.keep=1",
 ]
-objects = [o for o in yaml.safe_load_all(output(HELM, "template", "db", CHART, "--namespace", "data", *VALUES)) if o]
+
+
+def render(*more):
+    rendered = output(HELM, "template", "db", CHART, "--namespace", "data", *VALUES, *more)
+    return [o for o in yaml.safe_load_all(rendered) if o]
+
+
+def recover(values):
+    """As `helm upgrade` does: only the ConfigMap may change, or all pods would restart."""
+    changed = [o for o in render("--set", values) if o not in objects]
+    equal([o["kind"] for o in changed], ["ConfigMap"])
+    for pod in masters + workers:
+        pod.variables.update(changed[0]["data"])
+
+
+def mounts_of(pod, volumes):
+    for volume in pod["volumes"]:
+        if "secret" in volume:
+            volumes[volume["name"]] = secrets[volume["secret"]["secretName"]].path
+        else:
+            volumes[volume["name"]] = f"{FOLDER}/{volume.get('persistentVolumeClaim', {}).get('claimName', '')}"
+    return {mount["mountPath"]: volumes[mount["name"]] for mount in pod["containers"][0]["volumeMounts"]}
+
+
+objects = render()
 workloads = [o for o in objects if o["kind"] in ("StatefulSet", "Deployment")]
 authority, next_authority = Authority("first"), Authority("next")
 first = authority.issue()
@@ -39,13 +67,14 @@ class Pod(Container):
         variables = {}
         for variable in self.spec["env"]:
             if "valueFrom" in variable:
-                equal(variable["valueFrom"], {"fieldRef": {"fieldPath": "metadata.name"}})
+                # Each pod is on a node of its name.
+                assert variable["valueFrom"]["fieldRef"]["fieldPath"] in ("metadata.name", "spec.nodeName")
             variables[variable["name"]] = re.sub(r"\$\((\w+)\)", lambda m: variables[m[1]], variable.get("value", name))
         claims = workload["spec"].get("volumeClaimTemplates", [])
-        volumes = {claim["metadata"]["name"]: f"{FOLDER}/{name}" for claim in claims}
-        for volume in pod["volumes"]:
-            volumes[volume["name"]] = secrets[volume["secret"]["secretName"]].path if "secret" in volume else FOLDER
-        mounts = {mount["mountPath"]: volumes[mount["name"]] for mount in self.spec["volumeMounts"]}
+        mounts = mounts_of(pod, {c["metadata"]["name"]: f"{FOLDER}/{c['metadata']['name']}-{name}" for c in claims})
+        for source in self.spec.get("envFrom", []):
+            [config_map] = [o for o in objects if o["metadata"]["name"] == source["configMapRef"]["name"]]
+            variables.update(config_map["data"])
         self.pod_name = name
         if service := workload["spec"].get("serviceName"):
             name += f".{service}.data.svc.cluster.local"
@@ -84,6 +113,8 @@ def _():
         ("admin.password=p,tls.allowPlaintext=true,master.replicas=2", "replicas"),
         ("admin.password=p,tls.allowPlaintext=true,worker.replica=2", "replica"),
         ("admin.password=p,tls.allowPlaintext=true,worker.settings.pg=x", "sets pg itself"),
+        ("admin.password=p,tls.allowPlaintext=true,recovery.forceNewCluster.pod=db-leibrix-master-0", "pod and id"),
+        ("admin.password=p,tls.allowPlaintext=true,recovery.restore.pod=w1,recovery.restore.from=/b", "not the pod"),
     ]:
         assert reason in tool(HELM, "template", "db", CHART, "--set", values).stderr, values
 
@@ -105,6 +136,22 @@ def _():
             assert own["Service"]["publishNotReadyAddresses"]
 
 
+@checked
+def _():
+    """a worker's memory settings fit its container, and a platform's own rules for pods can be followed"""
+    values = "worker.resources.limits.memory=1.5Gi,worker.podLabels.team=data"
+    values += ",worker.priorityClassName=high,worker.zoneFrom=label,podSecurityContext.runAsUser=null"
+    rendered = yaml.safe_load_all(output(HELM, "template", "db", CHART, *VALUES[:2], "--set", values))
+    [_, template] = [o["spec"]["template"] for o in rendered if o and o["kind"] == "StatefulSet"]
+    pod = template["spec"]
+    variables = {v["name"]: v.get("value") or v["valueFrom"] for v in pod["containers"][0]["env"]}
+    total = sum(int(variables[f"LEIBRIX_{name}MEMORY"]) for name in ("", "DATASET_", "TABLE_"))
+    equal(round(total / 1.5 / 2**30, 2), 0.9)
+    assert "topology.kubernetes.io/zone" in variables["LEIBRIX_CLUSTER_ZONE"]["fieldRef"]["fieldPath"]
+    equal((template["metadata"]["labels"]["team"], pod["priorityClassName"]), ("data", "high"))
+    assert "runAsUser" not in pod["securityContext"] and pod["securityContext"]["runAsNonRoot"]
+
+
 with Host(PROGRAM, FOLDER) as host:
     pods = [Pod(host, workload, index) for workload in workloads for index in range(workload["spec"]["replicas"])]
     masters, workers, [gateway] = (
@@ -118,9 +165,26 @@ with Host(PROGRAM, FOLDER) as host:
             autocommit=True,
         )
 
+    def status(login="admin:p"):
+        context = ssl.create_default_context(cafile=secrets["for-clients"].path / "ca.crt")
+        client = http.client.HTTPSConnection("127.0.0.1", gateway.named_port("http"), context=context)
+        credentials = base64.b64encode(login.encode()).decode()
+        client.request("GET", "/status", headers={"Authorization": f"Basic {credentials}"})
+        return json.loads(client.getresponse().read())
+
+    def run_backup_jobs():
+        for job in (o for o in objects if o["kind"] == "CronJob"):
+            pod = job["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+            [spec] = pod["containers"]
+            variables = {variable["name"]: variable["value"] for variable in spec["env"]}
+            container = Container(host, job["metadata"]["name"], spec["args"], variables, mounts_of(pod, {}), 0)
+            container.arguments = [container.local(word) for word in spec["args"]]
+            container.start()
+            assert container.process.wait() == 0, container.log()
+
     def home():
         """The primary and the standby of tenant acme; None unless it has both."""
-        homes = json.loads(gateway.get(gateway.ports["http"], "/status")[1])["homes"]
+        homes = status()["homes"]
         named = {pod.pod_name: pod for pod in workers}
         pairs = [(h["worker"], h["standby"]) for h in homes if h["tenant"] == "acme" and h["state"] == "serving"]
         return [named[name] for name in pairs[0]] if pairs and pairs[0][1] else None
@@ -151,6 +215,17 @@ with Host(PROGRAM, FOLDER) as host:
         until(lambda: not failure(connect, "ana"))
         connect("ana").execute("CREATE TABLE t AS SELECT 1 AS n")
         until(home)
+
+    @checked
+    def _():
+        """beyond loopback /status names tenants and workers only to the cluster's administrators"""
+        anonymous = [pod.get(pod.ports["http"], "/status")[1] for pod in (gateway, masters[0])]
+        for answer in *map(json.loads, anonymous), status("ana:p"):
+            equal((answer["worker_count"], answer["home_count"]), (2, 1))
+            assert not re.search("acme|leibrix", str(answer)), answer
+        equal(status("admin:wrong")["sqlstate"], "28P01")
+        assert "acme" not in gateway.get(gateway.ports["http"], "/status", "admin:p")[1]
+        equal([worker["zone"] for worker in status()["workers"]], [pod.pod_name for pod in workers])
 
     @checked
     def _():
@@ -200,9 +275,28 @@ with Host(PROGRAM, FOLDER) as host:
         # The standby first: the tenant's process at the primary must reach it with the new certificate.
         for number, pod in enumerate([standby, primary, masters[0], gateway], 6):
             pod.restart()
-            status = pod.run("leibrix", "cluster", "status").stdout
-            assert re.search(r"acme.* serving .*worker-\d .*worker-\d", status), status
+            text = pod.run("leibrix", "cluster", "status").stdout
+            assert re.search(r"acme.* serving .*worker-\d .*worker-\d", text), text
             insert(number)
+        equal(one(connect("ana"), "SELECT sum(n) FROM t"), 45)
+
+    @checked
+    def _():
+        """the backup jobs keep what they are told to, and a worker restores its backup when both copies are lost"""
+        primary, standby = until(home)
+        os.makedirs(f"{FOLDER}/backups/{primary.pod_name}/2000-01-01T000000Z")
+        run_backup_jobs()
+        [backup], [saved] = (os.listdir(f"{FOLDER}/backups/{name}") for name in (primary.pod_name, "definitions"))
+        assert "users/ana" in read(f"{FOLDER}/backups/definitions/{saved}")
+        for pod in primary, standby:
+            pod.process.kill()
+        for pod in primary, standby:
+            pod.process.wait()
+            shutil.rmtree(pod.mounts["/var/lib/leibrix"])
+        recover(f"recovery.restore.pod={primary.pod_name},recovery.restore.from=/backups/{primary.pod_name}/{backup}")
+        for pod in primary, standby:
+            pod.start()
+        until(lambda: masters[0].run("leibrix", "cluster", "rehome", "acme", primary.pod_name).returncode == 0)
         equal(one(connect("ana"), "SELECT sum(n) FROM t"), 45)
 
     @checked
@@ -212,5 +306,14 @@ with Host(PROGRAM, FOLDER) as host:
             pod.process.kill()
         until(lambda: not masters[0].passes("readinessProbe"))
         assert masters[0].passes("livenessProbe") and gateway.passes("readinessProbe")
+
+    @checked
+    def _():
+        """the last master begins a new cluster once, however often it restarts"""
+        recover(f"recovery.forceNewCluster.pod={masters[0].pod_name},recovery.forceNewCluster.id=first")
+        for _ in range(2):
+            masters[0].restart()
+        equal(masters[0].log().count("cluster.generation"), 1)
+        until(lambda: not failure(lambda: connect().execute("CREATE TENANT later")))
 
 done()

@@ -77,7 +77,7 @@ class Container:
     def environment(self):
         listeners = {"master": ["HTTP"], "gateway": ["HTTP", "PG"], "worker": ["HTTP", "PG", "CLUSTER_LINK"]}
         # The entry point's defaults would bind every address of this machine.
-        assert all(f"LEIBRIX_{name}" in self.variables for name in listeners[self.arguments[0]])
+        assert all(f"LEIBRIX_{name}" in self.variables for name in listeners.get(self.arguments[0], []))
         variables = {name: self.local(value) for name, value in self.variables.items()}
         return {"PATH": f"{self.host.folder}/bin:{os.environ['PATH']}", **variables}
 
@@ -98,10 +98,10 @@ class Container:
     def log(self):
         return read(self.log_path)
 
-    def get(self, port, path):
+    def get(self, port, path, login=None):
         """Status and text; status 0 while nothing listens."""
         try:
-            return get(self.port(port), path)
+            return get(self.port(port), path, login)
         except OSError:
             return 0, ""
 

@@ -29,9 +29,35 @@ drainSeconds: 30
 networkPolicy: true
 # For credentials that a cloud gives to a service account.
 serviceAccountName: ""
+# Of all pods. Set the three ids to null where the platform assigns them, as OpenShift does.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 999
+  runAsGroup: 999
+  fsGroup: 999
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
+backup:
+  # A ReadWriteMany claim. With it CronJobs back up the definitions and each worker, and pods have it at /backups.
+  claim: ""
+  schedule: "0 2 * * *"
+  # How many backups each job keeps.
+  keep: 7
+  resources:
+    requests: {cpu: 250m, memory: 512Mi}
+    limits: {memory: 1Gi}
+
+# Read by a pod when it starts, so changing these restarts nothing.
+recovery:
+  # This master's pod starts once for each `id` with --force-new-cluster.
+  forceNewCluster: {pod: "", id: ""}
+  # This worker's pod restores the backup in `from` if it has no data.
+  restore: {pod: "", from: ""}
 
 # In each role, `settings` are those of docs/operating/configuration.md, such as `log.level: debug`. env, volumes,
-# volumeMounts, nodeSelector, tolerations and affinity are passed to Kubernetes as they are.
+# volumeMounts and what follows them are passed to Kubernetes as they are. Without affinity and
+# topologySpreadConstraints a role's pods prefer different nodes and zones.
 master:
   # 1, 3 or 5. It cannot be changed after the installation.
   replicas: 3
@@ -45,6 +71,9 @@ master:
   volumes: []
   volumeMounts: []
   podAnnotations: {}
+  podLabels: {}
+  priorityClassName: ""
+  topologySpreadConstraints: []
   nodeSelector: {}
   tolerations: []
   affinity: {}
@@ -53,7 +82,10 @@ worker:
   replicas: 3
   imageTag: ""
   storage: {size: 100Gi, className: ""}
-  # The defaults of threads and of the memory settings follow these limits.
+  # What cluster.zone is: the pod's `node`, its `label` topology.kubernetes.io/zone, or `none`.
+  zoneFrom: node
+  # Threads follow these limits. Unless `settings` says otherwise, datasets get 50% of the memory, statements 25% and
+  # tables 15%.
   resources:
     requests: {cpu: "4", memory: 8Gi}
     limits: {cpu: "4", memory: 8Gi}
@@ -62,6 +94,9 @@ worker:
   volumes: []
   volumeMounts: []
   podAnnotations: {}
+  podLabels: {}
+  priorityClassName: ""
+  topologySpreadConstraints: []
   nodeSelector: {}
   tolerations: []
   affinity: {}
@@ -83,6 +118,9 @@ gateway:
   volumes: []
   volumeMounts: []
   podAnnotations: {}
+  podLabels: {}
+  priorityClassName: ""
+  topologySpreadConstraints: []
   nodeSelector: {}
   tolerations: []
   affinity: {}

@@ -13,29 +13,30 @@
 metadata:
   labels:
     {{- include "leibrix.selector" . | nindent 4 }}
+    {{- with $own.podLabels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
   {{- with $own.podAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
   terminationGracePeriodSeconds: {{ .graceSeconds }}
-  enableServiceLinks: false
-  automountServiceAccountToken: false
-  {{- with $values.serviceAccountName }}
-  serviceAccountName: {{ . | quote }}
+  {{- include "leibrix.podDefaults" .root | nindent 2 }}
+  {{- with $own.priorityClassName }}
+  priorityClassName: {{ . | quote }}
   {{- end }}
-  {{- with $values.image.pullSecrets }}
-  imagePullSecrets:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-  securityContext:
-    runAsNonRoot: true
-    runAsUser: 999
-    runAsGroup: 999
-    fsGroup: 999
-    fsGroupChangePolicy: OnRootMismatch
-    seccompProfile:
-      type: RuntimeDefault
+  topologySpreadConstraints:
+    {{- if $own.topologySpreadConstraints }}
+    {{- toYaml $own.topologySpreadConstraints | nindent 4 }}
+    {{- else }}
+    - maxSkew: 1
+      topologyKey: topology.kubernetes.io/zone
+      whenUnsatisfiable: ScheduleAnyway
+      labelSelector:
+        matchLabels:
+          {{- include "leibrix.selector" . | nindent 10 }}
+    {{- end }}
   {{- with $own.nodeSelector }}
   nodeSelector:
     {{- toYaml . | nindent 4 }}
@@ -59,9 +60,12 @@ spec:
     {{- end }}
   containers:
     - name: {{ .role }}
-      image: "{{ $values.image.repository }}:{{ $own.imageTag | default $values.image.tag | default .root.Chart.AppVersion }}"
-      imagePullPolicy: {{ $values.image.pullPolicy }}
+      {{- include "leibrix.containerDefaults" . | nindent 6 }}
       args: [{{ .role }}]
+      {{- if ne .role "gateway" }}
+      envFrom:
+        - configMapRef: {name: {{ include "leibrix.name" .root }}-recovery}
+      {{- end }}
       env:
         {{- include "leibrix.settings" . | nindent 8 }}
         {{- with $own.env }}
@@ -83,7 +87,8 @@ spec:
         timeoutSeconds: 5
         failureThreshold: 6
       readinessProbe:
-        httpGet: {path: /ready, port: http}
+        {{- /* A dataset that cannot load would make all workers unready, and so block every eviction. */}}
+        httpGet: {path: {{ ternary "/ready?exclude=datasets" "/ready" (eq .role "worker") | quote }}, port: http}
         periodSeconds: 5
         timeoutSeconds: 5
       {{- if eq .role "gateway" }}
@@ -94,15 +99,13 @@ spec:
       {{- end }}
       resources:
         {{- toYaml $own.resources | nindent 8 }}
-      securityContext:
-        allowPrivilegeEscalation: false
-        readOnlyRootFilesystem: true
-        capabilities:
-          drop: [ALL]
       volumeMounts:
         - {name: tmp, mountPath: /tmp}
         {{- if ne .role "gateway" }}
         - {name: data, mountPath: /var/lib/leibrix}
+        {{- if $values.backup.claim }}
+        - {name: backups, mountPath: /backups}
+        {{- end }}
         {{- end }}
         {{- /* Whole folders: a file that is mounted by subPath is never renewed. */}}
         {{- range $name, $_ := $secrets }}
@@ -113,6 +116,10 @@ spec:
         {{- end }}
   volumes:
     - {name: tmp, emptyDir: {}}
+    {{- if and $values.backup.claim (ne .role "gateway") }}
+    - name: backups
+      persistentVolumeClaim: {claimName: {{ $values.backup.claim | quote }}}
+    {{- end }}
     {{- range $name, $secret := $secrets }}
     - name: {{ $name }}
       secret: {secretName: {{ $secret | quote }}, defaultMode: 288} # 0440

@@ -3,15 +3,13 @@
 {{- $values := .root.Values -}}
 {{- $ports := include "leibrix.ports" . | fromYaml -}}
 {{- $masters := include "leibrix.domain" (dict "root" .root "role" "master") -}}
-{{- $store := list -}}
 {{- $peers := list -}}
 {{- range until (int $values.master.replicas) -}}
   {{- $pod := printf "%s-master-%d" (include "leibrix.name" $.root) . -}}
-  {{- $store = append $store (printf "%s.%s:2379" $pod $masters) -}}
   {{- $peers = append $peers (printf "%s=%s.%s:2380" $pod $pod $masters) -}}
 {{- end -}}
 
-{{- $settings := dict "cluster.store" (join "," $store) -}}
+{{- $settings := dict "cluster.store" (include "leibrix.store" .root) -}}
 {{- range $port, $setting := dict "http" "http" "postgres" "pg" "link" "cluster.link" "mysql" "mysql" "flight" "flight" -}}
   {{- with get $ports $port }}{{ $_ := set $settings $setting (printf "0.0.0.0:%d" (int .)) }}{{ end -}}
 {{- end -}}
@@ -42,11 +40,31 @@
   {{- if hasKey $settings $name }}{{ fail (printf "%s.settings: the chart sets %s itself" $.role $name) }}{{ end -}}
   {{- $_ := set $settings $name $value -}}
 {{- end -}}
+{{- $zoneField := "" -}}
+{{- if eq .role "worker" -}}
+  {{- /* The server's own defaults are ceilings that add up to more than all memory. */ -}}
+  {{- with dig "limits" "memory" "" $values.worker.resources -}}
+    {{- $limit := include "leibrix.bytes" . -}}
+    {{- range $name, $percent := dict "dataset_memory" 50 "memory" 25 "table_memory" 15 -}}
+      {{- if not (hasKey $settings $name) }}{{ $_ := set $settings $name (div (mul $limit $percent) 100) }}{{ end -}}
+    {{- end -}}
+  {{- end -}}
+  {{- if not (hasKey $settings "cluster.zone") -}}
+    {{- $fields := dict "node" "spec.nodeName" "label" "metadata.labels['topology.kubernetes.io/zone']" -}}
+    {{- $zoneField = get $fields $values.worker.zoneFrom -}}
+  {{- end -}}
+{{- end -}}
 
 - name: POD_NAME
   valueFrom:
     fieldRef:
       fieldPath: metadata.name
+{{- with $zoneField }}
+- name: LEIBRIX_CLUSTER_ZONE
+  valueFrom:
+    fieldRef:
+      fieldPath: {{ . | quote }}
+{{- end }}
 {{- range $name, $value := $settings }}
 - name: LEIBRIX_{{ $name | replace "." "_" | upper }}
   {{- /* toJson writes a large number without an exponent. */}}
