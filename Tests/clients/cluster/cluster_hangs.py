@@ -75,7 +75,7 @@ with cluster:
         impatient = cluster.connect("a")
         impatient.execute("SET statement_timeout = '1s'")
         with frozen(tenant_process(home.process.pid, "a")):
-            equal(refusal(impatient, "SHOW TimeZone").sqlstate, "08007")
+            equal(refusal(impatient, "SHOW TimeZone").sqlstate, "57014")
             assert "tenant.hung" not in read(f"{home.folder}/log")
             until(lambda: cluster.status()["homes"][0]["worker"] == standby.name)
         assert "tenant.hung" in read(f"{home.folder}/log")

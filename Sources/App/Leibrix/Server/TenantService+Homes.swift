@@ -62,8 +62,24 @@ extension TenantService: HomeEngines {
         return nil
     }
 
-    /// For pg_database_size: asks whichever worker serves the database. Blocks.
-    func bytes(ofDatabase name: String, tenant: String) throws(LeibrixError) -> Int64? {
+    private static let measurements = BlockingPool(name: "database-size", threads: 4)
+
+    /// For pg_database_size; nil for a database that does not answer. The caller holds its connection's lock, which a
+    /// database that is closing waits for, so another thread asks and the wait is bounded. Blocks.
+    func measure(database name: String, tenant: String) -> Int64? {
+        let done = Doorbell()
+        let result = Lock<Int64?>(nil)
+        Self.measurements.start { [self] in
+            let size: Int64? = try? bytes(ofDatabase: name, tenant: tenant)
+            result.withLock { $0 = size }
+            done.ring()
+        }
+        _ = done.wait(milliseconds: 2 * DatabaseRequest.measureTimeoutMS)
+        return result.withLock { $0 }
+    }
+
+    /// Asks whichever worker serves the database.
+    private func bytes(ofDatabase name: String, tenant: String) throws(LeibrixError) -> Int64? {
         guard let homes, let home = principals.tenant(tenant)?.home(of: name),
             home.part != nil || homes.view.home(of: tenant) != nil, !homes.serves(home)
         else { return try ownBytes(ofDatabase: name, tenant: tenant) }

@@ -59,7 +59,7 @@ final class TenantService: TenantKeeper {
         workspace = Workspace(
             principals, dataDirectory: Files.resolved(directory) ?? directory, isInCluster: homes != nil)
         servers.setOpener { [unowned self] (place) throws(LeibrixError) in try open(place).sql }
-        home.measureDatabases { [weak self] in try? self?.bytes(ofDatabase: $0, tenant: first) }
+        home.measureDatabases { [weak self] in self?.measure(database: $0, tenant: first) }
         guard let processes else { return }
         servers.setFinder { (tenant) async throws(LeibrixError) in try await processes.process(of: tenant) }
         processes.setObjectNaming { [weak self] in try? self?.ownObject(naming: $0, in: [TenantRecord.defaultName]) }
@@ -111,7 +111,7 @@ final class TenantService: TenantKeeper {
         let made = try slot(place).open { () throws(LeibrixError) in
             guard let tenant = self.principals.tenant(place.tenant), place.database.map({ tenant.database($0) != nil }) ?? true else { throw Self.gone(place) }
             let made = try self.make(tenant, place)
-            made.measureDatabases { [weak self] in try? self?.bytes(ofDatabase: $0, tenant: place.tenant) }
+            made.measureDatabases { [weak self] in self?.measure(database: $0, tenant: place.tenant) }
             self.servers.put(made.sql, at: place)
             self.watch()
             return made
