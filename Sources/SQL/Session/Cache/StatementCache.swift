@@ -3,6 +3,7 @@ internal import Caching
 internal import Columnar
 internal import DuckDBKit
 internal import Platform
+internal import SQLSyntax
 
 /// Prepared statements that ask nothing of their session, for all sessions: a text sent again is neither parsed nor planned again,
 /// and where an index answers, nor is one that differs in its constants alone. A key holds everything a plan depends on.
@@ -58,6 +59,8 @@ final class StatementCache: Sendable {
         guard case .engine(let plan)? = statement.sessionPlan, plan.description.isCacheable,
             let facts = plan.description.datasetFacts
         else { return nil }
+        // Its GROUP BY relies on a primary key, which may be dropped while the rows stay.
+        guard plan.parsed.text.notes.tables == nil else { return nil }
         return facts.dependencies
     }
 
