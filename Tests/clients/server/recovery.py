@@ -44,8 +44,8 @@ def serve(name, *options, program=PROGRAM):
     return running.enter_context(Server(program, f"{folder}/{name}", *SMALL, *options))
 
 
-def primary(name, *options, program=PROGRAM):
-    return serve(name, "--archive-url", url, "--archive-interval", "100ms", *options, program=program)
+def primary(name, *options, interval="100ms", program=PROGRAM):
+    return serve(name, "--archive-url", url, "--archive-interval", interval, *options, program=program)
 
 
 def stop(server):
@@ -308,7 +308,7 @@ def lost_objects():
     chunk = max(glob.glob(f"{folder}/archive/databases/*/first/chunks/*"), key=os.path.getsize)
     os.remove(chunk)
     assert os.path.basename(chunk) in refused("missing or damaged: 2", "verify", url)
-    server = primary("main", "--archive-interval", "10ms")
+    server = primary("main", interval="10ms")
     settle(server)
     equal(metric(server, "damaged_objects"), 2)
     whole = pathlib.Path(chunk).read_bytes()
@@ -323,7 +323,7 @@ def lost_objects():
 @checked
 def promotion():
     """a promotion is refused while the archive cannot be restored, and loses no commit of a primary that runs"""
-    server = primary("main", "--archive-interval", "500ms")
+    server = primary("main", interval="500ms")
     execute(server, "CREATE TABLE t (n int)", "CREATE SOURCE s (n int)",
             "CREATE MATERIALIZED VIEW total AS SELECT count(*) FROM s")
     follower = serve("follower", "--follow", url, "--archive-interval", "500ms")

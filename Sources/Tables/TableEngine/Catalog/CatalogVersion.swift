@@ -32,7 +32,7 @@ final class CatalogVersion: @unchecked Sendable {
     func handle(_ index: TableID) -> IndexHandle? {
         if hasHandles.load(ordering: .acquiring) { return handles[index] }
         var found: [TableID: IndexHandle] = [:]
-        for store in stores.values {
+        for store in stores.values where store.damage == nil {
             for index in store.indexes { found[index.definition.id] = IndexHandle(store: store, index: index) }
         }
         filling.withLock { _ in
