@@ -258,6 +258,7 @@ with running:
         server.execute(iceberg("narrow", "SELECT id, n FROM stock"))
         server.execute(f"""CREATE SINK copied AS SELECT id, n FROM stock
             INTO POSTGRES (uri = '{source.uri}', table = 'copied', key = 'id')""")
+        identities = source.rows("SELECT sink FROM leibrix_sink_epochs ORDER BY 1")
         steps = [("DROP gone", "readers-suspended"), ("DROP old", "readers-committed"),
                  ("ALTER note TYPE int USING note::int + 1", None)]
         for number, (change, fault) in enumerate(steps, 1):
@@ -272,7 +273,7 @@ with running:
             lake_has("narrow", "stock", "id, n")
             eventually(lambda: source.rows("TABLE copied ORDER BY 1"),
                        source.rows("SELECT id, n FROM stock ORDER BY 1"))
-        equal(source.rows("SELECT count(*) FROM leibrix_sink_epochs"), [(1,)])
+        equal(source.rows("SELECT sink FROM leibrix_sink_epochs ORDER BY 1"), identities)
         server.execute(iceberg("whole", "SELECT * FROM stock"))
         source.execute("ALTER TABLE stock ADD extra int")
         server.reports("sink", "whole", "RUNNING", 'new column "extra"')
@@ -308,6 +309,7 @@ with running:
             assert "did not write" not in notices(sql)
         table = StaticTable.from_metadata(f"{LAKE}/db/again")
         equal((len(table.snapshots()), table.scan().to_arrow().num_rows), (before + 1, 2500))
+        equal(table.current_snapshot().summary["total-records"], "2500")
         equal(source.rows("TABLE replaced ORDER BY 1"), source.rows("TABLE parts ORDER BY 1"))
         # Its first rows change while they are staged.
         groups = "SELECT id % 3 AS id, count(*) FROM parts GROUP BY 1"
@@ -350,7 +352,8 @@ with running:
         source.execute("""CREATE SCHEMA app; CREATE TABLE app.users (id int PRIMARY KEY);
             CREATE TABLE app.secrets (id int PRIMARY KEY); CREATE TABLE app.logs (id int PRIMARY KEY)""")
         server.refuses("IMPORT MIRRORS FROM shop.app LIMIT TO (users) WITH (follow_schema = true)", "LIMIT TO")
-        server.run("""CREATE USER analyst PASSWORD 'p';\nALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO analyst;
+        server.run("""CREATE USER analyst PASSWORD 'p';\nCREATE SCHEMA app;\nGRANT USAGE ON SCHEMA app TO analyst;
+            ALTER DEFAULT PRIVILEGES IN SCHEMA app GRANT SELECT ON TABLES TO analyst;
             IMPORT MIRRORS FROM shop.app EXCEPT (secrets) INTO app
                 WITH (follow_schema = true, verify_interval = '1h');
             DROP MIRROR app.logs""")

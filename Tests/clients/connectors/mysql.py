@@ -2,6 +2,7 @@
 
 TEST_GTID=ON turns MySQL's GTIDs on, and TEST_EARLIER names the executable of an earlier release to upgrade from.
 """
+import concurrent.futures
 import contextlib
 import datetime as dt
 import os
@@ -244,15 +245,13 @@ with running:
         same("audited")
 
     def special():
-        """MariaDB's hidden hash columns, compressed columns, uuid and addresses; its timeouts end no snapshot"""
+        """MariaDB's hidden hash columns, compressed columns, uuid and addresses"""
         rows = """({0}1, '11111111-2222-4333-8444-555555555500', '1::', '1.2.3.0', repeat('é', 400), 'x', '{0}a'),
             ({0}2, 'aaaaaaaa-bbbb-1ccc-8ddd-eeeeeeeeee00', '::ffff:1.2.3.4', NULL, '', repeat('z', 250), '{0}b'),
             ({0}3, '00000000-0000-0000-0000-000000000000', '1:0:2:3:4:5:6:7', '0.0.0.0', NULL, '', '{0}c'),
             ({0}4, '0190a1b2-c3d4-7e5f-a607-18293a4b5c6d', '::1', '9.9.9.9', 'short', NULL, '{0}d')""".format
         source(f"""CREATE TABLE special (id int PRIMARY KEY, u uuid, six inet6, four inet4, body text COMPRESSED,
-            line varchar(300) COMPRESSED, url varchar(2000), UNIQUE (url)); INSERT INTO special VALUES {rows(1)};
-            CREATE TABLE lengthy (id int PRIMARY KEY, a int, b text);
-            INSERT INTO lengthy SELECT seq, 0, repeat('x', 2000) FROM seq_1_to_10000""")
+            line varchar(300) COMPRESSED, url varchar(2000), UNIQUE (url)); INSERT INTO special VALUES {rows(1)}""")
         server.execute("CREATE MIRROR special FROM shop.special")
         source(f"INSERT INTO special VALUES {rows(2)}; DELETE FROM special WHERE id = 13")
         source(f"""ALTER TABLE special ADD UNIQUE (url, id); SET column_compression_zlib_wrap = ON;
@@ -261,11 +260,21 @@ with running:
         server.expect(query, source(query))
         server.execute("VERIFY MIRROR special")
         equal(server.reloads("special"), 0)
-        source("SET GLOBAL max_statement_time = 0.25")
-        try:
-            server.run("CREATE MIRROR lengthy FROM shop.lengthy WHERE upper(lower(b)) <> '';\nDROP MIRROR lengthy")
-        finally:
-            source("SET GLOBAL max_statement_time = 0")
+
+    def timeouts():
+        """the server's timeouts end no snapshot"""
+        source("""CREATE TABLE patient (id int PRIMARY KEY, a int, b int); INSERT INTO patient VALUES (1, 2, 3);
+            SET GLOBAL idle_transaction_timeout = 1""")
+        # The snapshot waits while the mirror's name is held here.
+        with server.connect() as blocker, concurrent.futures.ThreadPoolExecutor() as pool:
+            blocker.execute("BEGIN; CREATE TABLE patient (n int)")
+            created = pool.submit(server.connect().execute, "CREATE MIRROR patient FROM shop.patient")
+            old = "SELECT 1 FROM information_schema.innodb_trx WHERE trx_started < now() - INTERVAL 2 SECOND"
+            eventually(lambda: bool(source(old)) or created.done(), pause=0.2)
+            blocker.execute("ROLLBACK")
+            source("SET GLOBAL idle_transaction_timeout = 0")
+            created.result()
+        same("patient")
 
     def versioned():
         """the mirror of a system-versioned table has its current rows only"""
@@ -287,6 +296,7 @@ with running:
     if not IS_MYSQL:
         checked(special)
         checked(versioned)
+        checked(timeouts)
 
     @checked
     def cascades():

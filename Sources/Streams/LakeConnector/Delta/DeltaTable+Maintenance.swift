@@ -73,7 +73,7 @@ extension DeltaTable {
     }
 
     private static func statistics(of add: JSON) -> JSON? {
-        add["stats"]?.string.flatMap { try? JSON.parse($0) } ?? add["stats_parsed"].flatMap { $0.isNull ? nil : $0 }
+        add["stats"]?.string.flatMap { try? JSON.parse($0) } ?? add["stats_parsed"]
     }
 
     /// An `add` with its statistics in both forms, of which `checkpointStructure` chooses.

@@ -92,7 +92,7 @@ extension IcebergTable {
         var snapshot: JSON = [
             "snapshot-id": .integer(id), "sequence-number": .integer(sequence), "timestamp-ms": .nowMS,
             "manifest-list": .string(listPath), "schema-id": metadata["current-schema-id"] ?? 0,
-            "summary": totals(added: files, removed: replaced, onto: isWhole ? nil : history.first).merging([
+            "summary": totals(added: files, removed: replaced, onto: isWhole ? .none : history.first).merging([
                 "operation": operation, "leibrix.sink": .string(writer.identity), "leibrix.epoch": .string("\(epoch)"),
             ]),
         ]

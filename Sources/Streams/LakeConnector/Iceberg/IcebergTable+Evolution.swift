@@ -44,9 +44,8 @@ extension IcebergTable {
         let isSame = fields.count == old.count && fields.allSatisfy { field in old.contains { Self.isSame($0, field) } }
         if isSame, text == stored { return true }
         let id = (schemas.compactMap { $0["schema-id"]?.integer }.max() ?? 0) + 1
-        let schema = isSame ? nil : current.merging(["schema-id": .integer(id), "fields": .array(fields)])
-        let update = SchemaUpdate(
-            schema: schema, lastColumnID: lastID, properties: [Self.originsProperty: .string(text)])
+        var update = SchemaUpdate(lastColumnID: lastID, properties: [Self.originsProperty: .string(text)])
+        if !isSame { update.schema = current.merging(["schema-id": .integer(id), "fields": .array(fields)]) }
         return try catalog.commit(update, onto: metadata, by: writer)
     }
 
@@ -73,10 +72,10 @@ extension IcebergTable {
 
     /// The field with the column's name, and the wider of both types. nil where neither holds the other.
     private static func field(_ old: JSON, of type: DataType?, as column: TableSchema.Field, _ spelled: JSON) -> JSON? {
-        guard let type else { return nil }
+        guard let type else { return .none }
         let renamed = old.merging(["name": .string(column.name)])
         if type.isPromoted(to: column.type) { return renamed.merging(["type": spelled["type"] ?? .null]) }
-        return type == column.type || column.type.isPromoted(to: type) ? renamed : nil
+        return type == column.type || column.type.isPromoted(to: type) ? renamed : .none
     }
 
     private func isStructural(_ id: JSON?, in schema: JSON) -> Bool {
