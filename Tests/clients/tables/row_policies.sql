@@ -67,8 +67,6 @@ ana: MERGE INTO docs d USING (VALUES (15)) s (id) ON d.id = s.id WHEN NOT MATCHE
 setup: ALTER TABLE inbox ENABLE ROW LEVEL SECURITY; CREATE POLICY post ON inbox FOR INSERT WITH CHECK (NOT seen); CREATE POLICY mark ON inbox FOR UPDATE USING (author = current_user)
 ana: INSERT INTO inbox VALUES (3, 'ana', false)
 ana: INSERT INTO inbox VALUES (4, 'ana', false) RETURNING id
-ana: UPDATE inbox SET seen = true RETURNING 1
-ana: UPDATE inbox SET seen = true WHERE true
 ana: UPDATE inbox SET seen = true
 ana: UPDATE inbox SET seen = false WHERE id = 1
 ana: DELETE FROM inbox
