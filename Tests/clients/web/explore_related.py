@@ -164,10 +164,20 @@ with server, sync_playwright() as playwright:
         """a live page shows a commit in the total and in the leaderboard at the same moment"""
         visit(*WEEK, ("live", "on"), ("dimension", "chain"), ("dimension", "kind"), ("in", '["kind","tea"]'))
         figure("Total amount", "631.4")
-        server.execute("INSERT INTO sales VALUES (6000, 'x', 0, 'tea', 100, '2025-03-01')")
+
+        def commit_between_reloads(route):
+            """Each statement has its own snapshot. No tile is loading while the page counts its dated rows."""
+            if route.request.post_data_json["sql"].startswith("SELECT count(*), count("):
+                row = "6000, 'x', 0, 'tea', 100, '2025-03-01'"
+                server.execute(f"INSERT INTO sales VALUES ({row}) ON CONFLICT DO NOTHING")
+            route.continue_()
+
+        page.route("**/query", commit_between_reloads)
         numbers = page.locator(".figure, .board td[title]")
         # The total, the chain x, and tea.
-        equal(eventually(lambda: numbers.all_inner_texts().count("731.4")), 3)
+        shown = eventually(lambda: numbers.all_inner_texts().count("731.4"))
+        page.unroute_all(behavior="wait")
+        equal(shown, 3)
 
     @checked
     def _():
