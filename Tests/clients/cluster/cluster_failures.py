@@ -1,4 +1,5 @@
 """A cluster of two workers that loses one part after another. usage: cluster_failures.py PROGRAM FOLDER"""
+import contextlib
 import os
 import shutil
 import signal
@@ -82,7 +83,9 @@ with Cluster(program, folder, gateways=2) as cluster:
         command = ["psql", address, "-X", "-v", "VERBOSITY=verbose", "-c", "INSERT INTO ledger VALUES (1)"]
         result = subprocess.run(command, capture_output=True, text=True)
         for process in frozen:
-            os.kill(process, signal.SIGCONT)
+            # On a slow machine its worker has ended it as hung by now.
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(process, signal.SIGCONT)
         assert result.stdout == "" and "08007" in result.stderr, result
 
     cluster.start()
