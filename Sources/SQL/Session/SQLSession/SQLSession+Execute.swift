@@ -204,7 +204,7 @@ extension SQLSession {
             defer { if isCounted { server.tenants.leave(user.tenant) } }
             // What a view has asked of this session is no answer for others.
             var hasAsked = false
-            let started = try await resuming(control) { () async throws(LeibrixError) in
+            let started = try await QueryResumer(session: self).run(control) { () async throws(LeibrixError) in
                 defer { hasAsked = calls.withLock { $0.isUsed } }
                 return try await startOnRoute(plan, request, control, routed) { record?.note(routed) }
             }

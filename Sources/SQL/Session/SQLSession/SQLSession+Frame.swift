@@ -120,7 +120,9 @@ extension SQLSession {
         }
         let started: Engine.Started
         do throws(LeibrixError) {
-            started = try await resuming(control) { () async throws(LeibrixError) in try await start(request, control) }
+            started = try await QueryResumer(session: self).run(control) { () async throws(LeibrixError) in
+                try await start(request, control)
+            }
         } catch {
             throw error.inAssignment()
         }

@@ -14,29 +14,31 @@ private enum Suspension {
     case advisoryLock(AdvisoryRequest)
 }
 
-extension SQLSession {
+struct QueryResumer {
+    let session: SQLSession
+
     /// Runs in a row that get no further than an earlier one. Threads may overtake each other a few times.
     private static let idleRunsMax = 8
 
     /// Starts a query; again for as long as its calls need answers or locks.
-    func resuming<T>(_ control: StatementControl, _ start: () async throws(LeibrixError) -> T)
+    func run<T>(_ control: StatementControl, _ start: () async throws(LeibrixError) -> T)
         async throws(LeibrixError) -> T
     {
-        let outer = calls.withLock { exchange(&$0, with: CalledFunctions()) }
+        let outer = session.calls.withLock { exchange(&$0, with: CalledFunctions()) }
         var replay = Replay()
         var sight: TableTransaction.Sight?
         defer {
             sight?.end()
             replay.end()
-            calls.withLock { calls in
+            session.calls.withLock { calls in
                 let notices = exchange(&calls, with: outer).notices
                 calls.notices += notices
             }
-            settleLocks()
+            session.settleLocks()
         }
         var (furthest, idleRuns) = (-1, 0)
         while true {
-            calls.withLock { [replay] calls in
+            session.calls.withLock { [replay] calls in
                 calls.replay = replay
                 calls.begin()
             }
@@ -51,21 +53,21 @@ extension SQLSession {
                     guard replay.rewind() else { continue }
                     (furthest, idleRuns) = taken > furthest ? (taken, 0) : (furthest, idleRuns + 1)
                     guard idleRuns < Self.idleRunsMax else { throw Self.changingArguments }
-                    sight = sight ?? tables?.keepSight()
-                    try await answer(wanted, control)
+                    sight = sight ?? session.tables?.keepSight()
+                    try await session.answer(wanted, control)
                 case .advisoryLock(let request)?:
                     // The next run must call the lock functions again, to find the locks that are carried over.
                     exchange(&replay, with: Replay()).end()
                     (furthest, idleRuns) = (-1, 0)
-                    try await carryLocks(waitingFor: request, control)
+                    try await session.carryLocks(waitingFor: request, control)
                 }
             }
         }
     }
 
     private func takeSuspension() -> Suspension? {
-        let (wanted, taken) = calls.withLock { ($0.takeWanted(), $0.taken) }
-        return wanted.isEmpty ? advisory.takeWanted().map { .advisoryLock($0) } : .calls(wanted, taken: taken)
+        let (wanted, taken) = session.calls.withLock { ($0.takeWanted(), $0.taken) }
+        return wanted.isEmpty ? session.advisory.takeWanted().map { .advisoryLock($0) } : .calls(wanted, taken: taken)
     }
 
     private static let changingArguments = LeibrixError(
