@@ -113,9 +113,8 @@ extension GatewayConnection {
                     let mayBeDone = progress.mayHaveRun && (owed.status == .idle || exchange.runs.contains { $0.kind == .commit })
                     throw dismissal?.error ?? Self.lost("the session's worker was lost", hint: "Connect again.", isDone: mayBeDone)
                 }
-                if made.isSilent, !mayLeave {
-                    return try await give(up: repeats == .freely ? Self.timedOut : Self.unknown)
-                }
+                let timeout = repeats == .freely ? Self.timedOut : Self.unknown
+                if made.isSilent, !mayLeave { return try await give(up: timeout) }
                 guard repeats == .freely || (repeats == .readOnly && !binds), !progress.isSeen, socket.loop.nowNanos < deadline else {
                     return try await give(up: repeats == .freely ? Self.interrupted : Self.unknown)
                 }
