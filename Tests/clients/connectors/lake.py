@@ -259,6 +259,8 @@ with running:
                                                             "delta.checkpoint.writeStatsAsJson": "false"}
         with open(f"{delta}/_delta_log/{4:020}.json", "w") as file:
             file.writelines(json.dumps(action) + "\n" for action in actions)
+        for path in delta, held:
+            DeltaTable(path).create_checkpoint()
         with open(f"{delta}/_delta_log/{1:020}.crc", "w") as file:
             file.write("{}")
         server.execute(f"CREATE SINK held FROM promised INTO DELTA (path = '{held}', {options})")
@@ -267,7 +269,7 @@ with running:
             commit_each("('i', 'd', 'held')", [f"INSERT INTO promised VALUES ({n})" for n in range(first, first + 5)])
             server.restart()
         equal(sorted(s.sequence_number for s in StaticTable.from_metadata(iceberg).snapshots()), [2, 3, 10, 11, 12, 13])
-        equal(count_files("promised/held/_delta_log/*.checkpoint.parquet"), 5)
+        equal(count_files("promised/held/_delta_log/*.checkpoint.parquet"), 6)
         equal(count_files("promised/d/_delta_log/*.crc"), 0)
         adds = pq.read_table(max(glob.glob(f"{delta}/_delta_log/*.checkpoint.parquet")))["add"].drop_null().to_pylist()
         assert not any("stats" in add for add in adds)
