@@ -165,7 +165,7 @@ with Server(program, f"{folder}/server") as running:
     if thinning == 1:
         check("conditions reach an aggregate through joins and from a CTE's readers", lambda: push_conditions(running))
     check("measures of one expression agree", lambda: share_expressions(running))
-    check("keys that never recur need no merge, and large dimensions are looked up", lambda: finish_many_groups(running))
+    check("unique keys need no merge, and large dimensions are looked up", lambda: finish_many_groups(running))
     check("characters are counted at every alignment", lambda: count_characters(running))
     check(f"{count} tiles agree", lambda: run(running))
 done()

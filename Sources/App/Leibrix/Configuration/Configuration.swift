@@ -15,8 +15,6 @@ public struct Configuration: Sendable {
     public var flight: ListenAddress?
     /// Origins whose pages may send statements over HTTP.
     public var httpOrigins: [String] = []
-    /// Origins whose pages may frame a saved Explore page.
-    public var embedOrigins: [String] = []
     public var readyFile: String?
     public var tlsCertificate: String?
     public var tlsKey: String?

@@ -13,6 +13,8 @@ public struct IntegrationSettings: Sendable {
     /// Base URL of an OTLP/HTTP receiver; nil turns tracing off.
     public var traceEndpoint: String?
     public var traceSampleRatio = 0.0
+    /// Origins whose pages may frame a saved Explore page.
+    public var embedOrigins: [String] = []
 
     func startTracing(role: String, instance: String?) {
         guard let base = traceEndpoint else { return }

@@ -14,7 +14,7 @@ extension Setting {
         Setting("rpc", \.rpc, .optionalAddress, "Where gRPC is served (proto/leibrix/v1), by serve and by masters. Without it, nowhere."),
         Setting("http_origins", \.httpOrigins, .origins, default: "none", "Origins of web pages that may send statements, with commas between them; * is all."),
         Setting(
-            "embed_origins", \.embedOrigins, .exactOrigins, default: "none",
+            "embed_origins", \.integrations.embedOrigins, .exactOrigins, default: "none",
             "Origins of web pages that may embed a saved Explore page, with commas between them."),
         Setting("ready_file", \.readyFile, .path, "File written, with the addresses as JSON, once every listener listens."),
         Setting("tls.cert", \.tlsCertificate, .path, "Certificate chain (PEM) for the listeners. Needs tls.key."),

@@ -13,7 +13,7 @@ extension SQLSession {
         let cursor = Cursor(
             name: name.name, text: plan.parsed.sql, createdMicros: server.clock.wallMicros(), columns: plan.columns, isHold: isHold,
             isScroll: isScroll, execution: execution)
-        if transaction.isBlock { cursor.origin = origin(of: plan, parameters, isScroll: isScroll) }
+        if transaction.isBlock { cursor.origin = CursorOrigin(plan, parameters, isScroll: isScroll, in: self) }
         if isScroll == true { try await cursor.takeAll(bytesMax: server.configuration.heldRowsBytesMax) }
         // Outside a block the transaction ends with this statement: the rows must outlive it.
         if isHold && !transaction.isBlock { try await execution.materialize(bytesMax: server.configuration.heldRowsBytesMax) }
@@ -124,7 +124,7 @@ extension SQLSession {
 
     /// Cancel requests and statement_timeout reach the cursor's query while it is fetched from.
     private func fetch(_ cursor: Cursor, _ direction: CursorDirection) async throws(LeibrixError) -> [Batch] {
-        let cursor = try await followingRole(cursor)
+        let cursor = try await cursor.followingRole(of: self)
         let control = cursor.execution.control
         let deadline = arm(control)
         expose(control)
@@ -158,7 +158,8 @@ extension SQLSession {
                 continue
             }
             do throws(LeibrixError) {
-                try await followingRole(cursor).execution.materialize(bytesMax: server.configuration.heldRowsBytesMax)
+                let current = try await cursor.followingRole(of: self)
+                try await current.execution.materialize(bytesMax: server.configuration.heldRowsBytesMax)
             } catch {
                 await closeCursors([cursor.name])
                 throw error

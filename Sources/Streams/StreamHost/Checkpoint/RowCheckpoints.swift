@@ -74,7 +74,8 @@ struct RowCheckpoints {
             // or its commit is not due.
             let uncommitted = sinks[name]?.uncommitted
             let hasBacklog =
-                object.isPaused || sinks[name]?.isPaused == true || lateSinks.contains(name) || uncommitted != nil
+                object.delivery.isPaused || sinks[name]?.isPaused == true || lateSinks.contains(name)
+                || uncommitted != nil
             guard let buffer = buffers[hasBacklog ? object.hiddenStream : name] else { continue }
             parts.append((object.number, .buffer(buffer, from: uncommitted)))
         }

@@ -19,12 +19,12 @@ extension StreamObject {
         if let backing { members.append(.init("backing", backing.json)) }
         if let sharding { members.append(.init("sharding", sharding.json)) }
         if !rules.isEmpty { members.append(.init("rules", rules.json)) }
-        if kind == .sink { members.append(.init("copies_input", .bool(mayCopyInput))) }
+        if kind == .sink { members.append(.init("copies_input", .bool(delivery.mayCopyInput))) }
         add("emit", emit.map(Self.text))
         add("late", lateName)
         if let stateTTLMicros { members.append(.init("state_ttl", .integer(stateTTLMicros))) }
-        if isPaused { members.append(.init("paused", .bool(true))) }
-        add("identity", inheritedIdentity)
+        if delivery.isPaused { members.append(.init("paused", .bool(true))) }
+        add("identity", delivery.inheritedIdentity)
         if let pinnedColumns { members.append(.init("pinned", .array(pinnedColumns.map { .string($0) }))) }
         add("input", input)
         add("connector", connector)
@@ -65,17 +65,17 @@ extension StreamObject {
         failure = json["failure"]?.string
         backing = json["backing"].flatMap(ViewBacking.init)
         rules = json["rules"].map(SourceRules.init) ?? SourceRules()
-        mayCopyInput = kind != .sink || json["copies_input"] == .bool(true)
+        delivery.mayCopyInput = kind != .sink || json["copies_input"] == .bool(true)
         if let written = json["meaning"] {
             guard let meaning = QueryMeaning(json: written) else { return nil }
             self.meaning = meaning
         }
         sharding = json["sharding"].flatMap { Sharding(json: $0) }
         if sharding == nil, json["sharding"] != nil { return nil }
-        isPaused = json["paused"] == .bool(true)
+        delivery.isPaused = json["paused"] == .bool(true)
         stateTTLMicros = json["state_ttl"]?.integer
         lateName = json["late"]?.string
-        inheritedIdentity = json["identity"]?.string
+        delivery.inheritedIdentity = json["identity"]?.string
         pinnedColumns = json["pinned"]?.array?.compactMap(\.string)
         input = json["input"]?.string
         connector = json["connector"]?.string

@@ -15,6 +15,16 @@ public struct StreamObject: Sendable, Hashable {
         case late = "LATE STREAM"
     }
 
+    /// How a sink writes, apart from its statement.
+    struct Delivery: Sendable, Hashable {
+        /// A sink with a key may keep a copy of its input. Those of earlier releases have none in their checkpoints.
+        var mayCopyInput = true
+        /// What the sink that it continues was called at its target.
+        var inheritedIdentity: String?
+        /// ALTER SINK … PAUSE
+        var isPaused = false
+    }
+
     public var kind: Kind
     public var name: String
     /// Given by the host; never used again.
@@ -69,12 +79,7 @@ public struct StreamObject: Sendable, Hashable {
     public var format: String?
     /// schema and name
     public var table: [String]?
-    /// A sink with a key may keep a copy of its input. Those of earlier releases have none in their checkpoints.
-    var mayCopyInput = true
-    /// What the sink that it continues was called at its target.
-    var inheritedIdentity: String?
-    /// ALTER SINK … PAUSE
-    var isPaused = false
+    var delivery: Delivery = Delivery()
 
     /// Set for a source with shards, and for what reads rows that are in its tasks.
     package var sharding: Sharding?

@@ -60,11 +60,11 @@ extension StreamHost {
         if !isPaused { runner.setPaused(false) }
         do throws(LeibrixError) {
             try amend(sink.name) { object in
-                object.isPaused = isPaused
+                object.delivery.isPaused = isPaused
                 runner.setPaused(isPaused)
             }
         } catch {
-            runner.setPaused(sink.isPaused)
+            runner.setPaused(sink.delivery.isPaused)
             throw error
         }
         if isPaused { runner.waitForCurrentWrite() } else { runner.wake() }

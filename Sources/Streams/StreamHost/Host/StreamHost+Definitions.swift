@@ -31,7 +31,9 @@ extension StreamHost {
         }
         try resolveInputs(of: &object)
         StreamTasks(self).catchUp(inputsOf: object)
-        if object.kind == .sink, object.table == nil { object.mayCopyInput = !SinkInput.hasUniqueKey(object, self) }
+        if object.kind == .sink, object.table == nil {
+            object.delivery.mayCopyInput = !SinkInput.hasUniqueKey(object, self)
+        }
         let failed = self.object(object.name).flatMap { $0.staysUntilReplaced ? $0 : nil }
         defer { if let failed { state.withLock { $0.objects[failed.name] = $0.objects[failed.name] ?? failed } } }
         if !object.tables.isEmpty || object.options.contains(where: { $0.name == "replace_rows" }) {

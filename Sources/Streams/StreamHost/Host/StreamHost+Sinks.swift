@@ -23,7 +23,7 @@ extension StreamHost {
             let runner = SinkRunner(
                 object.name, object.runsInTasks ? TaskSinkPlaceholder(writer) : writer, buffer,
                 createdAt: object.createdAt, clock: configuration.clock, access: access, pacing: pacing)
-            runner.setPaused(object.isPaused)
+            runner.setPaused(object.delivery.isPaused)
             if configuration.suspendsConnectors, isRecovering { runner.suspend() }
             runner.setCheck(rightsCheck(of: object.name))
             state.withLock { $0.sinks[object.name] = runner }
@@ -52,10 +52,10 @@ extension StreamHost {
         context.hasCheckpoints = true
         context.deadLetterFolder = configuration.directory.map { $0 + "/bad/sinks" }
         (context.isNew, context.defersPlaceCheck) = (!isRecovering, isRecovering)
-        let inheritedIdentity = isRecovering ? nil : object.inheritedIdentity
+        let inheritedIdentity = isRecovering ? nil : object.delivery.inheritedIdentity
         if inheritedIdentity != nil { context.isNew = false }
         context.hasChanges = changes != .append
-        (context.hasUniqueKey, context.columnOrigins) = (!object.mayCopyInput, columnOrigins(of: object))
+        (context.hasUniqueKey, context.columnOrigins) = (!object.delivery.mayCopyInput, columnOrigins(of: object))
         grant(&context)
         context.tableFormats = configuration.tableFormats
         let columns = columns.map { DataType.Field($0.name, $0.type.followed) }

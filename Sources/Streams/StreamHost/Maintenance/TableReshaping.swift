@@ -56,7 +56,9 @@ package struct TableReshaping: Sendable {
         if zip(input.places, input.columns).contains(where: { new.columns[$0].name != $1.name }) { return true }
         guard object.kind == .sink else { return false }
         // It may count on the key to be unique.
-        if !object.mayCopyInput, let key = old.primaryKey, key.columns != new.primaryKey?.columns { return true }
+        if !object.delivery.mayCopyInput, let key = old.primaryKey, key.columns != new.primaryKey?.columns {
+            return true
+        }
         return writer(of: object)?.followsSchema == true && new.columns.count > old.columns.count
             && SinkNotices(object, host).selectsStar
     }
@@ -199,7 +201,7 @@ package struct TableReshaping: Sendable {
             else {
                 throw Self.waiting(for: sink)
             }
-            objects[place].inheritedIdentity = writer(of: sink)?.identity
+            objects[place].delivery.inheritedIdentity = writer(of: sink)?.identity
         }
         let maintenance = ViewMaintenance(host)
         // One that has failed would keep the table in the feed.

@@ -85,7 +85,9 @@ package struct ViewMaintenance: Sendable {
                 let current = objects.compactMap { chosen -> StreamObject? in
                     guard var object = host.object(chosen.name), object.number == chosen.number else { return nil }
                     (object.pinnedColumns, object.declared) = (chosen.pinnedColumns, chosen.declared)
-                    (object.inheritedIdentity, object.mayCopyInput) = (chosen.inheritedIdentity, true)
+                    (object.delivery.inheritedIdentity, object.delivery.mayCopyInput) = (
+                        chosen.delivery.inheritedIdentity, true
+                    )
                     return object
                 }
                 try park(current.filter { $0.kind == .sink }, reason: TableReshaping.suspension)

@@ -25,7 +25,7 @@ struct TaskDefinitions {
                 home.state.withLock { $0.lookupTables[object.name] }?.settings.ttlMicros != 0
         }
         if object.cutSources.isEmpty { return [copy] }
-        (copy.kind, copy.connector, copy.options, copy.table, copy.isPaused) = (.sink, nil, [], nil, false)
+        (copy.kind, copy.connector, copy.options, copy.table, copy.delivery.isPaused) = (.sink, nil, [], nil, false)
         copy.sharding?.copy?.isOfView = object.kind == .view
         return object.cutSources.enumerated().map { cut, name in
             var part = copy
@@ -66,7 +66,7 @@ struct TaskDefinitions {
             }
             try host.amend(new.name) { $0.sharding = new.sharding }
         }
-        if old.isPaused != new.isPaused { try host.setPaused(new.isPaused, sink: old) }
+        if old.delivery.isPaused != new.delivery.isPaused { try host.setPaused(new.delivery.isPaused, sink: old) }
     }
 
     /// The cuts of one query must see the same rows. So while a task has only some of them, its sources wait.

@@ -129,7 +129,7 @@ package struct TaskHome: Sendable {
             var objects = all.filter { $0.sharding?.group.id == group || asked.contains($0.name.lowercased()) }
             for index in objects.indices where objects[index].kind == .sink && objects[index].runsInTasks {
                 // A sink whose owner lacks a privilege waits as if it were paused.
-                if host.denial(of: objects[index].name) != nil { objects[index].isPaused = true }
+                if host.denial(of: objects[index].name) != nil { objects[index].delivery.isPaused = true }
             }
             if let known = state.definitions[group], known.objects == objects { return known }
             let made = (objects: objects, version: String(Random.integer(UInt64.self), radix: 36))

@@ -24,7 +24,9 @@ struct SinkInput {
         rows = host.state.withLock { state in
             if let view = state.views[sink.readsFrom] { return view }
             let readsTables = !sink.tables.isEmpty || inputs.contains { state.roots[$0]?.isEmpty == false }
-            guard sink.mayCopyInput, readsTables, let output = state.outputs[sink.readsFrom] else { return nil }
+            guard sink.delivery.mayCopyInput, readsTables, let output = state.outputs[sink.readsFrom] else {
+                return nil
+            }
             let copy = StreamView(
                 output.buffer.columns, output.buffer, position: sink.createdAt, account: output.account)
             state.views[sink.name] = copy

@@ -32,7 +32,7 @@ struct QueryInputs {
         if object.kind == .view, query.hasBareOrder, streams.contains(where: { $0.kind != .view }) {
             object.meaning?.ignoresOrder = true
         }
-        if SinkInput.isMirror(object, catalog) { object.mayCopyInput = false }
+        if SinkInput.isMirror(object, catalog) { object.delivery.mayCopyInput = false }
         let words = try MentionedNames(serialized: serialized)
         let roots = host.state.withLock { $0.roots }
         let isPostgres = object.meaning?.dialect == .postgres
