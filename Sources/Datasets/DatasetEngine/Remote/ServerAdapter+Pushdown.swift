@@ -1,4 +1,4 @@
-// Fallback on PostgreSQL and MySQL: the server filters, joins and aggregates (CDuckDB/remote). Each column is given as
+// Fallback on PostgreSQL and MySQL: the server filters, joins and aggregates (DuckDBScan/remote). A column is given as
 // an expression of the server's that has the values of the dataset's column. A table with a column for which there is
 // none is scanned instead.
 internal import Base

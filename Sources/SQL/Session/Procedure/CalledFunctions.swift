@@ -187,7 +187,7 @@ enum FunctionCalls {
             guard case .integer(let number) = values[0], let session = find(Int32(truncatingIfNeeded: number)) else { return }
             if session.calls.withLock({ $0.isWaiting }) { throw LeibrixError(.internal, "functions are to be called") }
         }
-        // The names tell the planner which calls have side effects (CDuckDB/postgres/passes/kept_calls.cpp).
+        // The names tell the planner which calls have side effects (DuckDBPostgres/passes/kept_calls.cpp).
         for name in ["lbx_called", "lbx_called_stable", "lbx_called_setter"] {
             var called = ScalarFunction(name, arguments, returns: .varchar, isVolatile: true) {
                 (values) throws(LeibrixError) in try rows(values)?.first?.first ?? .null

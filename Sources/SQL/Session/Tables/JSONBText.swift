@@ -1,4 +1,5 @@
-// The canonical text of a jsonb value, for rows that do not pass through the engine: the same as its cast gives (CDuckDB/dialect/json.cpp).
+// The canonical text of a jsonb value, for rows that do not pass through the engine: the same as its cast in
+// DuckDBPostgres/functions/json.
 // Keys are ordered by length, then by bytes, the last of equal ones counts; numbers have no exponent.
 internal import Base
 

@@ -1,5 +1,5 @@
 // The policies of tables reach the engine as those of datasets do: as conditions in the execution profile, which
-// CDuckDB/postgres/passes/row_policies.cpp puts above each scan. As in PostgreSQL, a view reads a table with the
+// DuckDBPostgres/passes/row_policies.cpp puts above each scan. As in PostgreSQL, a view reads a table with the
 // policies of the view's owner. So each condition belongs to a numbered scope: 0 is the session's user, and the others
 // are owners of views. A first line tells the engine what an entry is for (see row_policies.hpp).
 internal import Base

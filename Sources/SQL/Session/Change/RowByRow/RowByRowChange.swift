@@ -1,7 +1,7 @@
 // A change whose rows depend on its earlier rows (`RowDependence`): each is written before the next is computed.
 //
 // Each row of VALUES gets a query of its own. Any other query is split below its calls, by
-// CDuckDB/postgres/passes/row_inputs.cpp: the lower half runs once and gives each row's input, the upper per row.
+// DuckDBPostgres/passes/row_inputs.cpp: the lower half runs once and gives each row's input, the upper per row.
 // Either way the statement itself reads one snapshot, and only its functions see what it has written.
 internal import Base
 internal import Catalog
