@@ -94,6 +94,11 @@ with postgres() as (source, postgres_options), Server(program, folder) as server
             refused(server, f"ALTER DATASET {change}", *words)
         equal(refusal(server, "ALTER DATASET duck ADD PRIMARY KEY (city)").diag.message_detail,
               "Key (city)=(Oslo) is duplicated.")
+        server.execute(f"CREATE DATASET cities (PRIMARY KEY (city)) FROM {files}.shops WITH (fallback = false)")
+        refused(server, "REFRESH DATASET cities", "23505")
+        unready = refusal(server, "SELECT * FROM cities").diag
+        assert "not READY" in unready.message_primary and "Oslo" not in (unready.message_detail or "")
+        server.execute("DROP DATASET cities")
         refused(server, f"CREATE DATASET x (city, PRIMARY KEY (id)) FROM {files}.shops", "42703")
         assert "skipping" in notices("ALTER DATASET duck DROP CONSTRAINT IF EXISTS nope")
         server.execute("CREATE USER ana PASSWORD 'p'")

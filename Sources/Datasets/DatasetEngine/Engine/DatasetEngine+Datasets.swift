@@ -140,7 +140,8 @@ extension DatasetEngine {
             let progress = load.map { "\($0.phase.rawValue), \(Int($0.progress * 100)) % of \($0.rowsTotal) rows" } ?? "waiting for a load"
             let error = LeibrixError(
                 .notReady, "dataset \"\(name)\" is not READY yet: \(dataset.failure.map { "its load failed: \($0.message)" } ?? progress)",
-                detail: dataset.failure?.detail,
+                // A violated key's detail has a row's values, and whoever names the dataset gets this error.
+                detail: dataset.failure?.code == .constraint ? nil : dataset.failure?.detail,
                 hint: "SHOW EPOCHS FROM \(dataset.spec.qualifiedName) and leibrix.loads tell how far it is.")
             return .notReady(error, fallback: dataset.spec.fallback)
         }

@@ -41,7 +41,9 @@ final class QueryRunner<Service: HTTPService> {
             }
             try login.requireEncryption()
             if request.path == "/status", let status = service.statusForUser {
-                body.plain.append(status(try await authenticate(request).user).text() + "\n")
+                let opening = try await authenticate(request)
+                try EmbeddedPage.checkRoute(request, opening)
+                body.plain.append(status(opening.user).text() + "\n")
                 try await body.finish()
                 return !body.endsConnection
             }
