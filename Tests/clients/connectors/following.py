@@ -286,6 +286,11 @@ with running:
         source.execute("ALTER TABLE stock ALTER n TYPE bigint")
         server.reports("mirror", "stock", "STOPPED", "sink narrow depends on it")
         drop("stock")
+        mirror("tasks", "id int PRIMARY KEY, state text", "VALUES (1, 'open')")
+        server.execute(iceberg("open_tasks", "SELECT id, state FROM tasks WHERE state = 'open'"))
+        source.execute("ALTER TABLE tasks RENAME state TO former; ALTER TABLE tasks ADD state text")
+        server.reports("mirror", "tasks", "STOPPED", "could miss deletes")
+        drop("tasks")
 
     @checked
     def replacing():
@@ -322,6 +327,8 @@ with running:
         equal(lake_rows("again"), [])
         server.execute("CREATE SOURCE passing (id int)")
         server.refuses(iceberg("again2", "SELECT * FROM passing", ", replace_rows = true"), "starts with the rows")
+        joined = "SELECT parts.id, n FROM passing JOIN parts ON parts.id = passing.id"
+        server.refuses(iceberg("again2", joined, ", replace_rows = true"), "starts with the rows")
         server.refuses(f"CREATE SINK s FROM passing INTO DELTA (path = '{LAKE}/d', replace_rows = true)", "with a key")
         drop("parts")
 

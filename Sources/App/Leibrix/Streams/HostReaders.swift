@@ -50,5 +50,6 @@ final class HostReaders: MirrorReaders {
             done.ring()
         }
         while !done.wait(milliseconds: Self.checkMS) { try check() }
+        try TableReshaping.requireResumed(host)
     }
 }

@@ -88,10 +88,13 @@ extension StreamHost {
     /// One that starts without rows would empty its target.
     private func requireFirstRows(of sink: StreamObject) throws(LeibrixError) {
         let hasRows = sink.tables.isEmpty ? try beginsWithRows(sink) : true
-        if hasRows, sink.sharding == nil, sink.emitsAtOnce { return }
+        let inputs = try sink.query == nil ? [] : parser.read(sink).relations.filter(\.isInPublic).map(\.name)
+        let kinds = inputs.compactMap { (object($0) ?? object($0.lowercased()))?.kind }
+        let readsEvents = kinds.contains { [.source, .stream, .late].contains($0) }
+        if hasRows, !readsEvents, sink.sharding == nil, sink.emitsAtOnce { return }
         throw LeibrixError(
             .streamConnector, "replace_rows needs a sink that starts with the rows of a table or a materialized view",
-            hint: "Write CREATE SINK … AS SELECT … FROM one of those, without EMIT EVERY or windows.")
+            hint: "Write CREATE SINK … AS SELECT … FROM those alone, without EMIT EVERY or windows.")
     }
 
     /// Once a new sink has been given its first rows. Does nothing for one that does not replace its target's.

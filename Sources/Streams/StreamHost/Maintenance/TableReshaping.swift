@@ -113,6 +113,19 @@ package struct TableReshaping: Sendable {
         return ids
     }
 
+    /// Whether the sink may select other keys, because a column's name passes to another one, as after RENAME and ADD.
+    private func changesKeys(of sink: StreamObject) -> Bool {
+        let moved = old.columns.filter { was in
+            new.columns.contains { $0.attributeNumber == was.attributeNumber }
+                && new.columns.contains { $0.name == was.name && $0.attributeNumber != was.attributeNumber }
+        }
+        if moved.isEmpty { return false }
+        guard SinkNotices(sink, host).copiesTable, let writer = writer(of: sink),
+            let columns = host.state.withLock({ $0.buffers[sink.hiddenStream] })?.columns
+        else { return true }
+        return writer.key.contains { place in moved.contains { $0.name == columns[place].name } }
+    }
+
     private func checkRestart(of sink: StreamObject, reading tables: Set<UInt32>) throws(LeibrixError) {
         let target = sink.table.flatMap { catalog.table(schema: $0[0], name: $0[1]) }
         guard writer(of: sink)?.key.isEmpty == false || target?.primaryKey != nil else {
@@ -120,7 +133,7 @@ package struct TableReshaping: Sendable {
         }
         if writer(of: sink)?.replacesRows == true { return }
         // Only the mirrors of this catalog stand still meanwhile.
-        if replacesRows
+        if replacesRows || changesKeys(of: sink)
             || tables.contains(where: { catalog.table(TableID($0))?.mirror?.catalog != old.mirror?.catalog })
         {
             throw refusal(
@@ -172,6 +185,12 @@ package struct TableReshaping: Sendable {
 
     /// Throws `streamRejected` while `suspend` would.
     package func requireReady() throws(LeibrixError) {
+        // While the streams rest every reader looks failed, and `suspend` would store that.
+        if !keepsLayout, (try? host.checkRunning()) == nil,
+            let reader = host.objects.first(where: { $0.input(of: old) != nil })
+        {
+            throw Self.waiting(for: reader)
+        }
         for object in restarted {
             let isBusy =
                 host.state.withLock { $0.loading.contains(object.name) }
@@ -231,6 +250,11 @@ package struct TableReshaping: Sendable {
                 }
             }
         }
+    }
+
+    /// Throws if resting streams have kept step 3 from a sink, which would miss the mirror's next deletes.
+    package static func requireResumed(_ host: StreamHost) throws(LeibrixError) {
+        if host.objects.contains(where: { $0.failure == suspension }) { try host.checkRunning() }
     }
 }
 

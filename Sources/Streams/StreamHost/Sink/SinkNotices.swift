@@ -58,6 +58,14 @@ struct SinkNotices {
         return select.list.contains { if case .star = $0.kind { true } else { false } }
     }
 
+    /// Whether its query is `SELECT * FROM table` and no more.
+    var copiesTable: Bool {
+        guard selectsStar, sink.tables.count == 1, let query = try? host.parser.read(sink),
+            case .select(let select) = query.body, select.list.count == 1, case .table = select.from.kind
+        else { return false }
+        return query == Query(.select(Select(select.list, from: select.from)))
+    }
+
     /// Names a column that a mirror has gained since a sink of all its columns was created.
     var missedColumn: String? {
         guard sink.tables.count == 1, let table = host.tables?.catalog.table(sink.tables[0].tableID),
