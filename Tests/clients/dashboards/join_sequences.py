@@ -189,6 +189,40 @@ def keep_outer_joins_and_empty_branches(server):
     equal(found, [("-0",), ("0",)])
 
 
+def share_no_policy(server):
+    admin = server.connect()
+    visits.write(f"{lake}/facts/all.parquet", "SELECT i % 10 AS k, i % 3 AS j, i % 97 AS x FROM range(60000) r(i)")
+    visits.write(f"{lake}/kinds/all.parquet", "SELECT i AS id, i % 2 AS kind FROM range(1, 8) r(i)")
+    for name in "facts", "kinds":
+        visits.create(admin, name, name, "dialect = 'postgres'")
+    for user, policy in ("first", "j < 3 AND k IN (SELECT id FROM kinds WHERE kind = 1)"), ("second", "j < 2"):
+        admin.execute(f"CREATE USER {user}_user PASSWORD 'p'; GRANT SELECT ON facts, kinds TO {user}_user")
+        admin.execute(f"CREATE POLICY of_{user} ON facts TO {user}_user USING ({policy})")
+    query = "SELECT count(*), median(x) FROM facts LEFT JOIN kinds ON id = k WHERE x > {}"
+    first, second = server.connect("first_user"), server.connect("second_user")
+    for bound in range(4):
+        first.execute(query.format(bound))
+    equal(second.execute(query.format(6)).fetchone()[0], sum(i % 3 < 2 and i % 97 > 6 for i in range(60000)))
+
+
+def follow_definitions(server):
+    admin = server.connect()
+    admin.execute("CREATE TABLE pairs (a int, b int, label text)")
+    admin.execute("INSERT INTO pairs VALUES (1, 2, 'p'), (7, 1, 'q'), (2, 0, 'r')")
+
+    def labels(condition):
+        query = f"SELECT label, median(x) FROM facts JOIN pairs ON {condition} GROUP BY 1 ORDER BY 1"
+        return [[row[0] for row in admin.execute(query)] for _ in range(3)][-1]
+
+    constant = "a = CASE WHEN 'a' = 'a' THEN 1 ELSE k END"
+    equal(labels(constant), ["p"])
+    admin.execute("UPDATE pairs SET label = 'o' WHERE a = 1")
+    equal([labels(constant), labels("a = k AND b = j")], [["o"], ["o", "q", "r"]])
+    for old, new in ("a", "c"), ("b", "a"), ("c", "b"):
+        admin.execute(f"ALTER TABLE pairs RENAME {old} TO {new}")
+    equal(labels("a = k AND b = j"), ["o", "r"])
+
+
 print(f"seed {seed}")
 with Server(program, f"{folder}/server") as running:
     set_up(running.connect())
@@ -198,5 +232,7 @@ with Server(program, f"{folder}/server") as running:
     check("a filter on a dimension skips epochs", lambda: skip_epochs(running))
     check("an expression sees selected rows only", lambda: evaluate_selected_rows_only(running))
     check("an expression sees no row that a policy hides", lambda: hide_rows_from_errors(running))
+    check("a shared plan keeps no user's policy", lambda: share_no_policy(running))
+    check("a lookup follows a folded key and swapped columns", lambda: follow_definitions(running))
     check(f"{count} statements agree", lambda: run(running))
 done()

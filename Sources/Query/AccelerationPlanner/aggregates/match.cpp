@@ -63,8 +63,7 @@ unique_ptr<LogicalOperator> Finish(Binder &binder, LogicalAggregate &aggregate, 
 
 class Matcher {
 public:
-	Matcher(Optimizer &optimizer, FactsState &state)
-		: optimizer(optimizer), state(state), search(optimizer.context, state) {}
+	Matcher(Optimizer &optimizer, FactsState &state) : optimizer(optimizer), state(state), search(optimizer, state) {}
 
 	void Run(unique_ptr<LogicalOperator> &plan) {
 		Match(*plan, {}, nullptr, {});

@@ -295,24 +295,26 @@ private:
 		}
 	}
 
-	// Filters run in any order, and all terms run before a join, which may be the policy's.
-	bool MayFailOnHiddenRows() {
-		if (!scan || !HasRowPolicy(context, *scan)) {
-			return false;
-		}
-		// A policy without a subquery is a filter and a projection just above the scan, and leaves no join.
+	// A policy without a subquery is a filter and a projection just above the scan, and leaves no join.
+	bool HasPlainPolicy() const {
 		auto is_of_query = [](auto place) {
 			auto &op = **place;
 			auto type =
 				op.type == Op::LOGICAL_COMPARISON_JOIN ? op.template Cast<LogicalJoin>().join_type : JoinType::INVALID;
 			return op.children.size() < 2 || type == JoinType::INNER || type == JoinType::LEFT;
 		};
-		bool is_plain_policy = path.size() > 2 && (*path[1])->type == Op::LOGICAL_FILTER &&
-		                       (*path[2])->type == Op::LOGICAL_PROJECTION &&
-		                       std::all_of(path.begin(), path.end(), is_of_query);
+		return path.size() > 2 && (*path[1])->type == Op::LOGICAL_FILTER &&
+		       (*path[2])->type == Op::LOGICAL_PROJECTION && std::all_of(path.begin(), path.end(), is_of_query);
+	}
+
+	// Filters run in any order, and all terms run before a join, which may be the policy's.
+	bool MayFailOnHiddenRows() {
+		if (!scan || !HasRowPolicy(context, *scan)) {
+			return false;
+		}
 		bool may_fail = MayFailOnRows(copies.expressions, *dataset, input_table);
 		return MayFailOnRows(filters.expressions, *dataset, input_table) ||
-		       (may_fail && aggregate->has_joins && !is_plain_policy);
+		       (may_fail && aggregate->has_joins && !HasPlainPolicy());
 	}
 
 	// Above an outer join a row without a partner has NULL for each term. That is right for a column, its sum and its
@@ -439,6 +441,10 @@ private:
 		CollectImplied(implied);
 		// The filter part brings all conditions up to its own, so that a template serves every row policy too.
 		auto supplied = EndOfMarkedFilter();
+		// But a policy's subquery would stay in it as a lookup, and restrict the other users who share it.
+		auto is_lookup = [&](auto place) { return tree.IsLookup(**place); };
+		has_left_condition |= std::any_of(path.begin(), path.begin() + supplied, is_lookup) && scan &&
+		                      HasRowPolicy(context, *scan) && !HasPlainPolicy();
 		auto collect = [&](LogicalOperator &op, bool is_filled, bool is_supplied) {
 			LogicalOperatorVisitor::EnumerateExpressions(op, [&](Bound *place) {
 				if (tree.IsSettled(**place)) {

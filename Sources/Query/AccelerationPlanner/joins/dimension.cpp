@@ -134,6 +134,11 @@ string VersionOf(const Snapshot &rows, const std::set<column_t> &columns) {
 	}
 	ContentHash hash;
 	hash.Add(rows.dataset.id.data(), rows.dataset.id.size());
+	// An index's definition has the names, which two columns can swap.
+	for (auto column : columns) {
+		hash.Add(column);
+		hash.Add(rows.names[column].data(), rows.names[column].size());
+	}
 	for (idx_t group = 0; group < rows.GroupCount(); group++) {
 		auto &own = rows.Group(group);
 		uint64_t epoch = group < rows.dataset.epochs.size() ? rows.dataset.epochs[group].first : 0;

@@ -13,8 +13,10 @@ bool TestsNullOf(const Expression &test, const Expression &value) {
 	if (test.GetExpressionType() != Kind::OPERATOR_IS_NULL) {
 		return false;
 	}
-	bool is_cast =
-		value.GetExpressionClass() == ExpressionClass::BOUND_CAST && !value.Cast<BoundCastExpression>().try_cast;
+	// Types with an alias include JSON, whose null becomes NULL in a cast.
+	bool is_cast = value.GetExpressionClass() == ExpressionClass::BOUND_CAST &&
+	               !value.Cast<BoundCastExpression>().try_cast &&
+	               !value.Cast<BoundCastExpression>().child->return_type.HasAlias();
 	return test.Cast<BoundOperatorExpression>().children[0]->Equals(value) ||
 	       (is_cast && TestsNullOf(test, *value.Cast<BoundCastExpression>().child));
 }

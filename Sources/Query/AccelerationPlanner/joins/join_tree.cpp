@@ -56,9 +56,10 @@ bool HasPolicies(ClientContext &context, FactsState &state) {
 	return CountRestricted(context, names) > 0;
 }
 
-JoinSearch::JoinSearch(ClientContext &context, FactsState &state)
-	: context(context), settings(ExpressionSettings::Of(context)), has_policies(HasPolicies(context, state)),
-	  tables([&context](auto &table) { return table->Scan(ScanContext::Of(context)->token); }) {}
+JoinSearch::JoinSearch(Optimizer &optimizer, FactsState &state)
+	: optimizer(optimizer), context(optimizer.context), settings(ExpressionSettings::Of(context)),
+	  has_policies(HasPolicies(context, state)),
+	  tables([&context = context](auto &table) { return table->Scan(ScanContext::Of(context)->token); }) {}
 
 Bound JoinTree::Input::Call(optional_idx column) const {
 	vector<Bound> copies;

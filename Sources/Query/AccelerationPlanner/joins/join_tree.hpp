@@ -15,6 +15,8 @@
 #include "join_conditions.hpp"
 #include "lookups.hpp"
 
+#include "duckdb/optimizer/optimizer.hpp"
+
 namespace lbx {
 
 // Whether some relation of the statement has a row policy, which looks like any other filter by now.
@@ -22,10 +24,11 @@ bool HasPolicies(ClientContext &context, FactsState &state);
 
 // What the trees of one statement share.
 struct JoinSearch {
-	JoinSearch(ClientContext &context, FactsState &state);
+	JoinSearch(duckdb::Optimizer &optimizer, FactsState &state);
 	// Before each rewrite.
 	void Restart() { std::tie(columns_left, attempts_left) = std::tuple(4000, 256); }
 
+	duckdb::Optimizer &optimizer;
 	ClientContext &context;
 	const ExpressionSettings settings;
 	const bool has_policies;

@@ -35,7 +35,7 @@ class JoinTree::Resolver {
 public:
 	Resolver(JoinTree &fact, Input &input) : fact(fact), search(fact.search), input(input) {
 		LogicalJoin::GetTableReferences(**input.plan, input.tables);
-		auto is_of_fact = [&](const Expression &side) { return !side.IsScalar() && fact.IsOfScan(side); };
+		auto is_of_fact = [&](const Expression &side) { return fact.IsOfScan(side) && Varies(side); };
 		auto is_of_input = [&](const Expression &side) { return IsOfInput(side); };
 		for (auto &condition : input.kind == Input::INNER ? fact.common : input.conditions) {
 			if (!condition.is_settled) {
@@ -70,6 +70,17 @@ private:
 		Filters filters = Filters::NONE;
 		bool allows_duplicates = false;
 	};
+
+	// A lookup by a key that simplifies to a constant would be folded, and keep the value of its first snapshot.
+	bool Varies(const Expression &key) const {
+		if (key.IsScalar() || ColumnOf(key)) {
+			return !key.IsScalar();
+		}
+		LogicalProjection simplified(0, {});
+		simplified.expressions.push_back(key.Copy());
+		search.optimizer.rewriter.VisitOperator(simplified);
+		return !simplified.expressions[0]->IsScalar();
+	}
 
 	bool IsOfInput(const Expression &inlined) const {
 		bool is_own = !inlined.IsScalar();

@@ -39,9 +39,10 @@ public:
 		auto &input = chain.back()->children[0];
 		LogicalJoin::GetTableReferences(*input, tables);
 		auto filter = make_uniq<LogicalFilter>();
-		for (auto op : chain) {
-			for (idx_t i = 0; op->type == Op::LOGICAL_FILTER && i < op->expressions.size(); i++) {
-				filter->expressions.push_back(OverInput(*op->expressions[i]));
+		// Inner conditions first: they may guard outer ones.
+		for (auto op = chain.rbegin(); op != chain.rend(); op++) {
+			for (idx_t i = 0; (*op)->type == Op::LOGICAL_FILTER && i < (*op)->expressions.size(); i++) {
+				filter->expressions.push_back(OverInput(*(*op)->expressions[i]));
 			}
 		}
 		vector<BoundOrderByNode> orders;
