@@ -223,6 +223,15 @@ def follow_definitions(server):
     equal(labels("a = k AND b = j"), ["o", "r"])
 
 
+def keep_guards(server):
+    admin = server.connect()
+    guarded = "SELECT x, j FROM facts LEFT JOIN kinds ON id = k WHERE j * x > 0"
+    equal(admin.execute(f"SELECT x FROM ({guarded}) g WHERE 6 / j > 1 ORDER BY x LIMIT 1").fetchall(), [(1,)])
+    twice = """WITH w AS (SELECT 6 / j AS share FROM facts WHERE j * x > 0)
+        (SELECT share FROM w WHERE share > 3 LIMIT 1) UNION ALL (SELECT share FROM w WHERE share < 6 LIMIT 1)"""
+    equal(sorted(admin.execute(twice).fetchall()), [(3,), (6,)])
+
+
 print(f"seed {seed}")
 with Server(program, f"{folder}/server") as running:
     set_up(running.connect())
@@ -234,5 +243,6 @@ with Server(program, f"{folder}/server") as running:
     check("an expression sees no row that a policy hides", lambda: hide_rows_from_errors(running))
     check("a shared plan keeps no user's policy", lambda: share_no_policy(running))
     check("a lookup follows a folded key and swapped columns", lambda: follow_definitions(running))
+    check("a moved limit and an inlined WITH item keep their guards", lambda: keep_guards(running))
     check(f"{count} statements agree", lambda: run(running))
 done()

@@ -39,10 +39,13 @@ public:
 		auto &input = chain.back()->children[0];
 		LogicalJoin::GetTableReferences(*input, tables);
 		auto filter = make_uniq<LogicalFilter>();
-		// Inner conditions first: they may guard outer ones.
-		for (auto op = chain.rbegin(); op != chain.rend(); op++) {
-			for (idx_t i = 0; (*op)->type == Op::LOGICAL_FILTER && i < (*op)->expressions.size(); i++) {
-				filter->expressions.push_back(OverInput(*(*op)->expressions[i]));
+		// A lower filter may guard a condition that can fail.
+		bool may_fail = false;
+		for (auto op : chain) {
+			fits &= !(may_fail && op->type == Op::LOGICAL_FILTER);
+			for (idx_t i = 0; op->type == Op::LOGICAL_FILTER && i < op->expressions.size(); i++) {
+				filter->expressions.push_back(OverInput(*op->expressions[i]));
+				may_fail |= filter->expressions.back()->CanThrow();
 			}
 		}
 		vector<BoundOrderByNode> orders;

@@ -13,8 +13,16 @@ constexpr idx_t ITEM_READERS_MAX = 16, ITEM_OPERATORS_MAX = 32;
 
 bool IsPlainItem(LogicalOperator &definition) {
 	auto op = &definition;
+	bool may_fail = false;
 	for (idx_t i = 0; i < ITEM_OPERATORS_MAX && (op->type == Op::LOGICAL_PROJECTION || op->type == Op::LOGICAL_FILTER);
 	     i++) {
+		// A reader's filter would take the expression down beside the filter that guards it.
+		if (op->type == Op::LOGICAL_FILTER && may_fail) {
+			return false;
+		}
+		for (auto &expression : op->expressions) {
+			may_fail |= expression->CanThrow();
+		}
 		op = op->children[0].get();
 	}
 	return ScanOf(*op) && ScanOf(*op)->IsAccelerated();
