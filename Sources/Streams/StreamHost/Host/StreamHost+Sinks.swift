@@ -3,6 +3,7 @@ internal import Catalog
 internal import Columnar
 internal import Connectors
 internal import Platform
+internal import SQLPlanning
 internal import StreamEngine
 internal import TableEngine
 

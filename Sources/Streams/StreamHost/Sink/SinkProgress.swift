@@ -67,9 +67,8 @@ struct SinkProgress {
     /// A sink that is paused or has lost its place has no end that a push could wait for.
     func rejectIfStoppedSinkIsFull() throws(LeibrixError) {
         for (name, sink) in sinks where sink.backlogRows > StreamHostLimits.sinkLagRowsMax {
-            guard sink.delivery.isPaused || sink.isRefused else { continue }
-            let (state, remedy) =
-                sink.delivery.isPaused ? ("paused", "ALTER SINK … RESUME") : ("stopped", "Grant its place")
+            guard sink.isPaused || sink.isRefused else { continue }
+            let (state, remedy) = sink.isPaused ? ("paused", "ALTER SINK … RESUME") : ("stopped", "Grant its place")
             throw LeibrixError(
                 .streamRejected, "over \(StreamHostLimits.sinkLagRowsMax) rows wait for the \(state) sink \"\(name)\"",
                 hint: "\(remedy) or DROP SINK, then send the rows again.")
