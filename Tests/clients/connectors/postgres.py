@@ -198,7 +198,8 @@ with running:
         server.reports("mirror", "bounded", "STOPPED", "index 1")
         server.reports("mirror", "parent", "STOPPED", "public.heir inherits")
         server.refuses("REFRESH MIRROR parent", "inherits")
-        for name in "staged", "paired", "sized", "absent", "converted":
+        eventually(lambda: server.rows("TABLE staged"), [(1, ["settled"])])
+        for name in "paired", "sized", "absent", "converted":
             same(name)
         equal(server.reloads("sized"), 0)
         if source.VERSION >= 17:

@@ -329,7 +329,8 @@ with Server(program, f"{folder}/server", "--auto-rollups=false", "--result-cache
             admin.execute(top.format(f"d = '2025-01-{day:02}'"))
         assert judge(admin, top.format("true"), "partials")["providers"].endswith(" 0 scanned")
         equal(value(admin, top.format("true")), "steady")
-        judge(admin, "SELECT sum(weight) FROM visits JOIN products USING (product) WHERE price < 2", "local")
+        # With the product that stands twice, so that the join is no lookup.
+        judge(admin, "SELECT sum(weight) FROM visits JOIN products USING (product) WHERE price < 4", "local")
         judge(admin, "SELECT product, sum(weight) FROM visits GROUP BY 1", "partials")
         # Below the join it would divide by zero.
         judge(admin, "SELECT sum(10 / (product - 11)) FROM (SELECT * FROM other) o JOIN products USING (product)")
