@@ -23,7 +23,7 @@ from own_server import Server, refusal
 # isort: split
 import psycopg
 
-PROGRAM, ROOT, *ONLY = sys.argv[1:]
+PROGRAM, ROOT, ONLY = os.path.abspath(sys.argv[1]), sys.argv[2], sys.argv[3:]
 EARLIER = os.environ.get("TEST_EARLIER")
 SMALL = ["--threads", "2", "--reactors", "1", "--table-memory", "128MB"]
 
