@@ -3,7 +3,6 @@ internal import Catalog
 internal import Columnar
 internal import Connectors
 internal import Platform
-internal import SQLPlanning
 internal import StreamEngine
 internal import TableEngine
 
@@ -68,7 +67,7 @@ extension StreamHost {
             writer.origin = (spec, context)
             if let inheritedIdentity { writer.inherit(inheritedIdentity, before: object.createdAt) }
             if writer.replacesRows, !isRecovering {
-                try requireFirstRows(of: object)
+                try SinkInput.requireFirstRows(of: object, self)
                 writer.beginReplacement(after: object.createdAt)
             }
             if !sink.key.isEmpty { writer.input = SinkInput(object, changes, self) }
@@ -84,18 +83,6 @@ extension StreamHost {
     private func columnOrigins(of sink: StreamObject) -> [String: String] {
         guard sink.tables.count == 1, let table = tables?.catalog.table(sink.tables[0].tableID) else { return [:] }
         return Dictionary(table.columns.map { ($0.name, "\(table.id.rawValue).\($0.attributeNumber)") }) { $1 }
-    }
-
-    /// One that starts without rows would empty its target.
-    private func requireFirstRows(of sink: StreamObject) throws(LeibrixError) {
-        let hasRows = sink.tables.isEmpty ? try beginsWithRows(sink) : true
-        let inputs = try sink.query == nil ? [] : parser.read(sink).relations.filter(\.isInPublic).map(\.name)
-        let kinds = inputs.compactMap { (object($0) ?? object($0.lowercased()))?.kind }
-        let readsEvents = kinds.contains { [.source, .stream, .late].contains($0) }
-        if hasRows, !readsEvents, sink.sharding == nil, sink.emitsAtOnce { return }
-        throw LeibrixError(
-            .streamConnector, "replace_rows needs a sink that starts with the rows of a table or a materialized view",
-            hint: "Write CREATE SINK … AS SELECT … FROM those alone, without EMIT EVERY or windows.")
     }
 
     /// Once a new sink has been given its first rows. Does nothing for one that does not replace its target's.

@@ -84,6 +84,18 @@ struct SinkInput {
             hint: "CREATE OR REPLACE SINK … AS SELECT * FROM \(sqlIdentifier(name)) INTO … writes those too.")
     }
 
+    /// For `replace_rows`: a sink that starts without rows would empty its target.
+    static func requireFirstRows(of sink: StreamObject, _ host: StreamHost) throws(LeibrixError) {
+        let hasRows = sink.tables.isEmpty ? try host.beginsWithRows(sink) : true
+        let inputs = try sink.query == nil ? [] : host.parser.read(sink).relations.filter(\.isInPublic).map(\.name)
+        let kinds = inputs.compactMap { (host.object($0) ?? host.object($0.lowercased()))?.kind }
+        let readsEvents = kinds.contains { [.source, .stream, .late].contains($0) }
+        if hasRows, !readsEvents, sink.sharding == nil, sink.emitsAtOnce { return }
+        throw LeibrixError(
+            .streamConnector, "replace_rows needs a sink that starts with the rows of a table or a materialized view",
+            hint: "Write CREATE SINK … AS SELECT … FROM those alone, without EMIT EVERY or windows.")
+    }
+
     /// Whether a new sink copies a table into one with the same primary key: then no key has two rows.
     static func isMirror(_ sink: StreamObject, _ catalog: TableCatalog) -> Bool {
         func key(_ schema: String, _ name: String) -> [String]? {
