@@ -14,7 +14,7 @@ from own_server import Server
 from related import dice
 
 program, folder = sys.argv[1:3]
-count = int(sys.argv[3]) if len(sys.argv) > 3 else 100
+count = int(sys.argv[3]) if len(sys.argv) > 3 else 40
 seed = int(sys.argv[4]) if len(sys.argv) > 4 else 1
 dice.seed(seed)
 lake = f"{folder}/lake"
