@@ -29,6 +29,12 @@ struct RelationFacts {
 	lbx_relation_facts numbers;
 };
 
+struct RewriteNote {
+	string name;
+	// Empty if it was applied.
+	string obstacle;
+};
+
 struct QueryFacts {
 	lbx_volatility volatility = LBX_IMMUTABLE;
 	bool is_postgres = false;
@@ -39,12 +45,15 @@ struct QueryFacts {
 	string plan;
 	vector<shared_ptr<EpochAggregate>> aggregates;
 	string declined;
+	vector<RewriteNote> rewrites;
 	// `plan` and the aggregates together, once these are no templates.
 	string key;
 
 	bool HasTemplates() const;
 	// Once the aggregates are there: sets the key, and adds their time ranges to the relations.
 	void NoteAggregates();
+	// After an attempt that left the plan as it was. `first` is the number of notes before it. Its obstacles stay.
+	void ForgetAppliedRewrites(idx_t first);
 };
 
 struct FactsState final : duckdb::ClientContextState {
@@ -59,6 +68,8 @@ struct FactsState final : duckdb::ClientContextState {
 	lbx_admit admit = nullptr;
 	void *admit_context = nullptr;
 	bool declares = false;
+	// Inside ApplyRewrites() of facts.cpp. Some rewrites' code also runs during execution, on several threads.
+	bool is_rewriting = false;
 	lbx_plan_part part = LBX_PLAN_WHOLE;
 	// Those of lbx_facts_activate.
 	vector<weak_ptr<EpochAggregate>> instances;
@@ -68,6 +79,9 @@ struct FactsState final : duckdb::ClientContextState {
 
 void NoteDependency(ClientContext &context, RelationCatalog &catalog, const string &schema, const string &name,
                     const shared_ptr<duckdb::CatalogEntry> &entry);
+// For EXPLAIN: the fast path `name` was applied, or with an `obstacle` was declined. An obstacle is a clause that names
+// the cause, and has no value of a row in it. Equal notes count once.
+void NoteRewrite(ClientContext &context, const string &name, const string &obstacle = "");
 // A cast has read 'now' or 'today'.
 void NoteClockRead(ClientContext &context);
 // Of an optimized scan. `may_stop`: an operator above it may not need all its rows.

@@ -155,6 +155,7 @@ void FoldBoundsBelow(ClientContext &context, unique_ptr<LogicalOperator> &plan, 
 				});
 			});
 		}
+		NoteRewrite(context, "one-row join as constants");
 		plan = WithoutSide(op, side);
 		return;
 	}

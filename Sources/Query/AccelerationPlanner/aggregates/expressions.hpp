@@ -110,6 +110,6 @@ bool MayFailOnRows(vector<Bound> &expressions, const Snapshot &dataset, idx_t ta
 void FoldDatasetBounds(ClientContext &context, unique_ptr<duckdb::LogicalOperator> &plan);
 
 // latest_rows.cpp
-void PlanLatestRows(duckdb::LogicalOperator &plan);
+void PlanLatestRows(ClientContext &context, duckdb::LogicalOperator &plan);
 
 } // namespace lbx

@@ -24,15 +24,16 @@ static LogicalGet *ScanOfTime(const Expression &expression, LogicalOperator &inp
 	return get && ScanOf(input)->IsTimeColumn(time) ? get : nullptr;
 }
 
-void PlanLatestRows(LogicalOperator &plan) {
+void PlanLatestRows(ClientContext &context, LogicalOperator &plan) {
 	for (auto &child : plan.children) {
-		PlanLatestRows(*child);
+		PlanLatestRows(context, *child);
 		if (plan.type != LogicalOperatorType::LOGICAL_LIMIT || child->type != LogicalOperatorType::LOGICAL_ORDER_BY) {
 			continue;
 		}
 		auto &first = child->Cast<LogicalOrder>().orders[0];
 		column_t time;
 		if (auto get = ScanOfTime(*first.expression, *child->children[0], time)) {
+			NoteRewrite(context, "latest rows first");
 			get->function.late_materialization = false;
 			if (!ScanOf(*get)->Known()->ColumnStatistics(time)->CanHaveNull()) {
 				first.null_order = OrderByNullType::NULLS_LAST;

@@ -97,6 +97,7 @@ public:
 		                   std::any_of(copies.expressions.begin(), copies.expressions.end(), needs_set);
 		if (options.lookups == RewriteOptions::Lookups::WHERE_NEEDED && !is_split_exactly && !filters_dimension &&
 		    tree.DimensionRows() <= GROUPED_KEYS_MAX) {
+			NoteRewrite(context, "join index", "grouping by the keys of small dimensions is as fast");
 			return "its dimensions are small";
 		}
 		is_split_exactly |= aggregate->is_final = HasManyGroups();
@@ -138,6 +139,9 @@ private:
 		bool may_look_up =
 			!aggregate->is_computed_elsewhere && !IsRemote() && !state.declares && !splitter.is_null_filled;
 		bool has_lookups = may_look_up && tree.FindLookups();
+		if (has_lookups || !may_look_up) {
+			NoteRewrite(context, "join index", has_lookups ? "" : "the fact is not one scan in this process");
+		}
 		aggregate->has_joins = tree.JoinsLeft() > 0;
 		return has_lookups;
 	}
@@ -562,7 +566,13 @@ RewriteResult RewriteAggregate(Optimizer &optimizer, FactsState &state, JoinSear
 	}
 	search.Restart();
 	AggregateRewrite rewrite(optimizer, state, search, top, path, std::move(rows), options);
+	auto noted = state.facts->rewrites.size();
 	auto declined = state.part == LBX_PLAN_FILTER ? rewrite.TakeFilter() : rewrite.Run(implied, limit);
+	if (declined.empty()) {
+		NoteRewrite(optimizer.context, "per-epoch aggregate");
+	} else {
+		state.facts->ForgetAppliedRewrites(noted);
+	}
 	bool is_final = declined.empty() && rewrite.IsFinal();
 	return {std::move(declined), rewrite.is_split_exactly, is_final, std::move(rewrite.branches)};
 }

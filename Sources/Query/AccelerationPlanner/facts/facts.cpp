@@ -222,6 +222,35 @@ static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement
 	}
 }
 
+// Every rewrite is called from here, and so none runs with acceleration off. That plan is the reference by which
+// answers are checked.
+static void ApplyRewrites(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan, FactsState &state) {
+	auto &facts = *state.facts;
+	PlanLatestRows(input.context, *plan);
+	if (facts.volatility != LBX_VOLATILE && state.part == LBX_PLAN_WHOLE &&
+	    LimitBeforeOuterJoins(input.context, state, *plan)) {
+		NoteRewrite(input.context, "limit before joins");
+		PlanLatestRows(input.context, *plan);
+	}
+	if (!facts.reads_datasets && !facts.aggregates_tables) {
+		return;
+	}
+	if (facts.volatility == LBX_VOLATILE) {
+		facts.declined = "the query is volatile";
+		return;
+	}
+	FoldClock(input.context, *plan);
+	MatchAggregates(input.optimizer, plan, state);
+	if (state.part == LBX_PLAN_FILTER) {
+		// Only its conditions are wanted, so the optimizer is left with nothing to do.
+		plan = make_uniq<LogicalEmptyResult>(std::move(plan));
+		facts.plan = "filter";
+	} else {
+		facts.plan = PlanKey(input.context, *plan);
+		facts.NoteAggregates();
+	}
+}
+
 static void BeforeOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
 	auto state = FactsState::Of(input.context);
 	if (!state || !state->facts) {
@@ -230,30 +259,16 @@ static void BeforeOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOp
 	auto &facts = *state->facts;
 	// The dialect's passes have turned 'today' into a call.
 	facts.volatility = MaxValue(facts.volatility, VolatilityOf(*plan));
-	if (!facts.reads_datasets && !ReadsAccelerated(*plan)) {
+	if (!state->admit || (!facts.reads_datasets && !ReadsAccelerated(*plan))) {
 		return;
 	}
-	PlanLatestRows(*plan);
-	if (state->admit && facts.volatility != LBX_VOLATILE && state->part == LBX_PLAN_WHOLE &&
-	    LimitBeforeOuterJoins(input.context, *state, *plan)) {
-		PlanLatestRows(*plan);
-	}
-	if (!facts.reads_datasets && !facts.aggregates_tables) {
-		return;
-	}
-	if (facts.volatility == LBX_VOLATILE) {
-		facts.declined = "the query is volatile";
-	} else if (state->admit) {
-		FoldClock(input.context, *plan);
-		MatchAggregates(input.optimizer, plan, *state);
-		if (state->part == LBX_PLAN_FILTER) {
-			// Only its conditions are wanted, so the optimizer is left with nothing to do.
-			plan = make_uniq<LogicalEmptyResult>(std::move(plan));
-			facts.plan = "filter";
-		} else {
-			facts.plan = PlanKey(input.context, *plan);
-			facts.NoteAggregates();
-		}
+	struct Rewriting {
+		bool &flag;
+		~Rewriting() { flag = false; }
+	} rewriting{state->is_rewriting = true};
+	ApplyRewrites(input, plan, *state);
+	if (!facts.declined.empty()) {
+		NoteRewrite(input.context, "per-epoch aggregate", facts.declined);
 	}
 }
 

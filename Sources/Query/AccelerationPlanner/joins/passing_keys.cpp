@@ -86,6 +86,7 @@ public:
 		if (!needs_partner || !Find(*whole.condition) || Count() == 0) {
 			return filters.push_back(std::move(whole));
 		}
+		NoteRewrite(context, "filter on the fact's key");
 		if (is_integer && Count() > 1 && AddRange(filters)) {
 			return;
 		}
@@ -109,6 +110,7 @@ private:
 	bool Find(const Expression &condition) {
 		auto rows = filter.dimension->Rows()->RowCount();
 		if (rows > std::clamp(fact.RowCount() / FACT_ROWS_PER_SCANNED_ROW, TINY_DIMENSION_ROWS, SCANNED_ROWS_MAX)) {
+			NoteRewrite(context, "filter on the fact's key", filter.dimension->relation + " has too many rows");
 			return false;
 		}
 		auto own = condition.Copy();

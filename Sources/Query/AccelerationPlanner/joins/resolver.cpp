@@ -50,9 +50,12 @@ public:
 		vector<Path> paths;
 		if (std::any_of(parts.begin(), parts.end(), compares) && (input.kind == Input::INNER || ReadsNothingElse())) {
 			CollectPaths(*input.plan, paths);
+			if (paths.empty()) {
+				Decline("a joined subquery does more than join, filter and project");
+			}
 		}
 		return std::any_of(paths.begin(), paths.end(),
-		                   [&](Path &path) { return Open(std::move(path)) && TryIndexes(); });
+		                   [&](Path &path) { return Open(std::move(path)) && (TryIndexes() || DeclineKeys()); });
 	}
 
 private:
@@ -70,6 +73,14 @@ private:
 		Filters filters = Filters::NONE;
 		bool allows_duplicates = false;
 	};
+
+	bool Decline(const string &obstacle) const { return NoteRewrite(search.context, "join index", obstacle), false; }
+
+	bool DeclineKeys() {
+		return Decline(KeyChoices().empty()
+		                   ? "the join to " + scan->name + " has no equality or validity range"
+		                   : "the join's key repeats in " + scan->name + ", or has no index that fits");
+	}
 
 	// A lookup by a key that simplifies to a constant would be folded, and keep the value of its first snapshot.
 	bool Varies(const Expression &key) const {
@@ -111,7 +122,7 @@ private:
 			return false;
 		}
 		if (rows->sharding || rows->is_partial || rows->IsOfTable() != (scan->facts != nullptr)) {
-			return false;
+			return Decline("not all rows of " + scan->name + " are in this process");
 		}
 		tree = make_uniq<JoinTree>(search, std::move(path), rows);
 		tree->FindLookups();

@@ -71,10 +71,15 @@ public:
 			plan.time_column = Slot(aggregate.time_column.GetIndex());
 		}
 		AddFilters();
-		return std::all_of(aggregate.outputs.begin(), aggregate.outputs.end(), [&](idx_t index) {
-			auto &term = aggregate.terms[index];
-			return term.role == LBX_KEY ? AddKey(term) : AddMeasure(term);
-		});
+		for (auto index : aggregate.outputs) {
+			if (auto &term = aggregate.terms[index]; !(term.role == LBX_KEY ? AddKey(term) : AddMeasure(term))) {
+				auto use = term.role == LBX_KEY ? "they cannot group by " : "they cannot aggregate ";
+				NoteRewrite(context, "scan kernels", use + term.expression->GetName());
+				return false;
+			}
+		}
+		NoteRewrite(context, "scan kernels");
+		return true;
 	}
 
 private:

@@ -81,7 +81,8 @@ public:
 		auto column = ColumnOf(*ranked);
 		if (!column || !tree.IsOfScan(*ranked) || KindOf(column->return_type) != LBX_VALUE_INTEGER ||
 		    !Collect(ranking)) {
-			return;
+			return NoteRewrite(search.context, NAME,
+			                   "it needs an order by a time, integer or decimal column, and exact keys");
 		}
 		order_column = column->binding.column_index;
 		if (keys.empty() || keys.count(order_column) || !EqualsByBytes(column->return_type)) {
@@ -92,8 +93,9 @@ public:
 		bool counts_nulls = has_nulls && ranking.order->null_order == OrderByNullType::NULLS_FIRST;
 		auto best = MakeAggregate(ranking.order->type == OrderType::DESCENDING ? "max" : "min", counts_nulls);
 		if (!accelerate(*best)) {
-			return;
+			return NoteRewrite(search.context, NAME, "the best value of each key is not worth computing per epoch");
 		}
+		NoteRewrite(search.context, NAME);
 		auto values = ColumnsOfPlan(*best);
 		auto join = make_uniq<LogicalComparisonJoin>(JoinType::SEMI);
 		auto add = [&](column_t own, Bound value) {
@@ -120,6 +122,8 @@ public:
 	}
 
 private:
+	static constexpr const char *NAME = "first row of each key";
+
 	void AddKeys(const Expression &inlined) {
 		EachColumn(inlined, [&](auto &column) {
 			if (column.binding.table_index == get.table_index) {

@@ -11,13 +11,14 @@ using Plan = unique_ptr<LogicalOperator>;
 
 constexpr idx_t ITEM_READERS_MAX = 16, ITEM_OPERATORS_MAX = 32;
 
-bool IsPlainItem(LogicalOperator &definition) {
+bool IsPlainItem(ClientContext &context, LogicalOperator &definition) {
 	auto op = &definition;
 	bool may_fail = false;
 	for (idx_t i = 0; i < ITEM_OPERATORS_MAX && (op->type == Op::LOGICAL_PROJECTION || op->type == Op::LOGICAL_FILTER);
 	     i++) {
 		// A reader's filter would take the expression down beside the filter that guards it.
 		if (op->type == Op::LOGICAL_FILTER && may_fail) {
+			NoteRewrite(context, "WITH item in place", "its filter guards an expression that can fail");
 			return false;
 		}
 		for (auto &expression : op->expressions) {
@@ -69,7 +70,7 @@ bool InlineItem(Binder &binder, LogicalMaterializedCTE &item) {
 	auto is_whole = [&](Plan *reader) {
 		return (*reader)->GetColumnBindings().size() == definition.GetColumnBindings().size();
 	};
-	if (item.materialize == CTEMaterialize::CTE_MATERIALIZE_ALWAYS || !IsPlainItem(definition) ||
+	if (item.materialize == CTEMaterialize::CTE_MATERIALIZE_ALWAYS || !IsPlainItem(binder.context, definition) ||
 	    readers.size() > ITEM_READERS_MAX || !std::all_of(readers.begin(), readers.end(), is_whole)) {
 		return false;
 	}
@@ -93,6 +94,7 @@ Plan CopyScan(Binder &binder, const LogicalGet &scan) {
 
 void InlinePlainItems(Binder &binder, Plan &plan) {
 	while (plan->type == Op::LOGICAL_MATERIALIZED_CTE && InlineItem(binder, plan->Cast<LogicalMaterializedCTE>())) {
+		NoteRewrite(binder.context, "WITH item in place");
 		plan = std::move(plan->children[1]);
 	}
 	for (auto &child : plan->children) {

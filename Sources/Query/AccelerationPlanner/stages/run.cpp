@@ -90,7 +90,7 @@ void ReplanTopN(ClientContext &context, Plan &plan) {
 	auto limit = make_uniq<LogicalLimit>(BoundLimitNode::ConstantValue(int64_t(top.limit)), BoundLimitNode());
 	limit->AddChild(make_uniq<LogicalOrder>(std::move(top.orders)));
 	limit->children[0]->children = std::move(top.children);
-	PlanLatestRows(*limit);
+	PlanLatestRows(context, *limit);
 	plan = TopN(context).Optimize(RowGroupPruner(context).Optimize(std::move(limit)));
 }
 

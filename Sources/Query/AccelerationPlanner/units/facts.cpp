@@ -2,6 +2,7 @@
 #include "../facts/facts.cpp"
 #include "../facts/interface.cpp"
 #include "../facts/plan_key.cpp"
+#include "../facts/rewrite_notes.cpp"
 #include "../facts/volatility.cpp"
 #include "../small_results/grouping.cpp"
 #include "../small_results/planning.cpp"
