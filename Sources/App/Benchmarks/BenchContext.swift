@@ -15,6 +15,8 @@ public struct BenchContext: Sendable {
     public var extensions: String
     /// The pages that the benchmark `dashboard` runs.
     public var dashboardPages = BenchOptions.dashboardPages
+    /// Whether the narrow page leaves out the figures that need data of their own.
+    public var isBrief = false
     /// Lines of progress; the command prints them.
     public var progress: @Sendable (String) -> Void
     /// That of the running benchmark, which hears of each figure as soon as it is measured.

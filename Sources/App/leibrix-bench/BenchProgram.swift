@@ -52,6 +52,7 @@ enum BenchProgram {
             threads: Int(try number("threads", Double(Machine.processors), atLeast: 1)),
             rounds: Int(try number("rounds", 3, atLeast: 1)), cache: arguments.value("cache"), executable: server,
             progress: { printLine($0) })
+        context.isBrief = arguments.has("brief")
         if let page = arguments.value("page") {
             guard BenchOptions.dashboardPages.contains(page) else {
                 throw LeibrixError(

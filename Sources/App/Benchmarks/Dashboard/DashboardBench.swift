@@ -26,9 +26,11 @@ struct DashboardBench {
     static func run(_ context: BenchContext) throws -> BenchReport {
         var bench = DashboardBench(context)
         try bench.compare()
-        // Small runs leave out what only repeats the same code.
-        if context.scale >= 0.1 { try bench.growth() }
-        try bench.firstRuns()
+        if !context.isBrief {
+            // Small runs leave out what only repeats the same code.
+            if context.scale >= 0.1 { try bench.growth() }
+            try bench.firstRuns()
+        }
         var report = BenchReport(name: "dashboard-\(BenchReport.short(context.scale))", settings: context.settings)
         report.figures = bench.figures
         return report

@@ -10,6 +10,7 @@ package enum BenchOptions {
             "threads", placeholder: "N", "Threads that execute statements, here and in the peer (default: processors)."),
         Arguments.Flag("rounds", placeholder: "N", "Runs of each measure, or tens of page loads (default 3)."),
         Arguments.Flag("page", placeholder: "NAME", "One page of dashboard: wide, customer or narrow (default: all)."),
+        Arguments.Flag("brief", "The narrow page without its runs at other sizes, and without TPC-H's first runs."),
         Arguments.Flag(
             "cache", placeholder: "DIR", "Where generated data is kept between runs (default .build/bench)."),
         Arguments.Flag("results", placeholder: "DIR", "Where the figures are kept as JSON (default bench-results)."),
