@@ -2,12 +2,11 @@
 SWIFT ?= swift
 # Tests at a time: all at once would starve each other's servers.
 WIDTH ?= 8
-# The compilers spend a tenth of their time in the C library's allocator.
-BUILD = LD_PRELOAD=libmimalloc.so.2 MIMALLOC_LARGE_OS_PAGES=1 $(SWIFT) build
-# Tests/XCTMain.swift finds them without an index.
-BUILD_TESTS = $(BUILD) --disable-index-store --build-tests
+# Every debug build goes through this script: other flags would compile everything again.
+BUILD = SWIFT="$(SWIFT)" scripts/build-debug
+BUILD_TESTS = $(BUILD) --build-tests
 
-.PHONY: setup server build library run test check lint bench docs fmt fuzz soak examples install package clean
+.PHONY: setup server debug-server build library run test check lint bench docs fmt fuzz soak examples install package clean
 
 setup:
 	@scripts/setup
@@ -17,6 +16,9 @@ RELEASE = scripts/build $(or $(SCRATCH),.build)
 
 server: setup
 	@SWIFT="$(SWIFT)" $(RELEASE) leibrix
+
+debug-server: setup
+	@$(BUILD) --demo
 
 # The server, and the benchmarks that `leibrix bench` starts.
 build: server
@@ -28,8 +30,10 @@ library: build
 
 # The demo: TPC-H and two dashboard pages, loaded and served. SCALE=3 for more, ONCE=1 to leave after the table.
 # FROM=PATH_OR_URI serves your own tables instead.
-run: server
-	.build/release/leibrix $(if $(FROM),up "$$FROM",demo --scale $(or $(SCALE),1)) $(if $(ONCE),--once)
+# Until there is a release build, the demo runs on the debug build, which the tests need too.
+RUN_BUILD = $(if $(FROM)$(wildcard $(or $(SCRATCH),.build)/release/leibrix),release,debug)
+run: $(if $(filter release,$(RUN_BUILD)),server,debug-server)
+	$(if $(filter release,$(RUN_BUILD)),$(or $(SCRATCH),.build),.build)/$(RUN_BUILD)/leibrix $(if $(FROM),up "$$FROM",demo --scale $(or $(SCALE),1)) $(if $(ONCE),--once)
 
 # What only the tests start is fetched while they compile.
 test:

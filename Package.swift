@@ -392,9 +392,19 @@ let wholeModule: [SwiftSetting] = [
     // Dependent targets wait for the whole command, so a second process for the interface only repeats work.
     .unsafeFlags(["-no-emit-module-separately-wmo", "-disable-batch-mode"], .when(configuration: .debug)),
 ]
-/// A module compiles a third faster as a whole, but then again as a whole after every edit. CI, which builds once, asks.
+/// A module compiles a third faster as a whole, but then again as a whole after every edit. CI and a first `make run`
+/// ask for it; scripts/build-debug names the targets that were edited since.
 let buildsOnce: Bool = Context.environment["BUILD_WHOLE_MODULES"] != nil
-func compilationMode(_ name: String) -> [SwiftSetting] { buildsOnce || rowLoops.contains(name) ? wholeModule : [] }
+/// Compiled file by file in any case: the edited targets, and all that depend on them.
+let incremental: Set<String> = {
+    var names = Set((Context.environment["LEIBRIX_EDITED"] ?? "").split(separator: ",").map(String.init))
+    for room in rooms where !names.isDisjoint(with: room.uses) { names.insert(room.name) }
+    for test in tests where !names.isDisjoint(with: test.uses + ["Waiting"]) { names.insert(targetName(test.path)) }
+    return names
+}()
+func compilationMode(_ name: String) -> [SwiftSetting] {
+    (buildsOnce && !incremental.contains(name)) || rowLoops.contains(name) ? wholeModule : []
+}
 /// Release builds optimise these less, since they do no work for each row or query. `-Osize` saves a quarter
 /// of the compiler's time, and `-Onone` four fifths.
 let coldTargets: [String: String] = [

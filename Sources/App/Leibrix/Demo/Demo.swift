@@ -10,6 +10,15 @@ public struct Demo: Sendable {
     let once: Bool
     let pool = BlockingPool(name: "demo", threads: 2)
 
+    #if DEBUG
+    private static let buildNote: String = """
+        This is the debug build: it compiles sooner, but adds some milliseconds to every query.
+        For full speed, run `make build`; `make run` then uses the release build.
+        """
+    #else
+    private static let buildNote: String = "This is the release build."
+    #endif
+
     public init(_ configuration: Configuration, scale: String, once: Bool) throws(LeibrixError) {
         var configuration = configuration
         let directory = Files.absolute(configuration.dataDirectory ?? "leibrix-demo")
@@ -22,6 +31,7 @@ public struct Demo: Sendable {
     /// The exit code: 1 when an answer differed or a dataset failed.
     public func run(_ say: @escaping @Sendable (String) -> Void) async throws(LeibrixError) -> Int32 {
         let progress = DemoProgress(say)
+        progress.line(Self.buildNote + "\n")
         try await makeLake(progress)
         let shutdown = ShutdownSignal()
         let server = try await Server.start(configuration)
@@ -39,6 +49,8 @@ public struct Demo: Sendable {
             defer { client.close() }
             return try showDashboard(client, progress)
         }
+        // Again beside the times, since the first line has left the screen.
+        progress.line("\n" + Self.buildNote)
         let equal = comparison.lines.count(where: \.isEqual)
         progress.line(
             "\nTiles: \(tilesAgree ? "all equal" : "DIFFERENT"). TPC-H: \(equal) of \(comparison.lines.count) equal.")
