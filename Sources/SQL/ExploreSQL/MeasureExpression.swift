@@ -24,17 +24,37 @@ public struct MeasureExpression: Sendable {
         guard let first = parser.aggregates.first else {
             throw parser.refusal("the expression has no aggregate", at: text.tokens[0])
         }
-        var parts: [JSON] = []
-        var end = 0
-        for column in parser.columns {
-            parts.append(.string(text.string(end..<column.range.lowerBound)))
-            parts.append(.array(column.path.map { .string($0) }))
-            end = column.range.upperBound
-        }
-        parts.append(.string(text.string(end..<text.bytes.count)))
-        self.parts = parts
+        parts = Self.parts(of: parser)
         let isWhole = first.count == text.tokens.count - 1
         let isSum = ["sum", "count"].contains(text.lowered(text.tokens[0]))
         isAdditive = isWhole && isSum && !text.isWord(text.token(at: 2), "distinct")
+    }
+
+    /// `a / b` becomes `a * 1.0 / nullif(b, 0)`. Otherwise a ratio of counts is 0 in PostgreSQL's dialect, and one
+    /// group with a zero fails a whole tile there, and is infinite in DuckDB's.
+    private static func parts(of parser: RestrictedParser) -> [JSON] {
+        var edits: [(range: Range<Int>, part: JSON)] = []
+        for column in parser.columns { edits.append((column.range, .array(column.path.map { .string($0) }))) }
+        for division in parser.divisions {
+            edits.append((division.slash, .string(" * 1.0 / nullif(")))
+            edits.append((division.divisorEnd..<division.divisorEnd, .string(", 0)")))
+        }
+        edits.sort { ($0.range.lowerBound, $0.range.upperBound) < ($1.range.lowerBound, $1.range.upperBound) }
+        var parts: [JSON] = []
+        var sql = ""
+        var end = 0
+        for edit in edits {
+            sql += parser.text.string(end..<edit.range.lowerBound)
+            end = edit.range.upperBound
+            if let replacement = edit.part.string {
+                sql += replacement
+            } else {
+                parts.append(.string(sql))
+                parts.append(edit.part)
+                sql = ""
+            }
+        }
+        parts.append(.string(sql + parser.text.string(end..<parser.text.bytes.count)))
+        return parts
     }
 }

@@ -7,9 +7,25 @@ extension RestrictedParser {
         repeat {
             while accept(words: "not") || accept(symbol: "-") || accept(symbol: "+") {}
             try operand()
-            while try suffix() {}
+            while true {
+                if try suffix() { continue }
+                guard try division() else { break }
+            }
         } while infixOperator()
         depth -= 1
+    }
+
+    /// In a measure, `/` and its divisor, which extends over what binds tighter: signs, casts and powers.
+    private mutating func division() throws(LeibrixError) -> Bool {
+        let slash = current.range
+        guard isMeasure, accept(symbol: "/") else { return false }
+        repeat {
+            while accept(symbol: "-") || accept(symbol: "+") {}
+            try operand()
+            while accept(.cast) { try typeName() }
+        } while accept(symbol: "^")
+        divisions.append(Division(slash: slash, divisorEnd: text.token(at: place - 1).end))
+        return true
     }
 
     mutating func expressions() throws(LeibrixError) {

@@ -1,7 +1,8 @@
-//   query:    SELECT [DISTINCT] items FROM source {LEFT JOIN relation ON column = column {AND column = column}}
+//   query:    SELECT [DISTINCT] items FROM source {join}
 //             [WHERE …] [GROUP BY …] [HAVING …] [ORDER BY …] [LIMIT n]
-//   source:   relation | (query) AS "alias"
-//   relation: "schema"."name" [AS "alias"]
+//   source:   relation [AS "alias"] | (query) [AS "alias"]
+//   join:     LEFT JOIN relation AS "alias" ON column = column {AND column = column}, as the page has it
+//   relation: "schema"."name"
 internal import Base
 internal import SQLSyntax
 
@@ -18,10 +19,10 @@ extension RestrictedParser {
         if accept(.leftParen) {
             try query()
             try expect(.rightParen)
-            try alias()
         } else {
-            try relation()
+            _ = try relation()
         }
+        try alias()
         while accept(words: "left", "join") { try join() }
         if accept(words: "where") { try expression() }
         if accept(words: "group", "by") { try expressions() }
@@ -40,24 +41,33 @@ extension RestrictedParser {
         guard joins <= Allowed.joinsMax else {
             throw refusal("more than \(Allowed.joinsMax) joins are not allowed", at: current)
         }
-        try relation()
+        let (first, columnsBefore) = (current, columns.count)
+        let target = try relation()
+        try expect(word: "as")
+        let name = text.name(current) ?? ""
+        try expect(.quotedWord)
         try expect(word: "on")
         repeat {
             try column()
             guard accept(symbol: "=") else { throw unexpected(current) }
             try column()
         } while accept(words: "and")
+        let given = PageRelations.Join(
+            relation: target, alias: name, columns: columns[columnsBefore...].map { $0.path })
+        guard case .query(let page) = mode, page.joins.contains(given) else {
+            throw refusal("this is not one of its joins", at: first)
+        }
     }
 
-    private mutating func relation() throws(LeibrixError) {
+    private mutating func relation() throws(LeibrixError) -> RelationName {
         let (first, last) = (current, text.token(at: place + 2))
         try expect(.quotedWord)
         try expect(.dot)
         try expect(.quotedWord)
         let relation = RelationName(schema: text.name(first) ?? "", name: text.name(last) ?? "")
-        guard case .query(let allowed) = mode, allowed.contains(relation) else {
+        guard case .query(let page) = mode, page.all.contains(relation) else {
             throw refusal("\(relation.sql.prefix(200)) is not one of its relations", at: first)
         }
-        try alias()
+        return relation
     }
 }

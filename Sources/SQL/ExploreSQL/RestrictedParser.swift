@@ -10,13 +10,18 @@ struct RestrictedParser {
     enum Mode {
         /// Columns are inside aggregates, and their names may be unquoted.
         case measure
-        /// Names are quoted, and relations are among these.
-        case query([RelationName])
+        /// Names are quoted, and relations and joins are among the page's.
+        case query(PageRelations)
     }
 
     struct ColumnReference {
         let path: [String]
         let range: Range<Int>
+    }
+
+    struct Division {
+        let slash: Range<Int>
+        let divisorEnd: Int
     }
 
     let text: SQLText
@@ -26,6 +31,8 @@ struct RestrictedParser {
     var joins = 0
     var isInAggregate = false
     var columns: [ColumnReference] = []
+    /// Only those of a measure.
+    var divisions: [Division] = []
     /// Each call's tokens, with its FILTER.
     var aggregates: [Range<Int>] = []
 

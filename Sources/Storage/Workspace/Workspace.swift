@@ -33,6 +33,11 @@ public final class Workspace: Sendable {
     /// A saved page's content. Each statement of an embedded page asks, which must not load the control store each time.
     public func recentPage(_ page: String, of name: String) async throws(LeibrixError) -> String? {
         let items = SavedItems(store: principals.store, user: try user(name))
+        guard !items.user.isAdministrator else {
+            throw LeibrixError(
+                .permissionDenied, "an embedded page is not shown as an administrator, whom no row policy restricts",
+                hint: "Issue the token for a user who was only granted SELECT.")
+        }
         if let content = cachedPage(items.key(.page, page)) { return content }
         return try await pool.run { [self] () throws(LeibrixError) -> String? in
             let key = items.key(.page, page)

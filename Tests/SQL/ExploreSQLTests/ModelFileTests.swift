@@ -4,9 +4,19 @@ import Testing
 
 @Suite struct ModelFileTests {
     @Test func columnsAreCutOutOfAnExpression() throws {
-        let expression = try MeasureExpression(#"sum(Price * order."Unit Cost") / nullif(count(*), 0)"#)
-        let expected = #"["sum(", ["price"], " * ", ["order", "Unit Cost"], ") / nullif(count(*), 0)"]"#
+        let expression = try MeasureExpression(#"sum(Price * order."Unit Cost") - count(*)"#)
+        let expected = #"["sum(", ["price"], " * ", ["order", "Unit Cost"], ") - count(*)"]"#
         #expect(JSON.array(expression.parts) == (try JSON.parse(expected)))
+    }
+
+    @Test(arguments: [
+        ("sum(1)/count(*)", "sum(1) * 1.0 / nullif(count(*), 0)"),
+        ("sum(1)/-2::int ^ 3 * 4", "sum(1) * 1.0 / nullif(-2::int ^ 3, 0) * 4"),
+        ("sum(1)/2/(3/4)", "sum(1) * 1.0 / nullif(2, 0) * 1.0 / nullif((3 * 1.0 / nullif(4, 0)), 0)"),
+        ("count(1/2 IS NULL OR '/' = '')", "count(1 * 1.0 / nullif(2, 0) IS NULL OR '/' = '')"),
+    ])
+    func divisionKeepsDecimalsAndIsNullByZero(sql: String, expected: String) throws {
+        #expect(try MeasureExpression(sql).parts == [JSON.string(expected)])
     }
 
     @Test(arguments: [

@@ -7,13 +7,14 @@ import Testing
     let page: PageRelations
 
     init() throws {
-        page = try PageRelations(parameters: [("from", "orders"), ("join", #"["product","shop","products"]"#)])
+        let join = #"["p","shop","products","","p","id"]"#
+        page = try PageRelations(parameters: [("from", "orders"), ("join", join)])
     }
 
     @Test(arguments: [
         "SELECT * FROM \(orders) LIMIT 0",
         #"SELECT "a", count(*) AS "Rows" FROM \#(orders) WHERE "a" NOT IN ('it''s', -1) GROUP BY 1 ORDER BY 2 DESC"#,
-        #"SELECT sum("o"."n") FROM \#(orders) AS "o" LEFT JOIN "shop"."products" AS "p" ON "p"."id" = "o"."p""#,
+        #"SELECT sum("n") FROM \#(orders) LEFT JOIN "shop"."products" AS "p" ON "p"."id" = "orders"."p""#,
         #"SELECT date_trunc('day', "t" AT TIME ZONE 'UTC') FROM \#(orders) WHERE "t" >= DATE '2024-01-01'"#,
         #"SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY ("s")."x"), max("j" ->> 'k') FROM \#(orders)"#,
         #"SELECT * FROM (SELECT "a", row_number() OVER () AS "n" FROM \#(orders)) AS "s" WHERE "n" % 2 = 0"#,
@@ -25,6 +26,8 @@ import Testing
         #"SELECT 1 FROM "public"."products""#, #"SELECT 1 FROM "public"."Orders""#,
         #"SELECT 1 FROM \#(orders)."x""#, #"SELECT 1 FROM \#(orders)()"#, #"SELECT 1 FROM \#(orders), "a"."b""#,
         #"SELECT 1 FROM \#(orders) LEFT JOIN "a"."b" ON "x" = "y""#, #"SELECT 1 FROM (SELECT 1 FROM "a"."b") AS "s""#,
+        #"SELECT 1 FROM \#(orders) LEFT JOIN "shop"."products" AS "p" ON "p"."id" = "p"."id""#,
+        #"SELECT 1 FROM \#(orders) LEFT JOIN \#(orders) AS "p" ON "p"."id" = "orders"."p""#,
         #"SELECT 1 FROM \#(orders) UNION SELECT 1 FROM "a"."b""#, #"SELECT (SELECT 1) FROM \#(orders)"#,
         #"SELECT (FROM "a"."b") FROM \#(orders)"#, #"SELECT 1 FROM \#(orders) WHERE 1 IN (TABLE "b")"#,
         #"WITH "w" AS (SELECT 1) SELECT 1 FROM \#(orders)"#, "SELECT 1 FROM \(orders) FOR UPDATE",

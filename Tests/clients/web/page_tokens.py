@@ -62,6 +62,7 @@ def check_confinement(server, user, content):
         'SELECT * FROM "public"."salaries"', f'SELECT (SELECT max("n") FROM "public"."salaries") FROM {ORDERS}',
         'SELECT * FROM "leibrix"."queries"', 'SELECT * FROM "pg_catalog"."pg_class"', f"SELECT version() FROM {ORDERS}",
         f"DELETE FROM {ORDERS} WHERE false", f"EXPLAIN SELECT 1 FROM {ORDERS}", f"SELECT 1 FROM {ORDERS} FOR UPDATE",
+        f'SELECT count(*) FROM {ORDERS} LEFT JOIN {ORDERS} AS "item" ON "item"."org" = "orders"."org"',
     ):
         unconfined.rows(sql)
         assert "may only read its page" in call(a, "POST", "/query", {"sql": sql}, 403)["error"]
@@ -121,6 +122,25 @@ with Server(program, folder, *FLAGS, *certificate(folder)) as server:
         call(viewer(server, "portal"), "GET", "/metrics", status=403)
         for column in '"orders"."mine"', '("orders")."mine"':
             assert not viewer(server, "portal").query(f"SELECT {column} FROM {ORDERS}").ok, column
+
+    @checked
+    def _():
+        """a page does not open for an administrator or an owner, whom its policies would not restrict"""
+        admin.rows("CREATE USER boss ADMIN")
+        assert "administrator" in call(viewer(server, "boss"), "POST", "/query", {"sql": "SELECT 1"}, 403)["error"]
+        admin.rows("CREATE USER keeper")
+        admin.rows("ALTER TABLE orders OWNER TO keeper")
+        assert "do not apply" in call(viewer(server, "keeper"), "GET", "/api/v1/embedded-page", status=403)["error"]
+        admin.rows("ALTER TABLE orders FORCE ROW LEVEL SECURITY")
+        call(viewer(server, "keeper"), "GET", "/api/v1/embedded-page")
+
+    @checked
+    def _():
+        """a measure's division keeps its decimals, and is NULL by zero"""
+        for sql, expected in ("count(*) / 4", 0.75), ("count(*) / sum(0)", None):
+            model = {"measures": [{"name": "m", "sql": sql}]}
+            [text] = call(admin, "POST", "/api/v1/models/orders?dry_run=true", model)["expressions"]["m"]["parts"]
+            equal(admin.rows(f"SELECT {text} FROM orders"), [[expected]])
 
     @checked
     def _():
@@ -192,5 +212,11 @@ with SmallCluster(program, folder, gateway=FLAGS) as cluster:
         """behind a gateway the token is confined in the same way"""
         check_confinement(cluster, "portal", set_up(Client(cluster), "portal"))
         equal(ancestors(Client(cluster), "/embed"), HOST)
+
+    @checked
+    def _():
+        """a gateway's /status answers the user, but not the user's token for a page"""
+        call(Client(cluster, token=issuer.token(sub="portal")), "GET", "/status")
+        assert "may only read its page" in call(viewer(cluster, "portal"), "GET", "/status", status=403)["error"]
 
 done()

@@ -41,10 +41,18 @@ struct EmbeddedPage {
         try Self.relations(of: try await content(workspace)).check(query: query.sql)
     }
 
-    /// The page, and its relation's model.
-    func describe(_ workspace: Workspace) async throws(LeibrixError) -> JSON {
+    /// The page, and its relation's model. It does not open for a user to whom its row policies do not apply.
+    func describe(_ session: some DoorSession, _ workspace: Workspace) async throws(LeibrixError) -> JSON {
         let content = try await content(workspace)
-        let relation = try Self.relations(of: content).all[0]
+        let relations = try Self.relations(of: content).all
+        let isExempt = "c.relrowsecurity AND NOT row_security_active(c.oid)"
+        for relation in relations {
+            guard try await ModelRoute.exists(relation, session, where: isExempt) else { continue }
+            throw LeibrixError(
+                .permissionDenied, "the row policies of \(relation.sql) do not apply to \"\(user)\", who owns it",
+                hint: "Issue the token for a user who was only granted SELECT.")
+        }
+        let relation = relations[0]
         let item = try await workspace.withSavedItems(of: user) { (items) throws(LeibrixError) in
             try items.find(.model, name: relation.sql)
         }

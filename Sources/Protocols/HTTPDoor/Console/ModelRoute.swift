@@ -50,13 +50,13 @@ enum ModelRoute: String, CaseIterable {
                     .undefinedRelation, "relation \(relation.sql) does not exist", hint: "Create it before its model.")
             }
             if isDryRun { return Self.parsed(file) }
-            let isOwner = try await Self.exists(relation, session, mustOwn: true)
+            let isOwner = try await Self.exists(relation, session, where: Self.isOwned)
             try await workspace.withSavedItems(of: opening.user) { (items) throws(LeibrixError) in
                 try items.setModel(of: relation.sql, to: file.json.text(), ownsRelation: isOwner)
             }
             return Self.parsed(file)
         case .delete:
-            let isOwner = try await Self.exists(relation, session, mustOwn: true)
+            let isOwner = try await Self.exists(relation, session, where: Self.isOwned)
             try await workspace.withSavedItems(of: opening.user) { (items) throws(LeibrixError) in
                 try items.setModel(of: relation.sql, to: nil, ownsRelation: isOwner)
             }
@@ -74,13 +74,16 @@ enum ModelRoute: String, CaseIterable {
         return given == "\(name)=true"
     }
 
-    private static func exists(_ relation: RelationName, _ session: some DoorSession, mustOwn: Bool = false)
+    private static let isOwned = "pg_has_role(c.relowner, 'USAGE')"
+
+    /// `condition` is SQL over the relation's row `c` of pg_class.
+    static func exists(_ relation: RelationName, _ session: some DoorSession, where condition: String = "true")
         async throws(LeibrixError) -> Bool
     {
         let sql = """
             SELECT 1 FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
             WHERE n.nspname::text = $1::text AND c.relname::text = $2::text AND c.relkind IN ('r', 'p', 'v', 'm', 'f')
-            \(mustOwn ? "AND pg_has_role(c.relowner, 'USAGE')" : "")
+            AND \(condition)
             """
         let statement = try await session.prepare(StatementText(sql: sql), parameterTypes: [])
         let (_, execution) = try await session.executeFollowingColumns(

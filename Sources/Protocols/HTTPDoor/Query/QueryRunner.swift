@@ -173,8 +173,8 @@ final class QueryRunner<Service: HTTPService> {
             }
             body.plain.append(answer.text(indent: true) + "\n")
         } else if let page = EmbeddedPage(opening) {
-            let answer = try await withSession(sessions, opening) { (_) throws(LeibrixError) in
-                try await page.describe(try workspace())
+            let answer = try await withSession(sessions, opening) { (session) throws(LeibrixError) in
+                try await page.describe(session, try workspace())
             }
             body.plain.append(answer.text() + "\n")
         } else {
