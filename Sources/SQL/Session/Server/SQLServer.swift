@@ -159,8 +159,14 @@ public final class SQLServer: DoorService {
         }
     }
 
-    /// Ends every running statement of a client. Sinks go on: the last checkpoint needs their rows written.
-    public func cancelAll() { for session in registry.all where !session.isOfSink { session.cancelRunning() } }
+    /// Ends every statement of a client, also one that is about to begin. Sinks go on: the last checkpoint needs their
+    /// rows written.
+    public func cancelAll() {
+        for session in registry.all where !session.isOfSink {
+            session.cancelRunning()
+            session.abandon()
+        }
+    }
 
     /// Sessions there are.
     public var sessionCount: Int { registry.count }
