@@ -37,6 +37,9 @@ enum KernelLimits {
     /// A result for each step costs about as much as scanning this many rows. With few steps that does not matter.
     static let stepRowsMin: Int = 16_384
     static let cheapStepsMax: Int = 24
+    /// The first rows of each group are picked while they are read: up to so many, and so many in all groups.
+    static let pickedRanksMax: Int = 128
+    static let pickedCellsMax: Int = 1 << 22
     /// Row groups in one window of a time series.
     static let windowGroups: Int = 6
 

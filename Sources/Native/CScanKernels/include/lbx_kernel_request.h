@@ -95,6 +95,8 @@ typedef struct lbx_kernel_expression {
 	// Not NULL if its values are worth keeping for later runs. Equal signatures mean equal values.
 	const char *signature;
 	bool may_fail;
+	// It reads a result of the running statement. As a filter it is no part of `filter_signature`.
+	bool is_transient;
 } lbx_kernel_expression;
 
 // The values of an operand that is an expression, laid out as `evaluate` writes them.
@@ -189,8 +191,29 @@ typedef struct lbx_kernel_host {
 	bool (*emit)(void *context, int64_t step, size_t groups, const lbx_kernel_result *columns);
 } lbx_kernel_host;
 
-// Without measures it is a lookup: for each scan whose rows an index finds, they are emitted as the only column, with
-// the scan's number as the step.
+// A selected row in the order of its group. `scan` is a number among the request's.
+typedef struct lbx_kernel_row {
+	uint32_t row;
+	uint16_t scan;
+	uint16_t marks;
+} lbx_kernel_row;
+
+// The marks of a row: it is the first of its group; its sort key differs from the row's before; its sort key stands
+// for NULL and for an extreme value alike.
+#define LBX_ROW_STARTS_GROUP 1
+#define LBX_ROW_STARTS_PEERS 2
+#define LBX_ROW_IS_AMBIGUOUS 4
+
+// With it the rows of each group are sorted by the input of the only measure: ascending for a minimum, descending for a
+// maximum. One value is emitted: the address of the lbx_kernel_row of all groups, and their bytes.
+typedef struct lbx_kernel_order {
+	bool is_set, has_nulls_first;
+	// If not 0, a row is left out once so many of its group are known to precede it.
+	uint32_t rank_max;
+} lbx_kernel_order;
+
+// Without measures it is a lookup: for each scan whose rows a cached selection or an index gives, they are emitted as
+// the only column, with the scan's number as the step.
 typedef struct lbx_kernel_request {
 	lbx_kernel_host host;
 	const lbx_kernel_column *columns;
@@ -208,6 +231,7 @@ typedef struct lbx_kernel_request {
 	const lbx_kernel_expression *expressions;
 	size_t expression_count;
 	uint64_t dataset_rows;
+	lbx_kernel_order order;
 } lbx_kernel_request;
 
 typedef enum lbx_kernel_status { LBX_KERNEL_DONE, LBX_KERNEL_HOST_FAILED, LBX_KERNEL_OVERFLOW } lbx_kernel_status;

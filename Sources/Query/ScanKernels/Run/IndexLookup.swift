@@ -1,5 +1,5 @@
 // For a scan that is no aggregate, such as that of a customer's latest rows: the rows that pass its filters, in the row
-// groups where an index finds them at once. The others are left to the scan, which may stop early.
+// groups where an index, or the selection of another tile, has them at once. The others are left to the scan, which may stop early.
 
 struct IndexLookup {
     let request: Request
@@ -14,7 +14,16 @@ struct IndexLookup {
         let column = try ResultColumn(count: worker.candidates.count, arena)
         for scan in request.scans {
             try selector.buildIndexes(due[scan.index], of: scan, worker)
-            guard let rows = try selector.lookUp(scan, worker) else { continue }
+            defer { extendLifetime(scan) }
+            // Filters pass over many rows faster than a list of them can be handed over.
+            var known = scan.isSelected ? scan.selection.list : nil
+            if scan.isSelected, scan.selection.count == 0 { known = Buffer() }
+            if known == nil {
+                known = try selector.lookUp(scan, worker)
+            } else {
+                try worker.enter(scan, rows: scan.rowsRead)
+            }
+            guard let rows = known else { continue }
             for index in rows.indices { column.values[index] = Int128(rows[index]) }
             try request.host.emit(step: scan.index, [column], count: rows.count)
         }

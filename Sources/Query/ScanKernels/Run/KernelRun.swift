@@ -3,7 +3,7 @@
 // 1. Each row group's rows are selected: from the cache, through an index, or by the filters. Indexes that are due are
 //    built on the way, a few row groups in each run.
 // 2. The number of rows is now known, and decides how keys get their ids, and expressions their memos.
-// 3. The rows are divided into parts, whose groups are computed and handed to the host.
+// 3. The rows are divided into parts, whose groups are computed and handed to the host. Or they are sorted (RowOrder).
 
 final class KernelRun {
     let request: Request
@@ -41,6 +41,7 @@ final class KernelRun {
         for column in Set(inputs.compactMap(\.column)) { try findIds(of: column, withRows) }
         let read = request.keys.map(\.input) + request.measures.flatMap { [$0.input, $0.second].compactMap(\.self) }
         try prepare(expressions: read.flatMap(\.expressions), withRows)
+        if let order = request.order { return try RowOrder(order, Part(pieces, of: self, team: team)).emit() }
         let steps = (request.scans.last?.step ?? -1) + 1
         if request.wantsSteps,
             steps <= KernelLimits.cheapStepsMax || pieces.rowCount >= steps * KernelLimits.stepRowsMin
@@ -94,6 +95,7 @@ final class KernelRun {
         }
         if !request.expressionFilters.isEmpty { try applyExpressionFilters() }
         cache.noteSelections(of: request)
+        if !request.transientFilters.isEmpty { try applyTransientFilters() }
     }
 
     /// Later calls for a column must be for rows that the first had too.

@@ -55,6 +55,8 @@ struct HostExpression {
     /// nil unless its values are worth keeping for later runs.
     let signature: String?
     let mayFail: Bool
+    /// It reads a result of the running statement, so nothing that is computed from it can be kept.
+    let isTransient: Bool
 
     /// The operands whose values the host is given.
     var arguments: [Int] { operands.compactMap { if case .expression(let index) = $0 { index } else { nil } } }
@@ -84,6 +86,8 @@ struct Request {
     /// Those that the kernels evaluate themselves, and the others.
     let filters: [Filter]
     let expressionFilters: [Filter]
+    /// Expressions too. They run on the selection that the others leave for the cache.
+    let transientFilters: [Filter]
     let expressions: [HostExpression]
     let datasetRows: Int
     let keys: [Key]
@@ -92,6 +96,7 @@ struct Request {
     let filterSignature: String
     let wantsSteps: Bool
     let top: Top?
+    let order: lbx_kernel_order?
 
     init(_ native: lbx_kernel_request) {
         host = unsafe Host(native.host)
@@ -103,8 +108,11 @@ struct Request {
         self.columns = columns
         scans = unsafe (0..<native.scan_count).map { unsafe Scan(native.scans[$0], index: $0, columns) }
         let all = unsafe (0..<native.filter_count).map { unsafe Filter(native.filters[$0], columns) }
-        (filters, expressionFilters) = (all.filter { !$0.isExpression }, all.filter(\.isExpression))
-        expressions = unsafe (0..<native.expression_count).map { unsafe HostExpression(native.expressions[$0]) }
+        let expressions = unsafe (0..<native.expression_count).map { unsafe HostExpression(native.expressions[$0]) }
+        (self.expressions, filters) = (expressions, all.filter { !$0.isExpression })
+        expressionFilters = all.filter { $0.isExpression && !expressions[$0.source].isTransient }
+        transientFilters = all.filter { $0.isExpression && expressions[$0.source].isTransient }
+        order = unsafe native.order.is_set ? native.order : nil
         datasetRows = unsafe Int(native.dataset_rows)
         keys = unsafe (0..<native.key_count).map {
             unsafe Key(input: Input(native.keys[$0].input, columns), steps: TimeSteps(native.keys[$0].steps))
@@ -138,6 +146,7 @@ extension TimeSteps {
 extension HostExpression {
     fileprivate init(_ native: lbx_kernel_expression) {
         (kind, steps, mayFail) = unsafe (ValueKind(native.kind), TimeSteps(native.steps), native.may_fail)
+        isTransient = unsafe native.is_transient
         signature = unsafe native.signature.map { unsafe String(cString: $0) }
         operands = unsafe Buffer<lbx_kernel_operand>(native.operands, count: native.operand_count).map {
             $0.is_expression ? .expression(Int($0.source)) : .column(Int($0.source))

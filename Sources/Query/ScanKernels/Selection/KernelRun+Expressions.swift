@@ -26,6 +26,20 @@ extension KernelRun {
         }
     }
 
+    func applyTransientFilters() throws(KernelError) {
+        let pieces = request.scans.map { Piece($0, rows: $0.inRange) }.filter { $0.rows.count > 0 }
+        guard !pieces.isEmpty else { return }
+        try prepare(expressions: request.transientFilters.map(\.source), pieces)
+        let filters = try ordered(request.transientFilters, sampling: pieces)
+        let team = team.limited(toRows: pieces.rowCount)
+        try team.forEach(pieces.count) { (index, slot) throws(KernelError) in
+            let scan = pieces[index].scan
+            let found = try selector.keep(filters, among: scan.inRange, of: scan, team.workers[slot])
+            try arena.charge(found.bytes)
+            (scan.selection, scan.inRange) = (found, found)
+        }
+    }
+
     /// First those that drop the most rows for their cost. Those that can fail keep their order, since each may guard
     /// the next.
     private func ordered(_ filters: [Filter], sampling pieces: [Piece]) throws(KernelError) -> [Filter] {

@@ -36,7 +36,9 @@ extension KernelRun {
             {
                 return (.byId(ids, kept.table), kept.dictionary)
             }
-            if let ids = try ids(of: column, valuesMax: rows / 2, pieces), ids.count <= 16 * rows + 4_096 {
+            // Stored ids serve the next statement too, and the selected rows have only some of the column's values.
+            let valuesMax = (expression.isTransient ? request.datasetRows : rows) / 2
+            if let ids = try ids(of: column, valuesMax: valuesMax, pieces), ids.count <= 16 * rows + 4_096 {
                 return (.byId(ids, try table(count: ids.count)), nil)
             }
         } else if let operands = try operands(of: expression, pieces) {
