@@ -1,15 +1,11 @@
-package import Base
+import Base
 import Catalog
 import Columnar
-package import ControlStore
+import ControlStore
 import Platform
 
 @testable import Archive
 @testable import TableEngine
-
-extension SQLiteControlStore: ControlSource {
-    package func loadCurrent() throws(LeibrixError) -> ControlState { try load() }
-}
 
 /// What a data directory has held, oldest first. Rows and users are only added, and none twice in a simulation.
 struct History {
@@ -19,7 +15,7 @@ struct History {
     var rows: Set<Int64> { moments.last?.rows ?? [] }
 }
 
-/// The shipped engine, control store and uploaders on one directory. Their rounds run only when they are called.
+/// The shipped engine and uploaders on one directory of a simulated disk. Their rounds run only when they are called.
 final class SimulatedServer {
     static let database = DatabaseName(TenantRecord(name: TenantRecord.defaultName), database: nil)
 
@@ -28,19 +24,24 @@ final class SimulatedServer {
     let ownership: Ownership
     var history: History
     private let engine: TableEngine
-    private let store: SQLiteControlStore
+    let store: MemoryControlStore
+    let disk: ProcessDisk
     private let statuses = ArchiveStatuses()
     private let uploader: DatabaseUploader?
     private let control: ControlUploader
 
-    init(_ directory: String, owner: String, _ history: History, _ bucket: FaultyBucket) throws {
-        (self.directory, self.owner, self.history) = (directory, owner, history)
-        let ledger = UploadLedger(directory: directory, tracksPositions: true)
+    init(
+        _ directory: String, owner: String, _ history: History, _ definitions: ControlState, _ machine: SimulatedDisk,
+        _ bucket: FaultyBucket
+    ) throws {
+        let disk = ProcessDisk(machine)
+        (self.directory, self.owner, self.history, self.disk) = (directory, owner, history, disk)
+        let ledger = UploadLedger(directory: directory, tracksPositions: true, disk: disk)
         try ledger.forgetVerdict()
         ownership = Ownership(bucket, name: owner, ledger: ledger)
-        store = try SQLiteControlStore(directory: directory)
+        store = MemoryControlStore(definitions)
         try store.commit([.put(.tenant(TenantRecord(name: TenantRecord.defaultName)))])
-        engine = try Self.openTables(directory)
+        engine = try Self.openTables(directory, disk)
         // Every round has a heartbeat and a step of the scrub, and a base is due after a few commits.
         var options = ArchiveOptions()
         (options.intervalMS, options.backlogBytes) = (0, 8_000)
@@ -52,17 +53,16 @@ final class SimulatedServer {
         control = ControlUploader(store, bucket, ownership, options, statuses.add(nil, isFollower: false))
     }
 
-    private static func openTables(_ directory: String) throws -> TableEngine {
+    private static func openTables(_ directory: String, _ disk: any Disk) throws -> TableEngine {
         var configuration = TableEngineConfiguration()
-        (configuration.directory, configuration.logSegmentBytes) = (directory, 64 << 10)
+        (configuration.directory, configuration.disk, configuration.logSegmentBytes) = (directory, disk, 8 << 10)
         (configuration.rowsPerGroup, configuration.checkpointBytes) = (2_048, 1 << 40)
         return try TableEngine(configuration)
     }
 
     /// Of a directory that nobody has open.
-    static func rows(in directory: String) throws -> Set<Int64> {
-        guard Files.exists(directory + "/tables") else { return [] }
-        let engine = try openTables(directory)
+    static func rows(in directory: String, _ disk: any Disk) throws -> Set<Int64> {
+        let engine = try openTables(directory, disk)
         defer { engine.close() }
         let transaction = try engine.begin()
         defer { transaction.rollback() }
@@ -104,8 +104,9 @@ final class SimulatedServer {
     func checkpoint() throws { try engine.checkpoint() }
 
     /// Whether its status says that the archive has everything.
-    func upload() -> Bool {
-        uploader?.round()
+    func upload(isLast: Bool = false) -> Bool {
+        if isLast { stop() }
+        uploader?.round(closing: isLast ? false : nil)
         control.round(isLast: true)
         return statuses.all.allSatisfy { $0.figures.failures == 0 } && ownership.fence == nil
     }
@@ -114,6 +115,5 @@ final class SimulatedServer {
     func stop() {
         uploader?.willClose()
         engine.close()
-        store.close()
     }
 }
