@@ -204,6 +204,7 @@ public final class WorkerStore: ControlStore, ClusterMember {
             assign(entries.map { .put($0) }, isAll: true, tell)
         case .changes(let changes, _):
             let data = changes.filter { $0.key.hasPrefix(keys.data) }
+            if changes.contains(where: { $0.key == keys.generation }) { tie.reportAgain() }
             if !data.isEmpty { absorb(data, tell) }
             if changes.contains(where: { $0.key.hasPrefix(keys.assignments) }) { assign(changes, isAll: false, tell) }
         case .silent(_, let reason): Log.warning("worker.store-away", .text("reason", reason))

@@ -168,6 +168,8 @@ final class Home: Sendable {
                     let stored = try read()
                     return (stored, machine.step(stored.record, tenant: tenant, workers: workers))
                 }
+                // Until the news of a restore have come, `workers` may be the restored store's old reports.
+                if stored.record?.isRestored == true, heard?.isRestored != true { return }
                 if let step { try perform(step, &stored, workers, engines) }
                 state.withLock { $0.machine.failures = 0 }
             } catch {

@@ -17,7 +17,7 @@ public struct StoredHome: Sendable {
         key = keys.home(home)
         self.client = client
         do throws(EtcdError) {
-            let entry = try client.get(.key(key)).entries.first
+            let entry = try keys.readHome(keys.home(home), client)
             record = entry.map { HomeRecord($0.value) }
             revision = entry?.modRevision ?? 0
         } catch { throw error.asLeibrixError }

@@ -100,6 +100,7 @@ public final class Master: Sendable {
     }
 
     private func campaign(_ lease: Int64) throws(EtcdError) -> Election.Event {
+        try keys.noticeRestoredSnapshot(client)
         _ = try client.transact(if: [.createRevision(keys.generation, 0)], [.put(keys.generation, "1")])
         let generation = try client.get(.key(keys.generation)).entries.first.flatMap { Int64($0.value) } ?? 1
         let outcome = try client.transact(

@@ -1,6 +1,7 @@
 // Everything of the cluster in etcd, below one prefix:
 //
 //   generation                       which life of the store this is; one more after each restore
+//   etcd-cluster                     etcd's id of its cluster, which a restored snapshot does not keep
 //   leader                           the leading master: name and address, under its lease. Its create revision is the fence
 //   data/records/{path}              tenants, users, catalogs, datasets, settings, by the paths of ControlKey
 //   data/sets/{tenant}/{dataset}     a dataset's epochs, all in one record: a set is READY whole, by one write
@@ -29,6 +30,7 @@ public struct ClusterKeys: Sendable, Hashable {
     public init(prefix: String = "leibrix/") { self.prefix = prefix }
 
     var generation: String { prefix + "generation" }
+    var etcdCluster: String { prefix + "etcd-cluster" }
     var leader: String { prefix + "leader" }
     var version: String { prefix + "version" }
     var last: String { prefix + "last" }

@@ -31,7 +31,9 @@ extension EtcdClient {
         let isRead = (operations + others).allSatisfy { if case .get = $0 { true } else { false } }
         let answer = try call("/v3/kv/txn", body, isRepeatable: isRead)
         let found = (answer["responses"]?.array ?? []).compactMap { $0["response_range"].map { Optional($0["kvs"] ?? .null).entries } }
-        return EtcdOutcome(succeeded: answer["succeeded"]?.bool ?? false, revision: answer["header"]?["revision"].number ?? 0, found: found)
+        return EtcdOutcome(
+            succeeded: answer["succeeded"]?.bool ?? false, revision: answer["header"]?["revision"].number ?? 0,
+            found: found, clusterID: answer["header"]?["cluster_id"]?.string ?? "")
     }
 
     // MARK: - Leases

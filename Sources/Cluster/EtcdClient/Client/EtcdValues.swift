@@ -82,6 +82,8 @@ public struct EtcdOutcome: Sendable {
     public var revision: Int64
     /// Of each `get`, in order.
     public var found: [[EtcdEntry]]
+    /// etcd gives a cluster that is restored from a snapshot another.
+    public var clusterID = ""
 }
 
 extension JSON {
