@@ -12,11 +12,13 @@ public final class SQLiteControlStore: ControlStore {
     public let fence: Int64
     private let database: Lock<SQLiteDatabase>
     private let lock: Lock<DirectoryLock?>
+    private let note: RevisionNote
     private let refusal = Lock<LeibrixError?>(nil)
 
     /// Opens or creates the store of a data directory.
     ///
-    /// Throws `directoryLocked` when another process has it, `configuration` when a newer release wrote it.
+    /// Throws `directoryLocked` when another process has it, `configuration` when a newer release wrote it, and
+    /// `corruptLog` when it has lost commits.
     public init(directory: String) throws(LeibrixError) {
         try Files.createDirectory(directory)
         let loan = DiskReserve(directory).borrow()
@@ -24,12 +26,18 @@ public final class SQLiteControlStore: ControlStore {
         let lock = try DirectoryLock(directory)
         self.lock = Lock(lock)
         self.directory = directory
-        let database = try SQLiteDatabase(directory + "/control.db", .create)
-        fence = try Self.prepare(database, directory)
+        let path = directory + "/control.db"
+        let note = RevisionNote(of: path)
+        self.note = note
+        if !Files.exists(path) { try note.remove() }
+        let database = try SQLiteDatabase(path, .create)
+        fence = try Self.prepare(database, directory, note)
         self.database = Lock(database)
     }
 
-    private static func prepare(_ database: SQLiteDatabase, _ directory: String) throws(LeibrixError) -> Int64 {
+    private static func prepare(_ database: SQLiteDatabase, _ directory: String, _ note: RevisionNote)
+        throws(LeibrixError) -> Int64
+    {
         try database.run("PRAGMA journal_mode = WAL")
         try database.run("PRAGMA synchronous = FULL")
         try database.run(
@@ -48,6 +56,7 @@ public final class SQLiteControlStore: ControlStore {
                 .configuration, "the data directory \(directory) was written by a newer release (schema \(found), this one knows \(schemaVersion))",
                 hint: "Run the newer release, or start with another --data directory.")
         }
+        try note.requireReached(by: number(database, "revision"))
         return try bump(database, "fence")
     }
 
@@ -87,7 +96,7 @@ public final class SQLiteControlStore: ControlStore {
     @discardableResult
     public func commit(_ writes: [ControlWrite]) throws(LeibrixError) -> Int64 {
         try writing { database throws(LeibrixError) in
-            try Self.transaction(database) { () throws(LeibrixError) in
+            let committed: Int64 = try Self.transaction(database) { () throws(LeibrixError) in
                 guard try Self.number(database, "fence") == fence else {
                     throw LeibrixError(.directoryLocked, "another process took over the data directory \(directory)")
                 }
@@ -96,6 +105,8 @@ public final class SQLiteControlStore: ControlStore {
                 for write in writes { try Self.apply(write, revision, database) }
                 return revision
             }
+            note.write(committed)
+            return committed
         }
     }
 
