@@ -1,7 +1,9 @@
 /// The pace and the bounds that an operator sets.
 package struct ArchiveOptions: Sendable, Hashable {
     package var intervalMS = 1_000
-    package var retainMS = 7 * 86_400_000
+    package var retainMS = 7 * 86_400_000 { didSet { isRetainGiven = true } }
+    /// See `Retention`.
+    package private(set) var isRetainGiven = false
     /// What a database may keep on its disk for an archive that does not take it.
     package var backlogBytes = 1_000_000_000
 

@@ -8,16 +8,25 @@ public final class Workspace: Sendable {
     private let principals: PrincipalDirectory
     private let dataDirectory: String
     private let isInCluster: Bool
+    private let writeRefusal: @Sendable () -> LeibrixError?
     /// One thread, so that no other write comes between checking a limit and writing.
     private let pool = BlockingPool(name: "workspace", threads: 1)
     /// The contents of saved pages by key. Changed only on the pool's thread, so a read never undoes a later write.
     private let recentPages = Lock<[String: (content: String, expiryNanos: UInt64)]>([:])
 
-    public init(_ principals: PrincipalDirectory, dataDirectory: String, isInCluster: Bool) {
+    /// `writeRefusal` says why the server takes no writes at the moment.
+    public init(
+        _ principals: PrincipalDirectory, dataDirectory: String, isInCluster: Bool,
+        writeRefusal: @escaping @Sendable () -> LeibrixError? = { nil }
+    ) {
+        self.writeRefusal = writeRefusal
         self.principals = principals
         self.dataDirectory = dataDirectory
         self.isInCluster = isInCluster
     }
+
+    /// Throws on a server that is fenced or a follower.
+    public func requireWritable() throws(LeibrixError) { if let refusal = writeRefusal() { throw refusal } }
 
     /// Runs `body` with the saved items of the user's tenant.
     public func withSavedItems<T: Sendable>(

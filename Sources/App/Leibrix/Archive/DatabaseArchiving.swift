@@ -32,8 +32,8 @@ final class DatabaseArchiving: Sendable {
         if archiving?.isFollower == true { (options.directory, options.isReplica) = (nil, true) }
         // A restore may have been made to get expired rows back.
         options.expiresRows = archiving?.isPaused != true
-        // A follower can download the file again, and a home's standby has a copy of its own.
-        options.isolatesDamage = home == nil && !options.isReplica
+        // A follower can download the file again. A home that opened would replace its standby's good copy.
+        options.isolatesDamage = !options.isReplica && (home == nil || !configuration.cluster.standby)
         let tables = try TableEngine(options)
         (self.tables, self.archiving, self.name) = (tables, archiving, name)
         switch (archiving, archiving?.mode) {
@@ -102,6 +102,14 @@ extension Archiving {
     static func systemTable(_ archiving: Archiving?) -> SystemTable {
         (archiving?.statuses ?? ArchiveStatuses())
             .systemTable(firstDatabase: SQLServerConfiguration.firstDatabase, isPaused: archiving?.isPaused == true)
+    }
+}
+
+extension SQLServerConfiguration {
+    /// For writes that are no statements.
+    var writeRefusal: LeibrixError? {
+        guard follower != nil else { return fence?() }
+        return LeibrixError(.readOnlyTransaction, "a follower takes no writes", hint: "Connect to the primary.")
     }
 }
 

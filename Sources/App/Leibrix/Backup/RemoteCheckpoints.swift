@@ -44,6 +44,7 @@ final class RemoteCheckpoints: Sendable {
         defer { try? Files.removeTree(staging) }
         guard try settings.makeArchive().claim(into: staging + "/backup", owner: try owner()) else { return }
         _ = try ServerBackup.restore(staging + "/backup", to: .everything, data: staging + "/data", resumes: true)
+        try UploadCatalogs.relocate(in: staging + "/data", servedAt: directory)
         // The control store comes last: with it the directory counts as complete.
         for name in try Files.list(staging + "/data").map(\.name).filter({ $0 != control }) + [control] {
             try Files.rename("\(staging)/data/\(name)", to: "\(directory)/\(name)")

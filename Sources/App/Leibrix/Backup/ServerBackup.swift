@@ -114,6 +114,7 @@ public enum ServerBackup {
         try beginRestore(into: data)
         try ControlStoreCopy.make(of: directory, in: data)
         try restoreUploads(contents.files, into: data)
+        try UploadCatalogs.relocate(in: data, servedAt: data)
         var ends: [(folder: String, end: String)] = []
         for (folder, own) in zip(folders, goals) {
             let extent = try TableBackup.restore(join(directory, folder), to: own, data: join(data, folder))
@@ -138,20 +139,12 @@ public enum ServerBackup {
         // Parts are copied in their order, so each is complete at least as far as those before it. Of an earlier release's
         // backup only the times of its commits are known.
         var completeMicros: Int64 = 0
-        for (goal, (folder, held)) in zip(goals, parts) {
+        for (goal, part) in zip(goals, parts) {
+            var held = part.tables
             completeMicros = max(completeMicros, held.completeMicros)
-            let subject = "the backup of " + (folder.isEmpty ? "the default tenant" : folder)
-            switch goal {
-            case .position(let position) where position < held.from || position > held.to:
-                throw LeibrixError(
-                    .outOfRange, "\(subject) reaches from \(held.from) to \(held.to), not to \(position)",
-                    hint: "Use another backup.")
-            case .time(let micros) where micros < held.firstMicros ?? .min:
-                throw .outOfReach("\(subject) begins at \(timeText(held.firstMicros ?? 0))")
-            case .time(let micros) where micros > completeMicros:
-                throw .outOfReach("\(subject) ends at \(timeText(completeMicros))")
-            default: break
-            }
+            held.completeMicros = completeMicros
+            let subject = "the backup of " + (part.folder.isEmpty ? "the default tenant" : part.folder)
+            try held.requireHeld(goal, subject: subject)
         }
     }
 

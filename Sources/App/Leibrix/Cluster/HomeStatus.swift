@@ -14,6 +14,8 @@ struct HomeStatus: Sendable {
     let term: Int64
     let destination: String?
 
+    var isOut: Bool { ["opening", "away", "lost"].contains(state) }
+
     static func all(in view: ClusterView) -> [HomeStatus] {
         view.homes.map { home, record in
             HomeStatus(

@@ -76,6 +76,10 @@ public final class MasterNode: Sendable {
                     { HomeStatus.all(in: watched.view).count { $0.state == "unconfirmed" } }
                 ),
                 (
+                    "leibrix_homes_not_served", "Homes whose worker is away, has lost its copy, or does not open it.",
+                    { HomeStatus.all(in: watched.view).count(where: \.isOut) }
+                ),
+                (
                     "leibrix_home_copies_kept", "Copies of homes that may have commits which the served one lacks.",
                     { watched.view.keptCopies.count }
                 ),

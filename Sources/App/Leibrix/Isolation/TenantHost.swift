@@ -170,6 +170,7 @@ extension ServerParts {
         report.archive = archiving?.summary ?? ArchiveSummary()
         // On a worker, definitions are in the cluster's store.
         if let homes = tenants.homes { report.isEmpty = homes.isEmpty && report.residentBytes == 0 }
+        report.damagedTables = tenants.damagedTableCount
         report.counts = metrics.counts
         return report
     }

@@ -12,6 +12,7 @@ struct TenantReport: Sendable {
     var runsAlone = false
     var counts: [Count] = []
     var archive = ArchiveSummary()
+    var damagedTables = 0
 
     /// A counter, or a histogram with the counts of its buckets.
     struct Count: Sendable {
@@ -28,7 +29,7 @@ struct TenantReport: Sendable {
     var json: JSON {
         [
             "resident": .integer(residentBytes), "datasets": .integer(Int64(datasets)), "empty": .bool(isEmpty),
-            "alone": .bool(runsAlone), "archive": archive.json,
+            "alone": .bool(runsAlone), "archive": archive.json, "damaged": .integer(Int64(damagedTables)),
             "counts": .array(
                 counts.map { count in
                     let labels = count.labels.map { JSON.array([.string($0.name), .string($0.value)]) }
@@ -48,6 +49,7 @@ struct TenantReport: Sendable {
         isEmpty = json["empty"]?.bool ?? false
         runsAlone = json["alone"]?.bool ?? false
         archive = ArchiveSummary(json: json["archive"])
+        damagedTables = Int(json["damaged"]?.integer ?? 0)
         counts = (json["counts"]?.array ?? []).compactMap { count in
             guard let name = count["name"]?.string else { return nil }
             let labels = (count["labels"]?.array ?? []).compactMap { pair -> (name: String, value: String)? in

@@ -1,4 +1,5 @@
 // What a tenant's process is told when it starts. Its settings are the server's, as texts; of the variables it gets those that its tenant may use.
+internal import Archive
 internal import Base
 internal import Catalog
 internal import Platform
@@ -27,7 +28,12 @@ struct TenantStart {
     }
 
     var json: JSON {
-        let settings = Setting.table.filter { !Self.doors.contains($0.name) }.map { JSON.Member($0.name, .string($0.text(in: configuration))) }
+        // A retention that is given overrides the archive's own, and the default does not.
+        let leftOut = Self.doors.union(
+            configuration.integrations.archive.options.isRetainGiven ? [] : ["archive.retain"])
+        let settings = Setting.table.filter { !leftOut.contains($0.name) }.map {
+            JSON.Member($0.name, .string($0.text(in: configuration)))
+        }
         return [
             "tenant": .string(tenant), "settings": .object(settings), "grants": grants.json,
             "cluster": .optional(clusterSecret),

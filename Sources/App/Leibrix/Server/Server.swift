@@ -26,6 +26,7 @@ public final class Server: Sendable {
     private let flight: RPCServer?
     private let mysql: MySQLListener?
     private let state: ServerState
+    private let disk: DiskWatch
 
     /// Opens the data directory, maps what is READY, and listens. Sources are asked only after that. Throws
     /// `directoryLocked` when another server has the directory, and `configuration` for a listener that would let strangers in.
@@ -74,11 +75,15 @@ public final class Server: Sendable {
         let sessions = ServerSessions(parts.servers, door: postgresDoor)
         flight = try RPCListener.flight(configuration, group, sessions: sessions)
         mysql = try MySQLListener(configuration, group, sessions: sessions)
+        let disk = DiskWatch(
+            Files.absolute(configuration.dataDirectory ?? ""), endsProcess: configuration.gateways != nil, parts.metrics
+        )
+        self.disk = disk
         let gate = StartupGate()
         state.watchDatasets { parts.reasonsNotReady() }
         state.started(parts.servers) {
             parts.pending(at: gate, configuration.cluster)
-                + (parts.archiving?.reasonsNotReady ?? [])
+                + (parts.archiving?.reasonsNotReady ?? []) + disk.reasonsNotReady
         }
         Certificates.shared.publish(to: parts.metrics)
         parts.metrics.computed("leibrix_datasets_not_ready", "Datasets without a READY epoch.") {
@@ -109,6 +114,7 @@ public final class Server: Sendable {
     public func stop() async {
         Log.info("server.draining", .number("sessions", parts.sql.sessionCount))
         state.draining()
+        disk.stop()
         rpc?.stop()
         parts.sql.stopAccepting()
         let (parts, drainMS) = (parts, configuration.drainTimeoutMS)

@@ -282,6 +282,10 @@ final class ServerParts: Sendable {
             return principals.tenants.reduce(others) { $0 + datasets.datasets(tenant: $1.name).count }
         }
         if let shards { metrics.computed("leibrix_stages_running", "Stages that run or wait at this worker's shards.") { shards.runningStages } }
+        metrics.computed("leibrix_tables_damaged", "Tables with a damaged file, in open databases.") {
+            [weak tenants = self.tenants] in
+            (processes?.reports ?? []).reduce(tenants?.damagedTableCount ?? 0) { $0 + $1.damagedTables }
+        }
         metrics.computed("leibrix_resident_bytes", "Bytes of all epochs held.") { [weak self] in
             Int(self?.residentBytes ?? 0)
         }

@@ -57,7 +57,8 @@ final class TenantService: TenantKeeper {
         self.directory = directory
         self.make = make
         workspace = Workspace(
-            principals, dataDirectory: Files.resolved(directory) ?? directory, isInCluster: homes != nil)
+            principals, dataDirectory: Files.resolved(directory) ?? directory, isInCluster: homes != nil,
+            writeRefusal: { [configuration = home.sql.configuration] in configuration.writeRefusal })
         servers.setOpener { [unowned self] (place) throws(LeibrixError) in try open(place).sql }
         home.measureDatabases { [weak self] in self?.measure(database: $0, tenant: first) }
         guard let processes else { return }
@@ -126,6 +127,12 @@ final class TenantService: TenantKeeper {
 
     /// The parts of a place that is open; nil otherwise. Blocks while it is being opened.
     func opened(_ place: TenantPlace) -> TenantParts? { slots.withLock { $0[place] }?.parts }
+
+    /// Of the databases that are open in this process.
+    var damagedTableCount: Int {
+        let others = slots.withLock { Array($0.values) }.compactMap(\.parts).filter { $0 !== home }
+        return (others + [home]).reduce(0) { $0 + $1.tables.damagedTableCount }
+    }
 
     func places(of tenant: String) -> [TenantPlace] { slots.withLock { $0.keys.filter { $0.tenant == tenant } } }
 

@@ -44,6 +44,7 @@ struct WorkspaceRoute: Sendable {
 
     func answer(_ request: HTTPRequest, user: String, _ workspace: Workspace) async throws(LeibrixError) -> JSON {
         let name = try AdminRoute.name(in: request.path)
+        if action != .list { try workspace.requireWritable() }
         guard let kind else { return try await answerUploads(request, name: name, user: user, workspace) }
         switch action {
         case .save:

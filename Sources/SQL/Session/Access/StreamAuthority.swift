@@ -95,12 +95,3 @@ extension Need {
             grants: stream.privileges)
     }
 }
-
-extension ViewDefinition {
-    /// Whether its own query names a relation of the stream host, which `reads` does not list.
-    func reads(stream name: String) -> Bool {
-        let name = name.lowercased()
-        guard sql.lowercased().contains(name), let text = try? SQLText(sql) else { return false }
-        return text.relations { $0.lowercased() == name }.contains { [nil, "public", "main"].contains($0.schema) }
-    }
-}

@@ -30,6 +30,7 @@ package final class ControlUploader: Sendable {
         /// When that snapshot was last seen to be current.
         var completeMicros: Int64 = 0
         var hasHandedOver = false
+        var hasStoredRetention = false
     }
 
     private let series: ControlSeries
@@ -123,6 +124,8 @@ package final class ControlUploader: Sendable {
         state.completeMicros = now
         if isHeadDue {
             _ = try epoch(isHandover: isHandover)
+            if !state.hasStoredRetention { try Retention(series.bucket, options).store() }
+            state.hasStoredRetention = true
             try Head(next: state.number + 1, micros: now, isClosed: isLast, sourceMarks: state.sourceMarks)
                 .write(ControlSeries.folder, series.bucket)
             state.heartbeatMicros = now
@@ -176,7 +179,7 @@ package final class ControlUploader: Sendable {
         guard ownership.fence == nil else { return }
         do throws(LeibrixError) {
             try ownership.confirm()
-            try series.expire(before: Clock.system.wallMicros() - Int64(options.retainMS) * 1_000)
+            try series.expire(before: Retention(series.bucket, options).cutoff(at: Clock.system.wallMicros()))
         } catch { Log.warning("archive.expire", status.subject, .text("error", error.description)) }
     }
 }

@@ -97,7 +97,7 @@ package final class FollowerStore: ControlStore {
     }
 }
 
-extension SQLiteControlStore {
+extension ControlStore {
     /// While no engine runs, which would retire the epochs of datasets that go.
     func commit(withEpochs writes: [ControlWrite]) throws(LeibrixError) {
         let gone = try load().epochs.filter { writes.contains(.delete(.dataset($0.datasetKey))) }

@@ -75,7 +75,7 @@ package final class DatabaseFollower: Sendable {
                 continue
             }
             let records = try download(entry, &state)
-            do throws(LeibrixError) { try apply(records, state.replica) } catch {
+            do throws(LeibrixError) { try apply(records, of: entry, state.replica) } catch {
                 // As a restart applies it, it may fit: a unique index over rows that the same commit has deleted, say.
                 Log.warning("archive.reload", status.subject, .text("reason", error.description))
                 state.next = nil
@@ -121,7 +121,7 @@ package final class DatabaseFollower: Sendable {
             let entry = number == first.number ? first : number == last.number ? last : try series.required(number)
             if number > first.number, entry.beginsTimeline, let base = entry.base { try begin(base, &state) }
             let records = try download(entry, &state)
-            try apply(records, state.replica)
+            try apply(records, of: entry, state.replica)
         }
         try state.replica.publish()
         reached(last, &state)
@@ -141,6 +141,7 @@ package final class DatabaseFollower: Sendable {
             state.baseBytes += Files.status("\(directory)/\(path)")?.size ?? 0
         }
         try state.replica.begin(manifest: try series.bytes(base.manifest))
+        try state.replica.show(base.notes?.views ?? [])
     }
 
     /// Everything that can fail for the bucket's sake, so that an entry is not applied by half.
@@ -152,7 +153,9 @@ package final class DatabaseFollower: Sendable {
         return try series.records(of: entry).filter { $0.log == .tables }.map(\.record)
     }
 
-    private func apply(_ records: [LogRecord], _ replica: TableReplica) throws(LeibrixError) {
+    private func apply(_ records: [LogRecord], of entry: Entry, _ replica: TableReplica) throws(LeibrixError) {
+        // First, so that rows which follow a REVOKE are not shown before it.
+        if let views = entry.notes?.views { try replica.show(views) }
         for record in records { try replica.apply(record) }
         guard let last = records.last(where: { TableExport.commit(of: $0) != nil }) else { return }
         status.update { $0.lastCommitMicros = max($0.lastCommitMicros ?? 0, last.micros) }

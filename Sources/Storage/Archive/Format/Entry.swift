@@ -2,6 +2,7 @@
 //
 //   u64 CRC-32C of what follows · u64 bytes of the header · the header as JSON · records (ArchivedRecord)
 internal import Base
+internal import Catalog
 internal import WriteAheadLog
 
 /// How far a log is archived.
@@ -20,6 +21,8 @@ struct StreamNotes {
     var sinkStates: [String: String]?
     /// Where it is not known when the definitions changed: the last time of the earlier ones.
     var sinceMicros: Int64?
+    /// For followers: the materialized views among the definitions that can be computed from tables.
+    var views: [ViewDefinition]?
 }
 
 /// Checkpoints of a database's tables and streams, and where their logs begin.
@@ -151,6 +154,7 @@ extension StreamNotes {
         [
             "time": .integer(micros), "definitions": definitions.map(JSON.strings) ?? .null,
             "sinks": sinkStates.map(JSON.strings) ?? .null, "since": .optional(sinceMicros),
+            "views": views.map { JSON.array($0.map(\.coded)) } ?? .null,
         ]
     }
 
@@ -158,6 +162,7 @@ extension StreamNotes {
         guard let micros = json["time"]?.integer else { return nil }
         self.init(micros: micros, definitions: json["definitions"]?.strings, sinkStates: json["sinks"]?.strings)
         sinceMicros = json["since"]?.integer
+        views = json["views"]?.array?.compactMap { ViewDefinition(coded: $0) }
         guard (sinkStates ?? [:]).keys.allSatisfy(staysInside) else { return nil }
     }
 }

@@ -2,7 +2,7 @@
 package import Base
 internal import Catalog
 package import ControlStore
-internal import Platform
+package import Platform
 
 package struct ArchiveRestore {
     package struct Outcome {
@@ -15,14 +15,17 @@ package struct ArchiveRestore {
 
     private let bucket: any Bucket
     private let control: ControlSeries
+    private let disk: any Disk
 
-    package init(_ bucket: any Bucket) { (self.bucket, control) = (bucket, ControlSeries(bucket)) }
+    package init(_ bucket: any Bucket, disk: any Disk = LinuxDisk()) {
+        (self.bucket, control, self.disk) = (bucket, ControlSeries(bucket), disk)
+    }
 
     /// Restores everything up to a time, or all that there is. `directory` gives each database's own, which must not
     /// have tables. `cache` is where a follower has files that need no download. Throws `outOfRange` for a time that
     /// the archive does not have; `isPartial` leaves such a database out instead, unless it is a tenant's first. Blocks.
     package func run(
-        until micros: Int64?, isPartial: Bool = false, into store: SQLiteControlStore, cache: String? = nil,
+        until micros: Int64?, isPartial: Bool = false, into store: any ControlStore, cache: String? = nil,
         directory: (DatabaseName) -> String
     ) throws(LeibrixError) -> [Outcome] {
         var snapshot = try definitions(at: micros)
@@ -30,7 +33,7 @@ package struct ArchiveRestore {
         var outcomes: [Outcome] = []
         for name in snapshot.databases {
             var restore = DatabaseRestore(
-                Series(bucket, name), name, until: micros, directory: directory(name),
+                Series(bucket, name, disk: disk), name, until: micros, directory: directory(name),
                 cache: cache.map { "\($0)/\(name.folder)" })
             do throws(LeibrixError) {
                 guard try restore.run() else {

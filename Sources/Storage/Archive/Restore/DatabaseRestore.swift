@@ -89,7 +89,8 @@ struct DatabaseRestore {
     }
 
     private mutating func begin(_ base: Base, of entry: Entry) throws(LeibrixError) {
-        for part in ["tables", "wal", "streams"] { try Files.removeTree("\(directory)/\(part)") }
+        precondition(base.micros <= limit, "a restore begins with a base that is not later than its time")
+        for part in ["tables", "wal", "streams"] { try series.disk.removeFolder("\(directory)/\(part)") }
         for (path, chunks) in base.files {
             try series.download(chunks, to: "\(directory)/\(path)", cached: cache.map { "\($0)/\(path)" })
         }
@@ -99,7 +100,8 @@ struct DatabaseRestore {
             guard let shape = entry.progress[log]?.shape, let folder = Self.logFolders[log] else {
                 throw series.bucket.damaged(series.name(ofEntry: entry.number))
             }
-            copies[log] = Copy(start: start, log: try LogCopy(shape, in: "\(directory)/\(folder)", from: start))
+            let copy = try LogCopy(shape, in: "\(directory)/\(folder)", from: start, series.disk)
+            copies[log] = Copy(start: start, log: copy)
         }
         (self.base, definitions, sinkStates) = (base, base.notes?.definitions ?? [:], base.notes?.sinkStates ?? [:])
         lastMicros = nil
@@ -135,6 +137,7 @@ struct DatabaseRestore {
 
     private mutating func finish() throws(LeibrixError) -> Bool {
         guard var tables = copies[.tables] else { return false }
+        precondition(lastMicros ?? .min <= limit, "a restore has no commit that is later than its time")
         try tables.log.finish()
         if var streams = copies[.streams] {
             try streams.log.finish()
@@ -145,7 +148,7 @@ struct DatabaseRestore {
             }
             try Files.syncDirectory(of: directory + "/streams/.")
         }
-        try Files.syncDirectory(of: directory + "/.")
+        try series.disk.syncDirectory(directory)
         return true
     }
 }

@@ -47,8 +47,12 @@ struct Series: Sendable {
 
     let bucket: any Bucket
     let folder: String
+    /// Where its files are downloaded.
+    let disk: any Disk
 
-    init(_ bucket: any Bucket, _ name: DatabaseName) { (self.bucket, folder) = (bucket, name.folder) }
+    init(_ bucket: any Bucket, _ name: DatabaseName, disk: any Disk = LinuxDisk()) {
+        (self.bucket, folder, self.disk) = (bucket, name.folder, disk)
+    }
 
     func name(ofEntry number: Int) -> String { "\(folder)/log/\(sortable(number))" }
 
@@ -138,35 +142,33 @@ extension Series {
         return records
     }
 
-    /// Makes the file durable. One with the same bytes at `cached` is moved there instead. Whoever has mapped an
-    /// earlier file of that name keeps it.
+    /// Makes the file durable. One with the same bytes at `cached` is moved there instead.
     func download(_ chunks: Chunks, to path: String, cached: String?) throws(LeibrixError) {
-        try Files.createDirectory(parentFolder(of: path))
-        if let cached, (try? Self.chunks(ofFile: cached)) == chunks {
-            if cached != path { try Files.rename(cached, to: path) }
-            return
+        try disk.createDirectory(parentFolder(of: path))
+        if let cached, (try? self.chunks(ofFile: cached)) == chunks {
+            guard cached != path else { return }
+            try disk.renameFile(cached, to: path)
+            return try disk.syncDirectory(parentFolder(of: path))
         }
-        try Files.remove(path + ".new")
-        let file = try File(path + ".new", .createNew)
-        for name in chunks {
-            let bytes = try chunk(name)
-            try unsafe file.write(bytes.span.bytes, at: try file.size())
+        try disk.install(path) { (file) throws(LeibrixError) in
+            for name in chunks {
+                let bytes = try chunk(name)
+                try unsafe file.write(bytes.span.bytes, at: try file.size())
+            }
         }
-        try file.sync()
-        try Files.rename(path + ".new", to: path)
     }
 
     /// Throws unless `download` would succeed.
     func check(_ chunks: Chunks, cached: String?) throws(LeibrixError) {
-        if let cached, (try? Self.chunks(ofFile: cached)) == chunks { return }
+        if let cached, (try? self.chunks(ofFile: cached)) == chunks { return }
         for name in chunks { _ = try chunk(name) }
     }
 
-    private static func chunks(ofFile path: String) throws(LeibrixError) -> Chunks {
-        let file = try File(path, .read)
+    private func chunks(ofFile path: String) throws(LeibrixError) -> Chunks {
+        let file = try disk.openFile(path, .read)
         var chunks: Chunks = []
         for offset in stride(from: 0, to: try file.size(), by: ArchiveLimits.chunkBytes) {
-            chunks.append(name(of: try file.read(ArchiveLimits.chunkBytes, at: offset)))
+            chunks.append(Self.name(of: try file.read(ArchiveLimits.chunkBytes, at: offset)))
         }
         return chunks
     }

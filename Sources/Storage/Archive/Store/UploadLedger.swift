@@ -1,7 +1,7 @@
 // What a data directory has uploaded, in its folder `archive-state`. The owner's name is copied with a directory, and
 // so is this, but only the copy that goes on writing keeps it current. docs/formats/archive.md has the files.
 package import Base
-internal import Platform
+package import Platform
 
 /// Shared by a server's processes. Calls block.
 package struct UploadLedger: Sendable {
@@ -10,11 +10,12 @@ package struct UploadLedger: Sendable {
     private static let processesMax = 16
 
     private let folder: String
+    private let disk: any Disk
     /// False on a worker, where the cluster says which copy of a database may write.
     let tracksPositions: Bool
 
-    package init(directory: String, tracksPositions: Bool) {
-        (folder, self.tracksPositions) = (directory + "/archive-state", tracksPositions)
+    package init(directory: String, tracksPositions: Bool, disk: any Disk = LinuxDisk()) {
+        (folder, self.tracksPositions, self.disk) = (directory + "/archive-state", tracksPositions, disk)
     }
 
     // MARK: Positions
@@ -35,8 +36,8 @@ package struct UploadLedger: Sendable {
         let kept = [own] + others.filter { $0.process == predecessor } + others.filter { $0.process != predecessor }
         var bytes = Array(kept.prefix(Self.processesMax).map { "\($0.process) \(sortable($0.number))\n" }.joined().utf8)
         bytes += [UInt8](repeating: UInt8(ascii: "\n"), count: Self.fileBytes - bytes.count)
-        guard Files.exists(path(of: series)) else { return try write(path(of: series), bytes) }
-        let file = try File(path(of: series), .write)
+        guard disk.hasFile(path(of: series)) else { return try write(path(of: series), bytes) }
+        let file = try disk.openFile(path(of: series), .write)
         try unsafe file.write(bytes.span.bytes, at: 0)
         try file.dataSync()
     }
@@ -66,24 +67,25 @@ package struct UploadLedger: Sendable {
 
     enum Verdict: String { case current, behind }
 
-    var verdict: Verdict? { [Verdict.behind, .current].first { Files.exists("\(folder)/\($0)") } }
+    var verdict: Verdict? { [Verdict.behind, .current].first { disk.hasFile("\(folder)/\($0)") } }
 
     /// For the server's other processes, which otherwise find it out themselves.
     func publish(_ verdict: Verdict) { try? write("\(folder)/\(verdict)", []) }
 
     /// When the server starts: the directory may have been copied since.
     package func forgetVerdict() throws(LeibrixError) {
-        for verdict in [Verdict.current, .behind] { try Files.remove("\(folder)/\(verdict)") }
+        for verdict in [Verdict.current, .behind] { try disk.removeFile("\(folder)/\(verdict)") }
     }
 
     private func text(_ path: String) throws(LeibrixError) -> String? {
-        guard Files.exists(path) else { return nil }
-        return String(decoding: try Files.read(path), as: UTF8.self)
+        guard disk.hasFile(path) else { return nil }
+        let file = try disk.openFile(path, .read)
+        return String(decoding: try file.read(file.size(), at: 0), as: UTF8.self)
     }
 
     private func write(_ path: String, _ bytes: [UInt8]) throws(LeibrixError) {
-        try Files.createDirectory(folder)
-        try Files.syncDirectory(of: folder)
-        try Files.replace(path, with: bytes)
+        try disk.createDirectory(folder)
+        try disk.syncDirectory(parentFolder(of: folder))
+        try disk.install(path) { (file) throws(LeibrixError) in try unsafe file.write(bytes.span.bytes, at: 0) }
     }
 }

@@ -1,5 +1,6 @@
 // A running database as its uploader reads it, and what is kept on its disk until it is uploaded.
 internal import Base
+internal import Catalog
 internal import Platform
 internal import StreamHost
 internal import TableEngine
@@ -50,6 +51,7 @@ final class ArchiveSource: Sendable {
     private let held = Lock(Held())
     /// The streams' definitions as last seen, and their changes that are not uploaded.
     private let history = Lock((seen: StreamNotes?.none, pending: [StreamNotes]()))
+    private let views = ComputableViews()
     /// Locked while a checkpoint is made.
     private let isClosing = Lock(false)
 
@@ -68,6 +70,7 @@ final class ArchiveSource: Sendable {
             let (definitions, sinks) = (StreamExport.definitions(of: host), try streams?.sinkStates() ?? [:])
             notes = StreamNotes(
                 micros: Clock.system.wallMicros(), definitions: definitions, sinkStates: sinks.mapValues(Base64.encode))
+            notes?.views = views.current(in: host)
         }
         var ends = [LogName.tables: tables.log.durable]
         ends[.streams] = streams?.log.durable

@@ -19,6 +19,7 @@ package final class DatabaseUploader: Sendable {
     private let ownership: Ownership
     private let home: (any ArchivedHome)?
     private let options: ArchiveOptions
+    private let retention: Retention
     private let source: ArchiveSource
     private let chunks: ChunkWriter
     private let status: ArchiveStatus
@@ -36,7 +37,7 @@ package final class DatabaseUploader: Sendable {
         let series = Series(bucket, name)
         let (source, chunks) = (ArchiveSource(tables), ChunkWriter(series))
         (self.ownership, self.home, self.options) = (ownership, home, options)
-        (self.source, self.chunks, self.status) = (source, chunks, status)
+        (self.source, self.chunks, self.status, retention) = (source, chunks, status, Retention(bucket, options))
         writer = Lock(SeriesWriter(series, source, chunks, ownership, home: home, options, status))
         if let fence = ownership.fence { engine.refuseWrites(fence) }
         // A full disk must not keep the database closed. The first round tries again.
@@ -149,7 +150,7 @@ package final class DatabaseUploader: Sendable {
 
     private func expire(at now: Int64) {
         do throws(LeibrixError) {
-            try chunks.expire(before: now - Int64(options.retainMS) * 1_000) { () throws(LeibrixError) in
+            try chunks.expire(before: retention.cutoff(at: now)) { () throws(LeibrixError) in
                 try home?.confirmPrimary()
                 try ownership.confirm()
             }

@@ -139,6 +139,13 @@ struct SeriesWriter: Sendable {
         // Readers then know that there is something to wait for.
         if last == nil { try Head(next: 1, micros: 0).write(series.folder, series.bucket) }
         let (series, mark) = (series, try series.bases().last)
+        var head = try unlessDamaged { () throws(LeibrixError) in try series.head() }
+        if head?.isClosed == true {
+            // A closed head vouches for all later times, and the first base may take long, or fail.
+            head?.isClosed = false
+            head?.isEmpty = false
+            try head?.write(series.folder, series.bucket)
+        }
         chunks.rebase(
             on: try unlessDamaged { () throws(LeibrixError) -> Entry? in
                 guard let mark else { return nil }
@@ -147,7 +154,7 @@ struct SeriesWriter: Sendable {
         let capture = try source.firstCapture()
         var previous =
             if let last, last.epoch == epoch { try finishTimeline(last, before: capture) } else { last?.successor }
-        if let last, let head = try unlessDamaged({ () throws(LeibrixError) in try series.head() }),
+        if let last, let head,
             head.next == last.number + 1 || head.next == last.number && last.timeline == 0
         {
             previous?.completeMicros = max(last.completeMicros, head.micros)
@@ -257,7 +264,8 @@ struct SeriesWriter: Sendable {
         if var notes = moment.notes {
             if notes.definitions == sentNotes?.definitions { notes.definitions = nil }
             if notes.sinkStates == sentNotes?.sinkStates { notes.sinkStates = nil }
-            if notes.definitions != nil || notes.sinkStates != nil { entry.notes = notes }
+            if notes.views == sentNotes?.views { notes.views = nil }
+            if notes.definitions != nil || notes.sinkStates != nil || notes.views != nil { entry.notes = notes }
         }
         entry.completeMicros = moment.begunMicros
         if !entry.payload.isEmpty || entry.notes != nil { try publish(&entry) }
@@ -296,13 +304,14 @@ struct SeriesWriter: Sendable {
     }
 
     private func upload(tableFile name: String) throws(LeibrixError) -> Chunks {
-        try chunks.upload("tables/" + name) { () throws(LeibrixError) in
-            try LinuxDisk().openFile(source.tables.directory + "/" + name, .read)
-        }
+        try chunks.upload("tables/" + name) { () throws(LeibrixError) in try source.tables.openFile(name) }
     }
 
     /// Leaves the next entry in its place.
     private mutating func publish(_ entry: inout Entry) throws(LeibrixError) {
+        precondition((1...entry.number).contains(entry.timeline), "an entry belongs to a timeline that has begun")
+        precondition(entry.base != nil || !entry.beginsTimeline, "a timeline begins with a base")
+        precondition(entry.base?.firstEntry ?? 0 <= entry.number, "a base needs no later entry")
         lastBase.bytesSince += entry.payload.count
         if entry.payload.count > 2 * ArchiveLimits.entryBytes {
             entry.payloadChunks = try chunks.upload(exchange(&entry.payload, with: []))

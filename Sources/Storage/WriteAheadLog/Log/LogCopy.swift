@@ -1,7 +1,7 @@
 // A log made again from its records. Frames follow from a record and its position, so each lands where it was, and
 // checkpoints that name positions of the original fit the copy.
 package import Base
-internal import Platform
+package import Platform
 
 /// What two logs share if equal records have equal positions in them.
 package struct LogShape: Hashable, Sendable {
@@ -27,6 +27,7 @@ package struct LogCopy {
     private static let bufferBytes = 1 << 20
 
     private let directory: String
+    private let disk: any Disk
     private let identity: LogIdentity
     private let geometry: Geometry
     private var buffer = AppendBuffer()
@@ -34,11 +35,11 @@ package struct LogCopy {
     /// Where the next record must begin.
     package private(set) var end: LSN
 
-    package init(_ shape: LogShape, in directory: String, from start: LSN) throws(LeibrixError) {
-        (self.directory, identity) = (directory, shape.identity)
+    package init(_ shape: LogShape, in directory: String, from start: LSN, _ disk: any Disk) throws(LeibrixError) {
+        (self.directory, self.disk, identity) = (directory, disk, shape.identity)
         geometry = Geometry(segmentBytes: UInt64(shape.segmentBytes))
         end = geometry.normalized(start)
-        try Files.createDirectory(directory)
+        try disk.createDirectory(directory)
     }
 
     /// Throws `corruptLog` for a record that does not follow the last.
@@ -54,7 +55,7 @@ package struct LogCopy {
         try flush()
         _ = try file(of: geometry.segment(of: end))
         for segment in segments { try file(of: segment).sync() }
-        try Files.syncDirectory(of: directory + "/.")
+        try disk.syncDirectory(directory)
     }
 
     private mutating func flush() throws(LeibrixError) {
@@ -68,14 +69,16 @@ package struct LogCopy {
         buffer.removeAll()
     }
 
-    private mutating func file(of segment: UInt64) throws(LeibrixError) -> File {
-        let file = try File(
+    private mutating func file(of segment: UInt64) throws(LeibrixError) -> any DiskFile {
+        let file = try disk.openFile(
             directory + "/" + Geometry.name(ofSegment: segment), segments.contains(segment) ? .write : .create)
         guard segments.insert(segment).inserted else { return file }
         let header = SegmentHeader(
             start: geometry.start(ofSegment: segment), segmentBytes: geometry.segmentBytes, identity: identity)
         try unsafe file.write(header.encoded.span.bytes, at: 0)
-        try file.truncate(to: Int(geometry.segmentBytes))
+        // The rest is a hole.
+        let last: [UInt8] = [0]
+        try unsafe file.write(last.span.bytes, at: Int(geometry.segmentBytes) - 1)
         return file
     }
 }

@@ -164,6 +164,12 @@ public final class CheckpointStore: Sendable {
         return Loaded(number: number, parts: parts, body: body, contents: contents, format: format)
     }
 
+    /// Throws unless all of a checkpoint has its checksums. Holds one segment at a time.
+    package func check(_ number: Int) throws(LeibrixError) {
+        var reader = SegmentReader(path)
+        for segment in try readManifest(number).contents.index.segments { _ = try reader.read(segment) }
+    }
+
     private static func damaged(_ number: Int, _ what: String) -> LeibrixError {
         LeibrixError(.streamCheckpointCorrupt, "checkpoint \(number) is damaged", detail: what, hint: "Restore an older one, and look after the disk.")
     }

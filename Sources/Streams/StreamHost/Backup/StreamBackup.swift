@@ -64,7 +64,7 @@ public enum StreamBackup {
                 try copyLog(begun)
                 begun.ticker.withLock { $0 = Ticker(name: "backup-log", milliseconds: followMS) { [weak begun] in if let begun { follow(begun) } } }
                 return begun
-            } catch where error.code == .io && number < attemptsMax {
+            } catch  where [.io, .corruptSegment].contains(error.code) && number < attemptsMax {
                 // Deleted while it was copied: another checkpoint has taken its place.
                 guard try StreamBackupRecord.newest(source)?.number != newest?.number else { throw error }
                 try Files.removeTree(target + "/" + folder)
@@ -87,10 +87,20 @@ public enum StreamBackup {
         return record
     }
 
-    /// Paths below a host's directory, as the next.
+    /// Paths below a host's directory, as the next. A checksum of a copy would only preserve damage, so this throws for
+    /// a checkpoint that fails its own.
     static func files(ofCheckpoint number: Int, in source: String) throws(LeibrixError) -> [String] {
+        let store = try CheckpointStore(directory: source + "/checkpoints")
+        do throws(LeibrixError) {
+            try store.check(number)
+            try RowCheckpoints.check(number, in: source + "/host")
+        } catch  where error.code != .io {
+            throw LeibrixError(
+                .corruptSegment, "checkpoint \(number) of the streams in \(source) is damaged", detail: error.detail,
+                hint: "Restart the server, which goes back to the checkpoint before, and run CHECKPOINT.")
+        }
         var paths: [String] = []
-        for folder in try CheckpointStore(directory: source + "/checkpoints").folders(neededBy: number) {
+        for folder in try store.folders(neededBy: number) {
             paths += try Files.list("\(source)/checkpoints/\(folder)").filter { !$0.isDirectory }.map {
                 "checkpoints/\(folder)/\($0.name)"
             }

@@ -66,7 +66,9 @@ package struct StreamExport: Sendable {
 
     private func openNewest() throws(LeibrixError) -> Checkpoint {
         var checkpoint = Checkpoint(logStart: log.status.oldest)
-        guard let record = host.state.withLock({ $0.checkpoints.last }) else { return checkpoint }
+        // The host has not started from a damaged one either.
+        let newest = host.state.withLock { state in state.checkpoints.last { state.damaged[$0.number] == nil } }
+        guard let record = newest else { return checkpoint }
         checkpoint.logStart = max(checkpoint.logStart, LSN(rawValue: record.logEnd))
         for path in try StreamBackup.files(ofCheckpoint: record.number, in: directory) {
             checkpoint.files[path] = try LinuxDisk().openFile(directory + "/" + path, .read)

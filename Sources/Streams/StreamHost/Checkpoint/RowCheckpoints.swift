@@ -200,6 +200,14 @@ struct RowCheckpoints {
         return try manifest(try verified(path))?.1.checkpoints.sorted().map { "\($0).segments" } ?? []
     }
 
+    /// Throws unless a checkpoint's rows in a host's folder have their checksums.
+    static func check(_ number: Int, in folder: String) throws(LeibrixError) {
+        var reader = SegmentReader { checkpoint, _ in "\(folder)/\(checkpoint).segments" }
+        for segment in try manifest(try verified("\(folder)/\(number).rows"))?.1.segments ?? [] {
+            _ = try reader.read(segment)
+        }
+    }
+
     /// Deletes the segment files that no kept checkpoint needs. One whose manifest is damaged needs none.
     func prune() throws(LeibrixError) {
         var needed: Set<String> = []

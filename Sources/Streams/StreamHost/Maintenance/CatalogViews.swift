@@ -20,6 +20,7 @@ package struct CatalogViews: Sendable {
 
     /// Why a view is computed whenever it is read; nil for one that is not.
     package func computedReason(_ view: TableID) -> String? {
+        if host.tables?.isReplica == true { return "a follower runs no streams" }
         guard let object = host.object(ViewBacking.streamName(view)) else {
             return "an earlier release created it: REFRESH MATERIALIZED VIEW makes it incremental where it can be"
         }

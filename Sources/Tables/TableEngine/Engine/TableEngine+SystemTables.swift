@@ -9,6 +9,11 @@ extension TableEngine {
     /// leibrix.tables and leibrix.indexes.
     public var systemTables: [SystemTable] { [tablesTable, indexesTable] }
 
+    package var isReplica: Bool { configuration.isReplica }
+
+    /// Tables that cannot be read, since one of their files is damaged.
+    package var damagedTableCount: Int { published.withLock { $0 }.stores.values.count { $0.damage != nil } }
+
     private var tablesTable: SystemTable {
         let columns: [DataType.Field] = [
             .init("schema", .varchar), .init("table", .varchar), .init("table_id", .bigInt), .init("rows", .bigInt),

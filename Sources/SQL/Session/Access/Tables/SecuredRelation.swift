@@ -2,6 +2,7 @@ internal import Base
 internal import Catalog
 internal import SQLSyntax
 internal import StreamHost
+internal import TableEngine
 
 /// A table or materialized view, as row security sees it. Mirrors are tables.
 struct SecuredRelation: Sendable {

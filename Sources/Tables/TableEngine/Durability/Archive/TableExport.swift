@@ -1,7 +1,7 @@
 // What a log archive needs of a running engine: checkpoints whose files stay while they are uploaded, the log, and the
 // files that commits in the log name.
 package import Base
-internal import Platform
+package import Platform
 package import WriteAheadLog
 
 /// A checkpoint whose files are not deleted while this lives.
@@ -42,7 +42,11 @@ package struct TableExport: Sendable {
 
     package var log: WriteAheadLog { durability.log.log }
     /// Where the files of checkpoints and loads are.
-    package var directory: String { durability.checkpointer.directory }
+    private var directory: String { durability.checkpointer.directory }
+
+    package func openFile(_ name: String) throws(LeibrixError) -> any DiskFile {
+        try engine.configuration.disk.openFile(directory + "/" + name, .read)
+    }
 
     /// Makes a checkpoint. Throws while a table is damaged, so that the archive keeps its good copy. Blocks.
     package func pinCheckpoint() throws(LeibrixError) -> PinnedCheckpoint {

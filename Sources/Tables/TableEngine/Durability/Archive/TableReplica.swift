@@ -22,6 +22,7 @@ package final class TableReplica: @unchecked Sendable {
     private var loading: TableEngine?
     private var recovery: TableRecovery?
     private var appliedBytes = 0
+    private var addedViews: [ViewDefinition] = []
     /// Called with the present definitions and the next, before readers see those.
     package var willDefine: (TableCatalog, TableCatalog) throws(LeibrixError) -> Void = { _, _ in }
 
@@ -59,13 +60,23 @@ package final class TableReplica: @unchecked Sendable {
         appliedBytes += record.payload.count
     }
 
+    /// Shows these views beside the primary's own, in the place of earlier ones. During step 1, from step 2 on.
+    package func show(_ views: [ViewDefinition]) throws(LeibrixError) {
+        guard exchange(&addedViews, with: views) != views, loading == nil, let recovery else { return }
+        recovery.addedViews = views
+        let transaction = try engine.begin()
+        try transaction.edit { (catalog, _) throws(LeibrixError) in catalog.replaceAddedViews(with: views) }
+        try transaction.commitInMemory()
+    }
+
     /// Step 2. Does nothing unless step 1 is under way.
     package func publish() throws(LeibrixError) {
         guard let next = loading else { return }
         next.isRecovering.store(false, ordering: .relaxed)
         try IndexLoading(next).run()
         try willDefine(engine.catalog, next.catalog)
-        engine.takeTables(of: next)
+        engine.takeTables(of: next, adding: addedViews)
+        recovery?.addedViews = addedViews
         recovery?.goOn(in: engine) { [unowned self] (catalog) throws(LeibrixError) in
             try willDefine(engine.catalog, catalog)
         }
@@ -74,7 +85,7 @@ package final class TableReplica: @unchecked Sendable {
 }
 
 extension TableEngine {
-    fileprivate func takeTables(of other: TableEngine) {
+    fileprivate func takeTables(of other: TableEngine, adding views: [ViewDefinition]) {
         let theirs = other.published.withLock { $0 }
         nextGeneration.store(other.nextGeneration.load(ordering: .relaxed), ordering: .relaxed)
         raiseNextID(other.nextID.load(ordering: .relaxed))
@@ -82,6 +93,7 @@ extension TableEngine {
         sequences.replace(with: other.sequences)
         sinkEpochs.replace(with: other.sinkEpochs)
         var catalog = theirs.catalog
+        catalog.replaceAddedViews(with: views)
         catalog.version = catalogVersion + 1
         let id = waits.begin()
         defer { waits.end(id) }

@@ -21,6 +21,8 @@ final class TableRecovery {
     /// The same for whole groups that came from files.
     private var movedGroups: [TableID: [Int: Int]] = [:]
     private(set) var commits = 0
+    /// See `TableReplica.show`.
+    var addedViews: [ViewDefinition] = []
 
     init(_ engine: TableEngine, after checkpoint: UInt64, _ loadFiles: LoadFiles) {
         self.loadFiles = loadFiles
@@ -115,9 +117,10 @@ final class TableRecovery {
         definitions = Definitions()
         let difference: JSON
         do { difference = try JSON.parse(text) } catch { throw PayloadReader.damaged("a catalog") }
-        let engine = engine
+        let (engine, addedViews) = (engine, addedViews)
         try transaction.edit { (catalog, stores) throws(LeibrixError) in
             guard catalog.apply(difference) else { throw PayloadReader.damaged("a catalog") }
+            if !addedViews.isEmpty { catalog.replaceAddedViews(with: addedViews) }
             for id in stores.keys where catalog.table(id) == nil { stores[id] = nil }
             for id in newRows {
                 guard let table = catalog.table(id) else { throw PayloadReader.damaged("table \(id) is not defined") }
