@@ -1,6 +1,7 @@
 // The aggregate function over partials. It has the type, the scale and the rounding of the call that it replaces, in
 // either dialect, so nothing above it changes.
-#include "SQL/DuckDBPostgres/functions/numeric/open_type.hpp"
+#include "SQL/DuckDBPostgres/functions/numeric/small_numeric.hpp"
+#include "SQL/DuckDBPostgres/functions/numeric/summands.hpp"
 #include "bitmaps.hpp"
 
 #include "duckdb/common/operator/cast_operators.hpp"
@@ -63,6 +64,9 @@ void MergeRows(Vector inputs[], AggregateInputData &input, idx_t count, STATE_OF
 		                Load<int32_t>(scales.data + 4 * scale),
 		                true,
 		                physical == PhysicalType::DOUBLE};
+		if (part.shown_scale == SUMMAND_UNFIT) {
+			FailUnfitSummand();
+		}
 		if (part.is_real) {
 			part.real = Load<double>(sums.data + 8 * index) * double(is_weighted ? part.count : 1);
 		} else if (physical == PhysicalType::INT128) {
@@ -71,6 +75,20 @@ void MergeRows(Vector inputs[], AggregateInputData &input, idx_t count, STATE_OF
 		}
 		state_of(row).Add(part);
 	}
+}
+
+// As a numeric without a precision. The digits that the scale to show adds to those held, or drops, are zeros.
+string_t KeepMerged(Vector &result, const MergeState &state, int held, bool is_average) {
+	int shown = MaxValue<int>(+state.shown_scale, 0);
+	if (shown == SUMMAND_NAN) {
+		return Keep(result, OpenNumeric::NaN());
+	}
+	if (shown > held) {
+		auto sum = OpenOf(state.exact, held).Rounded(shown);
+		return Keep(result, is_average ? sum / OpenNumeric::Whole(state.count) : sum);
+	}
+	SmallNumeric sum{state.exact / PowerOfTen(held - shown), shown};
+	return is_average ? KeepMean(result, sum, state.count) : Keep(result, sum);
 }
 
 struct MergeSums {
@@ -92,9 +110,7 @@ struct MergeSums {
 		Wide exact = options.kind == MergeOptions::COUNT ? state.count : state.exact;
 		hugeint_t huge(int64_t(exact >> 64), uint64_t(exact));
 		if constexpr (std::is_same_v<T, string_t>) {
-			int shown = std::clamp<int>(+state.shown_scale, 0, options.scale);
-			auto sum = OpenOf(exact / PowerOfTen(options.scale - shown), shown);
-			target = Keep(data.result, is_average ? sum / OpenNumeric::Whole(state.count) : sum);
+			target = KeepMerged(data.result, state, options.scale, is_average);
 		} else if constexpr (!std::is_floating_point_v<T>) {
 			target = Cast::Operation<hugeint_t, T>(huge);
 		} else if (state.is_real) {

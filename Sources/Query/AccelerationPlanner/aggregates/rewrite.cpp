@@ -1,4 +1,5 @@
 #include "rewrite.hpp"
+#include "SQL/DuckDBPostgres/functions/numeric/summands.hpp"
 #include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 #include "plain_partials.hpp"
 #include "splitter.hpp"
@@ -336,6 +337,8 @@ private:
 		return std::all_of(aggregate->terms.begin(), aggregate->terms.end(), [&](const Term &term) {
 			return term.role == LBX_FILTER || is_column(term.expression) ||
 			       (term.role == LBX_COUNT && ConstantOf(*term.expression)) ||
+			       (IsSummandPart(*term.expression) && term.IsMeasure() &&
+			        is_column(term.expression->Cast<BoundFunctionExpression>().children[0])) ||
 			       (term.role == LBX_KEY && KeepsNull(*term.expression));
 		});
 	}

@@ -336,6 +336,8 @@ void TermSplitter::SplitCall(Bound &expression) {
 		expression = SplitCount(argument());
 	} else if (is_plain && (sums.count(name) || averages.count(name)) && type.IsNumeric() && Measure::Supports(type)) {
 		expression = SplitSum(call, sums.count(name) ? MergeOptions::SUM : MergeOptions::AVERAGE);
+	} else if (is_plain && (sums.count(name) || averages.count(name)) && IsOpen(type)) {
+		SplitNumericSum(expression, argument(), sums.count(name) ? MergeOptions::SUM : MergeOptions::AVERAGE);
 	} else if (is_single && IsExtreme(call)) {
 		call.children[0] =
 			Reference(aggregate.Add(name == "min" || name == "bool_and" ? LBX_MIN : LBX_MAX, argument()));
@@ -440,8 +442,27 @@ GroupEstimate TermSplitter::EstimateGroups(const vector<const Expression *> &exp
 	return Combine(keys);
 }
 
+static constexpr idx_t SAMPLE_ROWS = 128;
+
+idx_t TermSplitter::EvaluateSample(Bound expression, Vector &values) const {
+	auto count = MinValue<idx_t>(SAMPLE_ROWS, dataset->Group(sample).rows);
+	DataChunk input;
+	ReplaceColumns(expression, [&](auto &column) -> Bound {
+		auto index = column.binding.column_index;
+		dataset->Verify(sample, {index});
+		Decode(*dataset, sample, index, {0, nullptr, count}, input.data.emplace_back(dataset->types[index]));
+		return make_uniq<BoundReferenceExpression>(column.return_type, input.ColumnCount() - 1);
+	});
+	input.SetCardinality(count);
+	try {
+		ExpressionExecutor(context, *expression).ExecuteExpression(input, values);
+	} catch (const Exception &) {
+		return 0;
+	}
+	return count;
+}
+
 double TermSplitter::EstimateValues(const Term &key) const {
-	constexpr idx_t SAMPLE_ROWS = 128;
 	if (auto column = ColumnOf(*key.expression); column && !key.is_bucket) {
 		return Distinct(column->binding.column_index);
 	}
@@ -476,20 +497,9 @@ double TermSplitter::EstimateValues(const Term &key) const {
 		}
 	}
 	// An expression is tried on a few rows. If nearly all differ, it does not reduce.
-	auto count = MinValue<idx_t>(SAMPLE_ROWS, group.rows);
-	DataChunk input;
-	auto expression = key.expression->Copy();
-	ReplaceColumns(expression, [&](auto &column) -> Bound {
-		auto index = column.binding.column_index;
-		dataset->Verify(sample, {index});
-		Decode(*dataset, sample, index, {0, nullptr, count}, input.data.emplace_back(dataset->types[index]));
-		return make_uniq<BoundReferenceExpression>(column.return_type, input.ColumnCount() - 1);
-	});
-	input.SetCardinality(count);
 	Vector values(key.Type());
-	try {
-		ExpressionExecutor(context, *expression).ExecuteExpression(input, values);
-	} catch (const Exception &) {
+	auto count = EvaluateSample(key.expression->Copy(), values);
+	if (count == 0) {
 		return group.rows;
 	}
 	ColumnNumbering numbering;

@@ -55,6 +55,9 @@ private:
 	void SplitColumns(Bound &expression);
 	void SplitCall(Bound &expression);
 	Bound SplitSum(duckdb::BoundAggregateExpression &call, MergeOptions::Kind kind);
+	// numeric_sums.cpp
+	void SplitNumericSum(Bound &call, Bound value, MergeOptions::Kind kind);
+	bool SeemsSummable(const Expression &value) const;
 	Bound SplitCount(Bound argument);
 	Bound Reference(idx_t term) const;
 	Bound Count(Bound argument);
@@ -64,6 +67,8 @@ private:
 	bool StaysWhole(const Expression &expression) const;
 	bool FitsBitmap(const Expression &argument) const;
 	idx_t Distinct(column_t column) const;
+	// On the first rows of the sample. Returns their number, or 0 if it fails.
+	idx_t EvaluateSample(Bound expression, Vector &values) const;
 	double EstimateValues(const Term &key) const;
 	GroupEstimate EstimateKey(const Term &key);
 	GroupEstimate Combine(const vector<GroupEstimate> &keys) const;

@@ -1,5 +1,6 @@
 #include "virtual_columns.hpp"
 #include "../aggregates/aggregate.hpp"
+#include "SQL/DuckDBPostgres/functions/numeric/summands.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -9,12 +10,12 @@ namespace {
 // Columns with at most so many combinations of values index a memo directly.
 constexpr double FEW_COMBINATIONS = 65536;
 
-// It trusts no function but a lookup, since not all declare their errors.
+// It trusts no function but a lookup and the parts of a summand, since not all declare their errors.
 bool CannotFail(const Expression &expression) {
 	switch (expression.GetExpressionClass()) {
 	case ExpressionClass::BOUND_FUNCTION:
 	case ExpressionClass::BOUND_CAST:
-		if (!LookupOf(expression) && &WithoutIntegerWidening(expression) == &expression) {
+		if (!LookupOf(expression) && !IsSummandPart(expression) && &WithoutIntegerWidening(expression) == &expression) {
 			return false;
 		}
 	default:

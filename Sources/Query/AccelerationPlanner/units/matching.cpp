@@ -6,6 +6,7 @@
 #include "../aggregates/match.cpp"
 #include "../aggregates/measures.cpp"
 #include "../aggregates/merge.cpp"
+#include "../aggregates/numeric_sums.cpp"
 #include "../aggregates/paths.cpp"
 #include "../aggregates/rewrite.cpp"
 #include "../aggregates/splitter.cpp"

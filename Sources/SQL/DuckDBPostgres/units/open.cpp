@@ -23,4 +23,5 @@
 #include "../passes/term_plans.cpp"
 #include "../functions/search/terms.cpp"
 #include "../functions/numeric/scaled_aggregates.cpp"
+#include "../functions/numeric/summands.cpp"
 #include "../functions/search/search_headline.cpp"

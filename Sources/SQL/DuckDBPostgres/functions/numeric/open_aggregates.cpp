@@ -1,5 +1,6 @@
 // Aggregates of numeric without a precision: exact, with as many digits as PostgreSQL shows. As long as sums fit into 128 bits they are kept there.
 #include "small_numeric.hpp"
+#include "summands.hpp"
 
 namespace lbx {
 
@@ -240,6 +241,7 @@ void AddAggregate(Functions &functions, const char *name) {
 } // namespace
 
 void AddOpenAggregates(Functions &functions) {
+	AddSummands(functions);
 	AddAggregate<SumOfNumbers<false>, RunningSum>(functions, "sum");
 	AddAggregate<SumOfNumbers<true>, RunningSum>(functions, "avg");
 	AddAggregate<ExtremeOfNumbers<false>>(functions, "min");

@@ -152,6 +152,25 @@ static Bound Trimmed(FunctionBindExpressionInput &input) {
 	return IsOpen(input.children[0]->return_type) ? OwnCall(input.context, "lbx_open_trim_scale", std::move(input.children)) : std::move(input.children[0]);
 }
 
+// A value of another type stays as it is.
+static Bound ScaleOfOpen(ClientContext &context, Bound value) {
+	return IsOpen(value->return_type) ? OwnCall(context, "lbx_open_scale", Arguments(std::move(value)))
+	                                  : std::move(value);
+}
+
+// (numeric, scale): with zeros up to that scale.
+static std::optional<string> Rescaled(const Row &row) {
+	if (row.IsNull(0)) {
+		return std::nullopt;
+	}
+	auto text = row.Copy(0);
+	int64_t scale = text.size() - std::min(text.size() - 1, text.find('.')) - 1;
+	if (!row.IsNull(1) && row.Get<int32_t>(1) > scale && std::isdigit(text.back())) {
+		text += (scale == 0 ? "." : "") + string(row.Get<int32_t>(1) - scale, '0');
+	}
+	return text;
+}
+
 void AddOpenKeys(ClientContext &context, Functions &functions) {
 	// The engine's sort finds types by their names.
 	for (auto &type : {KEY_TYPE, RANKED_TYPE}) {
@@ -178,17 +197,18 @@ void AddOpenKeys(ClientContext &context, Functions &functions) {
 		auto type = TypeVisitor::VisitReplace(value->return_type, [](const LogicalType &part) { return part.id() == LogicalTypeId::DECIMAL ? OpenType() : part; });
 		return TypeVisitor::Contains(value->return_type, LogicalTypeId::DECIMAL) ? CastTo(input.context, std::move(value), type) : std::move(value);
 	}));
-	// sum(DISTINCT x) adds numbers without their zeros at the end, and gets those of sum(x) back.
-	functions.Add(Each("lbx_open_rescaled", {OpenType(), OpenType()}, OpenType(), [](const Row &row) {
-		auto [text, model] = std::pair(row.Copy(0), row.Text(1));
-		auto scale = [](std::string_view number) { return number.size() - std::min(number.size() - 1, number.find('.')) - 1; };
-		if (scale(model) > scale(text) && std::isdigit(text.back())) {
-			text += (scale(text) == 0 ? "." : "") + string(scale(model) - scale(text), '0');
-		}
-		return text;
+	// sum(DISTINCT x) adds numbers without their zeros at the end, and gets the largest scale of x back.
+	functions.Add(EachWithNull("lbx_open_rescaled", {OpenType(), INT4}, OpenType(), Rescaled));
+	functions.Add(Planned("lbx_scale_of", 1, [](FunctionBindExpressionInput &input) {
+		return ScaleOfOpen(input.context, std::move(input.children[0]));
 	}));
+	// Streams give sum(x) for the scale.
 	functions.Add(Planned("lbx_rescaled", 2, [](FunctionBindExpressionInput &input) {
-		return IsOpen(input.children[0]->return_type) ? OwnCall(input.context, "lbx_open_rescaled", std::move(input.children)) : std::move(input.children[0]);
+		if (!IsOpen(input.children[0]->return_type)) {
+			return std::move(input.children[0]);
+		}
+		input.children[1] = ScaleOfOpen(input.context, std::move(input.children[1]));
+		return OwnCall(input.context, "lbx_open_rescaled", std::move(input.children));
 	}));
 	// The engine measures the distances of RANGE in numbers of a fixed size.
 	functions.Add(Planned("lbx_measured", 1, [](FunctionBindExpressionInput &input) {

@@ -250,8 +250,11 @@ void AddOpenFunctions(Functions &functions) {
 	auto scale_of = [](const OpenNumeric &value) {
 		return value.IsFinite() ? std::optional<int32_t>(value.scale) : std::nullopt;
 	};
-	functions.Add(Each("lbx_open_scale", {open}, INT4,
-	                   [scale_of](const Row &row) { return scale_of(Stored(row.Get<string_t>(0))); }));
+	functions.Add(Each("lbx_open_scale", {open}, INT4, [](const Row &row) {
+		auto text = row.Text(0);
+		int32_t scale = text.size() - std::min(text.size() - 1, text.find('.')) - 1;
+		return std::isdigit(text.back()) ? std::optional(scale) : std::nullopt;
+	}));
 	functions.Add(Each("lbx_open_min_scale", {open}, INT4,
 	                   [scale_of](const Row &row) { return scale_of(Stored(row.Get<string_t>(0)).WithoutZeros()); }));
 }
