@@ -5,6 +5,7 @@
 #include "../functions/time/zone_shifts.cpp"
 #include "../passes/aggregate_outputs.cpp"
 #include "../passes/buckets.cpp"
+#include "../passes/json_texts.cpp"
 #include "../passes/row_policies.cpp"
 #include "../rewrites/leniencies.cpp"
 #include "../drafts.cpp"

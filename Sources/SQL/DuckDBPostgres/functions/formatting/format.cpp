@@ -245,4 +245,33 @@ string Written(const Moment &moment, const vector<FormatItem> &items) {
 	return result;
 }
 
+std::optional<FixedTemplate> FixedTemplate::Of(const vector<FormatItem> &items) {
+	FixedTemplate fixed;
+	for (auto &item : items) {
+		if (item.word.empty()) {
+			fixed.pattern += item.text;
+		} else if (item.number && item.fills && !item.suffix) {
+			fixed.pattern.append(item.number->width, '0');
+			fixed.numbers.emplace_back(item.number, fixed.pattern.size());
+		} else {
+			return std::nullopt;
+		}
+	}
+	return fixed;
+}
+
+string_t FixedTemplate::Write(const Moment &moment, Vector &result) const {
+	auto text = StringVector::EmptyString(result, pattern.size());
+	auto bytes = text.GetDataWriteable();
+	memcpy(bytes, pattern.data(), pattern.size());
+	for (auto [number, end] : numbers) {
+		auto rest = uint32_t(number->value(moment));
+		for (auto place = end; place > end - number->width; rest /= 10) {
+			bytes[--place] = char('0' + rest % 10);
+		}
+	}
+	text.Finalize();
+	return text;
+}
+
 } // namespace lbx

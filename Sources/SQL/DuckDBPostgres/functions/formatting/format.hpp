@@ -36,6 +36,23 @@ struct Moment {
 };
 
 string Written(const Moment &moment, const vector<FormatItem> &items);
+
+// A template of numbers with their zeros in front, and texts between them, as 'YYYY-MM-DD HH24:MI:SS' is. For the years
+// 1 to 9999 each digit has a fixed place.
+class FixedTemplate {
+public:
+	// Nothing for any other template.
+	static std::optional<FixedTemplate> Of(const vector<FormatItem> &items);
+
+	static bool Fits(const Moment &moment) { return moment.year >= 1 && moment.year <= 9999 && !moment.is_interval; }
+	string_t Write(const Moment &moment, Vector &result) const;
+
+private:
+	string pattern;
+	// With the place behind each in the pattern.
+	std::vector<std::pair<const NumberWord *, idx_t>> numbers;
+};
+
 // Throws 22007 and 22008. `offset` gets the minutes of TZH and TZM, where the template has them.
 Moment Parsed(std::string_view text, const vector<FormatItem> &items, std::optional<int32_t> &offset);
 

@@ -2,6 +2,14 @@
 
 namespace lbx {
 
+bool HasStringsOf(std::string_view plain, const Json &wanted) {
+	auto has_text = [&](const string &text) { return plain.find(text) != std::string_view::npos; };
+	auto has_strings = [&](const Json &item) { return HasStringsOf(plain, item); };
+	return (wanted.kind != Json::STRING || has_text(wanted.text)) &&
+	       std::all_of(wanted.items.begin(), wanted.items.end(), has_strings) &&
+	       std::all_of(wanted.keys.begin(), wanted.keys.end(), has_text);
+}
+
 bool JsonContainment::Contains(std::string_view document, const Json &wanted) {
 	idx_t at = 0;
 	SkipBlanks(document, at);
@@ -54,9 +62,10 @@ bool JsonContainment::HasElement(idx_t first, const Json &wanted) {
 }
 
 bool JsonContainment::HasMember(idx_t first, const string &key, const Json &wanted) {
-	for (auto place = first; place + 1 < parts.size(); place += 2) {
-		if (IsStringOf(parts[place], key)) {
-			return Covers(parts[place + 1], wanted);
+	// Of equal keys the last counts.
+	for (auto end = parts.size(); end >= first + 2; end -= 2) {
+		if (IsStringOf(parts[end - 2], key)) {
+			return Covers(parts[end - 1], wanted);
 		}
 	}
 	return false;

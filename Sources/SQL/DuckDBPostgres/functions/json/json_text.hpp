@@ -65,7 +65,12 @@ inline bool IsStringOf(std::string_view quoted, std::string_view text) {
 	return HasEscapes(quoted) && Json::Parse(quoted).text == text;
 }
 
-// document @> wanted. An instance keeps its memory from one document to the next.
+// True only for valid JSON whose strings and numbers are written as jsonb writes them, with no escape.
+bool IsPlainJson(std::string_view text);
+// False only if a plain document lacks one of the keys or strings, and so cannot contain the value.
+bool HasStringsOf(std::string_view plain, const Json &wanted);
+
+// document @> wanted, for a canonical or a plain document. An instance keeps its memory from one document to the next.
 class JsonContainment {
 public:
 	bool Contains(std::string_view document, const Json &wanted);

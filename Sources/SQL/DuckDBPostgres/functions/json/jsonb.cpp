@@ -234,8 +234,8 @@ static void StripNulls(Json &json) {
 
 // 3. Registration
 
-// The other argument is parsed once if it is a constant.
-template <idx_t DOCUMENT>
+// The other argument is parsed once if it is a constant. IS_TEXT: the document was not cast to jsonb (json_texts.cpp).
+template <idx_t DOCUMENT, bool IS_TEXT = false>
 static void RunContains(DataChunk &input, ExpressionState &state, Vector &result) {
 	bool is_constant = input.data[1 - DOCUMENT].GetVectorType() == VectorType::CONSTANT_VECTOR;
 	std::optional<Json> wanted;
@@ -244,7 +244,11 @@ static void RunContains(DataChunk &input, ExpressionState &state, Vector &result
 		if (!wanted || !is_constant) {
 			wanted = Json::Parse(row.Text(1 - DOCUMENT));
 		}
-		return containment.Contains(row.Text(DOCUMENT), *wanted);
+		auto document = row.Text(DOCUMENT);
+		if (IS_TEXT && !IsPlainJson(document)) {
+			return containment.Contains(CanonicalJson(document), *wanted);
+		}
+		return (!IS_TEXT || HasStringsOf(document, *wanted)) && containment.Contains(document, *wanted);
 	};
 	RunRows(input, result, contains, false, &state);
 }
@@ -265,6 +269,7 @@ static bool HasKey(std::string_view json, std::string_view key) {
 static void AddOperators(Functions &functions, const LogicalType &jsonb) {
 	functions.Replace(ScalarFunction("@>", {jsonb, jsonb}, LogicalType::BOOLEAN, RunContains<0>));
 	functions.Replace(ScalarFunction("<@", {jsonb, jsonb}, LogicalType::BOOLEAN, RunContains<1>));
+	functions.Add(ScalarFunction("lbx_json_contains", {TEXT, jsonb}, LogicalType::BOOLEAN, RunContains<0, true>));
 	functions.Add(Each("`!", {jsonb, TEXT}, LogicalType::BOOLEAN,
 	                   [](const Row &row) { return HasKey(row.Text(0), row.Text(1)); }));
 	for (bool wants_all : {false, true}) {

@@ -42,6 +42,7 @@ struct BucketState final : FunctionLocalState {
 	// In microseconds: see ClockUnit and TemplateUnit.
 	int64_t unit = 0;
 	vector<FormatItem> items;
+	std::optional<FixedTemplate> fixed;
 	bool names_zone = false;
 	Memo<int64_t> starts;
 	Memo<string> labels;
@@ -155,29 +156,39 @@ void RunLabel(DataChunk &input, ExpressionState &state, Vector &result) {
 		own.Follow(pattern, [&] {
 			own.items = ReadTemplate(own.text);
 			own.unit = TemplateUnit(own.items);
+			own.fixed = FixedTemplate::Of(own.items);
 			own.names_zone =
 				std::any_of(own.items.begin(), own.items.end(), [](auto &item) { return item.word == "TZ"; });
 		});
-		int64_t instant;
-		if constexpr (std::is_same_v<T, date_t>) {
-			instant = own.clock.Instant(Timestamp::FromDatetime(value, dtime_t(0)).value);
-		} else {
-			instant = value.value;
-		}
-		auto local = HAS_ZONE ? own.clock.Local(instant) : instant;
-		auto write = [&] {
+		auto moment_at = [&](int64_t instant) {
 			StopIfCancelled(&state);
+			auto local = HAS_ZONE ? own.clock.Local(instant) : instant;
 			auto moment = MomentOf(timestamp_t(local));
 			moment.offset = int32_t((local - instant) / Interval::MICROS_PER_SEC);
 			if (HAS_ZONE && own.names_zone) {
 				moment.zone = ZoneAbbreviation(own.zone, FloorDivide(instant, Interval::MICROS_PER_SEC), moment.offset);
 			}
-			return Written(moment, own.items);
+			return moment;
+		};
+		auto own_moment = [&] {
+			if constexpr (std::is_same_v<T, date_t>) {
+				return moment_at(own.clock.Instant(Timestamp::FromDatetime(value, dtime_t(0)).value));
+			} else {
+				return moment_at(value.value);
+			}
 		};
 		if (own.unit == 0) {
-			return KeepBytes(result, write());
+			auto moment = own_moment();
+			return own.fixed && FixedTemplate::Fits(moment) ? own.fixed->Write(moment, result)
+			                                                : KeepBytes(result, Written(moment, own.items));
 		}
-		return KeepBytes(result, own.labels.Get(FloorDivide(local, own.unit), write));
+		int64_t span;
+		if constexpr (std::is_same_v<T, date_t>) {
+			span = value.days;
+		} else {
+			span = FloorDivide(HAS_ZONE ? own.clock.Local(value.value) : value.value, own.unit);
+		}
+		return KeepBytes(result, own.labels.Get(span, [&] { return Written(own_moment(), own.items); }));
 	};
 	BinaryExecutor::ExecuteWithNulls<T, string_t, string_t>(input.data[0], input.data[1], result, input.size(), label);
 }

@@ -421,17 +421,54 @@ static std::optional<string> GatheredPairs(const vector<LogicalType> &types, con
 static std::optional<string> Joined(const vector<LogicalType> &types, const vector<Values> &values, idx_t row) {
 	string result;
 	for (idx_t i = 0; i < values.size(); i++) {
-		// Texts and integers are most of what is joined, and arrive as they are written.
-		auto id = types[i].id();
-		auto &given = values[i].unified;
-		if (types[i].AuxInfo() ||
-		    (id != LogicalTypeId::VARCHAR && id != LogicalTypeId::INTEGER && id != LogicalTypeId::BIGINT)) {
-			result += WrittenText(types[i], values[i], row).value_or("");
-		} else if (auto place = given.sel->get_index(row); given.validity.RowIsValid(place)) {
-			result += View(UnifiedVectorFormat::GetData<string_t>(given)[place]);
-		}
+		result += WrittenText(types[i], values[i], row).value_or("");
 	}
 	return result;
+}
+
+// concat of arguments that arrive as they are written.
+static void JoinTexts(DataChunk &input, ExpressionState &, Vector &result) {
+	bool is_constant = input.AllConstant();
+	idx_t count = is_constant ? 1 : input.size();
+	auto formats = input.ToUnifiedFormat();
+	auto each_text = [&](auto visit) {
+		for (idx_t column = 0; column < input.ColumnCount(); column++) {
+			auto &format = formats[column];
+			auto texts = UnifiedVectorFormat::GetData<string_t>(format);
+			for (idx_t row = 0; row < count; row++) {
+				if (auto place = format.sel->get_index(row); format.validity.RowIsValid(place)) {
+					visit(row, texts[place]);
+				}
+			}
+		}
+	};
+	std::vector<idx_t> sizes(count);
+	each_text([&](idx_t row, const string_t &text) { sizes[row] += text.GetSize(); });
+	result.SetVectorType(VectorType::FLAT_VECTOR);
+	auto joined = FlatVector::GetData<string_t>(result);
+	for (idx_t row = 0; row < count; row++) {
+		joined[row] = StringVector::EmptyString(result, std::exchange(sizes[row], 0));
+	}
+	each_text([&](idx_t row, const string_t &text) {
+		memcpy(joined[row].GetDataWriteable() + sizes[row], text.GetData(), text.GetSize());
+		sizes[row] += text.GetSize();
+	});
+	std::for_each(joined, joined + count, [](string_t &text) { text.Finalize(); });
+	result.SetVectorType(is_constant ? VectorType::CONSTANT_VECTOR : VectorType::FLAT_VECTOR);
+}
+
+static unique_ptr<FunctionData> BindJoined(ClientContext &context, ScalarFunction &function,
+                                           vector<unique_ptr<Expression>> &arguments) {
+	auto arrives_written = [](const unique_ptr<Expression> &argument) {
+		auto &type = argument->return_type;
+		return WrittenType(type).id() == LogicalTypeId::VARCHAR && !HasEra(type) && !LacksZero(type) &&
+		       !CharType::LengthOf(type);
+	};
+	Bind<Joined>(context, function, arguments);
+	if (std::all_of(arguments.begin(), arguments.end(), arrives_written)) {
+		function.SetFunctionCallback(JoinTexts);
+	}
+	return nullptr;
 }
 
 static std::optional<string> JoinedWith(const vector<LogicalType> &types, const vector<Values> &values, idx_t row) {
@@ -554,7 +591,10 @@ void AddValues(Functions &functions) {
 	AddAny<Gathered>(functions, "lbx_json_agg", json);
 	AddAny<GatheredPairs>(functions, "lbx_json_object_agg", json);
 	AddAny<Shown>(functions, "lbx_written", TEXT);
-	AddAny<Joined>(functions, "concat", LogicalType::VARCHAR, 1, true);
+	ScalarFunction concat("concat", {LogicalType::ANY}, LogicalType::VARCHAR, nullptr, BindJoined);
+	concat.varargs = LogicalType::ANY;
+	concat.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
+	functions.Add(concat);
 	AddAny<JoinedWith>(functions, "concat_ws", LogicalType::VARCHAR, 1, true);
 	AddAny<JoinedArray>(functions, "lbx_joined", LogicalType::VARCHAR, 3);
 	ScalarFunction type_name("lbx_typeof", {LogicalType::ANY}, LogicalType::VARCHAR, nullptr, BindTypeName);
