@@ -126,6 +126,7 @@ private:
 			Shape(expression);
 		} else {
 			ShapeDecimalParameter(*expression);
+			ShapeNegativeZero(expression);
 			if (!keeps_sets) {
 				BorrowFromPostgres(expression);
 			}

@@ -20,6 +20,7 @@ const Pass PASSES[] = {
 	{"lost_digits", nullptr, RejectLostDigits, nullptr},
 	// Before other passes change the expressions that it compares.
 	{"term_plans", nullptr, UseGinTerms, nullptr},
+	{"json_texts", nullptr, SearchJsonTexts, nullptr},
 	{"keyed_plans", nullptr, CompareBySortKeys, KeyNestedBounds},
 	{"truncation", nullptr, RewriteTruncatedComparisons, nullptr},
 	{"moment_casts", nullptr, CastZonedTexts, nullptr},
@@ -27,7 +28,7 @@ const Pass PASSES[] = {
 	{"zone_shifts", nullptr, AvoidCalendarCalls, nullptr},
 	{"wide_decimals", nullptr, UseNativeWideDecimals, nullptr},
 	{"labels", nullptr, CompareEnumLabels, nullptr},
-	{"equal_intervals", nullptr, DistinguishEqualIntervals, nullptr},
+	{"equal_constants", nullptr, DistinguishEqualConstants, nullptr},
 	{"guards", nullptr, KeepGuardOrder, nullptr},
 	{"numbered_rows", nullptr, KeepRowOrder, nullptr},
 	{"far_places", nullptr, LimitTopNHeaps, nullptr},

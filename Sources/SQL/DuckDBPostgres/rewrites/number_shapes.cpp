@@ -14,10 +14,31 @@ namespace lbx {
 
 using namespace duckdb;
 
+static bool IsNegativeZero(const ParsedExpression &expression) {
+	if (expression.GetExpressionClass() != ExpressionClass::CONSTANT) {
+		return false;
+	}
+	auto &value = expression.Cast<ConstantExpression>().value;
+	return value.type().id() == LogicalTypeId::DOUBLE && !value.IsNull() && DoubleValue::Get(value) == 0 &&
+	       std::signbit(DoubleValue::Get(value));
+}
+
 void ShapeNumber(Tree &expression) {
 	auto &value = expression->Cast<ConstantExpression>().value;
 	if (value.type().id() == LogicalTypeId::BIGINT && !value.IsNull() && value == Value::BIGINT(std::numeric_limits<int32_t>::min())) {
 		value = Value::INTEGER(std::numeric_limits<int32_t>::min());
+	}
+	// -0e0 is a numeric, whose zero has no sign.
+	if (IsNegativeZero(*expression)) {
+		value = Value::DOUBLE(0);
+	}
+}
+
+void ShapeNegativeZero(Tree &expression) {
+	if (IsNegativeZero(*expression)) {
+		auto alias = expression->GetAlias();
+		expression = make_uniq<CastExpression>(LogicalType::DOUBLE, Text("-0"));
+		expression->SetAlias(alias);
 	}
 }
 
@@ -154,7 +175,12 @@ void ShapeNumericOrder(Tree &expression) {
 		auto all = name == "sum" ? call.Copy() : nullptr;
 		call.children[0] = Wrapped("lbx_alike", std::move(call.children[0]));
 		if (all) {
-			all->Cast<FunctionExpression>().distinct = false;
+			auto &largest = all->Cast<FunctionExpression>();
+			largest.distinct = false;
+			largest.catalog = SYSTEM_CATALOG;
+			largest.schema = DEFAULT_SCHEMA;
+			largest.function_name = "max";
+			largest.children[0] = Wrapped("lbx_scale_of", std::move(largest.children[0]));
 			all->ClearAlias();
 			expression = Wrapped("lbx_rescaled", std::move(expression));
 			expression->Cast<FunctionExpression>().children.push_back(std::move(all));

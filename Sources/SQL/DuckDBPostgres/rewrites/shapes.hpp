@@ -98,6 +98,8 @@ void ShapeGroups(duckdb::SelectNode &node);
 void ShapeAnchor(duckdb::QueryNode &node);
 // A client's numeric in a query over datasets: DuckDB's own DECIMAL.
 void ShapeDecimalParameter(duckdb::ParsedExpression &expression);
+// DuckDB's -0e0 becomes a cast of a text. As a constant it equals 0, and the binder computes equal aggregates once.
+void ShapeNegativeZero(Tree &expression);
 // x[i]: what it is depends on the type of x.
 void ShapeSubscript(Tree &expression);
 // x[a:b][c:d]: bounds do not count from the end, and each pair is about the next dimension.

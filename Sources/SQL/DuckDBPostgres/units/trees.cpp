@@ -23,7 +23,7 @@
 #include "../rewrites/repetition.cpp"
 #include "../passes/numbered_rows.cpp"
 #include "../passes/far_places.cpp"
-#include "../passes/equal_intervals.cpp"
+#include "../passes/equal_constants.cpp"
 #include "../rewrites/anchors.cpp"
 #include "../rewrites/hidden_tables.cpp"
 #include "../passes/kept_domains.cpp"

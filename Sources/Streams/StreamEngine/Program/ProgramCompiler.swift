@@ -7,12 +7,6 @@ struct ProgramCompiler {
     private struct Key: Hashable {
         let scalar: Scalar
         let guarded: Int
-        /// Values compare -0 equal to 0, but expressions over them differ.
-        private let zeroSigns: [Bool]
-
-        init(scalar: Scalar, guarded: Int) {
-            (self.scalar, self.guarded, zeroSigns) = (scalar, guarded, scalar.zeroSigns)
-        }
     }
 
     private let inputTypes: [DataType]

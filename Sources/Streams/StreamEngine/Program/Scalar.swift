@@ -41,12 +41,24 @@ indirect enum Scalar: Hashable, Sendable {
     /// Whether it or a part of it passes the test.
     func contains(_ test: (Scalar) -> Bool) -> Bool { test(self) || parts.contains { $0.contains(test) } }
 
-    /// For each floating-point zero in it, whether it is negative.
-    var zeroSigns: [Bool] {
+    /// Equal scalars share a register, a key or an aggregate's state. So -0, which as a value equals 0, is another.
+    static func == (a: Scalar, b: Scalar) -> Bool {
+        switch (a, b) {
+        case (.column(let x, let s), .column(let y, let t)): x == y && s == t
+        case (.constant(let x, let s), .constant(let y, let t)): x == y && s == t && a.sign == b.sign
+        case (.cast(let x, let s, let p), .cast(let y, let t, let q)): x == y && s == t && p == q
+        case (.call(let f, let x, let s), .call(let g, let y, let t)): f == g && x == y && s == t
+        case (.choose(let p, let x, let s), .choose(let q, let y, let t)): p == q && x == y && s == t
+        default: false
+        }
+    }
+
+    /// Of a floating-point constant.
+    private var sign: FloatingPointSign? {
         switch self {
-        case .constant(.double(let value), _) where value == 0: [value.sign == .minus]
-        case .constant(.real(let value), _) where value == 0: [value.sign == .minus]
-        default: parts.flatMap(\.zeroSigns)
+        case .constant(.double(let value), _): value.sign
+        case .constant(.real(let value), _): value.sign
+        default: nil
         }
     }
 
