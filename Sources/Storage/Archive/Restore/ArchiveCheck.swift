@@ -144,6 +144,8 @@ private struct SeriesWalk {
     private var start: Int64?
     private var completeMicros: Int64 = 0
     private var lastLost = 0
+    /// The end of the times that this timeline shares with the one before.
+    private var overlapEnd: Int64 = 0
     /// Of `closed`: those before it are of earlier timelines.
     private var firstOfTimeline = 0
     private var definitions: [String: String] = [:]
@@ -170,11 +172,17 @@ private struct SeriesWalk {
             let next = base.notes?.definitions ?? [:]
             let isGap = entry.beginsTimeline && (entry.followsGap || next != definitions)
             close(at: isGap ? max(completeMicros, entry.sinceMicros ?? 0) : base.micros)
-            if entry.beginsTimeline { firstOfTimeline = closed.count }
-            if isBaseIntact, base.firstEntry > lastLost { start = base.micros }
+            if entry.beginsTimeline { beginTimeline(at: base.micros, after: entry.sinceMicros ?? 0) }
+            if isBaseIntact, base.firstEntry > lastLost { start = max(base.micros, overlapEnd) }
             definitions = next
         }
         completeMicros = entry.completeMicros
+    }
+
+    private mutating func beginTimeline(at begun: Int64, after ended: Int64) {
+        (firstOfTimeline, overlapEnd) = (closed.count, ended)
+        guard begun < ended else { return }
+        for index in closed.indices { closed[index].end = min(closed[index].end, begun - 1) }
     }
 
     mutating func spans(endingAt headMicros: Int64?) -> [(start: Int64, end: Int64)] {

@@ -69,10 +69,31 @@ struct DatabaseRestore {
 
     private func firstEntry(before last: Entry) throws(LeibrixError) -> Entry {
         let marks = try series.bases().filter { $0.number <= last.number }
-        if let mark = marks.last(where: { $0.micros <= limit }) { return try series.required(mark.number) }
+        if let mark = marks.last(where: { $0.micros <= limit }) {
+            let entry = try series.required(mark.number)
+            if marks.contains(where: { $0.number < entry.timeline && $0.micros <= limit }) {
+                try requireOneTimeline(at: entry)
+            }
+            return entry
+        }
         if let first = try series.entry(1) { return first }
         guard let oldest = marks.first else { throw series.bucket.damaged(series.name(ofEntry: 1)) }
         throw .outOfReach("the archive of \(name.description) begins at \(timeText(oldest.micros))")
+    }
+
+    /// A writer whose clock is behind its predecessor's gives the same times to other commits.
+    private func requireOneTimeline(at entry: Entry) throws(LeibrixError) {
+        guard let until else { return }
+        let series = series
+        let first = try unlessDamaged { () throws(LeibrixError) -> Entry? in
+            entry.beginsTimeline ? entry : try series.entry(entry.timeline)
+        }
+        guard let begun = first?.base?.micros, let ended = first?.sinceMicros, begun < ended, until < ended else {
+            return
+        }
+        throw .outOfReach(
+            "the archive of \(name.description) has the times from \(timeText(begun)) to \(timeText(ended)) twice, "
+                + "since a clock went back")
     }
 
     /// The time lies before a timeline's base.
