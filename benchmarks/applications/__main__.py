@@ -80,6 +80,9 @@ def main() -> int:
     workloads = [each for name in arguments.workloads if (each := chosen_workload(name, arguments)).templates]
     if not workloads:
         sys.exit(f"no query's name matches {arguments.only.pattern}")
+    workloads = [each for each in workloads if any(map(each.runs_on, options.storages))]
+    if not workloads:
+        sys.exit("mart-numeric runs on tables only: Parquet has no numeric without a precision")
     everything = []
     for workload in workloads:
         results = []

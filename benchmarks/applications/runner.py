@@ -119,7 +119,7 @@ class WorkloadRun:
                 step.peers[DuckDB.name], step.reference = duckdb.run(duckdb.spelling(step.query))
             if self._workload.has_clickhouse and not self._options.is_check:
                 self._run_clickhouse()
-            for storage in self._options.storages:
+            for storage in filter(self._workload.runs_on, self._options.storages):
                 self._note(f"Leibrix on {storage}")
                 with serving(self._options.binary, self._options.threads) as server:
                     for note in server.load(self._workload, self._lake, as_tables=storage == "tables"):

@@ -61,7 +61,8 @@ class Server:
 
     def _copy_to_table(self, table: Table) -> None:
         names = self._connection.execute(f"SELECT * FROM staging.{table.name} LIMIT 0").description or []
-        columns = ", ".join(f'"{each.name}"' + "::jsonb" * (each.name in table.jsonb) for each in names)
+        casts = dict.fromkeys(table.jsonb, "::jsonb") | dict.fromkeys(table.numeric, "::numeric")
+        columns = ", ".join(f'"{each.name}"{casts.get(each.name, "")}' for each in names)
         self._execute(f"CREATE TABLE {table.name} AS SELECT {columns} FROM staging.{table.name}")
         self._execute(f"DROP DATASET staging.{table.name}")
         if table.primary_key:

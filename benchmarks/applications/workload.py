@@ -17,6 +17,8 @@ class Table:
     """Columns that ClickHouse stores as dictionaries."""
     jsonb: Sequence[str] = ()
     """JSON columns that are jsonb in a table of Leibrix."""
+    numeric: Sequence[str] = ()
+    """Decimal columns that are numeric without a precision there. Parquet has no such type, so datasets have none."""
 
 
 @dataclass(frozen=True)
@@ -70,6 +72,9 @@ class Workload:
     duckdb_macros: Sequence[str] = ()
     to_duckdb: Callable[[str], str] = str
     has_clickhouse: bool = False
+
+    def runs_on(self, storage: str) -> bool:
+        return storage == "tables" or not any(table.numeric for table in self.tables)
 
 
 def scaled(count: int, scale: float, least: int = 1) -> int:

@@ -15,7 +15,8 @@ from own_server import Server
 
 program, folder = sys.argv[1:3]
 SEED = int(sys.argv[3]) if len(sys.argv) > 3 else 1
-EXPRESSIONS = 3000 if os.environ.get("LEIBRIX_SOAK") else 120
+IS_SOAK = bool(os.environ.get("LEIBRIX_SOAK"))
+EXPRESSIONS = 3000 if IS_SOAK else 30
 draw = random.Random(SEED)
 print(f"seed {SEED}")
 
@@ -97,7 +98,7 @@ def moment():
 
 
 def load(postgres):
-    few = [text(PIECES + ACCENTED) for _ in range(150)] + [None]
+    few = [text(PIECES + ACCENTED) for _ in range(150 if IS_SOAK else 30)] + [None]
     tables = {
         "numbers": ("a numeric, b numeric, i bigint, d numeric(18, 4), w numeric(38, 6), f float8", 500, numbers),
         "texts": (
@@ -121,7 +122,7 @@ def load(postgres):
     for name, (columns, count, row) in tables.items():
         postgres.execute(f"CREATE TABLE {name} (id int, {columns})")
         with postgres.cursor().copy(f"COPY {name} FROM STDIN") as copy:
-            for place in range(count):
+            for place in range(count if IS_SOAK else count // 10):
                 copy.write_row((place, *row()))
     return tables
 
@@ -247,6 +248,13 @@ with source_servers.postgres() as (postgres, options), Server(program, folder, "
         agree(each("texts", [f"('x' || left(md5(ascii), 6))::bit({n})" for n in (8, 12, 24, 32)], "id < 50"))
 
     @checked
+    def signed_zeros():
+        """expressions that differ only in the sign of a zero"""
+        angles = [f"atan2(id * '{zero}'::float8, -1)" for zero in ("0", "-0")]
+        agree(each("numbers", [", ".join(angles), "id * '-0'::real, id * '0'::real"], "id < 3"))
+        agree([f"SELECT min({angles[0]}), min({angles[1]}) FROM numbers"])
+
+    @checked
     def patterns():
         """LIKE and ILIKE"""
         pieces = ["a", "b", "AB", "time", "out", "é", "Ж", "{", "aa"] + ["%"] * 7 + ["_", "\\%", "\\_", "\\\\"]
@@ -291,7 +299,13 @@ with source_servers.postgres() as (postgres, options), Server(program, folder, "
                 "id < 300",
             )
         )
-        agree(each("texts", ["concat(n, mixed, NULL, id::bigint, n > 1, n / 4.0)"], "id < 300"))
+        agree(
+            each(
+                "texts",
+                [f"concat(n, mixed, digits, id::bigint, n / 4.0{more})" for more in ("", ", NULL, n > 1")],
+                "id < 300",
+            )
+        )
         agree(["SELECT split_part(few, ' ', 1), count(*) FROM texts GROUP BY 1 ORDER BY 1"])
 
     @checked
@@ -313,6 +327,12 @@ with source_servers.postgres() as (postgres, options), Server(program, folder, "
             )
         )
         agree(each("documents", [", ".join(f"j::jsonb @> {literal(written(document(2)))}" for _ in range(40))]))
+        # The subscript keeps each text from being cast as a constant.
+        texts = ['{"a": 1, "a": 2}', '{"a": 2.0}', '{"a": 2e0}', '{"\\u0061": 2}', '{"a": -0}', ' {"b":{"a":2} } ']
+        texts += ['{"a": 2,}', '{"a": 02}', '{"a": 2} x', '{"a" 2}', '{"a": 2.}', '{"a": "2\t"}', '{"a": tru}', ""]
+        chosen = [f"(ARRAY[{literal(text)}])[id * 0 + 1]::jsonb" for text in texts]
+        tests = [f"{x} @> '{{\"a\": 2}}', {x} @> '{{\"a\": 1}}', '{{\"a\": 0}}' <@ {x}" for x in chosen]
+        agree(each("documents", tests, "id < 2"), may_fail=True)
         for kind in "json", "jsonb":
             steps = [literal(key) for key in KEYS] + ["0", "2", "-1", "-3"]
             agree(
@@ -339,7 +359,7 @@ with source_servers.postgres() as (postgres, options), Server(program, folder, "
         usual = " AND ".join(
             f"({column} IS NULL OR {column} BETWEEN '1980-01-01' AND '2037-01-01')" for column in "tuld"
         )
-        for zone in ZONES:
+        for zone in ZONES if IS_SOAK else [ZONES[0], *draw.sample(ZONES[1:], 2)]:
             for connection in server, postgres:
                 connection.execute(f"SET TimeZone = '{zone}'")
             where = "true" if zone == "UTC" else usual
@@ -349,6 +369,7 @@ with source_servers.postgres() as (postgres, options), Server(program, folder, "
             span = "1.5 seconds" if zone == "Pacific/Apia" else "1 month 1 day 1.5 seconds"
             sums = f"t + INTERVAL '90 minutes', t - INTERVAL '{span}', INTERVAL '-25 hours' + t"
             texts = f"to_char(t, {template}), to_char(l, {template})"
+            texts += ", to_char(t, 'YYYY-MM-DD HH24:MI:SS.MS'), to_char(l, 'HH12 US'), to_char(d, 'YYYY-MM-DD HH24')"
             texts += ", extract(epoch FROM t) * 2, floor(extract(second FROM l) / 7)"
             agree(each("moments", [casts, sums, texts], where))
             agree(each("moments", [sums, "age(t, u), age(TIMESTAMPTZ '2024-10-27 01:10:00+00', d)"], usual))

@@ -79,6 +79,7 @@ def answers():
         return passes("--check")
     passes("--check", "--storage", "datasets", "web", "ssb", "mart", "grafana", "devops", "iot")
     passes("--check", "--storage", "tables", "web", "ssb")
+    passes("--check", "--only", "looker", "mart-numeric")
 
 
 @checked

@@ -10,6 +10,7 @@ GENERATED: dict[str, Callable[[float], Workload]] = {
     "ssb": ssb.workload,
     "mart": mart.workload,
     "mart-int": partial(mart.workload, has_integer_keys=True),
+    "mart-numeric": mart.numeric_workload,
     "grafana": grafana.workload,
     "devops": devops.workload,
     "iot": iot.workload,

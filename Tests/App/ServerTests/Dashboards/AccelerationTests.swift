@@ -16,6 +16,9 @@ import Testing
         #expect(result.status == 0 && result.output.contains(" passed, 0 failed"), "\(result.output)")
     }
 
+    @Test(.enabled(if: PostgresServer.isInstalled, "PostgreSQL 15 is not installed"))
+    func numericSums() throws { try script("numeric_sums.py") }
+
     /// Each query of the dataset logic files, when it is new and when it is repeated.
     @Test func explainRouteAgreesWithTheLog() throws {
         let session = try SharedServer.get().server.connect()

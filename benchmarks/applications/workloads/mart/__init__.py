@@ -1,6 +1,7 @@
 """A mart as dbt builds one, and SQL in the shapes that six semantic layers and BI tools generate for it."""
 
 import re
+from dataclasses import replace
 
 from ...workload import Workload
 from . import cube, lightdash, looker, metabase, metricflow, power_bi, view
@@ -22,6 +23,13 @@ def workload(scale: float, has_integer_keys: bool = False) -> Workload:
     templates = {f"{tool}.{name}": template for tool, own in TOOLS.items() for name, template in own.items()}
     name = "mart-int" if has_integer_keys else "mart"
     return Workload(name, tables(scale, has_integer_keys), templates, views=[view.SALES], to_duckdb=to_duckdb)
+
+
+def numeric_workload(scale: float) -> Workload:
+    """The facts and rates as a mirror of an application has them: with money as numeric without a precision."""
+    mart, money = workload(scale), {"items": ["amount"], "orders": ["shipping"], "rates": ["rate"]}
+    own_tables = [replace(table, numeric=money.get(table.name, ())) for table in mart.tables]
+    return replace(mart, name="mart-numeric", tables=own_tables)
 
 
 def to_duckdb(sql: str) -> str:
