@@ -27,6 +27,7 @@ struct Dependencies {
 struct RelationFacts {
 	string schema, name, source_snapshot;
 	lbx_relation_facts numbers;
+	weak_ptr<LiveRows> live;
 };
 
 struct RewriteNote {

@@ -37,10 +37,19 @@ shared_ptr<ScanContext> ScanContext::Of(ClientContext &context) {
 shared_ptr<Snapshot> ScanContext::Scan(const shared_ptr<LiveRows> &rows) {
 	std::lock_guard<std::mutex> guard(lock);
 	auto &slot = snapshots[rows];
+	if (!slot && is_pinned) {
+		throw InvalidInputException("a relation is not among those that were pinned");
+	}
 	if (!slot) {
 		slot = rows->Scan(token);
 	}
 	return slot;
+}
+
+void ScanContext::Pin(Snapshots rows) {
+	std::lock_guard<std::mutex> guard(lock);
+	snapshots.swap(rows);
+	is_pinned = true;
 }
 
 void ScanContext::Hold(bool is_wanted) {
@@ -59,7 +68,9 @@ void ScanContext::QueryEnd() {
 	// Let go of after the lock: the snapshots' callbacks may take any time.
 	std::map<shared_ptr<LiveRows>, shared_ptr<Snapshot>> ended;
 	std::lock_guard<std::mutex> guard(lock);
-	ended.swap(snapshots);
+	if (!is_pinned) {
+		ended.swap(snapshots);
+	}
 }
 
 } // namespace lbx

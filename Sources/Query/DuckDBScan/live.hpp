@@ -40,7 +40,11 @@ private:
 // What a connection's statements read at. One snapshot a relation and query: the scans of one query agree.
 class ScanContext final : public duckdb::ClientContextState {
 public:
+	using Snapshots = std::map<shared_ptr<LiveRows>, shared_ptr<Snapshot>>;
 	static shared_ptr<ScanContext> Of(ClientContext &context);
+
+	// All later statements read these, and no other live relation.
+	void Pin(Snapshots rows);
 
 	shared_ptr<Snapshot> Scan(const shared_ptr<LiveRows> &rows);
 	void QueryEnd() override;
@@ -55,7 +59,8 @@ private:
 	std::mutex lock;
 	bool holds = false;
 	std::map<const void *, shared_ptr<const CatalogState>> held;
-	std::map<shared_ptr<LiveRows>, shared_ptr<Snapshot>> snapshots;
+	Snapshots snapshots;
+	bool is_pinned = false;
 };
 
 } // namespace lbx

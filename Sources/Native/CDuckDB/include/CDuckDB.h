@@ -11,6 +11,7 @@
 #include "lbx_dialect.h"
 #include "lbx_lakes.h"
 #include "lbx_remote.h"
+#include "lbx_reruns.h"
 #include "lbx_scan.h"
 #include "lbx_stages.h"
 #include "lbx_system.h"

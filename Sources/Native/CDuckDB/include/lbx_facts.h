@@ -61,7 +61,13 @@ typedef struct lbx_facts_view {
 	const uint8_t *plan; // the bound plan without positions and aliases; empty if it cannot be compared
 	size_t plan_size;
 	const char *declined; // why an aggregate is not computed per epoch, or empty
+	size_t rewrite_count;
 } lbx_facts_view;
+
+typedef struct lbx_rewrite_note {
+	const char *name;
+	const char *obstacle; // empty if it was applied
+} lbx_rewrite_note;
 
 // Once for each instance, after the dialect.
 char *lbx_facts_install(duckdb_connection connection);
@@ -79,6 +85,7 @@ bool lbx_connection_reserve(duckdb_connection connection, int64_t bytes);
 
 lbx_facts_view lbx_facts_read(const lbx_facts *facts);
 lbx_relation_facts lbx_facts_relation(const lbx_facts *facts, size_t index);
+lbx_rewrite_note lbx_facts_rewrite(const lbx_facts *facts, size_t index);
 // A new reference.
 lbx_aggregate *lbx_facts_aggregate(const lbx_facts *facts, size_t index);
 void lbx_facts_release(lbx_facts *facts);

@@ -1,5 +1,6 @@
 #include "../aggregates/aggregate.hpp"
 #include "SQL/DuckDBPostgres/dialect.hpp"
+#include "../reruns/reruns.hpp"
 #include "../rows/rows.hpp"
 #include "../small_results/small_results.hpp"
 
@@ -87,7 +88,7 @@ static void AddRelations(LogicalOperator &plan, QueryFacts &facts) {
 	numbers.time_low = INT64_MAX;
 	numbers.time_high = INT64_MIN;
 	auto schema = scan->schema == DEFAULT_SCHEMA ? "public" : scan->schema;
-	facts.relations.push_back({schema, scan->name, relation.columns->dataset.source_snapshot, numbers});
+	facts.relations.push_back({schema, scan->name, relation.columns->dataset.source_snapshot, numbers, relation.live});
 }
 
 static void AddTimeRange(lbx_relation_facts &relation, const Snapshot &snapshot, lbx_time_range range) {
@@ -309,5 +310,6 @@ char *lbx_facts_install(duckdb_connection connection) {
 		optimizer.pre_optimize_function = BeforeOptimizer;
 		optimizer.optimize_function = AfterOptimizer;
 		OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(optimizer));
+		RegisterRerunPasses(context);
 	});
 }

@@ -78,7 +78,13 @@ lbx_facts_view lbx_facts_read(const lbx_facts *handle) {
 	        facts.HasTemplates() ? 0 : facts.aggregates.size(),
 	        const_data_ptr_cast(facts.key.data()),
 	        facts.key.size(),
-	        facts.declined.c_str()};
+	        facts.declined.c_str(),
+	        facts.rewrites.size()};
+}
+
+lbx_rewrite_note lbx_facts_rewrite(const lbx_facts *handle, size_t index) {
+	auto &note = handle->facts->rewrites[index];
+	return {note.name.c_str(), note.obstacle.c_str()};
 }
 
 lbx_relation_facts lbx_facts_relation(const lbx_facts *handle, size_t index) {

@@ -39,6 +39,14 @@ package struct QueryFacts: Sendable {
         package var shownName: String { schema == "public" ? name : "\(schema).\(name)" }
     }
 
+    /// A fast path that the plan takes, or with an obstacle does not.
+    package struct Rewrite: Sendable, Equatable {
+        package let name: String
+        package let obstacle: String?
+
+        package init(name: String, obstacle: String?) { (self.name, self.obstacle) = (name, obstacle) }
+    }
+
     /// Also those behind views and functions.
     package let relations: [Relation]
     package let dependencies: Dependencies
@@ -50,6 +58,7 @@ package struct QueryFacts: Sendable {
     package private(set) var aggregates: [EpochAggregate]
     /// Why an aggregate is not among them.
     package let declined: String?
+    package let rewrites: [Rewrite]
     /// It reads tables alone, and has an aggregate.
     package let aggregatesTables: Bool
     /// It was bound as a `PlanPart`, and can serve as that.
@@ -88,6 +97,7 @@ package struct QueryFacts: Sendable {
             unsafe EpochAggregate(taking: lbx_facts_aggregate(handle, $0), boundOn: connection)
         }
         declined = unsafe view.declined.pointee == 0 ? nil : String(cString: view.declined)
+        rewrites = unsafe (0..<view.rewrite_count).map { unsafe Rewrite(lbx_facts_rewrite(handle, $0)) }
     }
 }
 
@@ -104,6 +114,13 @@ final class NativeFacts: @unchecked Sendable {
     }
 
     deinit { unsafe lbx_facts_release(handle) }
+}
+
+extension QueryFacts.Rewrite {
+    fileprivate init(_ note: lbx_rewrite_note) {
+        name = unsafe String(cString: note.name)
+        obstacle = unsafe note.obstacle.pointee == 0 ? nil : String(cString: note.obstacle)
+    }
 }
 
 extension QueryFacts.Relation {

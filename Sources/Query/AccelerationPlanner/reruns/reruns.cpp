@@ -1,0 +1,207 @@
+// The C interface of lbx_reruns.h.
+#include "reruns.hpp"
+
+#include "duckdb/execution/executor.hpp"
+#include "duckdb/execution/operator/projection/physical_projection.hpp"
+#include "duckdb/execution/physical_plan_generator.hpp"
+#include "duckdb/parallel/pipeline.hpp"
+#include "duckdb/parallel/task_scheduler.hpp"
+#include "duckdb/storage/buffer_manager.hpp"
+
+#include <pthread.h>
+#include <time.h>
+
+struct lbx_table_rows {
+	lbx::ScanContext::Snapshots snapshots;
+};
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+int64_t ReadClock(clockid_t clock) {
+	timespec time{};
+	clock_gettime(clock, &time);
+	return int64_t(time.tv_sec) * 1'000'000'000 + time.tv_nsec;
+}
+
+// A task may run those of another statement, as a recursive WITH does. Only the outermost is timed.
+thread_local int task_depth = 0;
+thread_local int64_t task_start = 0;
+
+struct TaskTimer final : ClientContextState {
+	static constexpr const char *KEY = "lbx_task_timer";
+
+	void OnTaskStart(ClientContext &) override {
+		if (task_depth++ == 0) {
+			task_start = ReadClock(CLOCK_THREAD_CPUTIME_ID);
+		}
+	}
+
+	void OnTaskStop(ClientContext &) override {
+		if (task_depth > 0 && --task_depth == 0) {
+			nanos += ReadClock(CLOCK_THREAD_CPUTIME_ID) - task_start;
+		}
+	}
+
+	std::atomic<int64_t> nanos{0};
+};
+
+struct RerunState final : ClientContextState {
+	static constexpr const char *KEY = "lbx_rerun";
+	static shared_ptr<RerunState> Of(ClientContext &context) { return context.registered_state->Get<RerunState>(KEY); }
+
+	explicit RerunState(DatabaseInstance &instance) : scheduler(instance) {
+		pthread_getcpuclockid(pthread_self(), &clock);
+		start = ReadClock(clock);
+	}
+
+	int64_t Spent() const { return ReadClock(clock) - start; }
+
+	// It has no threads.
+	TaskScheduler scheduler;
+	clockid_t clock = CLOCK_THREAD_CPUTIME_ID;
+	int64_t start;
+	Certainty certainty;
+};
+
+struct AllReruns {
+	// Never destroyed: statements read it while the process exits.
+	static AllReruns &Get() {
+		static auto all = new AllReruns();
+		return *all;
+	}
+
+	std::mutex lock;
+	std::set<const RerunState *> running;
+	int64_t ended_nanos = 0;
+};
+
+// Passes its input on. DuckDB's workers have the priority of clients' queries and finish every task that they take, so
+// they must not see those of a rerun. A task goes into the queue that made the executor's token, and the statement's
+// own thread takes tasks by that token. Building pipelines is the only step between making the token and using it.
+class PhysicalOnOwnThread final : public PhysicalProjection {
+public:
+	using PhysicalProjection::PhysicalProjection;
+
+	void BuildPipelines(Pipeline &current, MetaPipeline &meta_pipeline) override {
+		auto &executor = current.executor;
+		executor.GetToken().token.swap(RerunState::Of(executor.context)->scheduler.CreateProducer()->token);
+		PhysicalProjection::BuildPipelines(current, meta_pipeline);
+	}
+};
+
+class LogicalOnOwnThread final : public LogicalExtensionOperator {
+public:
+	vector<ColumnBinding> GetColumnBindings() override { return children[0]->GetColumnBindings(); }
+
+	PhysicalOperator &CreatePlan(ClientContext &, PhysicalPlanGenerator &planner) override {
+		auto &input = planner.CreatePlan(*children[0]);
+		vector<Bound> columns;
+		for (auto &type : input.types) {
+			columns.push_back(make_uniq<BoundReferenceExpression>(type, columns.size()));
+		}
+		auto &own = planner.Make<PhysicalOnOwnThread>(input.types, std::move(columns), input.estimated_cardinality);
+		own.children.push_back(input);
+		return own;
+	}
+
+private:
+	void ResolveTypes() override { types = children[0]->types; }
+};
+
+void NoteCertainty(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	if (auto state = RerunState::Of(input.context)) {
+		state->certainty = CertaintyOf(*plan);
+	}
+}
+
+void KeepOnOwnThread(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	if (RerunState::Of(input.context)) {
+		auto top = make_uniq<LogicalOnOwnThread>();
+		top->AddChild(std::move(plan));
+		plan = std::move(top);
+	}
+}
+
+} // namespace
+
+void RegisterRerunPasses(ClientContext &context) {
+	OptimizerExtension optimizer;
+	optimizer.pre_optimize_function = NoteCertainty;
+	optimizer.optimize_function = KeepOnOwnThread;
+	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(optimizer));
+}
+
+} // namespace lbx
+
+using namespace lbx;
+
+int64_t lbx_thread_cpu_nanos(void) {
+	return ReadClock(CLOCK_THREAD_CPUTIME_ID);
+}
+
+int64_t lbx_connection_take_task_nanos(duckdb_connection connection) {
+	return ContextOf(connection).registered_state->GetOrCreate<TaskTimer>(TaskTimer::KEY)->nanos.exchange(0);
+}
+
+bool lbx_connection_is_memory_short(duckdb_connection connection) {
+	auto &buffers = duckdb::BufferManager::GetBufferManager(ContextOf(connection));
+	return buffers.GetUsedMemory() > buffers.GetMaxMemory() / 2;
+}
+
+lbx_table_rows *lbx_table_rows_pin(duckdb_connection connection, const lbx_facts *facts) {
+	try {
+		auto rows = std::make_unique<lbx_table_rows>();
+		for (auto &relation : facts->facts->relations) {
+			if (auto table = relation.live.lock()) {
+				rows->snapshots[table] = table->Scan(ScanContext::Of(ContextOf(connection))->token);
+			} else if (relation.numbers.kind == LBX_LIVE) {
+				return nullptr;
+			}
+		}
+		return rows.release();
+	} catch (const std::exception &) {
+		return nullptr;
+	}
+}
+
+void lbx_table_rows_release(lbx_table_rows *rows) {
+	delete rows;
+}
+
+void lbx_rerun_begin(duckdb_connection connection, const lbx_table_rows *rows) {
+	auto &context = ContextOf(connection);
+	ScanContext::Of(context)->Pin(rows->snapshots);
+	auto state = context.registered_state->GetOrCreate<RerunState>(RerunState::KEY, *context.db);
+	std::lock_guard<std::mutex> guard(AllReruns::Get().lock);
+	AllReruns::Get().running.insert(state.get());
+}
+
+void lbx_rerun_end(duckdb_connection connection) {
+	auto state = RerunState::Of(ContextOf(connection));
+	auto &all = AllReruns::Get();
+	std::lock_guard<std::mutex> guard(all.lock);
+	all.ended_nanos += all.running.erase(state.get()) ? state->Spent() : 0;
+}
+
+int64_t lbx_rerun_cpu_nanos(duckdb_connection connection) {
+	auto state = RerunState::Of(ContextOf(connection));
+	return state ? state->Spent() : 0;
+}
+
+int64_t lbx_all_reruns_cpu_nanos(void) {
+	auto &all = AllReruns::Get();
+	std::lock_guard<std::mutex> guard(all.lock);
+	auto nanos = all.ended_nanos;
+	for (auto state : all.running) {
+		nanos += state->Spent();
+	}
+	return nanos;
+}
+
+lbx_certainty lbx_rerun_certainty(duckdb_connection connection) {
+	auto &own = RerunState::Of(ContextOf(connection))->certainty;
+	return {own.columns.data(), own.columns.size(), own.order.data(), own.order.size(), own.limit, own.has_offset};
+}
