@@ -84,6 +84,11 @@ final class Checkpointer: Sendable {
 
     private func run(_ engine: TableEngine, _ state: inout State) throws(LeibrixError) -> CheckpointManifest {
         let version = engine.published.withLock { $0 }
+        if let damage = version.stores.values.compactMap(\.damage).first(where: { $0.saved == nil }) {
+            throw LeibrixError(
+                damage.error.code, "no checkpoint can be made: " + damage.error.message,
+                detail: "The log has the only copy of its last commits.", hint: damage.error.hint)
+        }
         let horizon = engine.snapshots.horizon(newest: engine.snapshot)
         for store in version.stores.values { store.freezeFull(newest: engine.snapshot, horizon: horizon) }
         // Before the snapshot: what is known of a reader here began before it.

@@ -83,10 +83,7 @@ final class TableRecovery {
             case CommitOperation.inserted: try applyInserted(&reader, transaction)
             case CommitOperation.files: loadFiles.keep(try LoadedGroup.files(&reader), commit: record.transaction)
             case CommitOperation.loaded:
-                let loaded = try LoadedGroup(&reader)
-                movedGroups[loaded.table, default: [:]][loaded.saved.number] =
-                    try live == nil
-                    ? transaction.replay(loaded, from: loadFiles) : transaction.insert(loaded, from: loadFiles)
+                try applyLoaded(LoadedGroup(&reader), transaction)
             case CommitOperation.oldRows:
                 _ = try reader.skip(16)
                 _ = try reader.skip(Int(try reader.number(UInt32.self)))
@@ -95,7 +92,7 @@ final class TableRecovery {
             case CommitOperation.followed:
                 let id = TableID(try reader.number(UInt32.self))
                 _ = try reader.skip(1)
-                try transaction.store(id).isFollowedOn.store(true, ordering: .releasing)
+                try store(id, transaction).isFollowedOn.store(true, ordering: .releasing)
             case CommitOperation.sink: try applySink(&reader, transaction)
             default: throw PayloadReader.damaged("operation \(operation) is unknown")
             }
@@ -150,6 +147,37 @@ final class TableRecovery {
         transaction.sinkEdits.append(SinkEpochs.Edit(name: name, epoch: isThere ? epoch : nil))
     }
 
+    /// Also of a damaged table.
+    private func store(_ id: TableID, _ transaction: TableTransaction) throws(LeibrixError) -> TableStore {
+        if let store = transaction.current.stores[id] { return store }
+        throw PayloadReader.damaged("table \(id) is not defined")
+    }
+
+    /// See `TableDamage`.
+    private func skipsRows(of id: TableID, _ transaction: TableTransaction) throws(LeibrixError) -> Bool {
+        guard try store(id, transaction).skipRowsIfDamaged() else { return false }
+        // A commit that changes nothing would not take its number.
+        if !transaction.hasWritten { try transaction.edit { (_, _) throws(LeibrixError) in } }
+        return true
+    }
+
+    private func applyLoaded(_ loaded: LoadedGroup, _ transaction: TableTransaction) throws(LeibrixError) {
+        if try skipsRows(of: loaded.table, transaction) { return }
+        do throws(LeibrixError) {
+            let number =
+                try live == nil
+                ? transaction.replay(loaded, from: loadFiles) : transaction.insert(loaded, from: loadFiles)
+            movedGroups[loaded.table, default: [:]][loaded.saved.number] = number
+        } catch {
+            guard engine.configuration.isolatesDamage, let table = transaction.catalog.table(loaded.table),
+                error.code == .corruptSegment || !Files.exists(loadFiles.directory + "/" + loaded.saved.file)
+            else { throw error }
+            Log.error("table.damaged", .text("table", table.name), .text("error", error.message))
+            try store(table.id, transaction).setDamage(TableDamage(table, nil, cause: error))
+            _ = try skipsRows(of: table.id, transaction)
+        }
+    }
+
     private func applyEnded(_ reader: inout PayloadReader, _ transaction: TableTransaction) throws(LeibrixError) {
         let id = TableID(try reader.number(UInt32.self))
         let count = try reader.number(UInt32.self)
@@ -161,6 +189,7 @@ final class TableRecovery {
                 moved[id]?.removeValue(forKey: logged)
                     ?? RowID(group: movedGroups[id]?[logged.group] ?? logged.group, slot: logged.slot))
         }
+        if try skipsRows(of: id, transaction) { return }
         guard try transaction.delete(id, rows) == .done else { throw PayloadReader.damaged("a row that was ended is not there") }
     }
 
@@ -169,7 +198,8 @@ final class TableRecovery {
         let first = RowID(rawValue: try reader.number(UInt64.self))
         let count = Int(try reader.number(UInt32.self))
         _ = try reader.skip(4)
-        let batch = try DecodedRows.batch(&reader, rows: count, types: try transaction.store(id).types)
+        let batch = try DecodedRows.batch(&reader, rows: count, types: try store(id, transaction).types)
+        if try skipsRows(of: id, transaction) { return }
         let mark = transaction.writes.count
         guard case .done = try transaction.insert(id, batch) else { throw PayloadReader.damaged("a row is in the way of another") }
         var slot = first.slot
