@@ -92,6 +92,32 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} was restored, and is still paused"
           description: Its mirrors, sources, sinks, uploads and retain wait for leibrix resume.
+      - alert: LeibrixTableDamaged
+        expr: leibrix_tables_damaged > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} tables on {{ $labels.instance }} cannot be read"
+          description: See damage in leibrix.tables. Backups and uploads of their databases fail meanwhile.
+      - alert: LeibrixDiskFull
+        expr: leibrix_disk_free_bytes < 256e6
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "The data directory of {{ $labels.instance }} has {{ $value | humanize }}B free"
+          description: Writes are refused once it is full. Free space, or drop something.
+      - alert: LeibrixDiskStalled
+        expr: leibrix_disk_wait_seconds > 10
+        labels: { severity: critical }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} does not respond"
+          description: Commits wait for it. A worker exits after 30 s.
+      - alert: LeibrixHomeNotServed
+        expr: leibrix_homes_not_served > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} homes are not served"
+          description: leibrix status names their workers, whose logs have the reason.
       - alert: LeibrixHomeUnconfirmed
         expr: leibrix_homes_unconfirmed > 0
         for: 5m

@@ -17,7 +17,7 @@ import time
 import check
 import cloud
 from check import done, equal
-from own_cluster import failure, get, one, until
+from own_cluster import failure, get, one, until, with_clock
 from own_server import Server, refusal
 
 # isort: split
@@ -118,13 +118,17 @@ def incremental():
     upload = pathlib.Path(folder, "main/data/uploads", b"default".hex(), "a.csv")
     upload.parent.mkdir(parents=True)
     upload.write_text("n\n1\n")
+    server.execute(f"CREATE CATALOG up WITH (type = 'files', uri = '{upload}'); CREATE DATASET a FROM up.a")
     for price, base in (1, []), (2, ["--incremental", "chain/1"]):
         execute(server, "DROP DATABASE IF EXISTS shop WITH (FORCE)", "CREATE DATABASE shop")
         execute(connect(server, "shop"), f"CREATE TABLE prices AS SELECT {price} AS price", "CHECKPOINT")
         said = run("backup", f"chain/{price}", "--data", "main/data", *base)
     assert " 0 files in bases" not in said.splitlines()[0], said
     os.rename(f"{folder}/chain", f"{folder}/moved")
+    upload.write_text("n\n2\n")
     copy = restored("moved/2", "copy")
+    copy.execute("REFRESH DATASET a")
+    equal(one(copy, "TABLE a"), 1)
     equal((one(connect(copy, "shop"), "TABLE prices"), one(copy, "TABLE kept")), (2, 7))
     equal(pathlib.Path(str(upload).replace("/main/", "/copy/")).read_text(), "n\n1\n")
     shutil.rmtree(f"{folder}/moved/1")
@@ -137,7 +141,7 @@ def damage():
     """backup and verify refuse damage, and restore refuses a time that the backup does not hold"""
     early, server = now(), serve("main")
     execute(server, "CREATE TABLE big AS SELECT i FROM generate_series(1, 130000) i", "CREATE SOURCE s (n int)",
-            "CREATE MATERIALIZED VIEW total AS SELECT sum(n + 40000) FROM s", "CHECKPOINT")
+            "CREATE MATERIALIZED VIEW total AS SELECT sum(n + 40000) FROM s", "INSERT INTO s VALUES (1)", "CHECKPOINT")
     server.execute("DELETE FROM big WHERE i = 1")
     between = now()
     server.execute("DELETE FROM big WHERE i = 2")
@@ -146,6 +150,9 @@ def damage():
     for kind in "segment", "rows":
         with damaged(glob.glob(f"{folder}/main/data/tables/*.{kind}")[0]):
             refused("LBX-6001", "backup", kind, "--data", "main/data")
+    for part in "host/*.segments", "checkpoints/*/total*":
+        with damaged(max(glob.glob(f"{folder}/main/data/streams/{part}"))):
+            refused("of the streams in", "backup", part[:4], "--data", "main/data")
     with damaged(f"{folder}/whole/control.db", b"40000"):
         refused("control.db is not what was backed up", "verify", "whole")
     refused("begins at", "restore", "whole", "--data", "copy/data", "--to", early)
@@ -170,8 +177,11 @@ def damaged_table():
             equal((sql, refusal(server, sql).sqlstate), (sql, "XX001"))
         execute(server, "INSERT INTO well VALUES (6)", "CHECKPOINT")
         assert os.path.basename(path) in one(server, "SELECT max(damage) FROM leibrix.tables")
+        equal(one(server, "SELECT value FROM leibrix.metrics WHERE name = 'leibrix_tables_damaged'"), 1)
+        moment = now()
         until(lambda: "FAILING" in states(server))
         stop(server)
+        refused("default ends at", "restore", url, "--data", "copy/data", "--to", moment)
         equal(one(restored(url, "copy"), "SELECT sum(n) FROM sick"), 3)
     server = primary("main")
     equal((one(server, "SELECT sum(n) FROM sick"), one(server, "SELECT sum(n) FROM well")), (3, 11))
@@ -180,6 +190,27 @@ def damaged_table():
     server = primary("main")
     server.execute("DROP TABLE sick")
     settle(server)
+
+
+@checked
+def damage_after_kill():
+    """a damaged table's commits wait in the log for its file, and lost commits of definitions stop the start"""
+    server = serve("main")
+    execute(server, "CREATE TABLE sick (n int PRIMARY KEY)", "INSERT INTO sick VALUES (1), (2)", "CHECKPOINT")
+    (path,) = glob.glob(f"{folder}/main/data/tables/*.rows")
+    execute(server, "CREATE TABLE well AS SELECT 5 AS n", "UPDATE sick SET n = 7 WHERE n = 1")
+    server.__exit__()
+    with damaged(path):
+        server = serve("main")
+        equal((refusal(server, "TABLE sick").sqlstate, refusal(server, "CHECKPOINT").sqlstate), ("XX001", "XX001"))
+        server.execute("INSERT INTO well VALUES (6)")
+        stop(server)
+    server = serve("main")
+    equal((one(server, "SELECT sum(n) FROM sick"), one(server, "SELECT sum(n) FROM well")), (9, 11))
+    execute(server, "CHECKPOINT", "CREATE USER latecomer")
+    server.__exit__()
+    flip(f"{folder}/main/data/control.db-wal", b"latecomer")
+    refused("has lost its last", "serve", "--data", "main/data", "--pg", "127.0.0.1:0", "--http", "127.0.0.1:0")
 
 
 @checked
@@ -223,6 +254,8 @@ def copies():
         assert "another copy" in str(refusal(old, sql)), sql
     equal((get(old.http_port, "/ready")[0], metric(old, "fenced")), (503, 1))
     equal(get(old.http_port, "/api/v1/saved-queries", body={"name": "a", "content": "SELECT 1"})[0] >= 400, True)
+    for path in "uploads/a.csv?size=7", "saved-queries":
+        assert "another copy" in get(old.http_port, f"/api/v1/{path}", body={"n": 1})[1], path
     stop(old)
     settle(server)
     # Closing makes the streams' last checkpoint, so nothing is left to upload after the next start.
@@ -353,6 +386,79 @@ def promotion():
     promoted = psycopg.connect(hosts, target_session_attrs="read-write", autocommit=True)
     equal(promoted.info.port, port)
     equal({"t": one(promoted, "SELECT count(*) FROM t"), "s": one(promoted, "TABLE total")}, counts)
+
+
+@checked
+def follower_views():
+    """a follower has the materialized views over tables, with their grants and policies, through changes and reloads"""
+    server = primary("main")
+    execute(server, "CREATE TABLE t (who text, n numeric(6, 2))", "INSERT INTO t VALUES ('ana', 1), ('bo', 2)",
+            "CREATE MATERIALIZED VIEW sums AS SELECT who, sum(n) AS total, avg(n) FROM t GROUP BY who",
+            "CREATE USER ana PASSWORD 'p'", "CREATE SOURCE s (n int)",
+            "CREATE MATERIALIZED VIEW events AS SELECT count(*) FROM s")
+    follower = serve("follower", "--follow", url, "--archive-interval", "100ms")
+
+    def answers(each):
+        found = []
+        for user, sql in [
+            ("admin", "SELECT matviewname, definition FROM pg_matviews WHERE matviewname <> 'events' ORDER BY 1"),
+            ("admin", "TABLE sums ORDER BY 1"), ("admin", "TABLE most"), ("ana", "TABLE sums ORDER BY 1"),
+            ("ana", "TABLE own ORDER BY 1"), ("ana", "TABLE t"),
+        ]:
+            try:
+                with each.connect(user) as connection:
+                    cursor = connection.execute(sql)
+                    found.append((repr(cursor.fetchall()), [column[:2] for column in cursor.description]))
+            except psycopg.Error as error:
+                found.append(error.sqlstate)
+        return found
+
+    def agree(*statements):
+        execute(server, *statements)
+        settle(follower)
+        equal(answers(follower), answers(server))
+
+    agree()
+    equal((one(follower, "SELECT sum(total) FROM sums"), refusal(follower, "TABLE events").sqlstate), (3, "42P01"))
+    agree("INSERT INTO t VALUES ('ana', 4)", "CREATE MATERIALIZED VIEW most AS SELECT max(total) FROM sums",
+          "GRANT SELECT ON sums TO ana", "CREATE VIEW own AS SELECT who FROM sums", "ALTER VIEW own OWNER TO ana")
+    agree("ALTER MATERIALIZED VIEW sums ENABLE ROW LEVEL SECURITY", "CREATE POLICY mine ON sums USING (who = current_user)")
+    equal(one(follower.connect("ana"), "SELECT count(*) FROM own"), 1)
+    stop(server)
+    server = primary("main")
+    agree("DELETE FROM t WHERE n = 1", "ALTER TABLE t ADD COLUMN extra int")
+    agree("REVOKE SELECT ON sums FROM ana")
+    agree("DROP MATERIALIZED VIEW sums CASCADE", "CREATE TABLE sums AS SELECT 1 AS n")
+
+
+@checked
+def other_machine():
+    """a promoted follower keeps the archive's retention, and times that its slow clock repeats are refused"""
+    server = primary("main", "--archive-retain", "30 days")
+    server.execute("CREATE TABLE t AS SELECT 1 AS n")
+    moment = now()
+    server.execute("INSERT INTO t VALUES (2)")
+    settle(server)
+    stop(server)
+
+    def skewed(name, offset, *options):
+        made = Server(PROGRAM, f"{folder}/{name}", *SMALL, "--archive-interval", "100ms", *options)
+        made.command[:0] = with_clock(offset)
+        return running.enter_context(made)
+
+    follower = skewed("follower", "-1h", "--follow", url)
+    equal(one(follower, "SELECT pg_promote()"), True)
+    until(lambda: "archive.timeline" in pathlib.Path(follower.folder, "log").read_text())
+    stop(follower)
+    for offset in "-1h", "+10d":
+        promoted = skewed("follower", offset, "--follow", url)
+        promoted.execute("INSERT INTO t VALUES (4)")
+        later = f"SELECT bool_and(complete_at > '{one(promoted, 'SELECT now()')}') FROM leibrix.archive"
+        until(lambda promoted=promoted, later=later: one(promoted, later))
+        stop(promoted)
+        refused("twice, since a clock went back", "restore", url, "--data", "copy/data", "--to", moment)
+    assert glob.glob(f"{folder}/archive/databases/*/first/log/000000000001")
+    equal(one(restored(url, "copy"), "SELECT sum(n) FROM t"), 11)
 
 
 class UnsteadyStore(cloud.Service):

@@ -74,6 +74,13 @@ def tenant_process(server, tenant):
     return next(own, None)
 
 
+def with_clock(offset):
+    """What is put before a command so that its wall clock is off, as by "-1h"."""
+    library = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0]
+    steady = ["FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0", "NO_FAKE_STAT=1"]
+    return ["env", f"LD_PRELOAD={library}", f"FAKETIME={offset}", *steady]
+
+
 def free_ports(count):
     return [free_port() for _ in range(count)]
 

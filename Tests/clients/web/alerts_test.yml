@@ -46,7 +46,15 @@ tests:
       - { series: 'leibrix_archive_fenced{instance="well"}', values: 0x30 }
       - { series: 'leibrix_archive_paused{instance="sick"}', values: 1x30 }
       - { series: 'leibrix_archive_paused{instance="well"}', values: 0x25 1x5 }
+      - { series: 'leibrix_tables_damaged{instance="sick"}', values: 1x30 }
+      - { series: 'leibrix_tables_damaged{instance="well"}', values: 0x30 }
+      - { series: 'leibrix_disk_free_bytes{instance="sick"}', values: 4096x30 }
+      - { series: 'leibrix_disk_free_bytes{instance="well"}', values: 9000000000x30 }
+      - { series: 'leibrix_disk_wait_seconds{instance="sick"}', values: 40x30 }
+      - { series: 'leibrix_disk_wait_seconds{instance="well"}', values: 1x30 }
+      - { series: 'leibrix_homes_not_served{instance="sick"}', values: 1x30 }
+      - { series: 'leibrix_homes_not_served{instance="well"}', values: 0x28 1x2 }
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 30m
-        exp_samples: [{ labels: '{instance="sick"}', value: 7 }]
+        exp_samples: [{ labels: '{instance="sick"}', value: 11 }]
