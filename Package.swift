@@ -46,7 +46,8 @@ struct Room {
 // swift-format-ignore
 let rooms: [Room] = [
     // Floor 0: C libraries, each imported by one Swift target.
-    Room(0, "Native/CDuckDB", .c, links: ["duckdb", "pystub", "stdc++"], units: ["CDuckDB.c"]),
+    Room(0, "Native/CPacking", .c),
+    Room(0, "Native/CDuckDB", .c, uses: ["CPacking"], links: ["duckdb", "pystub", "stdc++"], units: ["CDuckDB.c"]),
     Room(0, "Native/CLinux", .c),
     Room(0, "Native/CAffinity", .c),
     Room(0, "Native/CScanKernels", .c),
@@ -96,7 +97,7 @@ let rooms: [Room] = [
     Room(2, "SQL/DuckDBPostgres", .plugin, links: ["pcre2-8", "stemmer", "crypto"]),
     Room(2, "Query/AccelerationPlanner", .plugin, links: ["roaring"]),
     Room(2, "Query/DuckDBKit", uses: ["CDuckDB", "Base", "Platform", "Columnar"]),
-    Room(2, "Query/ScanKernels", uses: ["CScanKernels", "Platform"]),
+    Room(2, "Query/ScanKernels", uses: ["CPacking", "CScanKernels", "Platform"]),
     Room(2, "Tables/LearnedIndex", uses: ["CLinux", "Base", "Columnar"]),
     Room(2, "Storage/Catalog", uses: ["Base", "Columnar", "Platform"]),
     Room(2, "SQL/SQLPlanning", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
@@ -110,7 +111,7 @@ let rooms: [Room] = [
     Room(2, "Storage/WriteAheadLog", uses: ["CLinux", "Base", "Platform"]),
     Room(2, "Storage/AWSSigning", uses: ["Base", "Platform", "Columnar", "Reactor", "HTTPClient"]),
     Room(2, "Storage/Avro", uses: ["Base", "Columnar"]),
-    Room(2, "Storage/ColumnStore", uses: ["CXXHash", "Base", "Platform", "Columnar", "DuckDBKit"]),
+    Room(2, "Storage/ColumnStore", uses: ["CPacking", "CXXHash", "Base", "Platform", "Columnar", "DuckDBKit"]),
     Room(2, "Streams/CheckpointSegments", uses: ["CLinux", "Base", "Platform"]),
     Room(2, "Streams/RE2Kit", uses: ["CRE2"]),
     Room(2, "Streams/ExpressionJIT", uses: ["CAsmJit"]),

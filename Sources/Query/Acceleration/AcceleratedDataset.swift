@@ -9,6 +9,7 @@ package struct DatasetStatus: Sendable {
     package let name: String
     /// Weak, so that retired epochs are released at once. nil while the dataset is not served here.
     package weak var snapshot: RelationSnapshot?
+    /// Without packing, so that the budgets of derived data do not depend on how well the rows compress.
     package var bytes = 0
     /// Its share of the memory that no epoch needs.
     package var spareBytes = Int.max / 4

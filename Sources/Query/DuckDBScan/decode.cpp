@@ -160,11 +160,17 @@ void DecodeCopy(const LogicalType &type, const lbx_column &column, const Slice &
 	case LBX_ARRAY:
 		DecodeArray(type, column, slice, result);
 		break;
-	default:
+	case LBX_PACKED:
+		Unpack(column, type.InternalType(), slice, result);
+		break;
+	case LBX_ALL_NULL:
+	case LBX_ABSENT:
 		for (idx_t i = 0; i < slice.count; i++) {
 			FlatVector::SetNull(result, i, true);
 		}
 		return;
+	default:
+		throw InternalException("scan: a column of the unknown encoding %d", int(column.encoding));
 	}
 	SetValidity(column, slice, result);
 }

@@ -1,8 +1,9 @@
 // Columns of row groups as DuckDB's vectors.
 //
-// A `Slice` is either dense (rows start .. start + count, start a multiple of 64, so that validity is word aligned) or a
-// list of row numbers. Dense plain values are handed over in place; everything else is written into the
-// vector's own memory, or points into the row group's heap (strings).
+// A `Slice` is either dense (rows start .. start + count, start a multiple of 64, so that validity is word aligned) or
+// a list of row numbers. Dense plain values are handed over in place; everything else is written into the vector's own
+// memory, or points into the row group's heap (strings). Strings of a packed column lie in the vector's memory, so
+// whoever copies their string_t must keep that: StringVector::AddHeapReference.
 #pragma once
 #include "snapshot.hpp"
 

@@ -2,6 +2,8 @@
 #pragma once
 #include "decode.hpp"
 
+#include <optional>
+
 namespace lbx {
 
 inline bool IsValid(const lbx_column &column, idx_t row) {
@@ -14,5 +16,13 @@ void CopyPlain(const lbx_column &column, const Slice &slice, void *target);
 void MakeStrings(const lbx_column &column, idx_t rows, const Slice &slice, string_t *target);
 // LBX_DICTIONARY: the codes; NULL has the code `dictionary_count`.
 void ReadCodes(const lbx_column &column, const Slice &slice, sel_t *target);
+
+// decode_packed.cpp: LBX_PACKED, of a column that has been verified.
+void UnpackValues(const lbx_column &column, idx_t width, const Slice &slice, void *target);
+void Unpack(const lbx_column &column, PhysicalType type, const Slice &slice, Vector &result);
+// Of a packed dictionary: its codes as LBX_DICTIONARY has them, with the values in `heap`.
+std::optional<lbx_column> PackedCodes(const lbx_column &column);
+// Of `data`.
+idx_t PackedBytes(const lbx_column &column);
 
 } // namespace lbx

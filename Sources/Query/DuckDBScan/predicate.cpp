@@ -1,5 +1,6 @@
 #include "predicate.hpp"
 
+#include "decode_values.hpp"
 #include "mask.hpp"
 
 #include "duckdb/planner/filter/bloom_filter.hpp"
@@ -22,6 +23,9 @@ using namespace duckdb;
 
 // A join's bound that lets this much through costs more than it saves: what passes must be gathered.
 static const double OPTIONAL_SHARE_MAX = 0.75;
+
+// A filter is evaluated on a packed dictionary's values if each stands for so many rows.
+static const idx_t PACKED_TABLE_ROWS_PER_VALUE = 4;
 
 static int CostOf(const TableFilter &filter) {
 	switch (filter.filter_type) {
@@ -141,7 +145,7 @@ static Interval IntervalOf(const ConstantFilter &filter, PhysicalType type) {
 	}
 }
 
-// The interval of stored values; false when it is empty. Stored values of a frame are value - base, of plain ones the
+// The interval of stored values; false when it is empty. Stored values of a frame are value - base, of other ones the
 // value's own bits; both wrap in the stored width, so low and span are taken modulo it.
 static bool StoredRange(const lbx_column &column, Interval interval, column_t index, Predicates::Range &range) {
 	if (column.encoding == LBX_FRAME) {
@@ -204,7 +208,7 @@ static bool IsDeterministic(const TableFilter &filter) {
 
 // Integers of up to 64 bits whose stored form is comparable by interval.
 static bool HasIntervals(const LogicalType &type, const lbx_column &column) {
-	if (column.encoding != LBX_PLAIN && column.encoding != LBX_FRAME) {
+	if (column.encoding != LBX_PLAIN && column.encoding != LBX_FRAME && column.encoding != LBX_PACKED) {
 		return false;
 	}
 	switch (type.InternalType()) {
@@ -263,26 +267,36 @@ bool Predicates::Settle(ClientContext &context, const Snapshot &snapshot, idx_t 
 		return AddRange(snapshot, group, leaf);
 	}
 	if (is_real && column->encoding == LBX_DICTIONARY && IsDeterministic(*leaf.filter)) {
-		return SettleTable(context, snapshot, group, leaf);
+		return SettleTable(context, *column, snapshot.Dictionary(group, index)->data, leaf);
+	}
+	auto codes = is_real && IsDeterministic(*leaf.filter) ? PackedCodes(*column) : std::nullopt;
+	if (codes && codes->dictionary_count * PACKED_TABLE_ROWS_PER_VALUE <= snapshot.Group(group).rows) {
+		auto count = codes->dictionary_count;
+		auto width = GetTypeIdSize(snapshot.types[index].InternalType());
+		Vector values(snapshot.types[index], true, true, count + 1);
+		memcpy(FlatVector::GetData(values), codes->heap, count * width);
+		FlatVector::SetNull(values, count, true);
+		return SettleTable(context, *codes, values, leaf);
 	}
 	leaf.way = Way::GENERAL;
 	return true;
 }
 
 // Evaluates the filter on the dictionary. A join's filter is taken out of its selectivity guard: a table costs little.
-bool Predicates::SettleTable(ClientContext &context, const Snapshot &snapshot, idx_t group, Leaf &leaf) {
-	auto &strings = snapshot.Dictionary(group, columns[leaf.slot]);
+// `values` has one for each code, and then a NULL if the column has any.
+bool Predicates::SettleTable(ClientContext &context, const lbx_column &codes, Vector &values, Leaf &leaf) {
 	auto filter = leaf.filter;
 	if (filter->filter_type == TableFilterType::OPTIONAL_FILTER) {
 		filter = filter->Cast<OptionalFilter>().child_filter.get();
 	}
 	auto state = TableFilterState::Initialize(context, *filter);
-	auto size = strings->size.GetIndex();
-	leaf.table.assign(snapshot.Group(group).columns[columns[leaf.slot]].dictionary_count + 1, 0);
+	idx_t size = codes.dictionary_count + (codes.validity ? 1 : 0);
+	leaf.codes = codes;
+	leaf.table.assign(codes.dictionary_count + 1, 0);
 	idx_t passing = 0;
 	for (idx_t start = 0; start < size; start += STANDARD_VECTOR_SIZE) {
 		auto count = MinValue<idx_t>(STANDARD_VECTOR_SIZE, size - start);
-		Vector part(strings->data, start, start + count);
+		Vector part(values, start, start + count);
 		UnifiedVectorFormat format;
 		part.ToUnifiedFormat(count, format);
 		SelectionVector selection;
@@ -361,6 +375,7 @@ bool Predicates::SettleIn(const Snapshot &snapshot, idx_t group, Leaf &leaf) {
 	if (child.filter_type != TableFilterType::IN_FILTER || (!strings && !bytes)) {
 		return true;
 	}
+	leaf.codes = column;
 	leaf.table.assign(strings ? column.dictionary_count + 1 : 257, 0);
 	idx_t passing = 0;
 	auto &values = child.Cast<InFilter>().values;
@@ -385,13 +400,25 @@ bool Predicates::SettleIn(const Snapshot &snapshot, idx_t group, Leaf &leaf) {
 
 // 5. Evaluation
 
+void Predicates::MaskStored(const Snapshot &snapshot, idx_t group, const Range &range, idx_t start, idx_t count,
+                            bool and_it) {
+	auto &column = snapshot.Group(group).columns[range.column];
+	if (column.encoding != LBX_PACKED) {
+		return MaskRange(column.data, column.width, start, count, range.low, range.span, and_it, mask);
+	}
+	uint64_t values[STANDARD_VECTOR_SIZE];
+	auto width = GetTypeIdSize(snapshot.types[range.column].InternalType());
+	UnpackValues(column, width, {start, nullptr, count}, values);
+	MaskRange(values, width, 0, count, range.low, range.span, and_it, mask);
+}
+
 // Evaluates RANGE, TABLE and NULLS; false when there are none.
 bool Predicates::FillMask(const Snapshot &snapshot, idx_t group, idx_t start, idx_t count) {
 	bool filled = false;
 	auto &rows = snapshot.Group(group);
 	for (auto &range : ranges) {
 		auto &column = rows.columns[range.column];
-		MaskRange(column.data, column.width, start, count, range.low, range.span, filled, mask);
+		MaskStored(snapshot, group, range, start, count, filled);
 		if (column.validity) {
 			MaskValidity(column, true, start, count, true, mask);
 		}
@@ -400,7 +427,7 @@ bool Predicates::FillMask(const Snapshot &snapshot, idx_t group, idx_t start, id
 	for (auto &leaf : leaves) {
 		auto index = columns[leaf.slot];
 		if (leaf.way == Way::TABLE) {
-			MaskTable(rows.columns[index], leaf.table.data(), start, count, filled, mask);
+			MaskTable(leaf.codes, leaf.table.data(), start, count, filled, mask);
 		} else if (leaf.way == Way::NULLS) {
 			bool wanted = leaf.filter->filter_type == TableFilterType::IS_NOT_NULL;
 			MaskValidity(rows.columns[index], wanted, start, count, filled, mask);
@@ -412,7 +439,7 @@ bool Predicates::FillMask(const Snapshot &snapshot, idx_t group, idx_t start, id
 			}
 			auto &column = rows.columns[index];
 			if (StoredRange(column, interval, index, range)) {
-				MaskRange(column.data, column.width, start, count, range.low, range.span, filled, mask);
+				MaskStored(snapshot, group, range, start, count, filled);
 			} else {
 				std::fill_n(mask, count, 0);
 			}

@@ -4,7 +4,8 @@
 // A filter is taken apart into leaves that must all hold. For each row group every leaf is settled against the zone map
 // first (always true: dropped; never true: the group is skipped) and then gets the cheapest way of evaluation that the
 // column's encoding allows:
-//   RANGE    comparisons of integers with constants, joined to one interval a column, on the stored narrow values
+//   RANGE    comparisons of integers with constants, joined to one interval a column, on the stored narrow values,
+//            or on the decoded ones of a packed column
 //   TABLE    any deterministic filter of a dictionary-encoded column: evaluated once on the dictionary, then looked up;
 //            and IN lists over integers stored in one byte
 //   NULLS    IS NULL and IS NOT NULL from the validity bits
@@ -34,6 +35,7 @@ struct Predicates {
 		// For the current row group:
 		Way way = Way::DROPPED;
 		vector<uint8_t> table; // TABLE: one byte a code, and one for NULL
+		lbx_column codes{};    // TABLE: what is looked up in it
 	};
 
 	// One interval of a column's stored values: stored - low <= span, in unsigned arithmetic of the stored width.
@@ -58,9 +60,10 @@ struct Predicates {
 private:
 	void AddLeaves(ClientContext &context, idx_t slot, const duckdb::TableFilter &filter, bool optional);
 	bool Settle(ClientContext &context, const Snapshot &snapshot, idx_t group, Leaf &leaf);
-	bool SettleTable(ClientContext &context, const Snapshot &snapshot, idx_t group, Leaf &leaf);
+	bool SettleTable(ClientContext &context, const lbx_column &codes, Vector &values, Leaf &leaf);
 	bool SettleIn(const Snapshot &snapshot, idx_t group, Leaf &leaf);
 	bool AddRange(const Snapshot &snapshot, idx_t group, const Leaf &leaf);
+	void MaskStored(const Snapshot &snapshot, idx_t group, const Range &range, idx_t start, idx_t count, bool and_it);
 	bool FillMask(const Snapshot &snapshot, idx_t group, idx_t start, idx_t count);
 	idx_t SelectGeneral(const Snapshot &snapshot, idx_t group, Leaf &leaf, idx_t start, sel_t *selected, idx_t count,
 	                    bool dense);

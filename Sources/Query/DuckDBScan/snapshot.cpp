@@ -70,6 +70,7 @@ bool ShapeFits(const LogicalType &type, const lbx_column &column) {
 		return !IsNested(physical) && physical != PhysicalType::VARCHAR && column.data &&
 		       column.width == GetTypeIdSize(physical);
 	case LBX_CONSTANT:
+	case LBX_PACKED:
 		return !IsNested(physical) && column.data;
 	case LBX_FRAME:
 		return IsInteger(physical) && (code || column.width == 8) && column.data && column.width < GetTypeIdSize(physical);

@@ -18,6 +18,8 @@ enum ColumnStoreLimits {
     /// Rows after which a dictionary with few repetitions is given up, and the share of distinct ones (in 1/8) that does it.
     static let dictionaryTrialRows = 8_192
     static let dictionaryTrialEighths = 6
+    /// Bytes that packing must save in a column of a row group, besides a share of it.
+    static let packingSavingMin: Int = 1_024
     /// Bytes of a string that its zone-map bounds keep.
     static let boundBytesMax = 16
     /// Nesting of types in a file's schema.

@@ -26,7 +26,7 @@ final class SegmentTables {
 
     private func load(_ table: String, _ query: String) throws {
         let columns = try (connection.prepare(query).columns ?? []).map { RelationColumn($0.name, $0.type) }
-        let writer = try SegmentWriter(directory: folder, name: table, columns: columns)
+        let writer = try SegmentWriter(directory: folder, name: table, columns: columns, options: .init(packs: true))
         _ = try connection.copy(query, into: writer)
         let segments = try writer.finish().map { try SegmentFile.map($0.path, writtenHere: $0) }
         let snapshot = try RelationSnapshot(columns: columns, rowGroups: try segments.flatMap { try $0.rowGroups() })

@@ -106,6 +106,9 @@ extension Setting {
             "result_cache", \.features.resultCache, .bytes,
             "Cached results of each tenant. They count against its memory, and take an eighth of that at most."),
         Setting(
+            "packed_segments", \.features.packsSegments, .boolean,
+            "Whether new segments of datasets and tables get the packed encodings, which earlier releases cannot read."),
+        Setting(
             "auto_rollups", \.features.autoRollups, .boolean,
             "Whether rollups are chosen from the queries that are seen."),
         Setting(

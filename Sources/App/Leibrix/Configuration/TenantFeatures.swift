@@ -14,4 +14,5 @@ public struct TenantFeatures: Sendable {
     public var streamTimeSliceMS: Int = 20
     /// For streams that a standby mirrors. Others always write incremental checkpoints.
     public var replicatesIncrementalCheckpoints: Bool = false
+    public var packsSegments: Bool = true
 }

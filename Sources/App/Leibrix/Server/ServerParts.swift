@@ -201,6 +201,7 @@ final class ServerParts: Sendable {
             memoryBudgetBytes: Int64(configuration.datasetMemory), epochsMax: { principals.tenant($0)?.maxEpochs },
             faultPoint: Environment.variables["LEIBRIX_FAULT"])
         datasets.learnsRollups = configuration.features.autoRollups
+        datasets.packsSegments = configuration.features.packsSegments
         datasets.jdbc = configuration.integrations.jdbc.runtime
         datasets.access = { rules.access(of: $0) }
         datasets.dialect = { principals.tenant($0)?.dialect ?? configuration.features.datasetDialect }

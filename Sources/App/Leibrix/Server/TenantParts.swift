@@ -64,6 +64,10 @@ final class TenantParts: Sendable {
         var tableOptions = try Self.tables(
             folder, storage.disk, allocatesLogLate: !isHome || configuration.gateways != nil, memory)
         tableOptions.borrowDiskSpace = { DiskReserve(directory).borrow() }
+        tableOptions.packsSegments = {
+            [isWanted = configuration.features.packsSegments, weak cluster, isAlone = cluster == nil] in
+            isWanted && (isAlone || cluster?.view.readsPackedSegments == true)
+        }
         archive = try DatabaseArchiving(tenant, name, configuration, tableOptions, home: storage.home)
         tables = archive.tables
         coordinator = cluster.flatMap { [tables] homes in

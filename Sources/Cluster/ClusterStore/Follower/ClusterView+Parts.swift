@@ -81,6 +81,9 @@ extension ClusterView {
             ? "the leading master runs an older release" : nil
     }
 
+    /// Whether any worker that may become a standby can open tables with packed segments.
+    public var readsPackedSegments: Bool { !workers.isEmpty && workers.allSatisfy(\.readsPackedSegments) }
+
     /// Why a home does not answer.
     public func unavailability(of home: HomeID, detail: String? = nil) -> LeibrixError {
         guard let worker = record(of: home)?.primary?.worker else {

@@ -29,6 +29,8 @@ public struct WorkerReport: Sendable, Hashable {
     public var isStopping = false
     /// False for a release in which only tenants have homes.
     public var hostsParts = true
+    /// False for a release that refuses segments with packed columns.
+    public var readsPackedSegments: Bool = true
     /// Of each dataset that is spread by date, the periods in its memory; nil for a release without such datasets.
     public var periods: [String: Set<Int64>]? = [:]
 
@@ -70,7 +72,7 @@ public struct WorkerReport: Sendable, Hashable {
             "draining": .bool(isDraining), "version": .string(version), "link": .optional(link), "homes": .array(homes.sorted().map { .string($0) }),
             "copies": .object(copies.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .string($0.value)) }),
             "parts": hostsParts ? PartStatus.json(parts) : .null,
-            "periods": periodsJSON,
+            "periods": periodsJSON, "packed_segments": .bool(readsPackedSegments),
             "marks": CopyMark.json(marks), "stalled": .array(stalled.sorted().map { .string($0) }),
             "zone": .optional(zone), "stopping": .bool(isStopping),
             "serving": .object(serving.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .integer($0.value)) }),
@@ -93,6 +95,7 @@ public struct WorkerReport: Sendable, Hashable {
         homes = Set(json["homes"]?.array?.compactMap(\.string) ?? [])
         for member in json["copies"]?.members ?? [] { copies[member.name] = member.value.string }
         hostsParts = json["parts"]?.array != nil
+        readsPackedSegments = json["packed_segments"]?.bool ?? false
         parts = PartStatus.all(in: json["parts"])
         marks = CopyMark.all(in: json["marks"])
         stalled = Set(json["stalled"]?.array?.compactMap(\.string) ?? [])

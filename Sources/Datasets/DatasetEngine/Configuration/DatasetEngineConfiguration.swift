@@ -47,6 +47,8 @@ public struct DatasetEngineConfiguration: Sendable {
     public var placedPeriods: @Sendable (_ dataset: TenantName) -> Set<Int64>? = { _ in nil }
     /// Whether rollups are chosen from the queries that are seen.
     public var learnsRollups = true
+    /// Whether new epochs may get the packed encodings. Their files stay on this worker.
+    public var packsSegments: Bool = true
     public var clock: Clock
     /// The process is killed when a load reaches this point. For crash tests alone; debug builds only.
     public var faultPoint: String?

@@ -3,6 +3,7 @@
 internal import Acceleration
 public import Base
 public import Catalog
+internal import ColumnStore
 internal import Columnar
 internal import ControlStore
 internal import DuckDBKit
@@ -76,7 +77,9 @@ extension EngineState {
             var status = DatasetStatus(
                 id: dataset.record.accelerationID, tenant: dataset.spec.tenant, name: "\(dataset.spec.qualifiedName)")
             status.snapshot = dataset.published
-            status.bytes = dataset.epochs.values.reduce(0) { $0 + Int($1.bytes) }
+            status.bytes = dataset.epochs.values.reduce(0) { sum, epoch in
+                epoch.segments.reduce(sum + Int(epoch.bytes)) { $0 + $1.bytesSavedByPacking }
+            }
             status.declared = dataset.spec.rollups.mapValues(\.definition)
             status.declaredIndexes = dataset.spec.indexes
             return status

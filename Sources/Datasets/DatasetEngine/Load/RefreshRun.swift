@@ -135,6 +135,7 @@ struct RefreshRun: Sendable {
         let common: JSON = [
             "do": "load", "catalog": catalog.json, "table": Loader.table(dataset.spec), "dataset": dataset.record.json,
             "ready": .array(ready.map(\.json)), "now_ms": .integer(engine.nowMS),
+            "packs": .bool(engine.configuration.packsSegments),
         ]
         let request = JSON.object((common.members ?? []) + (options.members ?? []))
         try engine.configuration.check(catalog)

@@ -12,6 +12,7 @@ struct EpochWriter {
     let memoryBytes: Int
     let directory: String
     let isConfined: Bool
+    let packs: Bool
     let engine: EngineLine
 
     /// Files by the key of their epoch.
@@ -25,7 +26,8 @@ struct EpochWriter {
         _ group: [PlannedEpoch], _ connection: Connection, _ files: inout [Int64: [SegmentSummary]]
     ) throws(LeibrixError) {
         let columns = plan.columns.map { RelationColumn($0.name, $0.type) }
-        let options = SegmentWriterOptions(metadata: ["dataset": plan.dataset.name]) { [engine] bytes throws(LeibrixError) in
+        let options = SegmentWriterOptions(metadata: ["dataset": plan.dataset.name], packs: packs) {
+            [engine] bytes throws(LeibrixError) in
             try engine.reserve(bytes)
         }
         var writers: [Int64: SegmentWriter] = [:]

@@ -34,9 +34,11 @@ struct LoadWork {
         var plan = try planner.plan(found, connection)
         try service.link.send(["plan": plan.outline.json])
         let isConfined = service.database.isConfined(record.spec.tenant)
+        let packs = request["packs"]?.bool ?? false
         var answer = try service.link.receive()
         while answer?["do"]?.string == "estimate" {
-            try service.link.send(["bytes": .integer(SizeSample(plan: plan, isConfined: isConfined, connection: connection).estimatedBytes())])
+            let sample = SizeSample(plan: plan, isConfined: isConfined, packs: packs, connection: connection)
+            try service.link.send(["bytes": .integer(sample.estimatedBytes())])
             answer = try service.link.receive()
         }
         guard let answer, answer["do"]?.string == "write", let folder = answer["folder"]?.string else { return [:] }
@@ -45,7 +47,7 @@ struct LoadWork {
             (plan.loads, plan.kept, plan.isPartial) = (plan.loads.filter { only.contains($0.key) }, [], true)
         }
         let writer = EpochWriter(
-            plan: plan, threads: threads, memoryBytes: bytes, directory: folder, isConfined: isConfined,
+            plan: plan, threads: threads, memoryBytes: bytes, directory: folder, isConfined: isConfined, packs: packs,
             engine: EngineLine(service.link))
         let files = try writer.write(connection)
         let violation = try keyViolation(plan, files, record)

@@ -41,7 +41,9 @@ typedef enum lbx_encoding {
 	// Every row is NULL. No data, no validity needed.
 	LBX_ALL_NULL = 8,
 	// The values are not in memory: there are only statistics, and the group's `verify` fails. All columns or none.
-	LBX_ABSENT = 9
+	LBX_ABSENT = 9,
+	// Of a column at the top level: `data` is a buffer of CPacking.h, whose functions alone decode it. `width` is 0.
+	LBX_PACKED = 10
 } lbx_encoding;
 
 typedef enum lbx_bound_kind {

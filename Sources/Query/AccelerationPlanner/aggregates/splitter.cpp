@@ -296,7 +296,8 @@ bool TermSplitter::FitsBitmap(const Expression &argument) const {
 			absent_rows += group.rows;
 			continue;
 		}
-		encoded_rows += group.columns[column].encoding == LBX_STRINGS ? 0 : group.rows;
+		auto encoding = group.columns[column].encoding;
+		encoded_rows += encoding == LBX_STRINGS || encoding == LBX_PACKED ? 0 : group.rows;
 	}
 	if (type.id() == LogicalTypeId::VARCHAR && !type.HasAlias()) {
 		// Below a join the kernels cannot count them instead.

@@ -1,6 +1,8 @@
 #include "dimension.hpp"
 #include "lookups.hpp"
 
+#include "Query/DuckDBScan/decode_values.hpp"
+
 #include <random>
 
 #define XXH_INLINE_ALL
@@ -40,7 +42,9 @@ public:
 		Add(column.base);
 		AddBits(column.validity, rows);
 		auto stored = column.encoding == LBX_ALL_NULL ? 0 : column.encoding == LBX_CONSTANT ? 1 : rows;
-		if (column.encoding == LBX_DICTIONARY) {
+		if (column.encoding == LBX_PACKED) {
+			Add(column.data, PackedBytes(column));
+		} else if (column.encoding == LBX_DICTIONARY) {
 			Add(column.data, rows * column.width);
 			AddTexts(column.dictionary_offsets, column.heap, column.dictionary_count);
 		} else if (type.InternalType() != PhysicalType::VARCHAR) {

@@ -43,6 +43,9 @@ void Fetch(const Snapshot &rows, column_t column, const uint32_t *places, idx_t 
 			rows.Verify(group, {column});
 			DecodeCopy(type, rows.Group(group).columns[column], {0, sources + first, found}, values);
 			rows.CheckMemory(group);
+			if (type.InternalType() == PhysicalType::VARCHAR) {
+				StringVector::AddHeapReference(result, values);
+			}
 		}
 		for (idx_t i = 0; i < found; i++) {
 			auto target = targets[first + i];

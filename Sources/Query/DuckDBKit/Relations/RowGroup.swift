@@ -112,7 +112,8 @@ struct LayoutWriter {
         for (index, layout) in layouts.enumerated() {
             let children = unsafe layout.children.isEmpty ? nil : write(layout.children)
             let column = unsafe lbx_column(
-                encoding: layout.encoding.rawValue, width: layout.width, dictionary_count: layout.dictionaryCount,
+                encoding: layout.isPacked ? UInt8(LBX_PACKED.rawValue) : layout.encoding.rawValue,
+                width: layout.width, dictionary_count: layout.dictionaryCount,
                 base: layout.base, validity: layout.validity, data: layout.data,
                 dictionary_offsets: layout.dictionaryOffsets, heap: layout.heap, children: children,
                 child_count: UInt32(layout.children.count), statistics: write(layout.statistics))

@@ -37,6 +37,7 @@ typealias Text = Buffer<UInt8>
 enum ValueKind: UInt32, Sendable { case integer, wide, real, text, opaque }
 
 /// The decoded values of a block. Those at NULLs may be anything, but a text can be read.
+/// Texts of a packed chunk are valid only until others are decoded into the same memory.
 struct Values {
     let memory: Buffer<Int128>
     let nulls: Buffer<Bool>

@@ -6,6 +6,8 @@ struct Chunk {
         case allNull = 8
         /// Nested or evicted: no value can be read.
         case other
+        /// Only the functions of Chunk+Packed.swift read its `data`.
+        case packed
     }
 
     var encoding: Encoding
@@ -19,6 +21,7 @@ struct Chunk {
     /// Where each string of a dictionary, or each row's, begins in the heap, and where the last one ends.
     var offsets: Buffer<UInt32> = Buffer()
     var heap: Buffer<UInt8> = Buffer()
+    var unpackedTexts: UnpackedTexts?
 
     var hasNulls: Bool { validity != nil || encoding == .allNull }
     var dictionaryCount: Int { offsets.count - 1 }
@@ -43,6 +46,7 @@ struct Chunk {
         case (.plain, 2): block.gather(data.viewed(as: Int16.self), into: result) { map(Int64($0)) }
         case (.plain, 4): block.gather(data.viewed(as: Int32.self), into: result) { map(Int64($0)) }
         case (.plain, _): block.gather(data.viewed(as: Int64.self), into: result, map)
+        case (.packed, _): mapUnpacked(block, into: result, map)
         default: result.prefix(block.count).fill(map(encoding == .constant ? constantInteger : 0))
         }
     }
@@ -67,13 +71,16 @@ struct Chunk {
         values.hasNulls = decodeNulls(block, into: values.nulls)
     }
 
-    func decodeIntegers(_ block: Block, into result: Buffer<Int64>) { mapIntegers(block, into: result) { $0 } }
+    func decodeIntegers(_ block: Block, into result: Buffer<Int64>) {
+        encoding == .packed ? unpack(block, into: result) : mapIntegers(block, into: result) { $0 }
+    }
 
     private func decodeWide(_ block: Block, into result: Buffer<Int128>) {
         let base = Int128(base)
         switch (encoding, width) {
         case (.plain, _): block.gather(data.viewed(as: Int128.self), into: result) { $0 }
         case (.constant, _): result.prefix(block.count).fill(data.load(Int128.self, at: 0))
+        case (.packed, _): unpack(block, into: result)
         case (.frame, 8): block.gather(data.viewed(as: UInt64.self), into: result) { base &+ Int128($0) }
         // The sum of the base and an offset need not fit 64 bits.
         default: mapIntegers(block, into: result) { base &+ Int128($0 &- self.base) }
@@ -86,6 +93,7 @@ struct Chunk {
         case (.plain, _): block.gather(data.viewed(as: Double.self), into: result) { $0 }
         case (.constant, 4): result.prefix(block.count).fill(Double(data.load(Float.self, at: 0)))
         case (.constant, _): result.prefix(block.count).fill(data.load(Double.self, at: 0))
+        case (.packed, _): unpackReals(block, into: result)
         default: result.prefix(block.count).fill(0)
         }
     }
@@ -94,6 +102,7 @@ struct Chunk {
         switch encoding {
         case .dictionary: mapIntegers(block, into: result) { text(Int(truncatingIfNeeded: $0)) }
         case .strings: for index in 0..<block.count { result[index] = text(block.row(index)) }
+        case .packed: unpackTexts(block, into: result)
         default: result.prefix(block.count).fill(encoding == .constant ? text(0) : Text())
         }
     }

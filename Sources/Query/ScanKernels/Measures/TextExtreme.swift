@@ -6,14 +6,17 @@ final class TextExtreme: Accumulator {
     private let isGreatest: Bool
     private let best: GroupStates<Text>
     private let seen: GroupStates<Bool>
-    /// For each worker: copies of the texts that an expression gave, which its next block overwrites.
+    /// For each worker: copies of the texts that an expression or a packed chunk gave, which its next block overwrites.
     private let heaps: [TextHeap]
     private let arena: Arena
 
     init(_ measure: Measure, groups: Int, _ part: Part) throws(KernelError) {
         (input, isGreatest, arena) = (measure.input, measure.kind == .max, part.arena)
         (best, seen) = (try GroupStates(count: groups, part), try GroupStates(count: groups, part))
-        heaps = measure.input.column == nil ? part.team.workers.map { _ in TextHeap() } : []
+        let lasts = measure.input.column.map { column in
+            part.pieces.allSatisfy { $0.scan.chunks[column].encoding != .packed }
+        }
+        heaps = lasts == true ? [] : part.team.workers.map { _ in TextHeap() }
     }
 
     @inline(__always)

@@ -106,7 +106,8 @@ struct Request {
                 distinct: Int(clamping: $0.distinct))
         }
         self.columns = columns
-        scans = unsafe (0..<native.scan_count).map { unsafe Scan(native.scans[$0], index: $0, columns) }
+        let texts = UnpackedTexts()
+        scans = unsafe (0..<native.scan_count).map { unsafe Scan(native.scans[$0], index: $0, columns, texts) }
         let all = unsafe (0..<native.filter_count).map { unsafe Filter(native.filters[$0], columns) }
         let expressions = unsafe (0..<native.expression_count).map { unsafe HostExpression(native.expressions[$0]) }
         (self.expressions, filters) = (expressions, all.filter { !$0.isExpression })
@@ -191,18 +192,18 @@ extension Filter {
 }
 
 extension Scan {
-    fileprivate convenience init(_ native: lbx_kernel_scan, index: Int, _ columns: [Column]) {
+    fileprivate convenience init(_ native: lbx_kernel_scan, index: Int, _ columns: [Column], _ texts: UnpackedTexts) {
         let rows = unsafe Int(native.rows)
         unsafe self.init(
             index: index, group: GroupKey(epoch: native.epoch, ordinal: native.ordinal), rows: rows,
             step: Int(native.step), range: native.has_range ? (native.low, native.high) : nil,
-            chunks: columns.indices.map { unsafe Chunk(native.chunks[$0], kind: columns[$0].kind, rows: rows) })
+            chunks: columns.indices.map { unsafe Chunk(native.chunks[$0], kind: columns[$0].kind, rows: rows, texts) })
         visible = unsafe native.visible.map { unsafe Buffer($0, count: wordCount(bits: rows)) }
     }
 }
 
 extension Chunk {
-    fileprivate init(_ native: lbx_kernel_chunk, kind: ValueKind, rows: Int) {
+    fileprivate init(_ native: lbx_kernel_chunk, kind: ValueKind, rows: Int, _ texts: UnpackedTexts) {
         let encoding = unsafe Encoding(rawValue: native.encoding) ?? .other
         let (width, stored) = unsafe (Int(native.width), encoding == .constant ? 1 : rows)
         unsafe self.init(encoding: encoding, width: width, data: Buffer(native.data, count: stored * width))
@@ -214,6 +215,7 @@ extension Chunk {
             bounds = kind == .real ? flipNegative(least) - 1...flipNegative(greatest) + 1 : least...greatest
         }
         guard kind == .text else { return }
+        if encoding == .packed { unpackedTexts = texts }
         offsets =
             encoding == .dictionary
             ? unsafe Buffer(native.dictionary_offsets, count: Int(native.dictionary_count) + 1)

@@ -57,8 +57,10 @@ struct Filter {
             }
             return
         }
-        guard let ranges = storedRanges(in: chunk, worker) else { return try applyByBlocks(to: bits, scan, worker) }
-        bits.keep(chunk.data, width: chunk.width, in: ranges, isNegated: isNegated)
+        if chunk.encoding != .packed || !applyPacked(to: bits, chunk, rows: scan.rows, worker) {
+            guard let ranges = storedRanges(in: chunk, worker) else { return try applyByBlocks(to: bits, scan, worker) }
+            bits.keep(chunk.data, width: chunk.width, in: ranges, isNegated: isNegated)
+        }
         if let validity = chunk.validity { for index in bits.indices { bits[index] &= validity[index] } }
     }
 
@@ -210,8 +212,9 @@ struct Filter {
 }
 
 extension Chunk {
-    /// Of a plain or framed chunk of integers; nil if it can hold none of the values.
+    /// Of a plain or framed chunk of integers, or a packed one's decoded values; nil if it can hold none of them.
     func storedRange(low: Int64, high: Int64) -> lbx_stored_range? {
+        if encoding == .packed { return low <= high ? lbx_stored_range(low...high) : nil }
         let size = Int128(1) << (8 * width)
         let (origin, least) = encoding == .frame ? (Int128(base), Int128(base)) : (0, -size / 2)
         let (first, last) = (max(Int128(low), least), min(Int128(high), least + size - 1))

@@ -88,7 +88,7 @@ struct Selector {
             if bounds.lowerBound >= low, bounds.upperBound <= high, !chunk.hasNulls { return selection }
         }
         let filter = Filter(test: .range(low: low, high: high), source: request.timeColumn)
-        guard selection.list == nil, chunk.encoding == .plain || chunk.encoding == .frame,
+        guard selection.list == nil, [.plain, .frame, .packed].contains(chunk.encoding),
             let stored = chunk.storedRange(low: low, high: high)
         else { return try keep([filter], among: selection, of: scan, worker) }
         let bits = worker.bitmap(rows: scan.rows)
@@ -100,6 +100,9 @@ struct Selector {
             let words = bits.slice(start / 64, count: wordCount(bits: count))
             if bounds.lowerBound > high || bounds.upperBound < low {
                 words.fill(0)
+            } else if chunk.encoding == .packed {
+                let times = chunk.unpackedIntegers(Block(start: start, count: count), worker)
+                words.keep(times, width: 8, in: [stored], isNegated: false)
             } else {
                 let times = chunk.data.slice(start * chunk.width, count: count * chunk.width)
                 words.keep(times, width: chunk.width, in: [stored], isNegated: false)

@@ -127,7 +127,8 @@ extension PointBatch {
     func append(_ place: Int, _ view: borrowing RowView, _ column: Int) {
         if view.isNull(column) { return appendNull(place) }
         if isList(place) { return append(place, list: view.value(column)) }
-        if isText(place) { append(place, bytes: view.bytes(column)) } else { append(place, bits: view.bits(column, width: width(place))) }
+        if isText(place) { return view.withBytes(column) { append(place, bytes: $0) } }
+        append(place, bits: view.bits(column, width: width(place)))
     }
 
     func append(_ place: Int, _ value: Scalar, _ type: DataType) throws(LeibrixError) {

@@ -23,6 +23,8 @@ final class ColumnBuilder {
     var strings: StringStaging
     /// The distinct values of the row group at hand, known once it is planned.
     var sketch = DistinctSketch()
+    /// Between planning and encoding, of a column that is packed.
+    var packed: PackedData?
 
     init(type: DataType, depth: Int = 0) throws(LeibrixError) {
         guard depth < ColumnStoreLimits.typeDepthMax else {

@@ -8,9 +8,11 @@ public final class RowGroupBuilder {
     private let columns: [ColumnBuilder]
     public private(set) var rows = 0
     private var stagedBytes = 0
+    private let packs: Bool
 
-    /// Throws `notSupported` for a type that row groups cannot hold.
-    public init(types: [DataType]) throws(LeibrixError) {
+    /// Throws `notSupported` for a type that row groups cannot hold. Unless it `packs`, every release reads them.
+    public init(types: [DataType], packs: Bool = false) throws(LeibrixError) {
+        self.packs = packs
         var columns: [ColumnBuilder] = []
         for type in types { columns.append(try ColumnBuilder(type: type)) }
         self.columns = columns
@@ -79,7 +81,7 @@ public final class RowGroupBuilder {
     /// Encodes the staged rows into `memory` (from its start, grown as needed) and empties the builder.
     func seal(into memory: inout AlignedBuffer) -> RowGroupNode {
         var context = PlanContext()
-        var chunks = columns.map { $0.planChunk(&context) }
+        var chunks = columns.map { $0.planChunk(&context, packs: packs) }
         let length = context.cursor.offset
         memory.reserve(length, keeping: 0)
         for (index, builder) in columns.enumerated() {

@@ -19,6 +19,7 @@ public final class RowGroupImage: @unchecked Sendable {
     public var rows: Int { node.rows }
     /// Memory held, slack included.
     public var bytes: Int { memory.capacity }
+    public var bytesSavedByPacking: Int { node.bytesSavedByPacking }
 
     /// The columns as pointers that are valid as long as this object.
     public var layouts: [ColumnLayout] { node.columns.map { unsafe $0.root.layout(at: memory.base) } }

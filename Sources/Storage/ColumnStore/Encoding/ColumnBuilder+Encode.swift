@@ -24,7 +24,9 @@ extension ColumnBuilder {
                 unsafe opened(place, start).copyMemory(from: values.base, byteCount: place.length)
             }
         case .frame:
-            if case .integer(let kind) = form, let place = node.data {
+            if let packed = packed.take(), let place = node.data {
+                unsafe opened(place, start).copyMemory(from: packed.memory.base, byteCount: place.length)
+            } else if case .integer(let kind) = form, let place = node.data {
                 unsafe kind.encodeFrame(
                     values.base, base: node.base, width: Int(node.width), to: opened(place, start), rows)
             }

@@ -9,11 +9,12 @@ struct PlanContext: ~Copyable {
 
 extension ColumnBuilder {
     /// Plans a whole column: its buffers lie in one run.
-    func planChunk(_ context: inout PlanContext) -> ColumnChunk {
+    func planChunk(_ context: inout PlanContext, packs: Bool) -> ColumnChunk {
         let start = context.cursor.offset
         sketch.reset()
         var root = plan(&context, isRoot: true)
         if root.statistics.distinct == 0, rows > nulls, hasSketch { root.statistics.distinct = sketch.estimate() }
+        if packs { pack(&root, &context.cursor) }
         return ColumnChunk(root: root, span: BufferRef(offset: start, length: context.cursor.offset - start))
     }
 

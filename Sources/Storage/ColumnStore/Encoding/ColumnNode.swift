@@ -16,6 +16,8 @@ struct ColumnNode: Sendable, Hashable {
     var rows: Int
     /// Bytes of a stored value or code; 0 where there is none.
     var width: UInt8 = 0
+    /// If set, `encoding` is a frame without a width, `data` describes itself, and `base` is the bytes that it saves.
+    var packing: Packing?
     var base: Int64 = 0
     var dictionaryCount: UInt32 = 0
     var validity: BufferRef?
@@ -40,11 +42,15 @@ struct RowGroupNode: Sendable, Hashable {
     var columns: [ColumnChunk]
     /// Bytes of all chunks, a multiple of 64.
     var length: Int
+
+    var bytesSavedByPacking: Int { columns.reduce(0) { $0 + ($1.root.packing == nil ? 0 : Int($1.root.base)) } }
 }
 
 /// Hands out places in a row group.
 struct BufferCursor {
-    private(set) var offset = 0
+    private(set) var offset: Int
+
+    init(offset: Int = 0) { self.offset = offset }
 
     mutating func place(_ length: Int) -> BufferRef {
         let place = BufferRef(offset: offset, length: length)
@@ -58,7 +64,7 @@ extension ColumnNode {
     func layout(at start: UnsafeRawPointer) -> ColumnLayout {
         func pointer(_ place: BufferRef?) -> UnsafeRawPointer? { unsafe place.map { unsafe start + $0.offset } }
         return unsafe ColumnLayout(
-            encoding: encoding, width: width, base: base,
+            encoding: encoding, width: width, base: packing == nil ? base : 0,
             validity: pointer(validity)?.assumingMemoryBound(to: UInt64.self), data: pointer(data),
             dictionaryCount: dictionaryCount,
             dictionaryOffsets: pointer(dictionaryOffsets)?.assumingMemoryBound(to: UInt32.self),

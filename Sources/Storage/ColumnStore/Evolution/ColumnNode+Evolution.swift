@@ -1,6 +1,7 @@
 // A stored column as a later schema sees it. Frames widen for nothing: what they store does not depend on the type's width.
-// Plain values and constants are copied into wider ones; structures match their fields by name, and a field that the file
+// Plain and packed values and constants are copied into wider ones; structures match their fields by name, and a field that the file
 // has not is NULL.
+internal import CPacking
 internal import Columnar
 
 extension ColumnNode {
@@ -18,12 +19,14 @@ extension ColumnNode {
         switch widening {
         case .same: return layout
         case .integer(let from, let to):
-            guard encoding != .frame, let source = unsafe layout.data else { return layout }
+            if packing != nil { unpack(&layout, width: from.width, memory) }
+            guard layout.encoding != .frame, let source = unsafe layout.data else { return layout }
             let target = unsafe memory.allocate(storedCount * to.width)
             unsafe from.widen(source, to: to, target, storedCount)
             unsafe layout.data = UnsafeRawPointer(target)
             layout.width = UInt8(to.width)
         case .realToDouble:
+            if packing != nil { unpack(&layout, width: 4, memory) }
             guard let source = unsafe layout.data else { return layout }
             let target = unsafe memory.allocate(storedCount * 8).assumingMemoryBound(to: Double.self)
             let values = unsafe source.assumingMemoryBound(to: Float.self)
@@ -41,14 +44,22 @@ extension ColumnNode {
     func widenedBytes(from old: DataType, as new: DataType) -> Int {
         guard encoding != .allNull else { return 0 }
         switch TypeWidening(from: old, to: new) {
+        case .integer(let from, let to) where packing != nil: return rows * (from.width + to.width)
         case .integer(_, let to): return encoding == .frame ? 0 : storedCount * to.width
-        case .realToDouble: return storedCount * 8
+        case .realToDouble: return storedCount * (packing == nil ? 8 : 12)
         case .nested:
             return Self.pairs(old, new).reduce(0) { sum, pair in
                 sum + (pair.old.map { children[$0].widenedBytes(from: old.childTypes[$0], as: pair.type) } ?? 0)
             }
         case .same, nil: return 0
         }
+    }
+
+    private func unpack(_ layout: inout ColumnLayout, width: Int, _ memory: ViewMemory) {
+        let values = unsafe memory.allocate(rows * width)
+        unsafe lbx_unpack_values(layout.data, 0, nil, rows, width, values)
+        unsafe layout.data = UnsafeRawPointer(values)
+        layout.encoding = .plain
     }
 
     private var storedCount: Int { encoding == .constant ? 1 : rows }

@@ -14,7 +14,7 @@ extension ByteWriter {
 
     private mutating func put(node: ColumnNode) {
         let buffers = [node.validity, node.data, node.dictionaryOffsets, node.heap]
-        put(node.encoding.rawValue)
+        put(node.packing?.rawValue ?? node.encoding.rawValue)
         put(node.width)
         put(buffers.enumerated().reduce(UInt8(0)) { $0 | ($1.element == nil ? 0 : 1 << UInt8($1.offset)) })
         put(UInt8(0))
@@ -43,8 +43,13 @@ extension ByteReader {
 
     /// `rows` is nil for a list's elements, whose number the node itself says.
     private mutating func node(_ type: DataType, rows: Int?, _ span: BufferRef) throws(FormatFault) -> ColumnNode {
-        guard let encoding = ColumnEncoding(rawValue: try integer()) else { throw FormatFault("an unknown encoding") }
+        let id = try integer(UInt8.self)
+        let packing = Packing(rawValue: id)
+        guard let encoding = packing == nil ? ColumnEncoding(rawValue: id) : .frame else {
+            throw FormatFault("an unknown encoding, \(id), which a later release may have written")
+        }
         var node = ColumnNode(encoding: encoding, rows: 0)
+        node.packing = packing
         node.width = try integer()
         let present = try integer(UInt8.self)
         guard present < 16, try integer(UInt8.self) == 0 else { throw FormatFault("unknown buffers") }
@@ -64,6 +69,7 @@ extension ByteReader {
         for child in type.childTypes {
             node.children.append(try self.node(child, rows: node.childRows(type), span))
         }
+        guard node.children.allSatisfy({ $0.packing == nil }) else { throw FormatFault("a packed child of a column") }
         return node
     }
 
@@ -96,6 +102,12 @@ extension ColumnNode {
         guard statistics.nullCount <= UInt64(rows), encoding != .allNull || statistics.nullCount == UInt64(rows),
             validity != nil || encoding == .allNull || statistics.nullCount == 0, statistics.fits(form)
         else { throw FormatFault("\(name): statistics that do not fit the column") }
+        if let packing {
+            guard packing.suits(form), type.isPackable, width == 0, dictionaryCount == 0, data != nil,
+                dictionaryOffsets == nil, heap == nil, (0...Int64(UInt32.max)).contains(base)
+            else { throw FormatFault("a column packed as \(packing) that does not fit type \(type)") }
+            return
+        }
         guard let wanted = wantedBuffers(form), lengths == wanted else {
             throw FormatFault("\(name) of width \(width) with buffers of another length for type \(type)")
         }

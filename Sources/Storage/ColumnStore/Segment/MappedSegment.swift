@@ -51,6 +51,8 @@ public final class MappedSegment: Sendable {
     public let statistics: [ColumnStatistics]
     /// A column each; they merge over segments.
     public let sketches: [DistinctSketch]
+    /// What it would take more without packed columns.
+    public let bytesSavedByPacking: Int
     let placed: [PlacedRowGroup]
     let mapping: SegmentMapping
     let verdict: SegmentVerdict
@@ -67,6 +69,7 @@ public final class MappedSegment: Sendable {
             statistics = footer.statistics
             sketches = footer.sketches
             placed = footer.rowGroups
+            bytesSavedByPacking = footer.rowGroups.reduce(0) { $0 + $1.node.bytesSavedByPacking }
             mapping = SegmentMapping(file)
             verdict = SegmentVerdict(chunks: placed.count * columns.count, isSound: trusted == trailer.footerChecksum)
         } catch {

@@ -28,7 +28,9 @@ extension ColumnNode {
     func verifyContent(at start: UnsafeRawPointer, type: DataType, unionMembers: Int? = nil) throws(FormatFault) {
         if let validity { try unsafe verifyValidity(start + validity.offset) }
         if encoding == .allNull { return }
-        if type.physicalForm == .bytes {
+        if let data, packing != nil {
+            try unsafe verifyPacked(start + data.offset, bytes: data.length, type: type)
+        } else if type.physicalForm == .bytes {
             try unsafe verifyBytes(start, type)
         } else if let data, encoding == .list {
             try unsafe verifyLists(start + data.offset)
@@ -97,7 +99,7 @@ extension ColumnNode {
     }
 
     /// All text is UTF-8, and no string begins inside of a character.
-    private func verifyText(
+    func verifyText(
         _ bytes: UnsafeRawPointer, _ end: Int, _ places: UnsafePointer<UInt32>, _ count: Int
     ) throws(FormatFault) {
         let text = unsafe bytes.assumingMemoryBound(to: UInt8.self)

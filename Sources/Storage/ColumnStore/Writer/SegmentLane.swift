@@ -31,5 +31,7 @@ public final class SegmentLane: RowSinkLane {
 final class LaneBuilder: @unchecked Sendable {
     let builder: RowGroupBuilder
 
-    init(_ types: [DataType]) throws(LeibrixError) { builder = try RowGroupBuilder(types: types) }
+    init(_ types: [DataType], packs: Bool) throws(LeibrixError) {
+        builder = try RowGroupBuilder(types: types, packs: packs)
+    }
 }

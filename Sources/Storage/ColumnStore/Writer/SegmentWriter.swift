@@ -18,11 +18,14 @@ public struct SegmentWriterOptions: Sendable {
     public var metadata: [String: String]
     /// False for files that only carry rows to another process: they are not synced.
     package var isDurable: Bool = true
+    /// Whether columns may get the packed encodings, which earlier releases refuse.
+    public var packs: Bool
 
     public init(
         bytesMax: Int? = nil, fileBytesMax: Int = SegmentWriterOptions.defaultFileBytes, metadata: [String: String] = [:],
-        reserve: (@Sendable (_ bytes: Int) throws(LeibrixError) -> Void)? = nil
+        packs: Bool = false, reserve: (@Sendable (_ bytes: Int) throws(LeibrixError) -> Void)? = nil
     ) {
+        self.packs = packs
         self.bytesMax = bytesMax
         self.fileBytesMax = fileBytesMax
         self.metadata = metadata
@@ -90,7 +93,7 @@ public final class SegmentWriter: RowSink {
 
     /// One thread's builder.
     public func makeLane() throws(LeibrixError) -> SegmentLane {
-        SegmentLane(writer: self, builder: try LaneBuilder(columns.map(\.type)))
+        SegmentLane(writer: self, builder: try LaneBuilder(columns.map(\.type), packs: options.packs))
     }
 
     /// Writes what is left, completes the files, and gives them their names; the order of rows is that of the lanes' batches

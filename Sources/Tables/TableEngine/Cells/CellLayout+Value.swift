@@ -21,9 +21,9 @@ extension CellLayout {
         case .double: return .double(Double(bitPattern: load(row, as: UInt64.self)))
         case .decimal(let width, let scale): return .decimal(digits(row, type.physicalWidth), width: width, scale: scale)
         case .uuid: return .uuid(load(row, as: UInt128.self) ^ (1 << 127))
-        case .varchar: return unsafe .string(String(decoding: bytes(row), as: UTF8.self))
-        case .blob: return unsafe .blob([UInt8](bytes(row)))
-        case .bit: return unsafe .string(Self.bitText(bytes(row)))
+        case .varchar: return unsafe .string(withBytes(row) { unsafe String(decoding: $0, as: UTF8.self) })
+        case .blob: return unsafe .blob(withBytes(row) { unsafe [UInt8]($0) })
+        case .bit: return unsafe .string(withBytes(row) { unsafe Self.bitText($0) })
         case .enumeration(let labels): return .string(labels[Int(bits(row, width: type.physicalWidth))])
         default: return temporal(row, type) ?? nested(row, type)
         }

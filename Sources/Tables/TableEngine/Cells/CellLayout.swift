@@ -3,6 +3,7 @@
 //
 // A hot group's writer changes `validity` once, from nil to a bitmap, before a row with a NULL can be found; everything else of
 // a layout never changes. Arrays grow beyond what readers were told of, in place.
+internal import ColumnStore
 internal import Columnar
 
 @safe
@@ -34,9 +35,15 @@ extension CellLayout {
         switch encoding {
         case .plain: return unsafe data!.load(fromByteOffset: row &* MemoryLayout<T>.size, as: T.self)
         case .constant: return unsafe data!.load(as: T.self)
-        default: return T(truncatingIfNeeded: base) &+ T(truncatingIfNeeded: code(row))
+        default:
+            if let packed { return T(truncatingIfNeeded: packed.bits(row, width: MemoryLayout<T>.size)) }
+            return T(truncatingIfNeeded: base) &+ T(truncatingIfNeeded: code(row))
         }
     }
+
+    /// As `ColumnLayout.isPacked`.
+    @inline(__always)
+    private var packed: PackedColumn? { encoding == .frame && width == 0 ? unsafe PackedColumn(data!) : nil }
 
     /// A stored narrow integer: a frame's difference or a dictionary's code.
     @inline(__always)
@@ -49,10 +56,18 @@ extension CellLayout {
         }
     }
 
-    /// The bytes of a string or blob; empty for NULL.
+    /// The bytes of a string or blob, which are valid during the call; empty for NULL.
     @inline(__always)
-    func bytes(_ row: Int) -> UnsafeRawBufferPointer {
-        if isNull(row) { return unsafe UnsafeRawBufferPointer(start: nil, count: 0) }
+    func withBytes<Result, Failure: Error>(_ row: Int, _ body: (UnsafeRawBufferPointer) throws(Failure) -> Result)
+        throws(Failure) -> Result
+    {
+        if isNull(row) { return try unsafe body(UnsafeRawBufferPointer(start: nil, count: 0)) }
+        if let packed { return try unsafe packed.withText(row, body) }
+        return try unsafe body(storedBytes(row))
+    }
+
+    @inline(__always)
+    private func storedBytes(_ row: Int) -> UnsafeRawBufferPointer {
         let (offsets, index): (UnsafePointer<UInt32>, Int) =
             switch encoding {
             case .dictionary: unsafe (dictionaryOffsets!, Int(code(row)))

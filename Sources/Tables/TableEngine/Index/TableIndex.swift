@@ -133,7 +133,7 @@ extension TableIndex {
                 hasNull = true
                 writer.appendNull()
             } else if part.isText {
-                unsafe writer.append(part, text: cell.bytes(slot))
+                unsafe cell.withBytes(slot) { unsafe writer.append(part, text: $0) }
             } else {
                 writer.append(part, bits: cell.bits(slot, width: part.width))
             }

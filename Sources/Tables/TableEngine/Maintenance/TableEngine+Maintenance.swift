@@ -32,7 +32,7 @@ extension TableEngine {
             if dropped.contains(where: { $0.loadFile != nil || expiring.contains(store.id) }) {
                 durability?.requestCheckpoint(covering: snapshot)
             }
-            store.freezeFull(newest: snapshot, horizon: horizon)
+            store.freezeFull(newest: snapshot, horizon: horizon, packs: configuration.packsSegments)
             store.forgetLoadStamps(horizon)
         }
         if needsRoom { try? checkpoint() }
@@ -132,9 +132,9 @@ extension TableStore {
     var hasLoadFiles: Bool { locked { $0.groups.contains { $0.loadFile != nil } } }
 
     /// Encodes full groups whose rows everybody sees or nobody will. The encoding runs without the lock: such a group takes no rows.
-    func freezeFull(newest: UInt64, horizon: UInt64) {
+    func freezeFull(newest: UInt64, horizon: UInt64, packs: () -> Bool) {
         while let (group, hot) = freezable(horizon) {
-            guard let encoded = try? hot.encoded(types) else {
+            guard let encoded = try? hot.encoded(types, packs: packs()) else {
                 locked { _ in group.staysHot = true }
                 continue
             }

@@ -50,9 +50,12 @@ final class FrozenRows: @unchecked Sendable {
         return 0
     }
 
-    var encodedBytes: Int {
-        if case .file(let file) = place { return file.bytes }
-        return bytes
+    /// What it would take without packed columns.
+    var unpackedBytes: Int {
+        switch place {
+        case .memory(let image): image.bytes + image.bytesSavedByPacking
+        case .file(let file): file.bytes + file.bytesSavedByPacking
+        }
     }
 
     /// Whether a page of the file could not be read; nil in memory.

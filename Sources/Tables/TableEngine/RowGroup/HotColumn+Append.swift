@@ -252,7 +252,9 @@ extension HotColumn {
             case 8: unsafe target.storeBytes(of: cell.load(slot, as: UInt64.self), as: UInt64.self)
             default: unsafe target.storeBytes(of: cell.load(slot, as: UInt128.self), as: UInt128.self)
             }
-        case .bytes: guard unsafe try placeBytes(cell.bytes(slot)) else { return false }
+        case .bytes:
+            let fits = try unsafe cell.withBytes(slot) { (bytes) throws(LeibrixError) in try unsafe placeBytes(bytes) }
+            guard fits else { return false }
         default: return try append(cell.value(slot, type))
         }
         let row = rows

@@ -45,11 +45,11 @@ public struct RowView {
     public func bits(_ column: Int, width: Int) -> UInt128 { unsafe cells[column].bits(slot, width: width) }
 
     /// The bytes of text, a blob or a bit string; none for NULL.
-    @_lifetime(borrow self)
-    public func bytes(_ column: Int) -> Span<UInt8> {
-        let bytes = unsafe cells[column].bytes(slot)
-        let span = unsafe Span<UInt8>(_unsafeElements: bytes.assumingMemoryBound(to: UInt8.self))
-        return unsafe _overrideLifetime(span, borrowing: self)
+    public func withBytes(_ column: Int, _ body: (Span<UInt8>) -> Void) {
+        unsafe cells[column].withBytes(slot) { bytes in
+            let elements = unsafe bytes.assumingMemoryBound(to: UInt8.self)
+            body(unsafe Span<UInt8>(_unsafeElements: elements))
+        }
     }
 }
 

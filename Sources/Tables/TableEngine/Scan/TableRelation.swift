@@ -43,7 +43,7 @@ final class TableRelation: AcceleratedRelation {
         guard let engine = openEngine, !store.isRetired.load(ordering: .acquiring),
             let snapshot = withExtendedLifetime(engine, { try? snapshot(token: 0) })
         else { return nil }
-        return (snapshot, store.locked { $0.groups.reduce(0) { $0 + ($1.frozen?.encodedBytes ?? 0) } })
+        return (snapshot, store.locked { $0.groups.reduce(0) { $0 + ($1.frozen?.unpackedBytes ?? 0) } })
     }
 
     /// Token 0 is whatever is committed now: a transaction for the time of looking, because versions are collected as soon as no

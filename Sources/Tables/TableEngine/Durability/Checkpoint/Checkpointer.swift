@@ -90,7 +90,9 @@ final class Checkpointer: Sendable {
                 detail: "The log has the only copy of its last commits.", hint: damage.error.hint)
         }
         let horizon = engine.snapshots.horizon(newest: engine.snapshot)
-        for store in version.stores.values { store.freezeFull(newest: engine.snapshot, horizon: horizon) }
+        for store in version.stores.values {
+            store.freezeFull(newest: engine.snapshot, horizon: horizon, packs: engine.configuration.packsSegments)
+        }
         // Before the snapshot: what is known of a reader here began before it.
         let (end, bound) = (log.log.status.end.rawValue, UInt64(engine.configuration.changesBytesMax))
         engine.changeReaders.lose(where: { $0.isKnown && $0.position + bound < end })

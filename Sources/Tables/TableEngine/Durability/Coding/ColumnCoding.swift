@@ -71,9 +71,9 @@ extension CellLayout {
     }
 
     private func encodeBytes(_ rows: Range<Int>, into out: inout [UInt8]) {
-        for row in rows { out.add(UInt32(unsafe bytes(row).count)) }
+        for row in rows { out.add(UInt32(unsafe withBytes(row) { $0.count })) }
         guard encoding == .strings, unsafe validity == nil, let last = rows.last else {
-            for row in rows { unsafe out.append(contentsOf: bytes(row)) }
+            for row in rows { unsafe withBytes(row) { unsafe out.append(contentsOf: $0) } }
             return
         }
         let (start, end) = (elements(rows.lowerBound).lowerBound, elements(last).upperBound)
