@@ -58,6 +58,34 @@ test("folded keys are not summed, and the amount ranks the boards", () => {
   assert.deepEqual(measures, ["sum:Wert", "count", "unique:customerid"]);
 });
 
+test("a name does not make an amount of a row number, a key's twin, or an order's total in each line", () => {
+  const order = (row) => Math.floor(row / 3);
+  const { measures } = page({
+    count: (row) => row + 1,
+    order_id: order,
+    "count.y": (row) => (order(row) * 7) % 500,
+    order_total: (row) => money(1)(order(row)),
+    total_before_tax: money(2),
+    line_amount: money(3),
+  });
+  assert.deepEqual(
+    measures.filter((key) => key.startsWith("sum")),
+    ["sum:line_amount", "sum:total_before_tax"],
+  );
+});
+
+test("a plural settles that counts from 1 are no keys, and an occasional count does not rank the boards", () => {
+  const counts = (row) => 1 + Math.floor(60 * random(row, 3) ** 3);
+  assert.deepEqual(page({ visits: counts, status: counts, shop: counts }).roles, ["amount", "code", "code"]);
+  assert.equal(page({ total_extras: below(3, 1), kind: (row) => `k${counts(row)}` }).measures[0], "count");
+});
+
+test("text in two currencies, or with dots between thousands, is no number", () => {
+  const isNumber = (...texts) => !!makeSample(columnField({ name: "a", type: "VARCHAR" }), texts).field.isNumberText;
+  assert.deepEqual([isNumber("$5", "€5"), isNumber("950 €", "1.200 €")], [false, false]);
+  assert.ok(isNumber("9 €", "1.20 €"));
+});
+
 test("a number that stands for a text is its key, and only the text gets a board", () => {
   const code = (row) => Math.floor(Math.exp(3 + 4 * (below(40, 1)(row) / 40)));
   const { roles, dimensions } = page({

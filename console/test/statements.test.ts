@@ -3,8 +3,8 @@ import test from "node:test";
 import { columnField } from "../src/pages/explore/fields";
 import { parseHostFilters } from "../src/pages/explore/hostMessages";
 import { joinName, proposeKeys, reach } from "../src/pages/explore/keys";
-import { measureTitle } from "../src/pages/explore/measures";
-import { pinned, resolveScope } from "../src/pages/explore/scope";
+import { measureTitle, repeatedSummand } from "../src/pages/explore/measures";
+import { findField, pinned, resolveScope } from "../src/pages/explore/scope";
 import { formatState, parseState, ROWS } from "../src/pages/explore/state";
 import { topSQL, totalSQL } from "../src/pages/explore/statements";
 import { customRange, parseTime } from "../src/pages/explore/time";
@@ -40,7 +40,7 @@ const model = {
 const NOW = parseTime("2026-06-10 12:00");
 const stateOf = (...parameters) => parseState(new URLSearchParams([["from", "lines"], ...parameters]).toString());
 const scopeOf = (state, last = NOW) =>
-  resolveScope(state, model, { first: 0, last, resolution: "minute", undated: 0, earlier: 0, later: 0 }, NOW);
+  resolveScope(state, model, { first: 0, last, resolution: "minute", recent: [] }, NOW);
 const oneLine = (sql) => sql.replace(/\s+/g, " ");
 
 function total(...parameters) {
@@ -67,6 +67,29 @@ test("a statement joins only what it reads", () => {
 
 test("a related table's number is not summed, even if a link asks", () => {
   assert.deepEqual(scopeOf(stateOf(["measure", "sum:product.Cost"])).omitted, ["Total product.Cost"]);
+});
+
+test("an expression that sums only a related table's number is found", () => {
+  const cost = ["product", "cost"];
+  const found = (...parts) => repeatedSummand(parts, (name) => findField(model, name))?.name;
+  assert.equal(found("sum(", ["n"], ") / SUM (coalesce(", cost, ", 0))"), "product.Cost");
+  assert.equal(found("sum(abs(", cost, ") * length(')') * ", ["n"], ")"), undefined);
+  assert.equal(found("max(", cost, ") + sum(DISTINCT ", cost, ")"), undefined);
+});
+
+test("a product of small integers does not overflow", () => {
+  assert.match(total(["measure", 'product:["n","n"]']), /sum\(CAST\("n" AS bigint\) \* /);
+});
+
+test("the default range is all time where a preset has few rows, or the values are years", () => {
+  const range = (rows, step, time = model.fields[2]) => {
+    const recent = [0, 1, 2].map((index) => ({ first: NOW - index * step, last: NOW - index * step, rows }));
+    const bounds = { first: NOW - 1e11, last: NOW, resolution: "minute", recent };
+    return resolveScope(stateOf(), { ...model, time }, bounds, NOW).time.range;
+  };
+  const day = 86_400_000;
+  assert.deepEqual([range(1, day), range(1, 5 * day), range(50, 400 * day)], ["12m", "all", "all"]);
+  assert.equal(range(900, 730 * day, { ...model.fields[0], time: "year" }), "all");
 });
 
 test("names and values stay text in filters", () => {

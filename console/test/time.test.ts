@@ -65,7 +65,7 @@ function bounds(last, others, undated = 0) {
   const usual = Array.from({ length: 40 }, (_, index) => [timeText(parseTime(last) - index * DAY).slice(0, 10), 100]);
   const days = [...usual, ...others].sort().map(([day, rows]) => [day, day, day, rows]);
   const dated = days.reduce((total, day) => total + day[3], 0);
-  const found = findBounds([dated + undated, dated], days, [...days].reverse(), NOW);
+  const { recent: _, ...found } = findBounds([dated + undated, dated], days, [...days].reverse(), NOW);
   return { ...found, first: timeText(found.first).slice(0, 10), last: timeText(found.last).slice(0, 10) };
 }
 

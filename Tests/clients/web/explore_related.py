@@ -196,6 +196,16 @@ with server, sync_playwright() as playwright:
 
     @checked
     def _():
+        """two tables are not related by their row numbers"""
+        for name, column in ("birds", "species"), ("rivers", "basin"):
+            server.execute(f"""CREATE TABLE {name} AS SELECT i AS rownames, '{column} ' || i % 5 AS {column}
+                FROM generate_series(1, 50) AS s(i)""")
+        visit(("from", "birds"))
+        tab.shows("species 1", card("species"))
+        expect(page.get_by_text("basin")).to_have_count(0)
+
+    @checked
+    def _():
         """fields of a struct and of a JSON column are time, dimensions and measures"""
         visit(("from", "quakes"))
         figure("Total extra.cart.total", "200")

@@ -17,7 +17,8 @@ async function exposure(relation: RelationName): Promise<string | undefined> {
   if (found?.has_policy) return undefined;
   const title = relationTitle(relation);
   return found?.is_view
-    ? `${title} is a view, and has no row policy of its own. Check that it shows each viewer only their rows.`
+    ? `${title} is a view: it reads its tables as its owner, to whom their row policies may not apply. ` +
+        "Check that it shows each viewer only their rows."
     : `${title} has no row policy: every viewer can read all its rows and columns.`;
 }
 

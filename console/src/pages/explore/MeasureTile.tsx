@@ -29,7 +29,7 @@ function partialEnds({ current, extent, grain }: TimeScope, starts: number[]): [
   return [isPartial(starts[0]), isPartial(starts[starts.length - 1])];
 }
 
-async function loadMeasure(run: Run, scope: Scope, group: BoundMeasure[], measure: BoundMeasure) {
+export async function loadMeasure(run: Run, scope: Scope, group: BoundMeasure[], measure: BoundMeasure) {
   const { time, split } = scope;
   const place = group.indexOf(measure);
   const total = async (period?: Period) => (await run(totalSQL({ scope, period }, group)))[0][place];

@@ -7,7 +7,7 @@ import { relationTitle } from "../../lib/columns";
 import { downloadFile } from "../../lib/csv";
 import { attempt, useAction, useDebounced, useLoad } from "../../lib/hooks";
 import { isNumber } from "./fields";
-import { bindMeasure, measureText } from "./measures";
+import { bindMeasure, measureText, repeatedSummand } from "./measures";
 import { checkModel, columnSettings, ModelColumn, ModelFile, ModelMeasure, writeModel } from "./modelFile";
 import { FieldSelect } from "./pickers";
 import { findField, Scope } from "./scope";
@@ -20,6 +20,7 @@ const fileText = (model: ModelFile) => `${JSON.stringify(model, null, 2)}\n`;
 interface Preview {
   title: string;
   value?: string;
+  warning?: string;
   error?: Failure;
 }
 
@@ -33,11 +34,13 @@ async function loadPreview(scope: Scope, text: string, signal: AbortSignal) {
       const paths = file.expressions[name].parts.flatMap((part) => (typeof part === "string" ? [] : part.join(".")));
       return { title, error: new Error(`There is no column "${paths.find((path) => !find(path))}".`) };
     }
+    const repeated = repeatedSummand(file.expressions[name].parts, find);
+    const warning = repeated && `${repeated.name} is added once for each row of ${scope.relation.name} that has it.`;
     return pageQuery(scope, totalSQL({ scope }, [measure]), signal).then(
       ({ rows: [[value]] }) =>
         value != null && toNumber(value) === null && typeof value !== "number"
           ? { title, error: new Error(`A measure must be a number, not ${JSON.stringify(value).slice(0, 50)}.`) }
-          : { title, value: measureText(measure, toNumber(value)) },
+          : { title, value: measureText(measure, toNumber(value)), warning },
       (error: Failure) => ({ title, error }),
     );
   });
@@ -223,10 +226,11 @@ export function ModelEditor({ scope, onSaved, onClose }: { scope: Scope; onSaved
         <ErrorNote error={preview.error ?? action.error} />
         {!preview.error && (
           <div className="previews" aria-label="Preview" role="group" aria-busy={!isChecked}>
-            {preview.data?.previews.map(({ title: name, value, error }, index) => (
+            {preview.data?.previews.map(({ title: name, value, warning, error }, index) => (
               <div key={index} className="card">
                 <h2 className="clip muted">{name}</h2>
                 {error ? <ErrorNote error={error} /> : <p className="figure">{value}</p>}
+                {warning && <p className="warning">{warning}</p>}
               </div>
             ))}
           </div>

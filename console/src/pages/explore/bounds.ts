@@ -1,4 +1,5 @@
 // Where a time column's rows begin and end, without the few whose dates are mistyped or stand for "open-ended".
+import { sum } from "../../lib/format";
 import { Grain, parseTime, resolutionOf } from "./time";
 
 const [HOUR, DAY] = [3_600_000, 86_400_000];
@@ -13,6 +14,8 @@ export interface Bounds {
   undated: number;
   earlier: number;
   later: number;
+  /** The newest days that have rows, the last one first. */
+  recent: Day[];
 }
 
 interface Day {
@@ -61,5 +64,13 @@ export function findBounds(counts: unknown[], oldest: unknown[][], newest: unkno
     return { days: days.slice(outliers).filter(({ last }) => !Number.isNaN(last)), rows };
   });
   const [first, last] = [start.days[0]?.first ?? NaN, end.days[0]?.last ?? NaN];
-  return { first, last, resolution: resolution(end.days), undated: all - dated, earlier: start.rows, later: end.rows };
+  const leftOut = { undated: all - dated, earlier: start.rows, later: end.rows };
+  return { first, last, resolution: resolution(end.days), ...leftOut, recent: end.days };
+}
+
+/** About how many rows are this new. Before the days that are known, rows are taken to have come at their rate. */
+export function rowsSince({ recent, last }: Bounds, start: number): number {
+  const rows = sum(recent.filter((day) => day.last >= start).map((day) => day.rows));
+  const oldest = recent.at(-1)?.first ?? start;
+  return oldest <= start ? rows : (rows * (last - start + DAY)) / (last - oldest + DAY);
 }

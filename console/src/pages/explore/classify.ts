@@ -1,6 +1,6 @@
 // What a field is, judged by a sample of its values. Names only settle what values cannot: 1 to 5 may be stars or
 // pieces. A number is an amount, and so is summed, only on positive evidence.
-import { kindOf } from "../../lib/columns";
+import { isInteger, kindOf } from "../../lib/columns";
 import { Field, isNumber, TimeEncoding } from "./fields";
 import { correlation, determines, isEquivalent, mean, quantile, Sample, share } from "./sample";
 
@@ -49,8 +49,10 @@ const isNamedSum = anyWord("profit costs? freight fare tips? fees? spend charges
 const isNamedAverage = anyWord("avg average mean median min max per pct percent percentage rate ratio");
 const isNamedLevel = anyWord(
   "score rating age discount temp temperature speed wind pressure humidity salary balance pop population " +
-    "open high low close depth height length weight mass tenure",
+    "open high low close depth height length weight mass tenure time",
 );
+/** `visits` counts something, and a key's name is singular. */
+const isNamedPlural = named(/\p{L}{3}[^csiu\d ]s$/u);
 
 const YEAR_SECONDS = 365.25 * 86_400;
 
@@ -127,7 +129,8 @@ function wholeNumberRole(sample: Sample, others: Sample[], rows: number): Role {
   if (!isRound && isPickedFromList(sorted)) return "code";
   if (least < 0) return "rate";
   // Counts from 1 look just like the keys of a table whose first rows are the popular ones.
-  if (hasLongTail(sample) && !hasOneWidth) return isDense && least > 0 ? "code" : "amount";
+  const mayBeKey = isDense && least > 0 && !isNamedPlural(sample.field);
+  if (hasLongTail(sample) && !hasOneWidth) return mayBeKey ? "code" : "amount";
   const spread = (from: number, to: number) => quantile(sample, to) - quantile(sample, from);
   const isEven = [0.1, 0.3, 0.5, 0.7].every(
     (from) => Math.abs(spread(from, from + 0.2) / spread(0.1, 0.9) - 0.25) < 0.06,
@@ -147,18 +150,33 @@ function isCoordinatePair(sample: Sample, others: Sample[]): boolean {
   return isDegrees(sample) && (isDegrees(others[place - 1]) || isDegrees(others[place + 1]));
 }
 
+/** Whatever its name: no amount has each number of a range exactly once. */
+const isRowNumber = ({ sorted, texts, filled }: Sample, rows: number) =>
+  filled >= 100 && texts.length === filled && sorted.at(-1)! - sorted[0] < 1.1 * rows && sorted[0] <= 0.1 * rows;
+
+const standsFor = (sample: Sample, key: Sample) =>
+  isNamedKey(key.field) && sample.texts.length > 25 && determines(sample, key) && determines(key, sample);
+
+/** An order's total in each of its lines. */
+const isOwnedBy = (sample: Sample, key: Sample) =>
+  isNamedKey(key.field) &&
+  words(sample.field).startsWith(`${words(key.field).split(" ")[0]} `) &&
+  determines(key, sample);
+
 function numberRole(sample: Sample, others: Sample[], rows: number): Role {
   const { field, sorted, texts } = sample;
   const isWhole = sorted.every(Number.isInteger);
   const hasUnit = (unit: RegExp) => !!field.isNumberText && texts.some((text) => unit.test(text));
   if (hasUnit(/%/)) return "rate";
-  if (isWhole && isNamedKey(field)) return "key";
+  if ((isWhole && isNamedKey(field)) || (isInteger(field) && isRowNumber(sample, rows))) return "key";
+  if (field.isNumberText && !hasUnit(/[$€£¥]/) && isNamedCode(field)) return "code";
   if (isWhole && (isNamedCode(field) || (isNamedCalendar(field) && sorted.at(-1)! <= 366))) return "code";
   if (isNamedCoordinate(field) || isCoordinatePair(sample, others)) return "coordinate";
   if (isNamedAverage(field) || isNamedLatency(field)) return "rate";
+  if (others.some((other) => isOwnedBy(sample, other))) return "rate";
   if (isNamedMoney(field) || isNamedQuantity(field)) return "amount";
   if (isNamedPrice(field) || isNamedLevel(field)) return "rate";
-  if (isNamedSum(field)) return "amount";
+  if (isNamedSum(field)) return isWhole && others.some((other) => standsFor(sample, other)) ? "key" : "amount";
   const role = isWhole && !hasUnit(/[$€£¥]/) ? wholeNumberRole(sample, others, rows) : undefined;
   if (role && role !== "amount") return role;
   // What another column determines is repeated from the thing that it describes, and a sum would count it many times.

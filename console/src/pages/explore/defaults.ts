@@ -9,7 +9,7 @@ import {
   words,
 } from "./classify";
 import { Field, isNumber } from "./fields";
-import { correlation, isEquivalent, mean, topShare } from "./sample";
+import { correlation, isEquivalent, mean, share, topShare } from "./sample";
 import { Aggregate, Measure, productMeasure, ROWS } from "./state";
 
 const MEASURES = 5;
@@ -31,12 +31,21 @@ function withoutTwins(rates: Classified[]): Classified[] {
   return rates.filter((rate, index) => !rates.slice(0, index).some((earlier) => areTwins(rate, earlier)));
 }
 
+/** The last word says what a number is: `loan_amount` is money, and `total_credit_lines` may not be. */
+const moneyScore = (field: Field) =>
+  2 * Number(isNamedMoney(field)) +
+  Number(/total|revenue/.test(words(field))) +
+  1.5 * Number(/(amount|total|revenue|sales)$/.test(words(field)));
+
+/** Such as a booking's special requests. It can be summed, but says less than the number of bookings. */
+const isOccasional = ({ texts, sorted }: Classified) => texts.length <= 12 && share(sorted, (value) => !value) > 0.25;
+
 /** The first of them ranks the leaderboards. Numbers of related tables repeat in many rows, and are never summed. */
 export function chooseMeasures(all: Classified[], dimensions: Classified[]): Measure[] {
   const own = all.filter(({ field }) => !field.join);
   const amounts = best(
     own.filter(({ role, sorted }) => role === "amount" && sorted.some(Boolean)),
-    (one) => 2 * Number(isNamedMoney(one.field)) + Number(/total|revenue/.test(words(one.field))) + fill(one),
+    (one) => moneyScore(one.field) + fill(one),
   );
   const sums = amounts.map(of("sum"));
   const quantity = amounts.find(({ field }) => isNamedQuantity(field));
@@ -62,7 +71,8 @@ export function chooseMeasures(all: Classified[], dimensions: Classified[]): Mea
     ({ field, texts, filled }) => field.type === "DATE" && filled > 20 && texts.length === filled,
   );
   const isPanel = dimensions.some(({ counts }) => counts.length > 4 && Math.max(...counts) < 1.1 * mean(counts));
-  const countsFirst = !sums.length && dimensions.length > 0 && !isPanel && !isSeries;
+  const hasMainSum = sums.length > amounts.filter(isOccasional).length;
+  const countsFirst = !hasMainSum && dimensions.length > 0 && !isPanel && !isSeries;
   return countsFirst ? [ROWS, first, ...rest, ...special] : [first, ...rest, ROWS, ...special];
 }
 
@@ -87,6 +97,15 @@ function dimensionScore(one: Classified, isLastColumn: boolean): number {
   );
 }
 
+const isFlag = ({ texts }: Classified) => texts.every((text) => /^(true|false|yes|no|[ynft01])$/i.test(text));
+
+/** The same column by a longer way, such as a payment's clerk and the manager of its customer's shop. */
+const isDetour = (a: Classified, b: Classified) =>
+  a.field.column === b.field.column &&
+  Math.max(depth(a.field), depth(b.field)) > 1 &&
+  share(a.texts, (text) => b.texts.includes(text)) > 0.9 &&
+  !GROUPING.test(words(a.field));
+
 /** `joined` names the key fields whose tables are on the page: their names say more than they do. */
 export function chooseDimensions(all: Classified[], joined: Set<string>): Classified[] {
   const last = all.filter(({ field }) => !field.join).at(-1);
@@ -103,11 +122,13 @@ export function chooseDimensions(all: Classified[], joined: Set<string>): Classi
   let left = candidates;
   while (left.length && chosen.length < DIMENSIONS) {
     const siblings = ({ field }: Classified) => chosen.filter((one) => field.join && one.field.join === field.join);
-    const [next] = best(left, (one) => scores.get(one)! - 1.2 * siblings(one).length);
+    const flags = chosen.filter(isFlag).length;
+    const [next] = best(left, (one) => scores.get(one)! - 1.2 * siblings(one).length - (isFlag(one) ? 0.3 * flags : 0));
     if (chosen.length > 0 && scores.get(next)! < (chosen.length < 2 ? 2 : 3.5)) break;
     chosen.push(next);
     // One board of single rows is enough.
     left = left.filter((one) => one !== next && !isEquivalent(one, next) && (repeats(one) || repeats(next)));
+    left = left.filter((one) => !isDetour(one, next));
   }
   return chosen;
 }
@@ -117,7 +138,8 @@ const ENTITY_TIME = /updat|modif|hire|sign|since|regist|launch|releas|found|open
 /** Undefined where no field says when a row happened: a customer's birthday does not date an order. */
 export function chooseTime(all: Classified[], partitioning?: string | null): Field | undefined {
   const candidates = all.filter(({ field, role, texts, filled }) => {
-    const isUniform = texts.length < 2 && filled > 1 && field.time !== "native" && !field.monthColumn;
+    const mayGetMore = (field.time === "native" && !/updat|modif/.test(words(field))) || field.monthColumn;
+    const isUniform = texts.length < 2 && filled > 1 && !mayGetMore;
     const describesEntity = /birth|\bdob\b/.test(words(field)) || (field.join && ENTITY_TIME.test(words(field)));
     return role === "time" && !isUniform && !describesEntity;
   });

@@ -126,6 +126,12 @@ export function timeType({ time, type }: Field): "DATE" | "TIMESTAMP" | "TIMESTA
   return time === "iso" || time === "seconds" || time === "milliseconds" ? "TIMESTAMPTZ" : "DATE";
 }
 
+/** What a value stands for, if that is more than a day. */
+export function timeResolution({ time, monthColumn }: Field): "year" | "month" | undefined {
+  if (time === "year") return monthColumn ? "month" : "year";
+  return time === "yyyymm" || time === "month" ? "month" : undefined;
+}
+
 /** NULL for a value that is not a time in the field's encoding. The page counts such rows in a note. */
 export function timeSQL(field: Field, reference: Reference): string {
   const value = field.time === "native" ? reference(field) : numberSQL(field, reference);
@@ -145,7 +151,8 @@ export function timeSQL(field: Field, reference: Reference): string {
       );
     case "yyyymmdd":
       return when(
-        `${value} BETWEEN 10000101 AND 99991231 AND ${digits(100)} % 100 BETWEEN 1 AND 12`,
+        `${value} BETWEEN 10000101 AND 99991231 AND ${digits(100)} % 100 BETWEEN 1 AND 12 ` +
+          `AND ${digits(1)} % 100 BETWEEN 1 AND 31`,
         `make_date(${digits(10_000)}, ${digits(100)} % 100, ${digits(1)} % 100)`,
       );
     case "month":

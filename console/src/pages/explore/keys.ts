@@ -14,9 +14,12 @@ export interface Key {
   target: Table;
   referenced: string[];
   isProposed?: boolean;
+  /** Proposed only because the columns have one name, which is not the target's. */
+  isNamesake?: boolean;
 }
 
 const PROPOSALS_MAX = 12;
+const NAMESAKE = 2;
 const KEY_SUFFIX = /(id|key|code|no|nr)$/;
 
 /** `Customer ID`, `customer_id` and TPC-H's `o_customerid` are the same. */
@@ -43,7 +46,7 @@ function likeness(column: string, key: string, isFirst: boolean, targetStems: st
   const isGeneric = /^(id|key|code|no|nr|name|index|column\d*|unnamed\d*)$/.test(key);
   const namesTable = (name: string) =>
     targetStems.some((stem) => name === stem || name.replace(KEY_SUFFIX, "") === stem);
-  if (!isGeneric && column === key) return namesTable(key) ? 4 : isFirst ? 2 : 0;
+  if (!isGeneric && column === key) return namesTable(key) ? 4 : isFirst ? NAMESAKE : 0;
   if (!(isGeneric ? isFirst || key === "id" : namesTable(key))) return 0;
   if (namesTable(column)) return key === "id" ? 3.5 : 3;
   // ship_address_id
@@ -71,7 +74,10 @@ export function proposeKeys(table: Table, tables: Table[]): Key[] {
       .filter(({ score }) => score)
       .sort((a, b) => b.score - a.score)
       .slice(0, 2)
-      .map(({ one }) => ({ columns: [column.name], target: one.target, referenced: [one.key.name], isProposed: true }));
+      .map(({ one: { target, key }, score }) => {
+        const isNamesake = score === NAMESAKE;
+        return { columns: [column.name], target, referenced: [key.name], isProposed: true, isNamesake };
+      });
   });
   return proposals.slice(0, PROPOSALS_MAX);
 }

@@ -1,4 +1,5 @@
 // A measure's name in a page's state, bound to fields and to its SQL.
+import { isInteger } from "../../lib/columns";
 import { amount, formatted } from "../../lib/format";
 import { Field, isGroupable, isNumber, numberSQL, Reference } from "./fields";
 import { ParsedModel } from "./modelFile";
@@ -40,7 +41,7 @@ export function measureTitle({ aggregate, column }: Measure, label = column): st
   if (aggregate === "model") return label;
   if (aggregate === "product") return `Total ${factorsOf(column).join(" × ")}`;
   const { title } = DEFINITIONS[aggregate];
-  return new RegExp(`^${title}[ _]`, "i").test(label) ? label : `${title} ${label}`.trim();
+  return new RegExp(`^${title}($|[ _.])`, "i").test(label) ? label : `${title} ${label}`.trim();
 }
 
 /** A related table's number repeats in every row that refers to it, so its sum is not offered. */
@@ -71,14 +72,39 @@ function bindExpression(name: string, find: FindField, { model, expressions }: P
   };
 }
 
+/** A related table's number that an expression sums by itself, and so once for each row that refers to it. */
+export function repeatedSummand(parts: (string | string[])[], find: FindField): Field | undefined {
+  // For each open parenthesis, the fields in it, if it is a sum's.
+  const open: (Field[] | undefined)[] = [];
+  for (const part of parts) {
+    if (typeof part !== "string") {
+      const field = find(part.join("."));
+      if (field) open.find(Boolean)?.push(field);
+      continue;
+    }
+    for (const [token] of part.matchAll(/'[^']*'|\bsum\s*\((?!\s*distinct\b)|[()]/gi)) {
+      if (token.endsWith("(")) open.push(token === "(" ? undefined : []);
+      const numbers = token === ")" ? open.pop()?.filter(isNumber) : undefined;
+      if (numbers?.length && numbers.every(({ join }) => join)) return numbers[0];
+    }
+  }
+  return undefined;
+}
+
 function bindProduct(column: string, find: FindField): Binding | undefined {
   const fields = factorsOf(column).flatMap((name) => find(name) ?? []);
   if (fields.length !== 2 || !fields.every(isNumber)) return undefined;
+  // In PostgreSQL's dialect a product of small integers has their type, and overflows.
+  const isNarrow = fields.every((one) => isInteger(one) && !/BIG|HUGE/i.test(one.type));
+  const sql = (reference: Reference) => {
+    const [first, second] = fields.map((field) => numberSQL(field, reference));
+    return `sum(${isNarrow ? `CAST(${first} AS bigint)` : first} * ${second})`;
+  };
   return {
     title: `Total ${fields.map(({ label }) => label).join(" × ")}`,
     format: fields[0].format,
     fields,
-    sql: (reference) => `sum(${fields.map((field) => numberSQL(field, reference)).join(" * ")})`,
+    sql,
     isAdditive: true,
     isSimple: true,
   };

@@ -35,7 +35,7 @@ const numbersOf = (rows: unknown[][]) => new Map(rows.map((row) => [valueOf(row)
 export const groupOf = ({ measures }: Scope, measure: BoundMeasure) =>
   measure.isSimple ? measures.filter(({ isSimple }) => isSimple) : [measure];
 
-async function loadRanking(run: Run, page: Scope, { dimension, measures, limit, search }: Request) {
+export async function loadRanking(run: Run, page: Scope, { dimension, measures, limit, search }: Request) {
   const { rank, time, sortsByChange } = page;
   const scope = withoutValues(page, dimension);
   const found = withText(scope, dimension, search);

@@ -76,18 +76,36 @@ async function confirm(table: Table, key: Key, signal: AbortSignal): Promise<Col
   const rows = async (sql: string) => (await query(sql, {}, signal)).rows;
   if (!isConstrained(key) && (await rows(duplicateKeySQL(target, referenced))).length) return undefined;
   if (!key.isProposed) return columns;
-  const [[sampled, matched]] = (await rows(keyMatchesSQL(table, key.columns[0], target, referenced[0]))) as number[][];
+  const [counts] = await rows(keyMatchesSQL(table, key.columns[0], target, referenced[0]));
+  const [sampled, matched, distinct] = counts as number[];
+  // The row numbers of unrelated files match too. A reference repeats its values.
+  if (key.isNamesake && distinct === sampled) return undefined;
   return matched > 0 && matched >= MATCHED_SHARE_MIN * sampled ? columns : undefined;
 }
 
-/** Breadth first, so that the limit cuts off the farthest tables. */
+interface Step {
+  table: Table;
+  columns: Column[];
+  name: string;
+  path: Table[];
+  /** Those that were put off; otherwise all of the table's. */
+  keys?: Key[];
+}
+
+/** Breadth first, so that the limit cuts off the farthest tables, but before them the longer ways to nearer ones. */
 export async function followKeys(root: Table, columns: Column[], tables: Table[], signal: AbortSignal) {
   const found: Related[] = [];
-  const queue = [{ table: root, columns, name: "", path: [] as Table[] }];
-  for (const { table, columns, name: parent, path } of queue) {
+  const queue: Step[] = [{ table: root, columns, name: "", path: [] }];
+  const detours: Step[] = [];
+  const depths = new Map<Table, number>();
+  for (let step; (step = queue.shift() ?? detours.shift()); ) {
+    const { table, columns, name: parent, path } = step;
     // A table may refer to itself once, as an employee to a manager.
     if (path.length >= DEPTH_MAX || path.includes(table) || found.length >= JOINS_MAX) continue;
-    const keys = keysOf(table, tables).filter((key) => hasAll(columns, key.columns) && !path.includes(key.target));
+    const usable = keysOf(table, tables).filter((key) => hasAll(columns, key.columns) && !path.includes(key.target));
+    const isDetour = ({ target }: Key) => (depths.get(target) ?? Infinity) < path.length;
+    const keys = step.keys ?? usable.filter((key) => !isDetour(key));
+    if (!step.keys) detours.push({ ...step, keys: usable.filter(isDetour) });
     const confirmed = await Promise.all(keys.map((key) => confirm(table, key, signal).catch(unlessUnavailable)));
     keys.forEach((key, index) => {
       const targetColumns = confirmed[index];
@@ -100,6 +118,7 @@ export async function followKeys(root: Table, columns: Column[], tables: Table[]
       const relation = { schema: target.schema, name: target.name };
       const join = { name, relation, parent, columns: key.columns, referenced, isConstrained: isConstrained(key) };
       found.push({ join: { ...join, isProposed }, columns: targetColumns });
+      if (!depths.has(target)) depths.set(target, path.length);
       queue.push({ table: target, columns: targetColumns, name, path: [...path, table] });
     });
   }

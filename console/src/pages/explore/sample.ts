@@ -22,7 +22,11 @@ function isNumberText(field: Field, texts: string[]): boolean {
   const filled = texts.filter((text) => text.trim());
   const hasUnit = filled.some((text) => /[$€£¥%]|\.\d+$/.test(text));
   const isText = /^(VARCHAR|TEXT)/i.test(field.type) && !field.isInDocument;
-  return isText && hasUnit && filled.every((text) => NUMBER_TEXT.test(text));
+  // Two currencies do not add up, and "1.200 €" is more likely twelve hundred than one and a fifth.
+  const units = new Set(filled.flatMap((text) => text.match(/[$€£¥%]/g) ?? []));
+  const fractions = filled.filter((text) => text.includes("."));
+  const mayGroupByDots = units.has("€") && fractions.length > 0 && fractions.every((text) => /\.\d{3}\b/.test(text));
+  return isText && hasUnit && units.size < 2 && !mayGroupByDots && filled.every((text) => NUMBER_TEXT.test(text));
 }
 
 export function makeSample(given: Field, values: unknown[]): Sample {

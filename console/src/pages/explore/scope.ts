@@ -1,6 +1,6 @@
 // A page's state with every default filled in and every name checked against the fields that the user may read.
-import { Bounds } from "./bounds";
-import { Field, isDocument, isGroupable, isNumber, nestedField, timeType } from "./fields";
+import { Bounds, rowsSince } from "./bounds";
+import { Field, isDocument, isGroupable, isNumber, nestedField, timeResolution, timeType } from "./fields";
 import { bindMeasure, BoundMeasure, measureTitle } from "./measures";
 import { Model } from "./model";
 import { ExploreState, Filter, ROWS } from "./state";
@@ -60,6 +60,14 @@ function resolveExtent(state: ExploreState, bounds: Bounds, hasClock: boolean, z
   return { ...extent, last: Math.max(last, toWall(parseTime(state.end), zone)) };
 }
 
+const DEFAULT_RANGE_ROWS_MIN = 200;
+
+/** All time, where a preset would have too few rows to rank anything. */
+function chooseRange(model: Model, bounds: Bounds, extent: Extent): string {
+  const range = model.isSmall ? "all" : defaultRange(extent);
+  return rowsSince(bounds, resolveRange(range, extent, "off").current.start) < DEFAULT_RANGE_ROWS_MIN ? "all" : range;
+}
+
 function resolveTime(state: ExploreState, model: Model, bounds: Bounds | undefined, now: number) {
   const field = timeField(state, model);
   if (state.time && !field && !model.isEmpty)
@@ -67,8 +75,10 @@ function resolveTime(state: ExploreState, model: Model, bounds: Bounds | undefin
   if (!field || !bounds || Number.isNaN(bounds.first + bounds.last)) return undefined;
   const hasClock = timeType(field) !== "DATE";
   const zone = hasClock ? state.zone : "UTC";
-  const extent = resolveExtent(state, bounds, hasClock, zone, now);
-  const range = state.range ?? (model.isSmall ? "all" : defaultRange(extent));
+  // A few years are too few to show by their gaps that they are years.
+  const resolution = bounds.resolution === "minute" ? (timeResolution(field) ?? "minute") : bounds.resolution;
+  const extent = resolveExtent(state, { ...bounds, resolution }, hasClock, zone, now);
+  const range = state.range ?? chooseRange(model, bounds, extent);
   const periods = resolveRange(range, extent, state.comparison);
   const { allowed, best } = grainsFor(periods.current, extent);
   const grain = allowed.find((one) => one === state.grain) ?? best;

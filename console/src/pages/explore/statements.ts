@@ -238,10 +238,11 @@ export function duplicateKeySQL(relation: RelationName, columns: string[]): stri
   return `SELECT 1 FROM ${relationSQL(relation)} WHERE ${where} ${tail}`;
 }
 
-/** How many values of a column were sampled, and how many of them the target has. */
+/** How many values of a column were sampled, how many of them the target has, and how many are distinct. */
 export function keyMatchesSQL(relation: RelationName, column: string, target: RelationName, key: string): string {
   const name = identifier(column);
   const values = `SELECT ${name} FROM ${relationSQL(relation)} WHERE ${name} IS NOT NULL LIMIT ${SAMPLE_ROWS}`;
   const join = `LEFT JOIN ${relationSQL(target)} AS "target" ON "target".${identifier(key)} = "sample".${name}`;
-  return `SELECT count(*), count("target".${identifier(key)}) FROM (${values}) AS "sample" ${join}`;
+  const counts = `count(*), count("target".${identifier(key)}), count(DISTINCT "sample".${name})`;
+  return `SELECT ${counts} FROM (${values}) AS "sample" ${join}`;
 }
