@@ -96,7 +96,7 @@ def sort_columns(sql: str, columns: Sequence[str]) -> list[int] | None:
     clause = re.search(r"\border\s+by\s(.*)", outer, re.DOTALL)
     places = []
     for item in clause[1].split(",") if clause else []:
-        name = re.sub(r"^\w+\.|\s+(asc|desc)$", "", item.strip())
+        name = re.sub(r"^\w+\.|(\s+(asc|desc))?(\s+nulls\s+(first|last))?$", "", item.strip())
         if not name.isdigit() and name not in columns:
             return None
         places.append(int(name) - 1 if name.isdigit() else columns.index(name))

@@ -77,7 +77,7 @@ def answers():
     """every query of the workloads has DuckDB's answer"""
     if os.environ.get("LEIBRIX_SOAK"):
         return passes("--check")
-    passes("--check", "--storage", "datasets", "web", "ssb", "mart", "grafana", "devops", "iot")
+    passes("--check", "--storage", "datasets", "web", "ssb", "mart", "explore", "grafana", "devops", "iot")
     passes("--check", "--storage", "tables", "web", "ssb")
     passes("--check", "--only", "looker", "mart-numeric")
 

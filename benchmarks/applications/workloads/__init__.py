@@ -2,7 +2,7 @@ from collections.abc import Callable
 from functools import partial
 
 from ..workload import Workload
-from . import devops, grafana, iot, mart, ssb, web
+from . import devops, explore, grafana, iot, mart, ssb, web
 
 # By name, from a scale. Shop is not among them: its queries are another project's.
 GENERATED: dict[str, Callable[[float], Workload]] = {
@@ -11,6 +11,7 @@ GENERATED: dict[str, Callable[[float], Workload]] = {
     "mart": mart.workload,
     "mart-int": partial(mart.workload, has_integer_keys=True),
     "mart-numeric": mart.numeric_workload,
+    "explore": explore.workload,
     "grafana": grafana.workload,
     "devops": devops.workload,
     "iot": iot.workload,
