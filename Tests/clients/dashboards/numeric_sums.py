@@ -87,7 +87,8 @@ with source_servers.postgres() as (postgres, options), Server(program, folder, "
     def shapes():
         """under joins and UNION ALL, with many groups, and of distinct values"""
         for sql in [
-            "SELECT region, sum(price * rate), avg(rate), sum(qty * rate) FROM sales JOIN shops USING (shop) GROUP BY 1",
+            "SELECT region, sum(price * rate), avg(rate) FROM sales JOIN shops USING (shop) GROUP BY 1",
+            "SELECT region, sum(qty * rate) FROM sales JOIN shops USING (shop) GROUP BY 1",
             "SELECT shop, sum(price), avg(price) FROM shops LEFT JOIN sales USING (shop) GROUP BY 1",
             "SELECT kind, sum(price), avg(gap) FROM (TABLE sales UNION ALL TABLE sales) u GROUP BY 1",
             "SELECT id / 2, sum(price), avg(gap) FROM sales WHERE id BETWEEN 50900 AND 51100 GROUP BY 1",

@@ -27,6 +27,7 @@ const Pass PASSES[] = {
 	{"buckets", nullptr, ComputeBucketsAsIntegers, nullptr},
 	{"zone_shifts", nullptr, AvoidCalendarCalls, nullptr},
 	{"wide_decimals", nullptr, UseNativeWideDecimals, nullptr},
+	{"packed_sums", nullptr, nullptr, PackSummedNumerics},
 	{"labels", nullptr, CompareEnumLabels, nullptr},
 	{"equal_constants", nullptr, DistinguishEqualConstants, nullptr},
 	{"guards", nullptr, KeepGuardOrder, nullptr},

@@ -31,6 +31,7 @@ PlanPass KeepSubqueryDomains;
 PlanPass FactorDisjunctions;
 PlanPass OrderSideEffects;
 PlanPass KeyNestedBounds;
+PlanPass PackSummedNumerics;
 
 void RegisterPasses(ClientContext &context);
 

@@ -13,6 +13,7 @@
 #include "../functions/numeric/open_operators.cpp"
 #include "../functions/numeric/open_type.cpp"
 #include "../functions/numeric/packed_numeric.cpp"
+#include "../passes/packed_sums.cpp"
 #include "../functions/types/range_functions.cpp"
 #include "../functions/types/range_values.cpp"
 #include "../functions/numeric/rounding.cpp"

@@ -1,4 +1,5 @@
 // Aggregates of numeric without a precision: exact, with as many digits as PostgreSQL shows. As long as sums fit into 128 bits they are kept there.
+#include "packed_numeric.hpp"
 #include "small_numeric.hpp"
 #include "summands.hpp"
 
@@ -133,7 +134,7 @@ struct SumOfNumbers : public OfNumbers {
 	template <class INPUT, class STATE, class OP>
 	static void Operation(STATE &state, const INPUT &input, AggregateUnaryInput &) {
 		state.count++;
-		if (SmallNumeric value; value.Read(View(input))) {
+		if (SmallNumeric value; ReadSmall(input, value)) {
 			Add(state, value);
 		} else {
 			GroupOf(state).AddLarge(Stored(input));
@@ -239,6 +240,11 @@ void AddAggregate(Functions &functions, const char *name) {
 }
 
 } // namespace
+
+bool ReadsPacked(const AggregateFunction &function) {
+	return function.update == AggregateFunction::UnaryScatterUpdate<RunningSum, string_t, SumOfNumbers<false>> ||
+	       function.update == AggregateFunction::UnaryScatterUpdate<RunningSum, string_t, SumOfNumbers<true>>;
+}
 
 void AddOpenAggregates(Functions &functions) {
 	AddSummands(functions);

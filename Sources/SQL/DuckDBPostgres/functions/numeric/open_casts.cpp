@@ -178,6 +178,15 @@ static double NearestDouble(const SmallNumeric &number) {
 	if (Magnitude(number.digits) < uint64_t(1) << 53 && number.scale <= 18) {
 		return double(int64_t(number.digits)) / double(int64_t(PowerOfTen(number.scale)));
 	}
+	// 10^scale is 5^scale * 2^scale. A quotient of at least 64 bits, with a last one for a remainder, rounds as the
+	// exact one does.
+	if (auto size = Magnitude(number.digits); size != 0 && number.scale <= 27) {
+		int shift = size >> 64 ? __builtin_clzll(uint64_t(size >> 64)) : 64 + __builtin_clzll(uint64_t(size));
+		UnsignedWide dividend = size << shift, divisor = PowerOfTen(number.scale) >> number.scale;
+		auto quotient = dividend / divisor;
+		auto nearest = std::ldexp(double(quotient | (quotient * divisor != dividend)), -shift - number.scale);
+		return number.digits < 0 ? -nearest : nearest;
+	}
 	char text[48];
 	double nearest = 0;
 	std::from_chars(text, text + number.Write(text), nearest);

@@ -6,11 +6,23 @@ namespace lbx {
 
 using namespace duckdb;
 
+template <bool MAY_LEAVE_PACKED>
+static unique_ptr<FunctionLocalState> MakeNumericState(ExpressionState &, const BoundFunctionExpression &,
+                                                       FunctionData *) {
+	auto state = make_uniq<NumericState>();
+	state->may_leave_packed = MAY_LEAVE_PACKED;
+	return std::move(state);
+}
+
 ScalarFunction Packing(ScalarFunction function) {
-	function.SetInitStateCallback([](ExpressionState &, const BoundFunctionExpression &, FunctionData *) {
-		return unique_ptr<FunctionLocalState>(make_uniq<NumericState>());
-	});
+	function.SetInitStateCallback(MakeNumericState<false>);
 	return function;
+}
+
+void LeavePacked(ScalarFunction &function) {
+	if (function.GetInitStateCallback() == MakeNumericState<false>) {
+		function.SetInitStateCallback(MakeNumericState<true>);
+	}
 }
 
 BoundCastInfo Packing(cast_function_t cast, unique_ptr<BoundCastData> data) {
@@ -40,7 +52,7 @@ static void DecideForms(ExpressionState &node, bool may_pack) {
 	auto own = NumericStateOf(node);
 	if (own) {
 		own->is_decided = true;
-		own->packs = may_pack;
+		own->packs = may_pack || own->may_leave_packed;
 	}
 	for (auto &child : node.child_states) {
 		DecideForms(*child, own || (may_pack && ForwardsNumeric(node.expr)));

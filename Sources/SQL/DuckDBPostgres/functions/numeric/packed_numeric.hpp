@@ -5,8 +5,8 @@
 //   bytes 1..16   otherwise
 //
 // A function or cast with a NumericState reads both forms. It writes the packed one only if its result goes to another
-// such call of the same expression. That is decided on the tree that an executor runs, so no plan, stored value,
-// aggregate or client sees a packed value. What needs more than 128 bits, NaN and the infinities stay text.
+// such call of the same expression, or to a sum. That is decided on the tree that an executor runs, so no plan, stored
+// value or client sees a packed value. What needs more than 128 bits, NaN and the infinities stay text.
 #pragma once
 #include "open_type.hpp"
 
@@ -17,11 +17,17 @@ namespace lbx {
 struct NumericState final : duckdb::FunctionLocalState {
 	bool is_decided = false;
 	bool packs = false;
+	// Its reader is an aggregate that takes both forms.
+	bool may_leave_packed = false;
 };
 
 // Gives a function or a cast a NumericState.
 ScalarFunction Packing(ScalarFunction function);
 duckdb::BoundCastInfo Packing(duckdb::cast_function_t cast, unique_ptr<duckdb::BoundCastData> data = nullptr);
+
+// For the argument of such an aggregate. Does nothing to a function without a NumericState.
+void LeavePacked(ScalarFunction &function);
+bool ReadsPacked(const AggregateFunction &function);
 
 constexpr uint8_t PACKED_TAG = 0x80;
 constexpr uint32_t PACKED_SHORT_BYTES = 12, PACKED_LONG_BYTES = 17;
