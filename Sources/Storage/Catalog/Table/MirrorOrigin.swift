@@ -1,4 +1,5 @@
 internal import Base
+package import Columnar
 
 /// What a mirror copies. It is part of the table's definition, so it commits, replicates and restores with the rows.
 package struct MirrorOrigin: Sendable, Hashable {
@@ -24,5 +25,16 @@ package struct MirrorOrigin: Sendable, Hashable {
         else { return nil }
         self.init(catalog: catalog, slot: slot, layout: layout)
         failure = json["failure"]?.string
+    }
+}
+
+extension DataType {
+    /// A mirror's column as streams, sinks and its WHERE clause see it: text for types that only the engine evaluates.
+    package var mirroredText: DataType {
+        switch self {
+        case .enumeration: .varchar
+        case .alias where isSpelledByEngine || self == .citext: .varchar
+        default: self
+        }
     }
 }

@@ -1,5 +1,5 @@
-// Lets a mirror change its columns under the materialized views and sinks that read it. The feed of changes names
-// columns by their places, so these readers start again:
+// Lets a mirror change its columns under the streams, materialized views and sinks that read it. Those whose own columns
+// stay as they are go on, since their inputs name columns by attribute number. The others start again:
 //
 //   1. `suspend` has the sinks write what they have, and parks all of them, marked in the control store
 //   2. the mirror commits its new definition, or fails to
@@ -11,6 +11,7 @@
 package import Base
 package import Catalog
 internal import Columnar
+internal import ControlStore
 internal import Platform
 internal import SQLPlanning
 internal import StreamEngine
@@ -52,8 +53,14 @@ package struct TableReshaping: Sendable {
 
     private func mustRestart(_ object: StreamObject) -> Bool {
         guard let input = object.input(of: old) else { return false }
-        if !keepsLayout || replacesRows { return true }
-        if zip(input.places, input.columns).contains(where: { new.columns[$0].name != $1.name }) { return true }
+        // `ViewBacking` describes all columns of its tables.
+        if object.backing != nil, !keepsLayout || replacesRows { return true }
+        for (number, field) in zip(input.attributeNumbers(in: old), input.columns) {
+            guard let before = old.position(ofAttribute: number), let after = new.position(ofAttribute: number),
+                new.columns[after].name == field.name,
+                new.columns[after].type.mirrored(for: object) == old.columns[before].type.mirrored(for: object)
+            else { return true }
+        }
         guard object.kind == .sink else { return false }
         // It may count on the key to be unique.
         if !object.delivery.mayCopyInput, let key = old.primaryKey, key.columns != new.primaryKey?.columns {
@@ -85,10 +92,7 @@ package struct TableReshaping: Sendable {
     private func successors() throws(LeibrixError) -> [StreamObject] {
         for object in host.objects where object.failure == nil {
             let asked = object.lookups.filter { $0.table == old.id.rawValue }.flatMap(\.columns)
-            let isLost = asked.contains { field in
-                !new.columns.contains { $0.name == field.name && $0.type.followed == field.type }
-            }
-            if isLost { throw refusal(object) }
+            if !Set(asked).isSubset(of: new.lookupColumns) { throw refusal(object) }
         }
         return try restarted.map { (object) throws(LeibrixError) in
             // A view of the catalog is computed where no stream can keep it.
@@ -228,10 +232,25 @@ package struct TableReshaping: Sendable {
             guard let reason = object.failure else { continue }
             try host.defining { () throws(LeibrixError) in try maintenance.park([object], reason: reason) }
         }
+        if !keepsLayout { try storeAttributeNumbers() }
         if objects.isEmpty { return [] }
         try maintenance.suspend(objects)
         host.configuration.fault("readers-suspended")
         return objects.map(\.name)
+    }
+
+    /// Inputs of earlier releases know their columns by places alone, which are about to change.
+    private func storeAttributeNumbers() throws(LeibrixError) {
+        try host.defining { () throws(LeibrixError) in
+            for var object in host.objects where object.failure == nil {
+                guard let place = object.tables.firstIndex(where: { $0.tableID == old.id && $0.attributes == nil })
+                else { continue }
+                let numbers = object.tables[place].attributeNumbers(in: old)
+                object.tables[place].attributes = numbers
+                try host.store.commit([.put(.setting(name: host.key(object), value: object.json.text()))])
+                host.state.withLock { [object] in $0.objects[object.name] = object }
+            }
+        }
     }
 
     /// Step 3, also for those that a crash has left. What fails is recorded with the view or sink.

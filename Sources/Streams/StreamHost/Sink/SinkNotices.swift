@@ -45,7 +45,7 @@ struct SinkNotices {
         if let column = written.first(where: { $0.type != $0.type.followed }) { return column.name }
         for input in sink.tables where !sink.isExact {
             let columns = host.tables?.catalog.table(input.tableID)?.columns ?? []
-            let read = input.places.filter(columns.indices.contains).map { columns[$0] }
+            let read = columns.filter { column in input.columns.contains { $0.name == column.name } }
             if let column = read.first(where: { $0.type != $0.type.followed }) { return column.name }
         }
         return nil
@@ -73,8 +73,9 @@ struct SinkNotices {
             let added = table.columns.first(where: { column in
                 !sink.tables[0].columns.contains { $0.name == column.name }
             }),
-            selectsStar
+            selectsStar, let query = try? host.parser.read(sink), query.commonTables.isEmpty
         else { return nil }
+        if case .subquery? = query.select?.from.kind { return nil }
         return "the new column \"\(added.name)\" of \"\(table.name)\" is not written until the sink is created again"
     }
 }

@@ -39,6 +39,18 @@ struct ChangedRows: Sendable {
         owner = batch
     }
 
+    /// For a mirror's rows, whose columns have these attribute numbers: the columns as its readers call them.
+    func renumbered(from attributes: [Int16]?, for inputs: [TableInput]) -> ChangedRows {
+        guard let attributes else { return self }
+        var rows = self
+        rows.columns = [:]
+        for input in inputs where input.id == table {
+            let found: [Int?] = input.attributes?.map { attributes.firstIndex(of: $0) } ?? input.places.map { $0 }
+            for (name, place) in zip(input.places, found) { rows.columns[name] = place.flatMap { columns[$0] } }
+        }
+        return rows
+    }
+
     /// The columns that a stream wants; nil where one is not there, or has values that the stream does not hold.
     func batch(_ input: TableInput) -> Batch? {
         let (wanted, types) = (input.places.compactMap { columns[$0] }, input.columns.map(\.type.carried))

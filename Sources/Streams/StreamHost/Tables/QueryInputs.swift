@@ -18,6 +18,44 @@ struct QueryInputs {
     }
 
     func resolve(_ object: inout StreamObject, _ catalog: TableCatalog) throws(LeibrixError) {
+        try resolveColumns(&object, catalog)
+        if object.backing == nil { try leaveOutUnread(&object, catalog) }
+    }
+
+    /// A mirror's column cannot change while an input has it, so inputs get only those that the query needs.
+    private func leaveOutUnread(_ object: inout StreamObject, _ catalog: TableCatalog) throws(LeibrixError) {
+        func mirror(_ id: UInt32?) -> TableDefinition? {
+            id.flatMap { catalog.table(TableID($0)) }.flatMap { $0.mirror == nil ? nil : $0 }
+        }
+        let ids: [UInt32?] = object.tables.map { $0.id } + object.lookups.map(\.table)
+        guard ids.contains(where: { mirror($0) != nil }) else { return }
+        let references = try ColumnReferences(serialized: serialized)
+        let needsKeys = query.relations.contains { $0.at != nil }
+        var narrow = object
+        for (place, input) in object.tables.enumerated() {
+            guard let table = mirror(input.id), let attributes = input.attributes else { continue }
+            let key = table.primaryKey?.columns ?? attributes
+            let kept = attributes.indices.filter { column in
+                references.mayRead(input.columns[column].name, of: table.name)
+                    || needsKeys && key.contains(attributes[column])
+            }
+            guard !kept.isEmpty else { continue }
+            narrow.tables[place].columns = kept.map { input.columns[$0] }
+            narrow.tables[place].places = kept.map { input.places[$0] }
+            narrow.tables[place].attributes = kept.map { attributes[$0] }
+        }
+        for (place, input) in object.lookups.enumerated() where mirror(input.table) != nil {
+            let kept = input.columns.filter { references.mayRead($0.name, of: input.name) }
+            if !kept.isEmpty { narrow.lookups[place].columns = kept }
+        }
+        // The planner has the last word on what a query needs.
+        guard narrow != object, let columns = try? host.explainUnmade(narrow).explanation.columns,
+            columns == (try? host.explainUnmade(object).explanation.columns)
+        else { return }
+        object = narrow
+    }
+
+    private func resolveColumns(_ object: inout StreamObject, _ catalog: TableCatalog) throws(LeibrixError) {
         if let function = catalog.functions(calledBy: object.query ?? "").first(where: \.runsStatements) {
             throw LeibrixError(
                 .streamNotSupported, "function \(function.name)() runs statements, which a stream cannot",
@@ -65,6 +103,9 @@ struct QueryInputs {
             for place in table.columns.indices where object.carriesEnums {
                 table.columns[place].type = table.columns[place].type.enumAsText ?? table.columns[place].type
             }
+            for place in table.columns.indices where table.mirror != nil {
+                table.columns[place].type = table.columns[place].type.mirrored(for: object)
+            }
             if query.relations.contains(where: { $0.at != nil }) {
                 // Each row keeps the answers it got, so rows must be told apart.
                 let key = table.columns.filter { table.primaryKey?.columns.contains($0.attributeNumber) ?? true }
@@ -81,7 +122,9 @@ struct QueryInputs {
         func add(_ place: Int) {
             let column = table.columns[place]
             input.columns.append(DataType.Field(column.name, isExact ? column.type : column.type.followed))
-            input.places.append(place)
+            guard table.mirror != nil else { return input.places.append(place) }
+            input.places.append(TableInput.place(ofAttribute: column.attributeNumber))
+            input.attributes = (input.attributes ?? []) + [column.attributeNumber]
         }
         for (place, column) in table.columns.enumerated() where mentioned.contains(column.name) {
             if pinned?.contains("\(table.id.rawValue).\(column.name)") == false { continue }
@@ -94,13 +137,21 @@ struct QueryInputs {
             add(place)
         }
         // count(*) wants rows, whatever is in them.
-        if input.places.isEmpty, let place = table.columns.firstIndex(where: { $0.type.canStream }) { add(place) }
+        var streamable = table.columns.indices.filter { table.columns[$0].type.canStream }
+        // A mirror's key is the column least likely to change.
+        if table.mirror != nil { streamable = streamable.filter { table.columns[$0].isNotNull } + streamable }
+        if input.places.isEmpty, let place = streamable.first { add(place) }
         guard !input.places.isEmpty else {
             throw LeibrixError(
                 .streamNotSupported, "table \"\(table.name)\" has no column that a stream can read", hint: "Add one.")
         }
         return input
     }
+}
+
+extension DataType {
+    /// A mirror's column as an object reads it. A materialized view has to mean what its SELECT does.
+    func mirrored(for reader: StreamObject) -> DataType { reader.kind == .view ? self : mirroredText }
 }
 
 extension TableName {

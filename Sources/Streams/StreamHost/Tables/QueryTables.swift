@@ -98,6 +98,14 @@ struct MentionedNames {
     func contains(_ column: String) -> Bool { hasStar || words.contains(column.lowercased()) }
 }
 
+extension TableDefinition {
+    /// What a lookup join can read of it.
+    var lookupColumns: [DataType.Field] {
+        columns.map { DataType.Field($0.name, (mirror == nil ? $0.type : $0.type.mirroredText).followed) }
+            .filter { $0.type.canStream && !$0.type.isList }
+    }
+}
+
 extension StreamHost {
     /// The tables that a stream's query reads, as they are now. Blocks. Throws `undefinedRelation` for none of that name where
     /// there is no stream either, `notSupported` for views.
@@ -167,9 +175,7 @@ extension StreamHost {
     }
 
     private static func lookup(_ table: TableDefinition) -> LookupInput {
-        LookupInput(
-            schema: table.schema, name: table.name, table: table.id.rawValue,
-            columns: table.columns.filter { $0.type.canStream && !$0.type.isList }.map { DataType.Field($0.name, $0.type.followed) })
+        LookupInput(schema: table.schema, name: table.name, table: table.id.rawValue, columns: table.lookupColumns)
     }
 
     /// nil where there is none: the engine says so, with what there is.

@@ -89,16 +89,8 @@ extension StreamHost {
     /// A commit to all that follow, or to one object.
     @discardableResult
     func tell(_ set: ChangeSet, to object: Int64) throws(LeibrixError) -> (number: Int64, end: LSN?) {
-        var rows: [ChangedRows] = []
-        for change in set.changes {
-            switch change {
-            case .deleted(let table, let batch): rows.append(ChangedRows(table, isAdded: false, batch))
-            case .inserted(let table, let batch): rows.append(ChangedRows(table, isAdded: true, batch))
-            case .emptied(let table):
-                throw LeibrixError(
-                    .changesLost, "table \(table) was emptied while it began to be followed", hint: "Take a new snapshot and begin from there.")
-            }
-        }
+        let inputs: [TableInput] = set.insertedAttributes.isEmpty ? [] : state.withLock { $0.followedInputs(object) }
+        let rows = try set.changedRows(for: inputs)
         // Durable is before visible: nobody may see in a view what a table does not show yet.
         tables?.waitUntilPublished(set.commit)
         return try tell(ChangeRecord(object: object, commit: set.commit, position: set.position.rawValue, rows: rows))
@@ -233,6 +225,8 @@ extension StreamHost.State {
         }
     }
 
+    func followedInputs(_ object: Int64) -> [TableInput] { following(object).flatMap(\.tables) }
+
     private func following(_ number: Int64) -> [StreamObject] {
         objects.values.filter { number == 0 ? following.members.contains($0.number) : $0.number == number }.sorted { $0.number < $1.number }
     }
@@ -270,6 +264,22 @@ private enum ChangesLost {
 }
 
 extension ChangeSet {
+    /// `inputs` are needed for mirrors only.
+    fileprivate func changedRows(for inputs: [TableInput]) throws(LeibrixError) -> [ChangedRows] {
+        try changes.map { (change) throws(LeibrixError) -> ChangedRows in
+            switch change {
+            case .deleted(let table, let batch):
+                return ChangedRows(table, isAdded: false, batch).renumbered(from: deletedAttributes[table], for: inputs)
+            case .inserted(let table, let batch):
+                return ChangedRows(table, isAdded: true, batch).renumbered(from: insertedAttributes[table], for: inputs)
+            case .emptied(let table):
+                throw LeibrixError(
+                    .changesLost, "table \(table) was emptied while it began to be followed",
+                    hint: "Take a new snapshot and begin from there.")
+            }
+        }
+    }
+
     var rowCount: Int {
         changes.reduce(0) { sum, change in
             switch change {

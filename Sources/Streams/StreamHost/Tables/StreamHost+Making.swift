@@ -96,10 +96,12 @@ extension StreamHost {
             let empty = ChangedRows(input.id, isAdded: true, Batch.rows([], input.columns.map { DataType.Field($0.name, $0.type.carried) }), input.places)
             var last = try tell(ChangeRecord(object: object.number, commit: snapshot.snapshot, position: 0, rows: [empty]))
             var rows = 0
+            let attributes = snapshot.catalog.table(input.tableID)?.columns.map(\.attributeNumber)
             try snapshot.scan(input.tableID) { (batch) throws(LeibrixError) in
                 try waitForSinks()
+                let run = ChangedRows(input.tableID, isAdded: true, batch).renumbered(from: attributes, for: [input])
                 last = try tell(
-                    ChangeRecord(object: object.number, commit: snapshot.snapshot, position: 0, rows: [ChangedRows(input.tableID, isAdded: true, batch)]))
+                    ChangeRecord(object: object.number, commit: snapshot.snapshot, position: 0, rows: [run]))
                 rows += batch.rowCount
                 guard rows >= StreamHostLimits.followedRowsMax else { return }
                 try settle(last.number, last.end)

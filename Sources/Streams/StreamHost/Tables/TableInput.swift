@@ -10,8 +10,17 @@ public struct TableInput: Sendable, Hashable {
     public var schema: String
     public var name: String
     public var columns: [DataType.Field]
-    /// The columns' places in the table.
+    /// What the host's log calls the columns: their places in the table, unless there are `attributes`.
     public var places: [Int]
+    /// Of a mirror's columns, which may move. One that an earlier release stored gets them before they first do.
+    var attributes: [Int16]?
+
+    /// Above all places, since both kinds of input share the log's records.
+    static func place(ofAttribute number: Int16) -> Int { 0x4000 | Int(number) & 0x3FFF }
+
+    func attributeNumbers(in table: TableDefinition) -> [Int16] {
+        attributes ?? places.filter(table.columns.indices.contains).map { table.columns[$0].attributeNumber }
+    }
 
     var tableID: TableID { TableID(id) }
 
@@ -25,6 +34,7 @@ extension TableInput {
             "id": .integer(Int64(id)), "schema": .string(schema), "name": .string(name),
             "columns": .array(columns.map { .object(["name": .string($0.name), "type": $0.type.coded]) }),
             "places": .array(places.map { .integer(Int64($0)) }),
+            "attributes": attributes.map { numbers in JSON.array(numbers.map { .integer(Int64($0)) }) } ?? .null,
         ]
     }
 
@@ -34,6 +44,7 @@ extension TableInput {
             let columns = json["columns"]?.array, let places = json["places"]?.array?.compactMap(\.integer), places.count == columns.count
         else { return nil }
         self.init(id: UInt32(truncatingIfNeeded: id), schema: schema, name: name, columns: [], places: places.map { Int($0) })
+        attributes = json["attributes"]?.array?.compactMap(\.integer).map { Int16(truncatingIfNeeded: $0) }
         for column in columns {
             guard let name = column["name"]?.string, let type = column["type"].flatMap({ DataType(coded: $0) }) else { return nil }
             self.columns.append(DataType.Field(name, type))

@@ -7,10 +7,20 @@ internal import WriteAheadLog
 struct ChangeDecoding {
     /// Columns' types of the tables that are followed. Rows of before or after columns were added have fewer or more: the first ones are the same.
     var types: [TableID: [DataType]]
+    /// Of the mirrors among them: their columns' attribute numbers.
+    var attributes: [TableID: [Int16]] = [:]
+
+    mutating func setLayout(_ layout: MirrorLayout, of table: TableID) {
+        if types[table] != nil { (types[table], attributes[table]) = (layout.types, layout.attributes) }
+    }
 
     /// Throws `changesLost` where a table of the feed was given another shape or dropped.
-    func changes(_ record: LogRecord) throws(LeibrixError) -> [ChangeSet.Change] {
+    /// `deleted` has the attribute numbers of the rows that went; those of the others are `attributes` afterwards.
+    mutating func changes(_ record: LogRecord) throws(LeibrixError) -> (
+        all: [ChangeSet.Change], deleted: [TableID: [Int16]]
+    ) {
         var reader = PayloadReader(record.payload)
+        var before = self
         var changes: [ChangeSet.Change] = []
         var begun: Set<TableID> = []
         var copied: Set<TableID> = []
@@ -30,24 +40,30 @@ struct ChangeDecoding {
                 let id = TableID(try reader.number(UInt32.self))
                 begun.remove(id)
                 if try reader.number(UInt8.self) == 1 { copied.insert(id) }
+            case CommitOperation.reshaped:
+                let reshape = try MirrorReshape(&reader)
+                begun.remove(reshape.table)
+                if reshape.holdsSameRows { copied.insert(reshape.table) }
+                before.setLayout(reshape.old, of: reshape.table)
+                setLayout(reshape.new, of: reshape.table)
             case CommitOperation.sequence: _ = try reader.skip(14)
             case CommitOperation.ended:
                 _ = try reader.skip(4)
                 _ = try reader.skip(8 * Int(try reader.number(UInt32.self)))
-            case CommitOperation.moved: return []
+            case CommitOperation.moved: return ([], [:])
             case CommitOperation.files: _ = try LoadedGroup.files(&reader)
             case CommitOperation.loaded:
                 if types[try LoadedGroup(&reader).table] != nil { throw Self.lost("rows were loaded past the log") }
             case CommitOperation.sink: try Self.passSink(&reader)
             case CommitOperation.oldRows:
-                if let (id, batch) = try rows(&reader) { changes.append(.deleted(id, batch)) }
+                if let (id, batch) = try before.rows(&reader) { changes.append(.deleted(id, batch)) }
             case CommitOperation.inserted:
                 if let (id, batch) = try rows(&reader), !copied.contains(id) { changes.append(.inserted(id, batch)) }
             default: throw PayloadReader.damaged("operation \(operation) is unknown")
             }
         }
         guard begun.isEmpty else { throw Self.lost("a table that the reader follows was altered") }
-        return changes
+        return (changes, before.attributes)
     }
 
     /// u32 table · u64 first row id · u32 count · u32 bytes · columns

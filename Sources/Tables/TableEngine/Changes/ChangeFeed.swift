@@ -20,7 +20,7 @@ public final class ChangeFeed: @unchecked Sendable {
 
     init(
         _ engine: TableEngine, _ reader: String, _ types: [TableID: [DataType]], _ tables: [TableID], _ position: ChangePosition,
-        snapshot: TableTransaction?
+        snapshot: TableTransaction?, catalog: TableCatalog
     ) throws(LeibrixError) {
         self.engine = engine
         self.reader = reader
@@ -28,7 +28,30 @@ public final class ChangeFeed: @unchecked Sendable {
         self.snapshot = snapshot
         self.position = position
         decoding = ChangeDecoding(types: types)
+        for table in tables {
+            if let layout = MirrorLayout(catalog.table(table)) { decoding.setLayout(layout, of: table) }
+        }
+        try seek(to: position)
+        if snapshot == nil, !decoding.attributes.isEmpty { try findEarlierLayouts() }
+    }
+
+    private func seek(to position: ChangePosition) throws(LeibrixError) {
+        self.position = position
         if let log = engine.durability?.log.log { tail = LogTail(try log.read(from: LSN(rawValue: position.rawValue), holds: false)) }
+    }
+
+    /// A mirror may have been reshaped since the position. Its rows up to there have the layout from before.
+    private func findEarlierLayouts() throws(LeibrixError) {
+        let (start, end) = (position, engine.changeEnd)
+        var found: Set<TableID> = []
+        while position < end, let record = try nextRecord() {
+            position = ChangePosition(rawValue: record.end.rawValue)
+            guard record.kind == TableRecord.commit else { continue }
+            for reshape in try MirrorReshape.all(in: record.payload) where found.insert(reshape.table).inserted {
+                decoding.setLayout(reshape.old, of: reshape.table)
+            }
+        }
+        try seek(to: start)
     }
 
     /// The next commit that changed one of the tables; nil when there is none yet. Blocks on the disk. Throws `changesLost` when the
@@ -39,9 +62,11 @@ public final class ChangeFeed: @unchecked Sendable {
         while let record = try nextRecord() {
             position = ChangePosition(rawValue: record.end.rawValue)
             guard record.kind == TableRecord.commit else { continue }
-            let changes = try decoding.changes(record)
+            let (changes, deleted) = try decoding.changes(record)
             if changes.isEmpty { continue }
-            return ChangeSet(commit: record.transaction, position: position, micros: record.micros, changes: changes)
+            return ChangeSet(
+                commit: record.transaction, position: position, micros: record.micros, changes: changes,
+                deletedAttributes: deleted, insertedAttributes: decoding.attributes)
         }
         return nil
     }

@@ -1,7 +1,7 @@
 // Who follows the tables' changes. A reader is durable: a record of the log makes it and ends it, and checkpoints carry how far it
 // has come. While it is there the log is kept from its position on, and commits to its tables carry the rows that they end.
 //
-// A reader is lost when its tables change their shape otherwise than by columns behind those there are, or when it is so far behind that the log would grow beyond its bound: it
+// A reader is lost when its tables, mirrors aside, change their shape otherwise than by columns behind those there are, or when it is so far behind that the log would grow beyond its bound: it
 // holds nothing up any more, and must begin with a new snapshot.
 internal import Base
 internal import Catalog

@@ -26,6 +26,9 @@ public struct ChangeSet: Sendable {
     /// When it was made, microseconds since 1970.
     public var micros: Int64
     public var changes: [Change]
+    /// For mirrors, whose columns may move: the attribute numbers of the columns of deleted and of inserted rows.
+    package var deletedAttributes: [TableID: [Int16]] = [:]
+    package var insertedAttributes: [TableID: [Int16]] = [:]
 
     /// The rows of one table, paired by the columns at `key`: an update is a row that went and one that came with equal keys. Deletes
     /// first, then updates and inserts in the order they came. O(rows).

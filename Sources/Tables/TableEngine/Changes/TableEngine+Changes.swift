@@ -32,7 +32,9 @@ extension TableEngine {
                 try durability.log.write(TableRecord.reader, record.encoded)
             }
             changeReaders.settle(name, start, floor)
-            return try ChangeFeed(self, name, types, tables, ChangePosition(rawValue: start), snapshot: snapshot)
+            return try ChangeFeed(
+                self, name, types, tables, ChangePosition(rawValue: start), snapshot: snapshot,
+                catalog: snapshot.version.catalog)
         } catch {
             snapshot.rollback()
             changeReaders.remove(name)
@@ -89,7 +91,9 @@ extension TableEngine {
         if let log = durability?.log.log, LSN(rawValue: position.rawValue) > log.status.end {
             throw ChangeDecoding.lost("position \(position) of reader \"\(name)\" is not in this log")
         }
-        return try ChangeFeed(self, name, types(tables, newest().1), tables, position, snapshot: nil)
+        let version = newest().1
+        return try ChangeFeed(
+            self, name, types(tables, version), tables, position, snapshot: nil, catalog: version.catalog)
     }
 
     /// Step 1.

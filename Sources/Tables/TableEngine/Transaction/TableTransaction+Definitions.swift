@@ -186,7 +186,8 @@ extension TableTransaction {
         return try replaceStore(table) { (old, new) throws(LeibrixError) in
             let outcome = try copyRows(from: old, to: new, columns)
             let isWhole = columns.count >= old.types.count && old.types.indices.allSatisfy { columns[$0].isColumn($0) }
-            if isWhole { copiedStores.append((new, old, writeCount(new))) }
+            // Streams that read a changed column of a mirror start again; for the others its rows stay the same.
+            if isWhole || new.isMirror { copiedStores.append((new, old, writeCount(new))) }
             return outcome
         }
     }

@@ -14,6 +14,7 @@
 //  11  files       u32 count · text names                        first of all: the files that `loaded` names, for backups
 //  12  loaded      u32 table · u32 group · u32 rows · text file · u8 1 with a bitmap: (rows + 7) / 8 bytes, 1 = live
 //                                                                a whole row group is inserted from a segment file
+//  13  reshaped    u32 table · u8 1 same rows · two layouts      as `followed`, for a mirror that has lost or retyped columns (MirrorLayout)
 //
 // Row ids are those of the process that wrote the log; a row has another one after recovery where it lies elsewhere then. Rows that
 // the transaction made and ended itself, and those of stores that it replaced, are not there. What is ended comes before what is
@@ -38,6 +39,7 @@ enum CommitOperation {
     static let followed: UInt8 = 10
     static let files: UInt8 = 11
     static let loaded: UInt8 = 12
+    static let reshaped: UInt8 = 13
 }
 
 extension TableTransaction {
@@ -110,10 +112,16 @@ extension TableTransaction {
         // Behind all of those: replay defines everything at the first operation of another kind.
         var renewed: [(TableStore, TableStore)] = []
         for store in stores where watched.contains(store.id) {
-            guard let old = version.stores[store.id], old !== store, store.types.starts(with: old.types) else { continue }
-            out.append(CommitOperation.followed)
-            out.add(store.id.rawValue)
-            out.append(holdsSameRows(store) ? 1 : 0)
+            guard let old = version.stores[store.id], old !== store else { continue }
+            let (before, after) = (version.catalog.table(store.id), own.catalog.table(store.id))
+            if let reshape = MirrorReshape(from: before, to: after, holdsSameRows: holdsSameRows(store)) {
+                reshape.encode(into: &out)
+            } else {
+                guard store.types.starts(with: old.types) else { continue }
+                out.append(CommitOperation.followed)
+                out.add(store.id.rawValue)
+                out.append(holdsSameRows(store) ? 1 : 0)
+            }
             store.isFollowedOn.store(true, ordering: .releasing)
             renewed.append((old, store))
         }

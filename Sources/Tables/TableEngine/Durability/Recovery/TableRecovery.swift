@@ -93,6 +93,9 @@ final class TableRecovery {
                 let id = TableID(try reader.number(UInt32.self))
                 _ = try reader.skip(1)
                 try store(id, transaction).isFollowedOn.store(true, ordering: .releasing)
+            case CommitOperation.reshaped:
+                let id = try MirrorReshape(&reader).table
+                try store(id, transaction).isFollowedOn.store(true, ordering: .releasing)
             case CommitOperation.sink: try applySink(&reader, transaction)
             default: throw PayloadReader.damaged("operation \(operation) is unknown")
             }
