@@ -19,7 +19,15 @@ package protocol ChangeSource: AnyObject {
 
     /// nil where there is no such table. Throws `incompatibleSchema` for one whose changes cannot be captured, or
     /// only with harm to the source.
-    func describe(_ name: [String], slot: String) throws(LeibrixError) -> SourceTable?
+    func describe(_ name: [String], slot: String, keepsDefinitions: Bool) throws(LeibrixError) -> SourceTable?
+    /// Those of its `computable` columns, by number. Unlike `describe`, it may have to wait for DDL.
+    func generationExpressions(of table: SourceTable) throws(LeibrixError) -> [Int: String]
+    /// A few rows as `scan` gives them, without a snapshot.
+    func sampleRows(of table: SourceTable) throws(LeibrixError) -> [[Value]]
+    /// A text that changes when a view is created, replaced or dropped. One query.
+    func viewsVersion() throws(LeibrixError) -> String
+    /// nil where there is no such view.
+    func describeView(_ path: [String]) throws(LeibrixError) -> SourceView?
     /// For each schema and name, a text that changes with the table's description; empty where there is no such
     /// table. One query, however many they are.
     func versions(of paths: [[String]]) throws(LeibrixError) -> [String]
@@ -72,14 +80,22 @@ package struct ListedTable: Sendable {
     package let path: [String]
     /// False for views and partitions, which are imported only by name.
     package let isImplied: Bool
+    /// One that `keep_definitions` imports.
+    package let isView: Bool
 
-    package init(path: [String], isImplied: Bool) { (self.path, self.isImplied) = (path, isImplied) }
+    package init(path: [String], isImplied: Bool, isView: Bool) {
+        (self.path, self.isImplied, self.isView) = (path, isImplied, isView)
+    }
 }
 
 extension ChangeSource {
     package func scanBatches(_ table: SourceTable, places: [Int], _ batch: (Batch) throws(LeibrixError) -> Void)
         throws(LeibrixError) -> Bool
     { false }
+
+    /// For a source whose log has the generated columns.
+    package func generationExpressions(of table: SourceTable) throws(LeibrixError) -> [Int: String] { [:] }
+    package func sampleRows(of table: SourceTable) throws(LeibrixError) -> [[Value]] { [] }
 }
 
 package struct FollowedTable {
@@ -171,6 +187,3 @@ extension LeibrixError {
 
 /// Throws once the caller should stop waiting.
 package typealias CancellationCheck = @Sendable () throws(LeibrixError) -> Void
-
-/// Runs an IMPORT MIRRORS as a user. Returns why its first table failed.
-package typealias RunImport = @Sendable (_ statement: String, _ user: String) async throws(LeibrixError) -> String?

@@ -6,21 +6,24 @@ internal import Platform
 extension MirrorEngine {
     /// With the mirror that each has already. Throws where the source is not set up for mirrors. In a followed schema,
     /// a table that was excepted or whose mirror was dropped is not implied.
-    package func importableTables(of catalog: String, check: @escaping CancellationCheck) async throws(LeibrixError)
-        -> [(path: [String], isImplied: Bool, mirror: DatasetName?)]
+    package func importableTables(of catalog: String, options: [SpecOption], check: @escaping CancellationCheck)
+        async throws(LeibrixError) -> [(path: [String], isImplied: Bool, isView: Bool, mirror: DatasetName?)]
     {
-        try await runTask(of: catalog, check: check) { replication in
+        let importsViews = try MirrorOptions(options, isNew: false).keepsDefinitions
+        return try await runTask(of: catalog, check: check) { replication in
             try replication.requireSetup()
-            let names = replication.mirrors.flatMap { mirror in
-                mirror.source.paths.map { ($0, DatasetName(schema: mirror.table.schema, name: mirror.table.name)) }
-            }
             let known = SchemaFollowing(of: catalog, in: replication.engine).known
-            let mirrors = Dictionary(names) { $1 }
-            return try replication.source.tables().map {
-                ($0.path, $0.isImplied && (mirrors[$0.path] != nil || known[$0.path] == nil), mirrors[$0.path])
+            let names = replication.localNames
+            return try replication.source.tables().map { table -> Importable in
+                let (isView, name) = (table.isView && importsViews, names[table.path])
+                return (
+                    table.path, (table.isImplied || isView) && (name != nil || known[table.path] == nil), isView, name
+                )
             }
         }
     }
+
+    private typealias Importable = (path: [String], isImplied: Bool, isView: Bool, mirror: DatasetName?)
 
     /// A column list or a WHERE clause belongs to one table.
     package func checkImport(_ options: [SpecOption], isLimited: Bool) throws(LeibrixError) {
@@ -45,7 +48,9 @@ extension MirrorEngine {
                 following.schemas.removeAll { $0.namespace == namespace }
                 guard follows else { return }
                 following.schemas.append(
-                    FollowedSchema(namespace: namespace, schema: schema, owner: owner, options: options.sql))
+                    FollowedSchema(
+                        namespace: namespace, schema: schema, owner: owner, options: options.sql,
+                        importsViews: options.keepsDefinitions))
             }
         }
     }
@@ -57,13 +62,29 @@ extension MirrorEngine {
     ) async throws(LeibrixError) -> [LeibrixError?] {
         let options = try MirrorOptions(options, isNew: false)
         let discovered = state(of: catalog)?.discovery.withLock { $0.importing } ?? []
-        let wanted = mirrors.map { mirror in
+        var views: Set<[String]> = []
+        if options.keepsDefinitions {
+            views = try await runTask(of: catalog, check: check) {
+                Set(try $0.source.tables().filter(\.isView).map(\.path))
+            }
+        }
+        let wanted = mirrors.filter { !views.contains($0.table) }.map { mirror in
             var empty = emptyTable(mirror.dataset, owner: owner)
             // Nobody has seen what a new table holds, so default privileges do not apply.
             if discovered.contains(mirror.table) { empty.privileges = [] }
             return (empty: empty, source: mirror.table)
         }
-        return try await runTask(of: catalog, check: check) { try $0.create(wanted, options) }
+        let errors = try await runTask(of: catalog, check: check) { try $0.create(wanted, options) }
+        var failures: [[String]: LeibrixError] = [:]
+        for (mirror, error) in zip(wanted, errors) { failures[mirror.source] = error }
+        let newViews = mirrors.filter { views.contains($0.table) }.map {
+            WantedView(path: $0.table, name: $0.dataset, owner: owner)
+        }
+        if !newViews.isEmpty {
+            let reasons = try await worker(catalog).importViews(newViews, check: check)
+            for (path, reason) in reasons { failures[path] = LeibrixError(.notSupported, reason) }
+        }
+        return mirrors.map { failures[$0.table] }
     }
 
     /// nil until a snapshot of the catalog reads rows, and after it.

@@ -9,25 +9,40 @@ extension MirrorEngine {
         [mirrorsTable(tenant: tenant), unmirroredTable(tenant: tenant)]
     }
 
-    /// leibrix.unmirrored: the tables of followed schemas that have no mirror, and the columns that mirrors lack.
+    /// leibrix.unmirrored: the tables and views that are left out, and the columns and types that mirrors lack.
     private func unmirroredTable(tenant: String) -> SystemTable {
         let columns = ["tenant", "catalog", "source", "column_name", "reason"].map { DataType.Field($0, .varchar) }
         return SystemTable(schema: "leibrix", name: "unmirrored", columns: columns) {
             [weak self] () throws(LeibrixError) in
             guard let self else { return [] }
             var rows: [[String?]] = []
+            let local = tables.catalog
             for following in SchemaFollowing.all(in: tables) {
                 var reasons =
                     state(of: following.catalog)?.discovery.withLock { $0.refusals.mapValues(\.reason) } ?? [:]
                 for (path, id) in following.known {
                     let reason = id == SchemaFollowing.excepted ? "EXCEPT named it" : "its mirror was dropped"
-                    reasons[path] = tables.catalog.table(TableID(id))?.mirror == nil ? reason : nil
+                    let exists = local.table(TableID(id))?.mirror != nil || local.view(TableID(id)) != nil
+                    reasons[path] = exists ? nil : reason
+                }
+                let views = state(of: following.catalog)?.views.withLock { $0.failures } ?? [:]
+                for (path, failure) in views where following.known[path] == nil && following.schema(of: path) != nil {
+                    reasons[path] = failure.reason
                 }
                 rows += reasons.map { [following.catalog, $0.key.joined(separator: "."), nil, $0.value] }
             }
-            for mirror in MirroredTable.all(in: tables.catalog) {
-                rows += mirror.omittedColumns.map {
-                    [mirror.origin.catalog, mirror.source.text, $0, "it is generated, and the source's log omits it"]
+            for view in local.views.compactMap({ ImportedView($0) }) {
+                guard let reason = view.origin.failure else { continue }
+                rows.append([view.origin.catalog, view.path.joined(separator: "."), nil, reason])
+            }
+            for mirror in MirroredTable.all(in: local) {
+                let (catalog, source) = (mirror.origin.catalog, mirror.source.text)
+                for column in mirror.omittedColumns {
+                    rows.append([catalog, source, column.name, "it is generated, and \(column.reason)"])
+                }
+                for column in mirror.source.mirroredColumns {
+                    guard let type = column.lostType else { continue }
+                    rows.append([catalog, source, column.name, "its type \(type) is mirrored as text"])
                 }
             }
             return rows.map { row in [Value.string(tenant)] + row.map { Value.optional($0) } }

@@ -9,15 +9,15 @@ package final class MirrorEngine: Sendable {
     package typealias MakeSource =
         @Sendable (_ catalog: String, @escaping CancellationCheck) throws(LeibrixError) -> any ChangeSource
 
-    final class Importer: Sendable {
-        let run = Lock<Callback<RunImport>?>(nil)
+    final class Server: Sendable {
+        let statements = Lock<(any MirrorStatements)?>(nil)
     }
 
     struct Configuration {
         let tables: TableEngine
         let makeSource: MakeSource
         let readers: any MirrorReaders
-        let importer = Importer()
+        let server = Server()
     }
 
     private let configuration: Configuration
@@ -31,9 +31,14 @@ package final class MirrorEngine: Sendable {
         configuration = Configuration(tables: tables, makeSource: makeSource, readers: readers)
     }
 
-    /// Before `start`. Without it no followed schema gains a mirror.
-    package func importNewTables(by run: @escaping RunImport) {
-        configuration.importer.run.withLock { $0 = Callback(run) }
+    /// Before `start`.
+    package func runStatements(by statements: any MirrorStatements) {
+        configuration.server.statements.withLock { $0 = statements }
+    }
+
+    /// Whether a mirror of the catalog was created with `keep_definitions`.
+    package func keepsDefinitions(of catalog: String) -> Bool {
+        MirroredTable.all(in: tables.catalog).contains { $0.origin.catalog == catalog && $0.source.keepsDefinitions }
     }
 
     /// Before `start`, where the replication slots may be another server's. Statements on mirrors throw `reason`.
@@ -150,7 +155,7 @@ package final class MirrorEngine: Sendable {
 
     private func retire(_ catalog: String) { workers.withLock { $0?.removeValue(forKey: catalog) }?.retire() }
 
-    private func worker(_ catalog: String) throws(LeibrixError) -> CatalogWorker {
+    func worker(_ catalog: String) throws(LeibrixError) -> CatalogWorker {
         if let reason = suspension.withLock({ $0 }) { throw reason }
         let found = workers.withLock { workers in
             if workers?[catalog] == nil { workers?[catalog] = CatalogWorker(catalog, configuration) }

@@ -59,6 +59,7 @@ package struct MirrorOptions: Sendable {
     private(set) var columns: [String]?
     private(set) var filter: String?
     private(set) var hasOrderedEnums = false
+    private(set) var keepsDefinitions = false
     private(set) var verifyIntervalMS: Int64? = MirrorLimits.verifyIntervalMS
     /// Of an import. nil leaves what an earlier one has said.
     private(set) var followsSchema: Bool?
@@ -76,7 +77,10 @@ package struct MirrorOptions: Sendable {
         }
         let isImport = !isNew && !isAlteration
         if isImport { followsSchema = try reader.boolean("follow_schema") }
-        if !isAlteration { hasOrderedEnums = try reader.boolean("ordered_enums") ?? false }
+        if !isAlteration {
+            keepsDefinitions = try reader.boolean("keep_definitions") ?? false
+            hasOrderedEnums = try reader.boolean("ordered_enums") == true || keepsDefinitions
+        }
         if let option = reader.take("verify_interval") {
             let text = option.value.plainText?.lowercased() ?? ""
             if ["off", "false"].contains(text) {
@@ -87,13 +91,15 @@ package struct MirrorOptions: Sendable {
                 throw reader.invalid(option, takes: "'off', or seconds to days, such as '6 hours'")
             }
         }
-        let others = (isAlteration ? [] : ["ordered_enums"]) + (isImport ? ["follow_schema"] : [])
+        var others: [String] = isAlteration ? [] : ["keep_definitions", "ordered_enums"]
+        if isImport { others.append("follow_schema") }
         try reader.finish(allowed: ["verify_interval"] + others)
     }
 
     /// What an import says of each of its mirrors, as a WITH list.
     var sql: String {
         let interval = verifyIntervalMS.map { CalendarDuration(milliseconds: $0).description } ?? "off"
-        return "ordered_enums = \(hasOrderedEnums), verify_interval = \(sqlString(interval))"
+        return "keep_definitions = \(keepsDefinitions), ordered_enums = \(hasOrderedEnums), "
+            + "verify_interval = \(sqlString(interval))"
     }
 }

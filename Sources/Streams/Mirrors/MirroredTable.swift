@@ -18,8 +18,10 @@ struct MirroredTable: Sendable {
     var mark: SlotMark { SlotMark(slot: origin.slot, catalog: origin.catalog) }
 
     /// The source's generated columns, unless a column list has left them out anyway.
-    var omittedColumns: [String] {
-        source.hasColumnList ? [] : (source.generatedColumns ?? [:]).sorted { $0.key < $1.key }.map(\.value)
+    var omittedColumns: [(name: String, reason: String)] {
+        if source.hasColumnList { return [] }
+        let names = (source.generatedColumns ?? [:]).sorted { $0.key < $1.key }.map(\.value)
+        return names.map { ($0, source.omissions[$0] ?? "the source's log omits it") }
     }
 
     var layout: String {
@@ -95,6 +97,12 @@ extension SourceTable {
             throw LeibrixError(
                 .incompatibleSchema, "the key of \(text) has the array \"\(column.name)\", which cannot be indexed",
                 hint: "CREATE DATASET reads any table.")
+        }
+        for column in mirrored {
+            guard let input = inputs(of: column).first(where: { !$0.isMirrored }) else { continue }
+            throw LeibrixError(
+                .incompatibleSchema, "generated column \"\(column.name)\" of \(text) reads \"\(input.name)\"",
+                hint: "List both, or neither.")
         }
         guard let refusal = mirrored.compactMap(\.refusal).first else { return }
         throw LeibrixError(
@@ -263,6 +271,8 @@ enum MirrorLimits {
     static let discoveredTablesMax = 100
     /// How long a refused table is left alone unless it changes. It doubles with each refusal.
     static let refusalRestNanos: ClosedRange<UInt64> = 30_000_000_000...86_400_000_000_000
+    /// Followed schemas add no view to a catalog that has so many.
+    static let followedViewsMax = 2_000
     static let formerColumnsMax = 256
     static let filterBytesMax = 16 << 10
     /// The same for a verification, during which the catalog's log is not applied.

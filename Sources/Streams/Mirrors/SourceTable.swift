@@ -27,6 +27,14 @@ package struct SourceTable: Sendable, Equatable {
         package var startsNull = false
         /// Why the column cannot be mirrored. Not stored.
         package var refusal: String?
+        /// Its enum or domain. This and the next three are set with `keep_definitions` only.
+        package var userType: UserType?
+        /// Its type at the source, where it is stored as text instead.
+        package var lostType: String?
+        /// Its values arrive as amounts of money in the source's locale.
+        package var isMoney = false
+        /// The expression of a generated column. Snapshots read its values, and for the log's rows they are computed.
+        package var generation: String?
 
         package init(name: String, type: DataType, declared: String, paddedLength: Int? = nil) {
             (self.name, self.type, self.declared, self.paddedLength) = (name, type, declared, paddedLength)
@@ -38,6 +46,14 @@ package struct SourceTable: Sendable, Equatable {
             (name, type, declared, paddedLength, number)
                 == (other.name, other.type, other.declared, other.paddedLength, other.number)
         }
+    }
+
+    package struct UserType: Sendable, Hashable {
+        /// Schema and name.
+        package let path: [String]
+        package let isDomain: Bool
+
+        package init(path: [String], isDomain: Bool) { (self.path, self.isDomain) = (path, isDomain) }
     }
 
     package var schema: String
@@ -54,8 +70,14 @@ package struct SourceTable: Sendable, Equatable {
     /// Columns as they were before a migration: the log may still have rows of that time.
     package var formerColumns: [Column] = []
     package var foreignKeys: [SourceForeignKey] = []
-    /// The names of the columns that the log omits, by number. nil as an earlier release stored it.
+    /// The names of the generated columns that `columns` lacks, by number. nil as an earlier release stored it.
     package var generatedColumns: [Int: String]? = [:]
+    /// With `keep_definitions`: the generated columns, before it is decided which are computed here. Not stored.
+    package var computable: [Column] = []
+    /// A digest of what that decision was made from, and by name why columns were left out.
+    var computableVersion: String?
+    var omissions: [String: String] = [:]
+    var keepsDefinitions = false
     /// The schema and name that it was mirrored under, once it has been renamed.
     var firstPath: [String]?
     /// False for the mirrors of earlier releases.
@@ -93,6 +115,7 @@ package struct SourceTable: Sendable, Equatable {
         for (place, column) in columns.enumerated() {
             guard let old = column.number.flatMap({ known[$0] }), old.declared == column.declared else { continue }
             (columns[place].type, columns[place].paddedLength) = (old.type, old.paddedLength)
+            columns[place].isMoney = old.isMoney
         }
     }
 
@@ -115,6 +138,7 @@ package struct SourceTable: Sendable, Equatable {
             && path == later.path && foreignKeys == later.foreignKeys
             && (generatedColumns ?? [:]) == (later.generatedColumns ?? [:])
             && columns.map(\.invariants) == later.columns.map(\.invariants)
+            && columns.map(\.userType) == later.columns.map(\.userType) && computableVersion == later.computableVersion
     }
 }
 
@@ -131,6 +155,8 @@ extension SourceTable {
             "describes_foreign_keys": .bool(describesForeignKeys),
             "first_path": firstPath.map(JSON.init(names:)) ?? .null,
             "generated_columns": generated.map { JSON.object($0) } ?? .null,
+            "keeps_definitions": .bool(keepsDefinitions), "computable_version": .optional(computableVersion),
+            "omissions": JSON(texts: omissions),
         ]
     }
 
@@ -148,6 +174,8 @@ extension SourceTable {
         foreignKeys = json["foreign_keys"]?.array?.map(SourceForeignKey.init(coded:)) ?? []
         describesForeignKeys = json["describes_foreign_keys"]?.bool ?? false
         firstPath = json["first_path"]?.names
+        keepsDefinitions = json["keeps_definitions"]?.bool ?? false
+        (computableVersion, omissions) = (json["computable_version"]?.string, json["omissions"]?.texts ?? [:])
         generatedColumns = json["generated_columns"]?.members.map { members in
             Dictionary(members.map { (Int($0.name) ?? 0, $0.value.string ?? "") }) { $1 }
         }
@@ -161,6 +189,17 @@ extension SourceTable {
 
 extension SourceTable.Column {
     fileprivate var coded: JSON {
+        var members = commonMembers.members ?? []
+        if let userType {
+            members.append(JSON.Member(userType.isDomain ? "domain" : "enum", JSON(names: userType.path)))
+        }
+        if let lostType { members.append(JSON.Member("lost_type", .string(lostType))) }
+        if let generation { members.append(JSON.Member("generation", .string(generation))) }
+        if isMoney { members.append(JSON.Member("money", .bool(true))) }
+        return .object(members)
+    }
+
+    private var commonMembers: JSON {
         [
             "name": .string(name), "type": type.coded, "declared": .string(declared),
             "padded": .optional(paddedLength.map(Int64.init)), "number": .optional(number.map(Int64.init)),
@@ -178,6 +217,11 @@ extension SourceTable.Column {
         number = json["number"]?.integer.map(Int.init)
         invariants = Set(json["invariants"]?.array?.compactMap(\.string) ?? [])
         labels = json["labels"]?.array?.compactMap(\.string)
+        if let path = (json["domain"] ?? json["enum"])?.names {
+            userType = SourceTable.UserType(path: path, isDomain: json["domain"] != nil)
+        }
+        (lostType, generation) = (json["lost_type"]?.string, json["generation"]?.string)
+        isMoney = json["money"]?.bool ?? false
         (isMirrored, isAdded) = (json["mirrored"]?.bool ?? true, json["added"]?.bool ?? false)
     }
 }

@@ -29,8 +29,23 @@ package final class MySQLChangeSource: ChangeSource {
         try server.requirePrivileges(on: table)
     }
 
-    package func describe(_ name: [String], slot: String) throws(LeibrixError) -> SourceTable? {
-        try server.describe(name)
+    package func describe(_ name: [String], slot: String, keepsDefinitions: Bool) throws(LeibrixError) -> SourceTable? {
+        guard var table = try server.describe(name) else { return nil }
+        for place in table.columns.indices where keepsDefinitions {
+            let type = MySQLType(table.columns[place].declared).name
+            if ["enum", "set", "inet"].contains(type) { table.columns[place].lostType = type }
+        }
+        return table
+    }
+
+    package func viewsVersion() throws(LeibrixError) -> String {
+        try server.tables().filter(\.isView).flatMap(\.path).joined(separator: " ")
+    }
+
+    package func describeView(_ path: [String]) -> SourceView? {
+        var view = SourceView()
+        view.refusal = "it is written in MySQL's dialect"
+        return view
     }
 
     package func versions(of paths: [[String]]) throws(LeibrixError) -> [String] { try server.versions(of: paths) }

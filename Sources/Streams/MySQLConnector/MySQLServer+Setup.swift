@@ -9,7 +9,10 @@ extension MySQLServer {
             SELECT table_schema, table_name, table_type FROM information_schema.tables
             WHERE table_schema NOT IN ('information_schema', 'mysql', 'performance_schema', 'sys') ORDER BY 1, 2
             """, width: 3
-        ).map { ListedTable(path: [$0[0], $0[1]], isImplied: !["VIEW", "SEQUENCE"].contains($0[2])) }
+        ).map {
+            ListedTable(
+                path: [$0[0], $0[1]], isImplied: !["VIEW", "SEQUENCE"].contains($0[2]), isView: $0[2] == "VIEW")
+        }
     }
 
     func missingSetup() throws(LeibrixError) -> [String] {

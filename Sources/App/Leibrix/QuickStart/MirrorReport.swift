@@ -19,8 +19,8 @@ struct MirrorReport {
 
     func mirrorCount() async throws(LeibrixError) -> Int { try await rows("SELECT mirror FROM leibrix.mirrors").count }
 
-    /// Shows the table that is being read, and then those that failed. Returns their number.
-    func runImport(from source: String, loading: @escaping @Sendable () -> SnapshotProgress?)
+    /// Shows the table that is being read, and then what is left out. Returns the number of tables that failed.
+    func runImport(from source: String, keepsDefinitions: Bool, loading: @escaping @Sendable () -> SnapshotProgress?)
         async throws(LeibrixError) -> Int
     {
         let ticks = Lock(0)
@@ -39,11 +39,10 @@ struct MirrorReport {
             }
         }
         defer { ticker.stop() }
-        let failed = try await rows("IMPORT MIRRORS FROM \(source) WITH (follow_schema = true)").filter {
-            $0[2] == "FAILED"
-        }
-        for row in failed { progress.line("  \(row[1]) FAILED: \(row[3])") }
-        return failed.count
+        let options = "follow_schema = true, keep_definitions = \(keepsDefinitions)"
+        let missing = try await rows("IMPORT MIRRORS FROM \(source) WITH (\(options))").filter { !$0[3].isEmpty }
+        for row in missing { progress.line("  \(row[1]) \(row[2]): \(row[3])") }
+        return missing.count { $0[2] == "FAILED" }
     }
 
     /// A line for each mirror, and a summary. Returns the number of those that do not follow their source.

@@ -136,7 +136,10 @@ public struct QuickStart: Sendable {
         var failures = 0
         do throws(LeibrixError) {
             try await defineCatalog(server)
-            failures = try await report.runImport(from: importedName) { [mirrors = server.parts.home.mirrors] in
+            let mirrors = server.parts.home.mirrors
+            // A directory that has mirrors keeps their kind.
+            let keeps = !isServing || mirrors?.keepsDefinitions(of: Self.catalog) == true
+            failures = try await report.runImport(from: importedName, keepsDefinitions: keeps) {
                 mirrors?.progress(of: Self.catalog)
             }
         } catch {

@@ -175,7 +175,7 @@ final class TenantParts: Sendable {
         tables.startMaintenance()
         streams?.start()
         if let streams { TaskHome.start(streams) }
-        mirrors?.attach(to: sql)
+        mirrors?.runStatements(by: ServerStatements(sql, engine: engine))
         mirrors?.start()
         tails?.start()
     }

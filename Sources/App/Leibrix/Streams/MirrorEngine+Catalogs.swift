@@ -10,16 +10,6 @@ internal import StreamHost
 internal import TableEngine
 
 extension MirrorEngine: MirrorAdministration {
-    /// Before the mirrors start: followed schemas import their new tables through this server.
-    func attach(to sql: SQLServer) {
-        importNewTables { [weak sql] (statement, user) async throws(LeibrixError) -> String? in
-            // source, mirror, status, reason
-            let row = try await sql?.runInBackground([statement], as: user, named: "follow schema")
-            guard case .string(let reason)? = row?.last else { return nil }
-            return reason
-        }
-    }
-
     /// Mirrors of the tenant's catalogs, within the hosts that it may reach.
     convenience init(
         _ tables: TableEngine, _ streams: StreamHost, tenant: String, store: any ControlStore, _ rules: PlaceRules

@@ -12,8 +12,9 @@ package protocol MirrorAdministration: Sendable {
         check: @escaping @Sendable () throws(LeibrixError) -> Void
     ) async throws(LeibrixError) -> [LeibrixError]
     /// Throws where the source is not set up for mirrors, with what to change there.
-    func importableTables(of catalog: String, check: @escaping @Sendable () throws(LeibrixError) -> Void)
-        async throws(LeibrixError) -> [(path: [String], isImplied: Bool, mirror: DatasetName?)]
+    func importableTables(
+        of catalog: String, options: [SpecOption], check: @escaping @Sendable () throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) -> [(path: [String], isImplied: Bool, isView: Bool, mirror: DatasetName?)]
     /// From one snapshot. Returns, for each, why it could not be created.
     func create(
         _ mirrors: [(table: [String], dataset: DatasetName)], from catalog: String, owner: String,

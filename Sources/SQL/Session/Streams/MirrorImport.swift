@@ -13,7 +13,7 @@ struct MirrorImport {
     let datasets: any DatasetDefinitions
     let request: DatasetStatement.Import
 
-    private typealias Listed = (path: [String], isImplied: Bool, mirror: DatasetName?)
+    private typealias Listed = (path: [String], isImplied: Bool, isView: Bool, mirror: DatasetName?)
 
     private var catalog: String { request.source.parts[0].name }
     private var namespace: [String] { request.source.parts.dropFirst().map(\.name) }
@@ -27,7 +27,7 @@ struct MirrorImport {
                 .failedTransaction, "IMPORT MIRRORS cannot follow definitions of tables in one query",
                 hint: "Send it as a query of its own.", sqlState: "25001")
         }
-        let listed = try await mirrors.importableTables(of: catalog, check: control.check)
+        let listed = try await mirrors.importableTables(of: catalog, options: options, check: control.check)
         let items = try plan(listed)
         let existing = Dictionary(listed.compactMap { table in table.mirror.map { (table.path, $0) } }) { $1 }
         var failures: [[String]: LeibrixError] = [:]
@@ -48,11 +48,13 @@ struct MirrorImport {
         try await mirrors.follow(
             [catalog] + namespace, into: request.schema?.name, except: request.except.isEmpty ? [] : others.map(\.path),
             owner: context.user.name, options: options, check: control.check)
+        let views = Set(listed.filter(\.isView).map(\.path))
         return items.map { table, name -> [String?] in
             let source = ([catalog] + table).joined(separator: ".")
             if let mirror = existing[table] { return [source, mirror.description, "EXISTS", nil] }
             guard let error = failures[table] else { return [source, name.description, "CREATED", nil] }
-            return [source, name.description, "FAILED", error.message + (error.hint.map { ". " + $0 } ?? "")]
+            let status = views.contains(table) ? "SKIPPED" : "FAILED"
+            return [source, name.description, status, error.message + (error.hint.map { ". " + $0 } ?? "")]
         }
     }
 

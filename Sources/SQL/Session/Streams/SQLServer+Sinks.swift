@@ -56,7 +56,7 @@ extension SQLServer: SinkStatements {
     }
 
     /// Also when clients have taken all places, and while the server stops: its last checkpoint waits for the sinks. Clients' numbers count up from 1.
-    private func sinkSession(_ mark: String, of owner: String) throws(LeibrixError) -> SQLSession {
+    func sinkSession(_ mark: String, of owner: String) throws(LeibrixError) -> SQLSession {
         guard let user = principals.user(owner) else { throw Self.unknownUser(owner) }
         let number = Int32.max - Int32(Self.sinkSessions.wrappingAdd(1, ordering: .relaxed).newValue)
         let key = CancelKey(processID: number, secret: Int32(bitPattern: Random.integer(UInt32.self)))

@@ -282,7 +282,7 @@ extension ViewDefinition {
             "reads": .array(reads.map(\.coded)), "owner": .string(owner), "privileges": .array(privileges.map(\.coded)),
             "comment": .optional(comment), "materialized": .bool(isMaterialized), "partition": partition?.coded ?? .null,
             "checkOption": .optional(checkOption), "columnComments": JSON(texts: columnComments), "triggers": .array(triggers.map(\.coded)),
-            "rowSecurity": rowSecurity.coded,
+            "rowSecurity": rowSecurity.coded, "mirror": mirror?.coded ?? .null,
         ]
     }
 
@@ -298,6 +298,7 @@ extension ViewDefinition {
         definition = json["definition"]?.string ?? sql
         isMaterialized = json["materialized"]?.bool ?? false
         checkOption = json["checkOption"]?.string
+        mirror = json["mirror"].flatMap { MirrorOrigin(coded: $0) }
         columnComments = json["columnComments"]?.texts ?? [:]
         guard let triggers = json.list("triggers", { TriggerDefinition(coded: $0) }) else { return nil }
         self.triggers = triggers
@@ -442,6 +443,7 @@ extension TypeDefinition {
         [
             "id": id.coded, "schema": .string(schema), "name": .string(name), "labels": .array(labels.map { .string($0) }), "owner": .string(owner),
             "comment": .optional(comment), "domain": domain?.coded ?? .null, "fields": .array(fields.map(\.coded)), "namesake": .bool(isNamesake),
+            "mirror": mirror?.coded ?? .null,
         ]
     }
 
@@ -453,6 +455,7 @@ extension TypeDefinition {
         self.init(id: id, schema: schema, name: name, labels: labels, domain: domain, owner: owner, comment: json["comment"]?.string)
         guard let fields = json.list("fields", { TableColumn(coded: $0) }) else { return nil }
         (self.fields, isNamesake) = (fields, json.flag("namesake"))
+        mirror = json["mirror"].flatMap { MirrorOrigin(coded: $0) }
     }
 }
 

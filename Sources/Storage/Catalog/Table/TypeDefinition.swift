@@ -35,6 +35,8 @@ public struct TypeDefinition: Sendable, Hashable {
     public var comment: String?
     /// Whether another schema had a type of its name when it was made: the engine then knows it by `qualifiedName` alone.
     public var isNamesake = false
+    /// Set for an enum or domain that was imported with mirrors, and follows its source.
+    package var mirror: MirrorOrigin?
 
     public init(id: TableID, schema: String, name: String, labels: [String] = [], domain: Domain? = nil, owner: String, comment: String? = nil) {
         self.id = id

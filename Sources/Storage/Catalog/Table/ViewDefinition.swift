@@ -25,6 +25,8 @@ public struct ViewDefinition: Sendable, Hashable {
     public var triggers: [TriggerDefinition] = []
     /// Of a materialized view.
     package var rowSecurity = RowSecurity()
+    /// Set for a view that was imported with mirrors, and follows its source.
+    package var mirror: MirrorOrigin?
 
     public init(
         id: TableID, schema: String, name: String, sql: String, columns: [ColumnDefinition], reads: [TableID] = [], owner: String,

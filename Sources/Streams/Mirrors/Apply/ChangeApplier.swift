@@ -38,12 +38,15 @@ final class ChangeApplier {
 
     /// `transaction` is one that has loaded snapshots.
     init(
-        _ mirrors: [MirroredTable], _ engine: TableEngine, _ mark: SlotMark, at position: UInt64,
+        _ mirrors: [MirroredTable], _ engine: TableEngine, _ statements: BlockingStatements, _ mark: SlotMark,
+        at position: UInt64,
         continuing transaction: MirrorTransaction? = nil
     ) throws {
         (self.engine, self.mark, self.position, self.transaction) = (engine, mark, position, transaction)
         (ids, self.mirrors, cascades) = (mirrors.map(\.id), mirrors, try Cascade.all(among: mirrors))
-        tables = try mirrors.map { mirror in try blaming(mirror.id) { try TableChanges(mirror) } }
+        tables = try mirrors.map { mirror in
+            try blaming(mirror.id) { try TableChanges(mirror, computing: GeneratedColumns(of: mirror, statements)) }
+        }
         doubted = Set(mirrors.indices.filter { mirrors[$0].state.doubt != nil })
     }
 
@@ -136,6 +139,7 @@ final class ChangeApplier {
             case .constraint where doubted.contains(table):
                 throw MirrorInterruption.needsSnapshot(ids[table], reason: "the log has omitted changes")
             case .constraint: throw MirrorInterruption.rejected(ids[table], error)
+            case .incompatibleSchema: throw MirrorInterruption.needsSnapshot(ids[table], reason: error.message)
             case .limitExceeded: throw MirrorInterruption.failed(ids[table], error)
             default: throw blame(forSize: error)
             }

@@ -68,12 +68,15 @@ final class MirrorTransaction {
         }
     }
 
-    /// Gives views the types that their columns have after a change.
-    func retypeViews(_ change: MirrorChange, from catalog: TableCatalog) throws(LeibrixError) {
-        for view in change.catalog.views where catalog.view(view.id)?.columns != view.columns {
+    /// Gives views the types that their columns have after a change, and suspends imported ones that no longer fit.
+    func adaptViews(_ change: MirrorChange, from catalog: TableCatalog) throws(LeibrixError) {
+        for view in change.catalog.views where catalog.view(view.id) != view {
             try statement { (base) throws(LeibrixError) in
-                guard var stored = base.catalog.view(view.id), stored.sql == view.sql else { return .done }
-                stored.columns = view.columns
+                guard var stored = base.catalog.view(view.id), stored.sql == catalog.view(view.id)?.sql else {
+                    return .done
+                }
+                (stored.columns, stored.sql, stored.definition) = (view.columns, view.sql, view.definition)
+                (stored.reads, stored.mirror) = (view.reads, view.mirror)
                 return try base.put(stored)
             }
         }

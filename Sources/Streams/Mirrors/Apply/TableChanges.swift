@@ -9,6 +9,8 @@ final class TableChanges {
     private let index: TableID?
     let mapping: RowMapping
     private let sourceWidth: Int
+    /// nil where rows arrive with all their values.
+    private let generated: GeneratedColumns?
     /// Stored rows to delete: their key, and how many have it.
     private var removed: [[Value]: (key: [Value], count: Int)] = [:]
     /// Rows to insert, in the source's order; nil where one was deleted again.
@@ -18,7 +20,8 @@ final class TableChanges {
     var bytes = 0
     private var pendingBytes = 0
 
-    init(_ mirror: MirroredTable) throws(LeibrixError) {
+    init(_ mirror: MirroredTable, computing generated: GeneratedColumns?) throws(LeibrixError) {
+        self.generated = generated
         (table, index, mapping) = (mirror.id, mirror.table.primaryKey?.index, try RowMapping(mirror))
         sourceWidth = mirror.source.columns.count
     }
@@ -88,7 +91,8 @@ final class TableChanges {
         try transaction.statement { (base) throws(LeibrixError) in try base.truncate(table) }
     }
 
-    /// Throws `constraint` where the changes do not fit the stored rows.
+    /// Throws `constraint` where the changes do not fit the stored rows, and `incompatibleSchema` where a generated
+    /// column cannot be computed.
     func flush(_ transaction: MirrorTransaction) throws(LeibrixError) {
         if !removed.isEmpty {
             try transaction.statement { (base) throws(LeibrixError) in
@@ -99,7 +103,8 @@ final class TableChanges {
                 return try base.delete(table, rows)
             }
         }
-        try transaction.insert(added.compactMap(\.self), into: table)
+        let rows = added.compactMap(\.self)
+        try transaction.insert(try generated?.completing(rows) ?? rows, into: table)
         clear()
     }
 

@@ -11,8 +11,15 @@ struct FollowedSchema: Equatable {
     var owner: String
     /// As a WITH list.
     var options: String
+    var importsViews: Bool
 
     func covers(_ path: [String]) -> Bool { path.starts(with: namespace) }
+
+    /// The name that an import gives a view of PostgreSQL.
+    func name(ofView path: [String]) -> DatasetName {
+        let target = schema ?? (namespace.isEmpty ? path[0] : TableCatalog.publicSchema)
+        return DatasetName(schema: target == "main" ? TableCatalog.publicSchema : target, name: path[1])
+    }
 
     func statement(importing paths: [[String]], from catalog: String) -> String {
         func name(_ parts: [String]) -> String { parts.map(sqlIdentifier).joined(separator: ".") }
@@ -32,7 +39,7 @@ struct SchemaFollowing: Equatable {
 
     let catalog: String
     var schemas: [FollowedSchema] = []
-    /// The tables that are not imported again, each with the mirror that it has or had.
+    /// The tables that are not imported again, each with the mirror or view that it has or had.
     var known: [[String]: UInt32] = [:]
     private var storedName: String?
 
@@ -52,7 +59,8 @@ struct SchemaFollowing: Equatable {
             following.schemas = (json["schemas"]?.array ?? []).map {
                 FollowedSchema(
                     namespace: $0["namespace"]?.names ?? [], schema: $0["into"]?.string,
-                    owner: $0["owner"]?.string ?? "", options: $0["options"]?.string ?? "")
+                    owner: $0["owner"]?.string ?? "", options: $0["options"]?.string ?? "",
+                    importsViews: $0["views"]?.bool ?? false)
             }
             for entry in json["known"]?.array ?? [] {
                 following.known[entry["path"]?.names ?? []] = UInt32(truncatingIfNeeded: entry["id"]?.integer ?? 0)
@@ -67,12 +75,13 @@ struct SchemaFollowing: Equatable {
     }
 
     /// Notes the mirrors' tables. One that its mirror has left for a namesake counts as new again.
-    mutating func note(_ mirrors: [MirroredTable]) {
+    mutating func note(_ mirrors: [MirroredTable], _ views: [ImportedView]) {
         let living = Set(mirrors.map(\.id.rawValue))
         known = known.filter { schema(of: $0.key) != nil && !living.contains($0.value) }
         for mirror in mirrors {
             for path in mirror.source.paths where schema(of: path) != nil { known[path] = mirror.id.rawValue }
         }
+        for view in views where schema(of: view.path) != nil { known[view.path] = view.definition.id.rawValue }
     }
 
     /// Commits it, if it has changed.
@@ -83,7 +92,7 @@ struct SchemaFollowing: Equatable {
         let coded: [JSON] = schemas.map {
             [
                 "namespace": JSON(names: $0.namespace), "into": .optional($0.schema), "owner": .string($0.owner),
-                "options": .string($0.options),
+                "options": .string($0.options), "views": .bool($0.importsViews),
             ]
         }
         let json: JSON = ["catalog": .string(catalog), "schemas": .array(coded), "known": .array(entries)]

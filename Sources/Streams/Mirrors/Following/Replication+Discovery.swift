@@ -1,6 +1,7 @@
 // New tables of followed schemas. They are imported by an ordinary statement, so they get their names, and are checked
 // against other objects and their owner's privileges, as in the import that asked for it.
 internal import Base
+internal import Columnar
 internal import Platform
 
 /// What is known of a catalog's new tables. It is found again after a restart.
@@ -24,9 +25,10 @@ extension Replication {
         var following = SchemaFollowing(of: catalog, in: engine)
         guard !following.schemas.isEmpty else { return shared.discovery.withLock { $0.refusals = [:] } }
         let before = following
-        following.note(mirrors)
+        following.note(mirrors, importedViews)
         if following != before { try following.store(in: engine) }
-        guard shared.discovery.withLock({ $0.importing.isEmpty }), shared.claim.withLock({ $0 == nil }), let runImport
+        guard shared.discovery.withLock({ $0.importing.isEmpty }), shared.claim.withLock({ $0 == nil }),
+            let server = statements.base
         else { return }
         let new = try source.tables().filter(\.isImplied).map(\.path).filter {
             following.known[$0] == nil && following.schema(of: $0) != nil
@@ -51,13 +53,16 @@ extension Replication {
             defer { shared.discovery.withLock { $0.importing = [] } }
             // Together they share a snapshot. Those that are left then tell why, one by one.
             if paths.count > 1 {
-                _ = try? await runImport(schema.statement(importing: paths, from: catalog), schema.owner)
+                _ = try? await server.run([schema.statement(importing: paths, from: catalog)], as: schema.owner)
             }
             let known = SchemaFollowing(of: catalog, in: engine).known
             for path in paths where known[path] == nil {
-                let reason: String?
+                var reason: String?
                 do throws(LeibrixError) {
-                    reason = try await runImport(schema.statement(importing: [path], from: catalog), schema.owner)
+                    // source, mirror, status, reason
+                    let row = try await server.run(
+                        [schema.statement(importing: [path], from: catalog)], as: schema.owner)
+                    if case .string(let text)? = row.last { reason = text }
                 } catch { reason = error.message }
                 if let reason { shared.refuse(path, version: versions[path] ?? "", because: reason) }
             }
@@ -70,7 +75,7 @@ extension Replication {
         try shared.log.hold(check: check) {
             var following = SchemaFollowing(of: catalog, in: engine)
             change?(&following)
-            following.note(mirrors)
+            following.note(mirrors, importedViews)
             try following.store(in: engine)
         }
     }

@@ -42,4 +42,26 @@ final class CatalogState: Sendable {
     let discovery = Lock(Discovery())
     /// Rung when a mirror may need a snapshot or a verification.
     let taskDue = Doorbell()
+    /// Held to import views, and before `log`.
+    let viewImport = Turn()
+    let views = Lock(ViewProgress())
+    let viewsDue = Doorbell()
+    private let parsed = Lock<(version: UInt64, mirrors: [MirroredTable])>((.max, []))
+
+    /// The catalog's mirrors. Only descriptions that have changed are parsed again.
+    func mirrors(of name: String, in catalog: TableCatalog) -> [MirroredTable] {
+        let last = parsed.withLock { $0 }
+        if last.version == catalog.version { return last.mirrors }
+        let known = Dictionary(last.mirrors.map { ($0.id, $0) }) { $1 }
+        let mirrors = catalog.tables.compactMap { table -> MirroredTable? in
+            guard let origin = table.mirror, origin.catalog == name else { return nil }
+            guard var mirror = known[table.id], mirror.origin.layout == origin.layout else {
+                return MirroredTable(table)
+            }
+            (mirror.table, mirror.origin) = (table, origin)
+            return mirror
+        }
+        parsed.withLock { $0 = (catalog.version, mirrors) }
+        return mirrors
+    }
 }

@@ -5,7 +5,7 @@ internal import Platform
 internal import TableEngine
 
 /// The threads that work on a catalog's mirrors: one follows the log, one takes the snapshots and verifications that
-/// are due, and others run statements. `CatalogState` has the two locks that order them.
+/// are due, one imports views, and others run statements. `CatalogState` has the locks that order them.
 final class CatalogWorker: Sendable {
     private struct Control {
         var isStopping = false
@@ -20,6 +20,7 @@ final class CatalogWorker: Sendable {
     private let configuration: MirrorEngine.Configuration
     private let follower = BlockingPool(name: "mirror", threads: 1)
     private let background = BlockingPool(name: "mirror-task", threads: 1)
+    private let viewer = BlockingPool(name: "mirror-views", threads: 1)
     private let statements = BlockingPool(name: "mirror-sql", threads: statementsMax)
     private let control = Lock(Control())
     private let followerDue = Doorbell()
@@ -30,6 +31,7 @@ final class CatalogWorker: Sendable {
         (self.catalog, self.configuration) = (catalog, configuration)
         follower.start { [self] in followLog() }
         background.start { [self] in runTasks() }
+        viewer.start { [self] in followViews() }
     }
 
     /// Runs a snapshot, a verification, or something that must not run beside one.
@@ -41,6 +43,16 @@ final class CatalogWorker: Sendable {
         try await statements.run { [self] () throws(LeibrixError) -> T in
             defer { followerDue.ring() }
             return try holding(shared.task, check: check, body)
+        }
+    }
+
+    /// Returns why views are left out.
+    func importViews(_ new: [WantedView], check: @escaping CancellationCheck) async throws(LeibrixError)
+        -> [[String]: String]
+    {
+        try await statements.run { [self] () throws(LeibrixError) -> [[String]: String] in
+            defer { followerDue.ring() }
+            return try holding(shared.viewImport, check: check) { try ViewImport($0).run(adding: new) }
         }
     }
 
@@ -73,12 +85,12 @@ final class CatalogWorker: Sendable {
     /// Returns when all threads have left the table engine. Blocks.
     func stop() {
         retire()
-        for pool in [follower, background] {
+        for pool in [follower, background, viewer] {
             let done = Doorbell()
             pool.start { done.ring() }
             done.wait()
         }
-        for turn in [shared.task, shared.log] { try? turn.hold(check: {}, {}) }
+        for turn in [shared.task, shared.viewImport, shared.log] { try? turn.hold(check: {}, {}) }
     }
 
     /// The same without waiting, for a catalog that has no mirrors.
@@ -86,6 +98,7 @@ final class CatalogWorker: Sendable {
         control.withLock { $0.isStopping = true }
         followerDue.ring()
         shared.taskDue.ring()
+        shared.viewsDue.ring()
     }
 
     /// Whether there is a log to follow, or a schema to watch.
@@ -123,14 +136,25 @@ final class CatalogWorker: Sendable {
         }
     }
 
+    /// After a failure the next check of the source asks for another attempt.
+    private func followViews() {
+        while !isStopping {
+            shared.viewsDue.wait()
+            guard let version = shared.views.withLock({ $0.dueVersion.take() }) else { continue }
+            do throws(LeibrixError) {
+                _ = try holding(shared.viewImport) { try ViewImport($0).run(adding: []) }
+                shared.views.withLock { $0.importedVersion = version }
+            } catch {
+                if [.shuttingDown, .cancelled].contains(error.code) { continue }
+                Log.warning("mirrors.views_failed", .text("catalog", catalog), .text("error", error.message))
+            }
+        }
+    }
+
     private func runTasks() {
         var schedule = TaskSchedule()
-        var (version, mirrors) = (UInt64.max, [MirroredTable]())
         while !isStopping {
-            if case let current = tables.catalog, current.version != version {
-                version = current.version
-                mirrors = MirroredTable.all(in: current).filter { $0.origin.catalog == catalog }
-            }
+            let mirrors = shared.mirrors(of: catalog, in: tables.catalog)
             let (clock, start) = (Clock.system, Clock.system.monotonicNanos())
             guard !tables.isPaused(mirrors),
                 let task = schedule.next(of: mirrors, nanos: start, micros: clock.wallMicros())
@@ -190,10 +214,11 @@ final class CatalogWorker: Sendable {
             return try turn.hold(check: check) {
                 let source = try configuration.makeSource(catalog, check)
                 defer { source.close() }
+                let server = BlockingStatements(base: configuration.server.statements.withLock { $0 }, check: check)
                 return try body(
                     Replication(
                         catalog: catalog, engine: tables, source: source, shared: shared,
-                        readers: configuration.readers, runImport: configuration.importer.run.withLock { $0?.call },
+                        readers: configuration.readers, statements: server,
                         clock: .system, check: check))
             }
         } catch {

@@ -22,8 +22,8 @@ extension Replication {
         try noteMirrors()
         let generated = new.omittedColumns.map {
             LeibrixError(
-                .incompatibleSchema, "generated column \"\($0)\" is left out, since the source's log omits it",
-                hint: "A view can compute it.")
+                .incompatibleSchema, "generated column \"\($0.name)\" is left out, since \($0.reason)",
+                hint: options.keepsDefinitions ? nil : "WITH (keep_definitions = true) computes it here.")
         }
         return generated
             + new.source.mirroredColumns.filter { $0.isEnum && $0.labels == nil }.map { column in
@@ -69,17 +69,18 @@ extension Replication {
     private func newMirror(
         _ empty: TableDefinition, from name: [String], _ options: MirrorOptions, beside others: [MirroredTable]
     ) throws(LeibrixError) -> MirroredTable {
-        guard let table = try source.describe(name, slot: "") else {
+        guard var table = try source.describe(name, slot: "", keepsDefinitions: options.keepsDefinitions) else {
             throw LeibrixError(
                 .undefinedSourceTable, "catalog \"\(catalog)\" has no table \(name.joined(separator: "."))",
                 hint: "Write catalog.schema.table.")
         }
-        if let other = others.first(where: { $0.source.paths.contains(table.path) }) {
+        if let other = others.first(where: { [path = table.path] in $0.source.paths.contains(path) }) {
             throw LeibrixError(
                 .duplicateObject, "\(table.text) already has the mirror \"\(other.table.name)\"",
                 hint: "A view gives it a second name.")
         }
         try source.requirePrivileges(on: table)
+        if options.keepsDefinitions { try addGeneratedColumns(to: &table, earlier: nil, owner: empty.owner) }
         return try MirroredTable(empty, of: table, options, catalog: catalog, engine)
     }
 }

@@ -14,12 +14,17 @@ extension Replication {
 
     func locate(_ mirror: MirroredTable, slot: String) throws(LeibrixError) -> SourceTable? {
         var found: SourceTable?
-        for path in mirror.source.paths where found == nil { found = try source.describe(path, slot: slot) }
-        if found == nil, let path = try source.path(ofRenamed: mirror.source), !isClaimed(path, besides: mirror.id) {
-            found = try source.describe(path, slot: slot)
+        let keeps = mirror.source.keepsDefinitions
+        for path in mirror.source.paths where found == nil {
+            found = try source.describe(path, slot: slot, keepsDefinitions: keeps)
         }
-        found?.adoptChoices(of: mirror.source)
-        return found
+        if found == nil, let path = try source.path(ofRenamed: mirror.source), !isClaimed(path, besides: mirror.id) {
+            found = try source.describe(path, slot: slot, keepsDefinitions: keeps)
+        }
+        guard var table = found else { return nil }
+        if keeps { try addGeneratedColumns(to: &table, earlier: mirror.source, owner: mirror.table.owner) }
+        table.adoptChoices(of: mirror.source)
+        return table
     }
 
     func isClaimed(_ path: [String], besides id: TableID) -> Bool {
@@ -51,6 +56,7 @@ extension Replication {
             let change = read.compactMap { migration.changes[$0] }.first ?? "\(current.text) was altered"
             throw Migration.incompatible("\(change), and the mirror's WHERE clause depends on it")
         }
+        try SourceTypes(self).define(for: mirror.table, migration.table)
         _ = try change(of: mirror.id, migration, addsKey: true, in: engine.catalog)
         return migration
     }
@@ -103,7 +109,7 @@ extension Replication {
         let change = try change(of: id, migration, addsKey: addsKey, in: catalog)
         let transaction = try MirrorTransaction(engine)
         try transaction.reshape(id, migration, addsKey: addsKey)
-        if let change { try transaction.retypeViews(change, from: catalog) }
+        if let change { try transaction.adaptViews(change, from: catalog) }
         try transaction.update(id) { mirror in
             mirror.source = migration.table
             if let doubt = migration.doubt { mirror.state.raiseDoubt(doubt) }

@@ -65,10 +65,13 @@ extension Replication {
             try source.capture(only: captured.map(\.table), slot: mark.slot)
         }
         // A table that was renamed must not be taken for a new one.
-        if !schemas.isIncomplete, schemas.explainedBy.isEmpty, !engine.isPaused(all) { try discover(beside: all) }
+        guard !schemas.isIncomplete, schemas.explainedBy.isEmpty, !engine.isPaused(all) else { return }
+        try discover(beside: all)
+        try checkViews(tableVersions: versions)
+        if !isSettling { try SourceTypes(self).dropUnused() }
     }
 
-    private func versions(of tables: [SourceTable]) throws(LeibrixError) -> [String] {
+    func versions(of tables: [SourceTable]) throws(LeibrixError) -> [String] {
         var versions = try source.versions(of: tables.flatMap(\.paths))[...]
         return tables.map { table in table.paths.compactMap { _ in versions.popFirst() }.joined(separator: "/") }
     }
@@ -102,7 +105,8 @@ extension Replication {
         guard let mirror = watched.mirror, mirror.isRunning else {
             do throws(LeibrixError) {
                 if let mirror = watched.mirror { return try restart(mirror, among: all) }
-                return try source.describe(watched.table.path, slot: "") == nil ? .refused : .harmless
+                return try source.describe(watched.table.path, slot: "", keepsDefinitions: false) == nil
+                    ? .refused : .harmless
             } catch {
                 // A snapshot finds that out itself.
                 guard error.code == .incompatibleSchema else { throw error }

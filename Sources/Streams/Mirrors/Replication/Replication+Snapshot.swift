@@ -8,8 +8,8 @@
 //
 // So readers never see a mirror half loaded, and all followed mirrors of a catalog show one moment of the source.
 //
-// Streams cannot follow a commit that changes both the columns and the rows of a table. So step 3 gives the old rows the
-// new columns first, unless the readers have to start again anyway, and can do so from the new rows after step 5.
+// A sink that has to start again with new columns would miss the rows that step 5 deletes, unless it replaces its
+// target's. For such a sink step 3 gives the old rows the new columns first.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -108,14 +108,14 @@ extension Replication {
             }
         }
         source.endSnapshot()
-        for mirror in loaded { _ = try redescribe(mirror, from: mirror.source, claim.mark) }
+        let checked = try recheck(loaded, claim.mark)
         try withLog {
             if isCurrent(claim) { try advance(to: position) }
             guard isCurrent(claim) else { throw LeibrixError(.changesLost, "the source has failed over") }
             let end = max(position, claim.mark.position(in: engine))
             let applier = try beginApplying(loaded, claim.mark, after: position, until: end, continuing: transaction)
             while applier.position < end { try readGroup(into: applier, mayCommit: false) }
-            shared.checks.withLock { checks in for mirror in loaded { checks[mirror.id] = nil } }
+            shared.checks.withLock { checks in for mirror in loaded { checks[mirror.id] = checked[mirror.id] } }
             let changes = try adaptDependents(to: plans, transaction)
             try suspendingReaders(for: changes, transaction) {
                 if let first = loaded.first { try blaming(first.id) { try commit(applier) } }
@@ -123,6 +123,16 @@ extension Replication {
             reportStreaming(lagBytes: nil)
         }
         shared.failures.withLock { failures in for id in request.ids { failures[id] = nil } }
+    }
+
+    /// Interrupts the snapshot if a table was altered while it loaded. The others need no description at the next check.
+    private func recheck(_ loaded: [MirroredTable], _ mark: SlotMark) throws -> [TableID: TableCheck] {
+        var checks: [TableID: TableCheck] = [:]
+        for (mirror, version) in zip(loaded, try versions(of: loaded.map(\.source))) {
+            guard mirror.source.isDescribed(by: try redescribe(mirror, from: mirror.source, mark)) else { continue }
+            checks[mirror.id] = TableCheck(version: version, outcome: .equal, nanos: clock.monotonicNanos())
+        }
+        return checks
     }
 
     /// The changes of definitions that step 5 commits together with rows.
@@ -136,7 +146,7 @@ extension Replication {
                 || change.old.columns.map(\.attributeNumber) != change.new.columns.map(\.attributeNumber)
             // A sink was created meanwhile: the next attempt prepares for it.
             if readers.obstacle(to: change) != nil { throw MirrorInterruption.altered(mirror.id, nil) }
-            try transaction.retypeViews(change, from: catalog)
+            try transaction.adaptViews(change, from: catalog)
             catalog = change.catalog
             changes.append(change)
         }
@@ -221,7 +231,8 @@ extension Replication {
             try blaming(id) {
                 var migration = try self.migration(of: mirror, to: table, nil)
                 if try reshapesFirst(id, migration) {
-                    try reshapeInPlace(id, migration, addsKey: false) { (transaction) throws(LeibrixError) in
+                    try reshapeInPlace(id, migration.keepingStoredLabels, addsKey: false) {
+                        (transaction) throws(LeibrixError) in
                         try transaction.update(id, leave)
                     }
                     mirror = try stored(id)
@@ -239,7 +250,7 @@ extension Replication {
         else { return false }
         try readers.requireReady(for: change)
         change.replacesRows = true
-        return change.keepsLayout || readers.obstacle(to: change) != nil
+        return readers.obstacle(to: change) != nil
     }
 
     /// Interrupts the snapshot if the table is no longer what it was opened for.
@@ -295,7 +306,7 @@ extension Replication {
     private func insertRows(of mirror: MirroredTable, in checksums: RangeChecksums?, _ transaction: MirrorTransaction)
         throws(LeibrixError)
     {
-        let changes = try TableChanges(mirror)
+        let changes = try TableChanges(mirror, computing: nil)
         shared.progress.withLock { $0 = SnapshotProgress(source: mirror.source.text) }
         if checksums == nil, try insertBatches(of: mirror, changes.mapping, transaction) { return }
         var count = 0

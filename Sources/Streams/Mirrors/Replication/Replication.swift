@@ -11,12 +11,11 @@ struct Replication {
     let source: any ChangeSource
     let shared: CatalogState
     let readers: any MirrorReaders
-    /// nil until the server can run statements.
-    let runImport: RunImport?
+    let statements: BlockingStatements
     let clock: Clock
     let check: CancellationCheck
 
-    var mirrors: [MirroredTable] { MirroredTable.all(in: engine.catalog).filter { $0.origin.catalog == catalog } }
+    var mirrors: [MirroredTable] { shared.mirrors(of: catalog, in: engine.catalog) }
     var running: [MirroredTable] { mirrors.filter(\.isRunning) }
     /// They all have one slot, and stand at its position.
     var followed: [MirroredTable] { mirrors.filter(\.isFollowed) }
@@ -166,7 +165,7 @@ struct Replication {
         _ mirrors: [MirroredTable], _ mark: SlotMark, after start: UInt64, until end: UInt64?,
         continuing transaction: MirrorTransaction? = nil
     ) throws -> ChangeApplier {
-        let applier = try ChangeApplier(mirrors, engine, mark, at: start, continuing: transaction)
+        let applier = try ChangeApplier(mirrors, engine, statements, mark, at: start, continuing: transaction)
         let last = start == mark.position(in: engine) ? mark.lastTransaction(in: engine) : nil
         try source.follow(
             mirrors.map { FollowedTable(table: $0.source, after: start) }, slot: mark.slot,

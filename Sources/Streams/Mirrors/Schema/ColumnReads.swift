@@ -27,6 +27,12 @@ struct ColumnReads {
         origins = (uses.references.values.compactMap(\.column.origin), starred.compactMap(\.origin))
     }
 
+    init(_ view: ViewDefinition, in catalog: TableCatalog) {
+        let schemas = view.reads.compactMap { catalog.table($0)?.schema ?? catalog.view($0)?.schema }
+        let path = schemas.filter { $0 == TableCatalog.publicSchema } + schemas + [TableCatalog.publicSchema]
+        self.init(view.definition, searchPath: path, in: catalog)
+    }
+
     /// `place` counts from 0. A view has `width` columns, although its star may have grown since.
     func reads(_ name: String, at place: Int, of relation: TableID, width: Int = .max) -> Bool {
         guard let origins else { return query.mayRead(column: name) }
@@ -53,7 +59,10 @@ struct ColumnReads {
     func survives(_ change: ColumnChange, of relation: TableID, in later: TableCatalog) -> Bool {
         guard let new = change.new else { return false }
         if change.old.isNarrowerInteger(than: new) { return true }
-        if case .enumeration = change.old { return false }
+        if case .enumeration(let old) = change.old {
+            guard case .enumeration(let labels) = new else { return false }
+            return Set(old).subtracting(labels).allSatisfy { !query.contains(sqlString($0)) }
+        }
         guard let origins, let before = analysis(in: catalog), before.meanings == analysis(in: later)?.meanings else {
             return false
         }
@@ -64,7 +73,12 @@ struct ColumnReads {
     }
 
     /// A view's columns with the types that its query has in a later catalog. nil where one is not known.
-    func retyped(_ columns: [ColumnDefinition], in later: TableCatalog, hasOtherScales: Bool) -> [ColumnDefinition]? {
+    func retyped(_ columns: [ColumnDefinition], after changes: [ColumnChange], in later: TableCatalog)
+        -> [ColumnDefinition]?
+    {
+        let hasOtherScales = changes.contains { change in
+            if case .decimal? = change.new { true } else { change.new == .numeric }
+        }
         guard let before = analysis(in: catalog)?.columns, let after = analysis(in: later)?.columns,
             before.count >= columns.count
         else { return nil }
@@ -76,7 +90,10 @@ struct ColumnReads {
                 return nil
             }
             if new.type == before[place].type {
-                // The analyzer does not know the scale of a computed number.
+                // The analyzer knows neither the labels of an enum nor the scale of a computed number.
+                if case .enumeration = column.type, let type = changes.first(where: { $0.old == column.type })?.new {
+                    columns[place].type = type
+                }
                 if hasOtherScales, new.origin == nil, case .decimal = column.type { columns[place].type = .numeric }
                 continue
             }

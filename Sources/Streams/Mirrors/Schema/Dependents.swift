@@ -47,20 +47,20 @@ struct Dependents {
         to changes: [ColumnChange], of relation: TableID, cause: String?, _ later: inout TableCatalog
     ) throws(LeibrixError) {
         for stored in changes.isEmpty ? [] : catalog.views where stored.reads.contains(relation) {
-            let schemas = stored.reads.compactMap { catalog.table($0)?.schema ?? catalog.view($0)?.schema }
-            let path = schemas.filter { $0 == TableCatalog.publicSchema } + schemas + [TableCatalog.publicSchema]
-            let reads = ColumnReads(stored.definition, searchPath: path, in: catalog)
+            let reads = ColumnReads(stored, in: catalog)
             let read = changes.filter { reads.reads($0.name, at: $0.place, of: relation, width: stored.columns.count) }
-            if read.isEmpty, !reads.keepsNames(in: later) {
-                throw refusal(cause ?? changes[0].name, "view \(stored.name)")
-            }
-            guard let first = read.first, var view = later.view(stored.id) else { continue }
+            guard var view = later.view(stored.id), view.reads.contains(relation) else { continue }
+            if read.isEmpty, reads.keepsNames(in: later) { continue }
             let unfit = read.first { !reads.survives($0, of: relation, in: later) }
-            let hasOtherScales = read.contains { change in
-                if case .decimal? = change.new { true } else { change.new == .numeric }
+            guard let first = read.first, unfit == nil,
+                let columns = reads.retyped(view.columns, after: read, in: later)
+            else {
+                let column = cause ?? (unfit ?? read.first ?? changes[0]).name
+                guard let imported = ImportedView(view) else { throw refusal(column, "view \(view.name)") }
+                // The source has changed its view too, which is imported again once the mirror has its new columns.
+                later.put(imported.suspended(because: self.cause(column)))
+                continue
             }
-            guard unfit == nil, let columns = reads.retyped(view.columns, in: later, hasOtherScales: hasOtherScales)
-            else { throw refusal(cause ?? (unfit ?? first).name, "view \(view.name)") }
             let passedOn = ColumnChange.all(from: view.columns, to: columns)
             view.columns = columns
             later.put(view)

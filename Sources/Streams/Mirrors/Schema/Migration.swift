@@ -81,17 +81,28 @@ struct Migration {
         successors[column.name] = new.name
         if !column.invariants.isSubset(of: new.invariants) { reloadReason = "the type of \(subject) was altered" }
         if new.name != column.name { changes[column.name] = "\(subject) was renamed" }
-        if let labels = new.labels {
-            // Stored rows may have a label that the source has lost, until they are loaded again.
-            let kept = Set(labels)
-            table.columns[place].labels = column.labels.map { labels + $0.filter { !kept.contains($0) } }
+        if new.labels != column.labels { changes[column.name] = "\(subject) has other labels" }
+        if (new.labels == nil) != (column.labels == nil) {
+            (changes[column.name], reloadReason) = ("\(subject) changed its type", "\(subject) changed its type")
         }
-        if table.columns[place].labels != column.labels { changes[column.name] = "\(subject) has other labels" }
         if new.type == column.type, new.paddedLength == column.paddedLength { return }
         changes[column.name] = "\(subject) changed its type"
         if column.type.widensInPlace(to: new.type) { return }
         if !column.type.widens(to: new.type) { replaced.insert(new.name) }
         reloadReason = "\(subject) changed its type"
+    }
+
+    /// For the stored rows, until they are loaded again: they may have texts that are no labels at the source.
+    var keepingStoredLabels: Migration {
+        var migration = self
+        for column in old.columns {
+            guard let place = table.columns.firstIndex(where: { $0.name == successors[column.name] }),
+                let labels = table.columns[place].labels
+            else { continue }
+            let kept = Set(labels)
+            migration.table.columns[place].labels = column.labels.map { labels + $0.filter { !kept.contains($0) } }
+        }
+        return migration
     }
 
     private mutating func add(_ place: Int) {
@@ -172,6 +183,7 @@ struct Migration {
             for place in new.columns.indices { new.columns[place].isNotNull = false }
         }
         new.indexes = new.indexes.compactMap { $0.renumbered(numbers) }
+        if table.keepsDefinitions { new.setUserTypes(of: mirrored, in: engine.catalog) }
         if addsKey { new.addIndexes(of: table, engine) }
         return Reshaping(old: stored, new: new, sources: sources)
     }

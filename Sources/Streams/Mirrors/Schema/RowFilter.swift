@@ -1,5 +1,6 @@
 internal import Analyzer
 internal import Base
+internal import Catalog
 internal import Columnar
 internal import SQLPlanning
 
@@ -13,7 +14,7 @@ final class RowFilter {
     /// nil without a condition. Rows have the values of `columns`. Throws `incompatibleSchema`.
     init?(_ condition: String?, columns: [SourceTable.Column]) throws(LeibrixError) {
         guard let condition else { return nil }
-        let scope = ScalarScope(columns: columns.map { ScalarScope.Column($0.name, $0.type) })
+        let scope = ScalarScope(columns: columns.map { ScalarScope.Column($0.name, $0.type.mirroredText) })
         guard condition.utf8.count <= MirrorLimits.filterBytesMax, let expression = Expression(stored: condition),
             !expression.contains(where: { Self.readsClock($0, scope) }),
             let program = ScalarProgram.bind(expression, in: scope), program.type == .boolean
@@ -28,6 +29,11 @@ final class RowFilter {
         guard !expression.contains(where: { Self.orders($0, by: enums) }) else {
             throw LeibrixError(
                 .incompatibleSchema, "the WHERE clause compares an enum by its order", hint: "List the labels with IN.")
+        }
+        if let generated = program.columns.map({ columns[$0] }).first(where: { $0.generation != nil }) {
+            throw LeibrixError(
+                .incompatibleSchema, "the WHERE clause reads the generated column \"\(generated.name)\"",
+                hint: "Write its expression there instead.")
         }
         self.program = program
     }

@@ -13,7 +13,8 @@ struct RowMapping {
     init(_ mirror: MirroredTable) throws(LeibrixError) {
         let (table, columns) = (mirror.table, mirror.source.columns)
         sources = table.columns.map { column in columns.firstIndex { $0.isMirrored && $0.name == column.name } }
-        key = table.primaryKey?.columns.compactMap(table.position(ofAttribute:)) ?? Array(sources.indices)
+        let logged = sources.enumerated().filter { $0.element.flatMap { columns[$0].generation } == nil }.map(\.offset)
+        key = table.primaryKey?.columns.compactMap(table.position(ofAttribute:)) ?? logged
         let described = table.columns.map { column in
             var described = SourceTable.Column(name: column.name, type: column.type, declared: "")
             if case .enumeration(let labels) = column.type { (described.type, described.labels) = (.varchar, labels) }

@@ -92,7 +92,9 @@ struct PgOutputDecoder {
             guard let known else { return }
             found.append(described.columns.firstIndex { $0.number == known.number })
         }
-        let isComplete = described.columns.indices.allSatisfy { found.contains($0) || described.columns[$0].isAdded }
+        let isComplete = described.columns.indices.allSatisfy { place in
+            found.contains(place) || described.columns[place].isAdded || described.columns[place].generation != nil
+        }
         if isComplete { places[table] = found }
     }
 

@@ -11,6 +11,7 @@ package final class PostgresChangeSource: ChangeSource {
     /// A server that decodes a large transaction of other tables answers rarely.
     private static let replicationSilenceSeconds = 120
     private static let controlLockWaitMS = 500
+    private static let sampleRowsMax = 64
     private static let probeNanos: UInt64 = 250_000_000
 
     package let repairsGaps = true
@@ -39,7 +40,8 @@ package final class PostgresChangeSource: ChangeSource {
             let new = try SourceConnection(
                 address, isReplication: false, silenceSeconds: Self.controlSilenceSeconds, check: check)
             // The planner overestimates recursive queries, and would compile them each time.
-            try new.rows("SET lock_timeout = \(Self.controlLockWaitMS); SET jit = off")
+            // Without a search path, expressions and views are written with the schemas of all that is not built in.
+            try new.rows("SET lock_timeout = \(Self.controlLockWaitMS); SET jit = off; SET search_path = ''")
             control = new
         }
         // After an error the connection is not kept.
@@ -75,11 +77,36 @@ package final class PostgresChangeSource: ChangeSource {
         try withControl { (connection) throws(LeibrixError) in try connection.requirePrivileges(on: table) }
     }
 
-    package func describe(_ name: [String], slot: String) throws(LeibrixError) -> SourceTable? {
+    package func describe(_ name: [String], slot: String, keepsDefinitions: Bool) throws(LeibrixError) -> SourceTable? {
         try withControl { (connection) throws(LeibrixError) in
             try connection.describe(
-                schema: name.count > 1 ? name[0] : "public", name: name[name.count - 1], publication: slot)
+                schema: name.count > 1 ? name[0] : "public", name: name[name.count - 1], publication: slot,
+                keepsDefinitions: keepsDefinitions)
         }
+    }
+
+    package func generationExpressions(of table: SourceTable) throws(LeibrixError) -> [Int: String] {
+        try withControl { (connection) throws(LeibrixError) in try connection.generationExpressions(of: table) }
+    }
+
+    package func sampleRows(of table: SourceTable) throws(LeibrixError) -> [[Value]] {
+        var rows: [[Value]] = []
+        try Self.yieldingToDDL { () throws(LeibrixError) in
+            try withControl { (connection) throws(LeibrixError) in
+                try connection.query("\(table.selection) LIMIT \(Self.sampleRowsMax)") { (texts) throws(LeibrixError) in
+                    rows.append(try table.row(postgres: texts))
+                }
+            }
+        }
+        return rows
+    }
+
+    package func viewsVersion() throws(LeibrixError) -> String {
+        try withControl { (connection) throws(LeibrixError) in try connection.viewsVersion() }
+    }
+
+    package func describeView(_ path: [String]) throws(LeibrixError) -> SourceView? {
+        try withControl { (connection) throws(LeibrixError) in try connection.describeView(path) }
     }
 
     package func versions(of paths: [[String]]) throws(LeibrixError) -> [String] {
@@ -131,15 +158,10 @@ package final class PostgresChangeSource: ChangeSource {
     }
 
     package func scan(_ table: SourceTable, _ row: ([Value]) throws(LeibrixError) -> Void) throws(LeibrixError) {
-        let list = table.columns.map { $0.isMirrored ? sqlIdentifier($0.name) : "NULL" }.joined(separator: ", ")
         try scanning(table) { (snapshot) throws(LeibrixError) in
             let yieldToWaiters = try waiterProbe(snapshot)
-            try snapshot.query("SELECT \(list) FROM \(table.relation)") { (texts) throws(LeibrixError) in
-                guard texts.count == table.columns.count else { throw LogReader.malformed }
-                try row(
-                    try zip(table.columns, texts).map { (column, text) throws(LeibrixError) in
-                        try text.map(column.value(postgres:)) ?? .null
-                    })
+            try snapshot.query(table.selection) { (texts) throws(LeibrixError) in
+                try row(try table.row(postgres: texts))
                 try yieldToWaiters()
             }
         }

@@ -10,6 +10,28 @@ extension SourceTable {
 
     /// With its partitions, and without tables that inherit from it.
     var relation: String { (identity.contains(" pp ") ? "" : "ONLY ") + path.map(sqlIdentifier).joined(separator: ".") }
+
+    /// The query for its rows. Columns that are not mirrored are NULL.
+    var selection: String {
+        let list = columns.map { $0.isMirrored ? sqlIdentifier($0.name) : "NULL" }.joined(separator: ", ")
+        return "SELECT \(list) FROM \(relation)"
+    }
+
+    func row(postgres texts: [String?]) throws(LeibrixError) -> [Value] {
+        guard texts.count == columns.count else { throw LogReader.malformed }
+        return try zip(columns, texts).map { (column, text) throws(LeibrixError) -> Value in
+            guard let text else { return .null }
+            return try column.value(postgres: text)
+        }
+    }
+}
+
+/// A row of pg_type.
+struct SourceTypeName {
+    let oid: UInt32
+    let path: [String]
+    /// typtype
+    let kind: String
 }
 
 extension SourceTable.Column {
@@ -25,6 +47,29 @@ extension SourceTable.Column {
         self.init(name: name, type: type, declared: declared, paddedLength: isPadded ? modifier - 4 : nil)
         if arrays == 0 { (self.labels, isEnum) = (labels, labels != nil) }
     }
+
+    /// For `keep_definitions`. `base` is the type inside all domains and arrays of users' types.
+    mutating func keepType(declared: SourceTypeName, base: SourceTypeName, isArray: Bool, moneyScale: UInt8) {
+        let named = DataType.alias(base.path[1], .varchar)
+        // citext and hstore come from extensions.
+        let isBuiltIn = base.path[0] == "pg_catalog" || base.kind == "b"
+        if labels != nil {
+            userType = SourceTable.UserType(path: base.path, isDomain: false)
+            return
+        }
+        if declared.kind == "d" { userType = SourceTable.UserType(path: declared.path, isDomain: true) }
+        if base.oid == 790, !isArray {
+            (type, isMoney) = (.decimal(width: 19, scale: moneyScale), true)
+        } else if isBuiltIn, !isArray, named.mirroredText != named {
+            type = named
+        } else if [.varchar, .list(.varchar)].contains(type), !Self.textTypes.contains(base.oid) {
+            let name = base.path[1]
+            lostType = name.hasPrefix("_") ? "\(name.dropFirst())[]" : isArray ? name + "[]" : name
+        }
+    }
+
+    /// "char", name, text, char(n), varchar, and their arrays.
+    private static let textTypes: Set<UInt32> = [18, 19, 25, 1042, 1043, 1002, 1003, 1009, 1014, 1015]
 
     /// Types without a counterpart, enums among them, become text.
     private static func stored(_ type: DataType?, modifier: Int) -> DataType {
@@ -48,6 +93,9 @@ extension SourceTable.Column {
         if type.base == .varchar { return .string(text) }
         if type == .integer || type == .bigInt, let number = Int64(text) { return .integer(number) }
         do throws(LeibrixError) {
+            if isMoney, case .decimal(_, let scale) = type {
+                return try ValueInput(zone: .utc).value(Money.decimalText(text, scale: Int(scale)), type)
+            }
             if case .list = type, text.hasPrefix("[") {
                 throw LeibrixError(.notSupported, "an array does not start at index 1")
             }

@@ -7,8 +7,11 @@ internal import Mirrors
 extension SourceConnection {
     /// The identity is the table's OID, its kind, and the files of its partitions, which change its rows without a trace
     /// in the log.
-    func describe(schema: String, name: String, publication: String) throws(LeibrixError) -> SourceTable? {
-        let found = try columnRows(schema: schema, name: name)
+    func describe(schema: String, name: String, publication: String, keepsDefinitions: Bool) throws(LeibrixError)
+        -> SourceTable?
+    {
+        let all = try columnRows(schema: schema, name: name)
+        let (found, generated) = (all.filter { $0[15].isEmpty }, all.filter { !$0[15].isEmpty })
         guard let first = found.first, let oid = UInt32(first[0]) else { return nil }
         guard ["rp", "pp"].contains(first[1]) else {
             throw LeibrixError(
@@ -24,14 +27,21 @@ extension SourceConnection {
         }
         let family = try family(of: oid, key: key)
         let invariants = try invariants(of: oid, publication: publication)
-        let columns = found.map { row in
+        func makeColumn(_ row: [String]) -> SourceTable.Column {
             var column = SourceTable.Column(
                 name: row[5], declared: row[6], oid: UInt32(row[7]) ?? 0, modifier: Int(Int32(row[8]) ?? -1),
                 arrays: Int(row[14]) ?? 0, labels: (try? JSON.parse(row[13]))?.array?.compactMap(\.string))
             (column.number, column.invariants) = (Int(row[4]), Set(invariants[row[4]] ?? []))
             column.startsNull = row[11] == "f" && !family.filledColumns.contains(row[4])
+            if keepsDefinitions, let declared = Self.typeName(row[17]), let base = Self.typeName(row[18]) {
+                column.keepType(
+                    declared: declared, base: base, isArray: row[14] != "0", moneyScale: UInt8(row[19]) ?? 2)
+            }
+            // Stored values rely on their expression.
+            if !row[15].isEmpty { column.invariants.insert(row[15]) }
             return column
         }
+        let columns = found.map(makeColumn)
         let identity = [first[0], first[1], family.files].joined(separator: " ")
         var table = SourceTable(schema: schema, name: name, identity: identity, columns: columns, key: key)
         (table.capture, table.ancestors, table.partitions) = (
@@ -39,15 +49,32 @@ extension SourceConnection {
         )
         // TRUNCATE and VACUUM FULL change only the file; ALTER COLUMN … USING also a column's row in the catalog.
         table.rewriteMarks = [first[3], found.map { $0[12] }.joined(separator: " ")]
-        let generated = (try? JSON.parse(first[15]))?.members ?? []
-        table.generatedColumns = Dictionary(generated.map { (Int($0.name) ?? 0, $0.value.string ?? "") }) { $1 }
+        table.generatedColumns = Dictionary(generated.map { (Int($0[4]) ?? 0, $0[5]) }) { $1 }
+        if keepsDefinitions { table.computable = generated.map(makeColumn) }
         if first[16] == "t" { table.foreignKeys = try foreignKeys(of: oid) }
         return table
     }
 
-    /// A row for each column that the log has. Its type is resolved through domains and arrays of users' types.
+    private static func typeName(_ json: String) -> SourceTypeName? {
+        guard let parts = (try? JSON.parse(json))?.array?.compactMap(\.string), parts.count == 4 else { return nil }
+        return SourceTypeName(oid: UInt32(parts[0]) ?? 0, path: [parts[1], parts[2]], kind: parts[3])
+    }
+
+    func generationExpressions(of table: SourceTable) throws(LeibrixError) -> [Int: String] {
+        let found = try rows(
+            "SELECT adnum, pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = \(table.oid)", width: 2)
+        return Dictionary(found.filter { !$0[1].isEmpty }.map { (Int($0[0]) ?? 0, $0[1]) }) { $1 }
+    }
+
+    /// A row for each column. Its type is resolved through domains and arrays of users' types.
     private func columnRows(schema: String, name: String) throws(LeibrixError) -> [[String]] {
         let wraps = "(t.typtype = 'd' OR t.typcategory = 'A' AND t.oid >= 16384 AND t.typelem <> 0)"
+        let names = ["a.atttypid", "b.type"].map { type in
+            """
+            (SELECT json_build_array(t.oid::text, nspname, typname, typtype::text)
+             FROM pg_type t JOIN pg_namespace s ON s.oid = typnamespace WHERE t.oid = \(type))
+            """
+        }
         return try rows(
             """
             SELECT c.oid, c.relkind::text || c.relpersistence::text, c.relreplident, pg_relation_filenode(c.oid),
@@ -55,11 +82,12 @@ extension SourceConnection {
               array_position((i.indkey::int2[])[0:i.indnkeyatts - 1], a.attnum),
               a.attnotnull OR a.atthasdef OR a.atthasmissing, a.xmin,
               (SELECT json_agg(enumlabel ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = b.type), b.arrays,
-              (SELECT json_object_agg(attnum, attname) FROM pg_attribute
-               WHERE attrelid = c.oid AND attgenerated <> '' AND NOT attisdropped),
-              EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'f')
+              CASE WHEN a.attgenerated <> '' THEN 'generated ' || coalesce(
+                (SELECT md5(adbin::text) FROM pg_attrdef WHERE adrelid = c.oid AND adnum = a.attnum), '') END,
+              EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'f'),
+              \(names[0]), \(names[1]), scale(0::money::numeric)
             FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-            JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped AND a.attgenerated = ''
+            JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
             CROSS JOIN LATERAL (
               WITH RECURSIVE chain(type, modifier, arrays) AS (
                 SELECT a.atttypid, a.atttypmod, 0
@@ -69,7 +97,7 @@ extension SourceConnection {
               SELECT chain.* FROM chain JOIN pg_type t ON t.oid = type WHERE NOT \(wraps)) b
             LEFT JOIN pg_index i ON \(Self.isIdentityIndex)
             WHERE n.nspname = \(sqlString(schema)) AND c.relname = \(sqlString(name)) ORDER BY a.attnum
-            """, width: 17)
+            """, width: 20)
     }
 
     /// The log has the rows that their actions change, so they are descriptions only.

@@ -61,12 +61,14 @@ extension SourceConnection {
     func tables() throws(LeibrixError) -> [ListedTable] {
         try rows(
             """
-            SELECT nspname, relname, relkind IN ('r', 'p') AND NOT relispartition
+            SELECT nspname, relname, relkind IN ('r', 'p') AND NOT relispartition,
+              CASE WHEN relkind IN ('v', 'm') THEN NOT EXISTS (
+                SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e') END
             FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
             WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND nspname !~ '^pg_' AND nspname <> 'information_schema'
             ORDER BY 1, 2
-            """, width: 3
-        ).map { ListedTable(path: [$0[0], $0[1]], isImplied: $0[2] == "t") }
+            """, width: 4
+        ).map { ListedTable(path: [$0[0], $0[1]], isImplied: $0[2] == "t", isView: $0[3] == "t") }
     }
 
     func setup() throws(LeibrixError) -> PostgresSetup {

@@ -4,7 +4,7 @@ internal import Mirrors
 
 extension SourceConnection {
     /// A digest of the catalog rows of each table, of the tables below and above it, and of its publication. With a
-    /// column of a user's type it also covers all enums and composite types.
+    /// column of a user's type it also covers all enums, domains and composite types.
     func versions(of paths: [[String]]) throws(LeibrixError) -> [String] {
         if paths.isEmpty { return [] }
         let lists = [0, 1].map { part in "ARRAY[\(paths.map { sqlString($0[part]) }.joined(separator: ", "))]::name[]" }
@@ -19,7 +19,8 @@ extension SourceConnection {
               TABLE wanted UNION SELECT place, inhparent FROM pg_inherits JOIN above ON inhrelid = oid
             ), types(version) AS MATERIALIZED (
               SELECT concat((SELECT sum(xmin::text::bigint) FROM pg_enum), ' ', (SELECT sum(a.xmin::text::bigint)
-                FROM pg_class c JOIN pg_attribute a ON attrelid = c.oid WHERE relkind = 'c'))
+                FROM pg_class c JOIN pg_attribute a ON attrelid = c.oid WHERE relkind = 'c'), ' ',
+                (SELECT sum(xmin::text::bigint) FROM pg_type WHERE typtype IN ('d', 'e')))
             )
             SELECT place, md5(string_agg(concat_ws(' ', c.oid, c.xmin, c.relfilenode,
               (SELECT string_agg(xmin::text, ',' ORDER BY attnum)

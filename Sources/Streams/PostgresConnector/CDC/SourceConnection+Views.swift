@@ -1,0 +1,69 @@
+// A view's query, and what it depends on. PostgreSQL locks the view's tables while it writes the query, so this is not
+// asked by the thread that applies the log.
+internal import Base
+internal import Mirrors
+
+extension SourceConnection {
+    private static let builtInExtensions = ["citext", "hstore", "pg_trgm"]
+
+    func viewsVersion() throws(LeibrixError) -> String {
+        try rows(
+            """
+            SELECT md5(string_agg(concat_ws(' ', c.oid, relnamespace, relname, r.xmin,
+              (SELECT sum(xmin::text::bigint) FROM pg_attribute WHERE attrelid = c.oid)), ',' ORDER BY r.oid))
+            FROM pg_rewrite r JOIN pg_class c ON c.oid = ev_class WHERE c.oid >= 16384 AND relpersistence <> 't'
+            """
+        ).first?[0] ?? ""
+    }
+
+    func describeView(_ path: [String]) throws(LeibrixError) -> SourceView? {
+        let found = try rows(
+            """
+            SELECT c.oid, pg_get_viewdef(c.oid), scale(0::money::numeric),
+              (SELECT json_agg(attname ORDER BY attnum) FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0)
+            FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+            WHERE nspname = \(sqlString(path[0])) AND relname = \(sqlString(path[1])) AND relkind IN ('v', 'm')
+            """, width: 4)
+        guard let row = found.first, let oid = UInt32(row[0]), !row[1].isEmpty else { return nil }
+        var view = SourceView()
+        (view.query, view.moneyScale) = (row[1], Int(row[2]) ?? 2)
+        view.columns = (try? JSON.parse(row[3]))?.array?.compactMap(\.string) ?? []
+        for used in try dependencies(ofView: oid) {
+            let (kind, name) = (used[0], [used[1], used[2]])
+            if kind == "relation" {
+                view.relations.append(name)
+            } else if Self.builtInExtensions.contains(used[3]) {
+                view.builtIns.insert(name)
+            } else if kind != "type", view.refusal == nil {
+                // One of the same name here would be another.
+                view.refusal = "it uses the source's \(kind) \(name.joined(separator: "."))"
+            }
+        }
+        return view
+    }
+
+    /// Kind, schema, name and extension of all relations, and of all other objects that are not built in.
+    private func dependencies(ofView oid: UInt32) throws(LeibrixError) -> [[String]] {
+        let catalogs = [
+            ("relation", "pg_class", "rel"), ("function", "pg_proc", "pro"), ("operator", "pg_operator", "opr"),
+            ("type", "pg_type", "typ"), ("collation", "pg_collation", "coll"),
+            ("text search configuration", "pg_ts_config", "cfg"),
+        ]
+        let objects = catalogs.map { kind, catalog, prefix in
+            "SELECT '\(kind)', \(prefix)namespace, \(prefix)name FROM \(catalog) "
+                + "WHERE d.refclassid = '\(catalog)'::regclass AND oid = d.refobjid"
+        }
+        return try rows(
+            """
+            SELECT DISTINCT kind, nspname, name, (
+              SELECT extname FROM pg_depend e JOIN pg_extension x ON x.oid = e.refobjid
+              WHERE e.classid = d.refclassid AND e.objid = d.refobjid AND e.deptype = 'e')
+            FROM pg_rewrite r JOIN pg_depend d ON d.classid = 'pg_rewrite'::regclass AND d.objid = r.oid
+            CROSS JOIN LATERAL (\(objects.joined(separator: " UNION ALL "))) o(kind, namespace, name)
+            JOIN pg_namespace n ON n.oid = namespace
+            WHERE ev_class = \(oid) AND rulename = '_RETURN'
+              AND CASE kind WHEN 'relation' THEN d.refobjid <> ev_class ELSE d.refobjid >= 16384 END
+            ORDER BY 1, 2, 3
+            """, width: 4)
+    }
+}
