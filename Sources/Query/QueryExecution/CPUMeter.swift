@@ -1,3 +1,4 @@
+internal import DuckDBKit
 internal import Platform
 internal import Synchronization
 
@@ -10,15 +11,21 @@ struct CPUMeter {
     var usedNanos: Int?
     private var readAtNanos: Int = 0
 
+    /// Reruns are no client's work.
+    private static func clientNanos() -> Int {
+        let reruns = CPUClock.rerunNanos()
+        return Clock.processCPUNanos() - reruns
+    }
+
     mutating func start() {
         Self.running.add(1, ordering: .relaxed)
-        if usedNanos != nil { readAtNanos = Clock.processCPUNanos() }
+        if usedNanos != nil { readAtNanos = Self.clientNanos() }
     }
 
     /// Between `start` and `stop`.
     mutating func sample() {
         guard let used = usedNanos else { return }
-        let now = Clock.processCPUNanos()
+        let now = max(Self.clientNanos(), readAtNanos)
         usedNanos = used + (now - exchange(&readAtNanos, with: now)) / max(Self.running.load(ordering: .relaxed), 1)
     }
 

@@ -16,6 +16,7 @@ package final class CachedPlan: QueryPlan {
     package var callsSession = false
     package var named = AskedNames()
     package var facts: QueryFacts?
+    package var planningNanos: Int = 0
     /// The parameters that the plan holds as constants.
     private var boundValues: (values: ExactValues, types: [DataType])?
     /// Planning it in two parts was tried.

@@ -7,6 +7,7 @@ package import Columnar
 internal import Doorway
 package import DuckDBKit
 package import Platform
+internal import QueryChecks
 package import QueryRouter
 
 package final class Engine: Sendable {
@@ -16,12 +17,14 @@ package final class Engine: Sendable {
     package let planHits: Counter
     package let planMisses: Counter
     package let replans: Counter
+    package let reruns: Reruns
     private let results: ResultCache
 
     package init(
         database: Database, limits: (running: Int, queued: Int, executors: Int), results: ResultCache,
-        aggregates: AggregateAdmission, _ metrics: MetricsRegistry
+        aggregates: AggregateAdmission, reruns options: Reruns.Options, _ metrics: MetricsRegistry
     ) {
+        reruns = Reruns(database: database, results: results, options, metrics)
         self.results = results
         pool = BlockingPool(name: "engine", threads: limits.running, priority: .queries)
         let binds = metrics.counter("leibrix_binds_total", "Statements that DuckDB has bound on executors.")
@@ -58,11 +61,17 @@ package final class Engine: Sendable {
         _ request: EngineRequest, _ held: HeldExecutor?, _ number: Int?, _ control: StatementControl
     ) throws(LeibrixError) -> Started {
         var (request, policy) = (request, QueryRetries())
+        request.observed = ObservedRun(request.routed, reruns)
+        if let shape = request.routed?.inputs.shape, shape.plan != .accelerated { request.profile.accelerates = false }
         while true {
             do throws(LeibrixError) {
                 try control.check()
                 return try attempt(request, held, number, control)
             } catch {
+                if request.observed?.givesUpPlainPlan(after: error) == true {
+                    request.profile.accelerates = true
+                    continue
+                }
                 let isRewritten = request.routed?.isRewritten ?? false
                 var runsAgain = false
                 while !runsAgain {
@@ -90,7 +99,8 @@ package final class Engine: Sendable {
             request.profile.accelerates = false
             request.routed?.abandonAcceleration(after: error.sqlState)
         case .afterFreeingMemory:
-            return !holdsExecutor && [results.giveUpMemory(), executors.giveUpMemory()].contains(true)
+            let hadRerun = reruns.giveWay()
+            return !holdsExecutor && [results.giveUpMemory(), executors.giveUpMemory()].contains(true) || hadRerun
         case .cautiously(let caution): request.caution = caution
         }
         return true
@@ -113,7 +123,9 @@ package final class Engine: Sendable {
         _ request: EngineRequest, held: HeldExecutor?, preferring number: Int?, _ control: StatementControl
     ) throws(LeibrixError) -> EngineStream {
         let executor: Executor
-        let giveBack: @Sendable (Executor) -> Void = { [executors, routed = request.routed] executor in
+        let (routed, observed) = (request.routed, request.observed)
+        let giveBack: @Sendable (Executor) -> Void = { [executors] executor in
+            observed?.leaves(executor.connection)
             routed?.ended(scannedRows: executor.connection.scannedRows)
             if held == nil { executors.giveBack(executor) }
         }
@@ -160,9 +172,11 @@ package final class Engine: Sendable {
         }
         if result != nil { executor.settleEarlier() }
         if executor.connection.takeCalls() { plan.prepared.callsSession = true }
-        return EngineStream(
+        let stream = EngineStream(
             result, isPlanHit: isHit, callsSession: plan.prepared.callsSession, on: executor,
             damageBefore: damageBefore, giveBack: giveBack)
+        stream.observed = request.observed
+        return stream
     }
 
     /// Executing may bind the statement anew. Its error may show a value, so that is kept back, too.
@@ -192,6 +206,7 @@ package final class Engine: Sendable {
         -> QueryResult?
     {
         let tableRows = request.routed?.inputs.tableRows ?? 0
+        let began = request.observed == nil ? 0 : CPUClock.threadNanos()
         let facts = try plan.bind(request.parameters, tableRows: tableRows, on: executor.connection)
         defer { extendLifetime(facts) }
         guard let routed = request.routed else { return try plan.prepared.execute() }
@@ -203,7 +218,9 @@ package final class Engine: Sendable {
         case .findFallback(let refusal), .fail(let refusal): throw refusal.error
         case .askSources: throw LeibrixError(.internal, "a query for the sources was started on an executor")
         }
+        request.observed?.willExecute(request, plan, facts, boundAt: began, on: executor.connection)
         var late: QueryFacts?
+        defer { if late != nil { request.observed?.boundLate() } }
         defer { if facts == nil || late != nil { routed.boundLate(late) } }
         return try executor.connection.noteFacts(in: &late) { () throws(LeibrixError) in try plan.prepared.execute() }
     }

@@ -121,6 +121,7 @@ package struct EngineRequest: Sendable {
     package var requireReadable: (@Sendable (AskedNames) throws(LeibrixError) -> Void)?
     /// Of a query that reads datasets, or aggregates a large table.
     package var routed: RoutedQuery?
+    var observed: ObservedRun?
 
     package init(
         text: EngineText, profile: ExecutionProfile, parameters: [Int: (value: Value, type: DataType)],

@@ -17,6 +17,7 @@ package final class EngineStream: @unchecked Sendable {
     private let damageBefore: UInt64
     /// Batches the next hop may fetch: doubles from one, so that a first row comes early and a large result in few hops.
     private var groupSize = 1
+    var observed: ObservedRun?
 
     package init(
         _ result: consuming QueryResult?, isPlanHit: Bool, callsSession: Bool = false, on executor: Executor,
@@ -43,7 +44,11 @@ package final class EngineStream: @unchecked Sendable {
             let group = try fetch(wholeBytesMax)
             guard MappedFile.damageCount == damageBefore else { throw Self.lostPage }
             control.sampleMemory(executor.connection)
-            if group.isFinished { release() }
+            observed?.fetched(group.batches)
+            if group.isFinished {
+                release()
+                observed.take()?.finished()
+            }
             return group
         } catch {
             release()

@@ -81,7 +81,9 @@ package final class Executor: @unchecked Sendable {
         let whole = known as? CachedPlan
         if let parameters, caution == Caution(), known == nil || whole.map(Self.isWorthSplitting) == true {
             whole?.isUnsplittable = true
+            let began = CPUClock.threadNanos()
             if let plan = split(key, parameters, isKnown: whole != nil) {
+                plan.planningNanos = CPUClock.threadNanos() - began
                 plans.insert(plan, for: key)
                 note(plan.prepared)
                 return (plan, known != nil)
@@ -91,7 +93,9 @@ package final class Executor: @unchecked Sendable {
             note(known.prepared)
             return (known, true)
         }
+        let began = CPUClock.threadNanos()
         let (plan, isKept) = try prepare(sql, caution, as: .whole)
+        plan.planningNanos = CPUClock.threadNanos() - began
         if isKept { plans.insert(plan, for: key) }
         if isKept, parameters != nil, Self.hasOneAggregate(plan), let parts = StatementParts(sql),
             case let shape = key.ofTemplate(parts.template), templates.value(for: shape) == nil

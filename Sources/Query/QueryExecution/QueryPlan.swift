@@ -14,6 +14,8 @@ package protocol QueryPlan: AnyObject {
     var named: AskedNames { get set }
     /// Of its last bind; nil on an instance that collects none.
     var facts: QueryFacts? { get }
+    /// The CPU time of making it, until its first execution takes that over.
+    var planningNanos: Int { get set }
     /// What DuckDB executes for it.
     var prepared: CachedPlan { get }
 

@@ -9,6 +9,7 @@ final class SplitPlan: QueryPlan {
     let prepared: CachedPlan
     private let filter: CachedPlan
     var named: AskedNames
+    var planningNanos: Int = 0
     private(set) var facts: QueryFacts?
     /// The binds that `facts` come from, if those serve every execution. Over a table each has its own.
     private var parts: (template: QueryFacts, filter: QueryFacts)?

@@ -121,10 +121,12 @@ package final class ResultCache: Sendable {
 
     package func resize(to bytesMax: Int) { change { $0.bytesMax = bytesMax } }
 
+    package func removeAll() { change { $0.results.evict(toCost: 0) } }
+
     /// Empties the cache for a query that needs the memory. Returns whether any was reserved.
     package func giveUpMemory() -> Bool {
         guard reservedBytes.withLock({ $0 > 0 }) else { return false }
-        change { $0.results.evict(toCost: 0) }
+        removeAll()
         return true
     }
 

@@ -38,6 +38,8 @@ package struct RouteFacts: Sendable {
     /// nil if no aggregate is computed per epoch; `declined` may say why.
     package var providers: ProviderSummary?
     package var declined: String?
+    /// Why its shape runs without acceleration.
+    package var planReason: String?
 
     package init() {}
 }

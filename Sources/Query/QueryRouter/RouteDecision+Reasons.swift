@@ -38,11 +38,12 @@ extension RouteDecision {
     }
 
     private func obstacle(to faster: Route) -> String {
-        guard facts.accelerates else { return "acceleration is off" }
+        guard facts.accelerates else { return facts.planReason ?? "acceleration is off" }
         if faster == .cache {
             if case .unusable(let reason) = facts.cache { return reason }
             return "no result is cached for these versions of its relations"
         }
+        if let reason = facts.planReason { return reason }
         if facts.isSharded { return facts.declined ?? "each shard decides for its own epochs" }
         guard let providers = facts.providers else { return facts.declined ?? "it has no aggregate over a dataset" }
         return faster == .rollup ? providers.withoutRollup ?? "no rollup covers it" : "none is cached for its filters"

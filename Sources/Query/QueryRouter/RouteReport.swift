@@ -1,5 +1,6 @@
 internal import Acceleration
 package import DuckDBKit
+internal import QueryChecks
 
 /// How a query was or would be answered, for leibrix.queries and EXPLAIN ROUTE. Its texts are made when they are read.
 package struct RouteReport: Sendable {
@@ -7,12 +8,26 @@ package struct RouteReport: Sendable {
     package let relations: [QueryFacts.Relation]
     package let estimatedRows: Int?
     package let scannedRows: Int?
+    private let rewrites: [QueryFacts.Rewrite]
+    private let shape: ShapeRun?
 
     package init(_ routed: RoutedQuery) {
         let decision = routed.decision
         (self.decision, estimatedRows, scannedRows) = (decision, routed.estimatedRows, routed.scannedRows)
         relations = decision.route == .source ? [] : routed.query?.relations ?? routed.cached?.relations ?? []
+        (rewrites, shape) = (routed.facts.fallback == nil ? routed.query?.rewrites ?? [] : [], routed.inputs.shape)
     }
+
+    package var fastPaths: FastPaths { FastPaths(rewrites, planReason: decision.facts.planReason) }
+
+    /// nil for a cached result, and without any.
+    package var fastPathNames: String? {
+        let names = decision.route == .cache ? [] : fastPaths.taken
+        return names.isEmpty ? nil : names.joined(separator: ", ")
+    }
+
+    /// The verdict of its rerun, once there is one.
+    package var answerCheck: String? { shape?.verdict?.rawValue }
 
     /// The route's reason, and why each faster route was not taken.
     package var reasons: String {
@@ -39,9 +54,11 @@ package struct RouteReport: Sendable {
         }
         let optional: [(String, String?)] = [
             ("source snapshot", snapshots), ("snapshot age", ageMS(atMicros: now).map { "\($0 / 1_000) s" }),
-            ("providers", providers), ("rows to read", estimatedRows.map { "at most \($0)" }),
+            ("fast paths", fastPathNames), ("providers", providers),
+            ("rows to read", estimatedRows.map { "at most \($0)" }),
         ]
-        return optional.compactMap { name, value in value.map { (name, $0) } }
-            + decision.skipped.map { ("not \($0.route)", $0.reason) }
+        let routes: [(String, String)] = decision.skipped.map { ("not \($0.route)", $0.reason) }
+        let paths: [(String, String)] = fastPaths.declined.map { ("no \($0.name)", $0.obstacle) }
+        return optional.compactMap { name, value in value.map { (name, $0) } } + routes + paths
     }
 }

@@ -12,6 +12,7 @@ package import Base
 package import Columnar
 package import Doorway
 package import DuckDBKit
+package import QueryChecks
 
 /// Used by one thread at a time.
 package final class RoutedQuery: @unchecked Sendable {
@@ -47,6 +48,8 @@ package final class RoutedQuery: @unchecked Sendable {
         /// The error of a dataset that it names and that is not READY.
         package var notReady: LeibrixError?
         package var cache: CacheUse = .unusable("it is part of another statement")
+        /// nil unless the router decides on its bound plan, and the session accelerates.
+        package var shape: ShapeRun?
 
         package init() {}
     }
@@ -93,6 +96,12 @@ package final class RoutedQuery: @unchecked Sendable {
         case .keyed(let caching): self.caching = caching
         case .unusable(let reason): facts.cache = .unusable(reason)
         }
+        facts.planReason = inputs.shape?.plan.reason
+        // An accelerated run that is still on its way may yet cache a wrong answer.
+        if inputs.shape?.plan == .distrusted, let reason = facts.planReason {
+            facts.accelerates = false
+            disableCache(reason)
+        }
     }
 
     package var decision: RouteDecision { decide(facts) }
@@ -135,6 +144,7 @@ package final class RoutedQuery: @unchecked Sendable {
         finishAggregates()
         (self.query, facts.refusal) = (query, nil)
         (facts.isSharded, facts.declined) = (query.isSharded, abandoned ?? query.declined)
+        facts.planReason = inputs.shape?.plan.reason
         byPlan = planKey(query)
         if cached == nil, let byPlan { find(byPlan) }
         guard cached == nil else { return }

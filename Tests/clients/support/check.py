@@ -1,10 +1,14 @@
 """What the client scripts share: named checks, and an exit status that says whether all held."""
+import os
 import signal
 import sys
 import traceback
 
 # The threads of the Swift tests block signals. Servers started here would inherit that, and never see SIGTERM.
 signal.pthread_sigmask(signal.SIG_SETMASK, [])
+
+# As scripts/test does: tests assert fast paths over small data, where the plain plan may well be the cheaper one.
+os.environ.setdefault("LEIBRIX_PLAN_BY_COST", "false")
 
 failures = 0
 passed = 0

@@ -112,6 +112,13 @@ extension Setting {
             "auto_rollups", \.features.autoRollups, .boolean,
             "Whether rollups are chosen from the queries that are seen."),
         Setting(
+            "rerun_cpu", \.features.rerunCPUPercent, .count(0...100),
+            "Percent of a tenant's CPU for checking answers and measuring plans without acceleration. 0 turns both off."
+        ),
+        Setting(
+            "plan_by_cost", \.features.choosesPlansByCost, .boolean,
+            "Whether a query runs without acceleration where that was measured as cheaper."),
+        Setting(
             "max_connections", \.maxConnections, .count(1...100_000), "PostgreSQL and MySQL connections at a time."),
         Setting(
             "isolation", \.isolation, .isolation, "Whether each tenant but the first has a process of its own: process or none. CREATE TENANT may say otherwise for one."),

@@ -5,6 +5,9 @@ public struct TenantFeatures: Sendable {
     /// Bytes of cached results.
     public var resultCache: Int = 64 << 20
     public var autoRollups: Bool = true
+    /// Percent of a tenant's CPU for running statements again without acceleration.
+    public var rerunCPUPercent: Int = 2
+    public var choosesPlansByCost: Bool = true
     /// Of new datasets, where neither they nor their catalog or tenant name one.
     public var datasetDialect: DatasetDialect?
     public var keepsAuditLog: Bool = true

@@ -42,7 +42,7 @@ final class TenantParts: Sendable {
     private let description: CatalogDescription
     private let systemRows: SystemRows
     private let connection: Connection
-    private let defaults: (memory: Int, tableMemory: Int, threads: Int)
+    private let defaults: (memory: Int, tableMemory: Int, threads: Int, rerunPercent: Int)
     private let database: String?
     private let resultCacheBytesMax: Int
     /// Cached results take at most this part of the working memory.
@@ -54,7 +54,10 @@ final class TenantParts: Sendable {
         _ principals: PrincipalDirectory, _ rules: PlaceRules, _ metrics: MetricsRegistry, _ quotas: QuotaSource,
         home: SQLServer?, cluster: HomeKeeper? = nil, shards: ShardKeeper? = nil, isReplica: Bool = false
     ) throws(LeibrixError) {
-        defaults = (configuration.memory, configuration.tableMemory, configuration.threads)
+        defaults = (
+            configuration.memory, configuration.tableMemory, configuration.threads,
+            configuration.features.rerunCPUPercent
+        )
         database = name
         resultCacheBytesMax = configuration.features.resultCache
         let (storage, folder) = try Self.storage(tenant, name, directory, cluster, isReplica: isReplica)
@@ -275,6 +278,7 @@ final class TenantParts: Sendable {
 
     /// The logs' last writes. Blocks.
     func close() {
+        sql.stopReruns()
         tails?.close()
         mirrors?.close()
         coordinator?.stop()
@@ -322,7 +326,15 @@ final class TenantParts: Sendable {
         let memory = tenant.share(
             of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.memory, database: name)
         sql.resultCacheBytesMax = min(configuration.features.resultCache, memory / resultCacheDivisor)
+        let threads = tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads
+        sql.rerunNanosPerSecond = rerunRate(tenant, name, threads, percent: configuration.features.rerunCPUPercent)
+        sql.choosesPlansByCost = configuration.features.choosesPlansByCost
         return sql
+    }
+
+    /// In nanoseconds of CPU a second. A tenant's databases share it as they do its memory.
+    private static func rerunRate(_ tenant: TenantRecord, _ database: String?, _ threads: Int, percent: Int) -> Int {
+        tenant.share(of: min(threads, 1 << 16) * percent * 10_000_000, database: database)
     }
 
     /// Brings the engine to the tenant's bounds. Blocks.
@@ -333,6 +345,7 @@ final class TenantParts: Sendable {
         if let streams {
             StreamMemory(streams).setLimit(tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory)
         }
+        sql.limitReruns(cpuNanosPerSecond: Self.rerunRate(tenant, database, threads, percent: defaults.rerunPercent))
         sql.resizeResultCache(to: min(resultCacheBytesMax, memory / Self.resultCacheDivisor))
         try ThreadPriority.queries.run(name: "duckdb") { [connection] () throws(LeibrixError) in
             try connection.execute("SET memory_limit = '\(memory)B'; SET threads = \(threads)")

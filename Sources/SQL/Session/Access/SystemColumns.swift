@@ -114,8 +114,9 @@ struct SystemColumns: Sendable {
             all: """
                 query_id session user door protocol state fingerprint started_at ended_at elapsed_ms rows bytes route
                 plan_cached progress tenant peak_memory snapshot snapshot_age_ms estimated_rows scanned_rows cpu_ms
+                answer_check
                 """,
-            owner: "query error route_reason subject"),
+            owner: "query error route_reason subject fast_paths"),
         "rollups": .init(
             .dataset, all: "tenant dataset name origin state epochs rows bytes hits saved_ms",
             owner: "dimensions measures reason"),

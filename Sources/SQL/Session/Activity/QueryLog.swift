@@ -264,6 +264,7 @@ extension QueryRecord {
         .init("route_reason", .varchar), .init("snapshot", .varchar), .init("snapshot_age_ms", .bigInt),
         .init("estimated_rows", .bigInt), .init("scanned_rows", .bigInt), .init("cpu_ms", .double),
         .init("subject", .varchar), .init("protocol", .varchar),
+        .init("fast_paths", .varchar), .init("answer_check", .varchar),
     ]
 
     /// `progress` is how far a running statement is, 0 to 1.
@@ -271,6 +272,8 @@ extension QueryRecord {
         let now = current
         let nanos = now.outcome == .running ? nowNanos &- startedNanos : now.nanos
         let cpu: Value = now.cpuNanos.map { .double(Double($0 + now.planningNanos) / 1e6) } ?? .null
+        let checks: [Value] = [.optional(now.report?.fastPathNames), .optional(now.report?.answerCheck)]
+        let last: [Value] = [cpu, .optional(subject), .string(door)] + checks
         return [
             .integer(Int64(id)), .integer(Int64(session)), .string(user), .string(door), .string(now.outcome.rawValue),
             .string(text), .string(fingerprint), .timestampTZ(startedMicros), .optional(micros: now.endedMicros),
@@ -278,7 +281,7 @@ extension QueryRecord {
             .string(now.route),
             now.isPlanCached.map { .boolean($0) } ?? .null, .optional(now.error), progress.map { .double($0) } ?? .null, .string(tenant),
             .optional(now.peakMemoryBytes.map { Int64($0) }),
-        ] + routeValues(now.report) + [cpu, .optional(subject), .string(door)]
+        ] + routeValues(now.report) + last
     }
 
     private func routeValues(_ report: RouteReport?) -> [Value] {

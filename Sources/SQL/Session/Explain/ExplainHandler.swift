@@ -9,7 +9,14 @@ struct ExplainHandler: StatementWork {
     let context: StatementContext
 
     func explain(_ plan: EnginePlan, _ parameters: [Value], _ options: ExplainStatement) async throws(LeibrixError) -> SQLExecution {
-        try await report(plan, parameters, options).execution()
+        var paths: FastPaths?
+        if plan.description.datasetFacts != nil || plan.description.tableFacts != nil {
+            // The EXPLAIN that follows reuses this plan.
+            paths = RouteReport(try await context.dryRun(plan, parameters, isPoint: false)).fastPaths
+        }
+        var report = try await self.report(plan, parameters, options)
+        report.fastPaths = paths
+        return report.execution()
     }
 
     /// The engine's plan; ANALYZE runs it.

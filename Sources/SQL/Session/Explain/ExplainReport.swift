@@ -9,6 +9,7 @@ struct ExplainReport {
     var executionMS: Double?
     /// Bytes: the most that the engine's buffers held at a time, and what went to temporary files.
     var memory: (peak: Int64, temporary: Int64)?
+    var fastPaths: FastPaths?
 
     private var showsSummary: Bool { options.analyze && options.summary ?? true }
     private var showsBuffers: Bool { options.analyze && options.buffers }
@@ -24,6 +25,8 @@ struct ExplainReport {
     var text: [String] {
         var lines: [String] = []
         for root in roots { write(root, arrow: "", indent: "", into: &lines) }
+        if let taken = fastPaths?.taken, !taken.isEmpty { lines.append("Fast Paths: " + taken.joined(separator: ", ")) }
+        lines += (fastPaths?.declined ?? []).map { "No \($0.name): \($0.obstacle)" }
         if showsBuffers, let memory { lines.append("Buffers: memory=\(memory.peak / 1024)kB temporary=\(memory.temporary / 1024)kB") }
         if showsSummary, let executionMS { lines.append("Execution Time: \(Self.milliseconds(executionMS)) ms") }
         return lines
@@ -58,13 +61,22 @@ struct ExplainReport {
         .array(roots.enumerated().map { index, root in
             var members: [JSON.Member] = [.init("Plan", json(root))]
             if index == roots.count - 1 {
-                if showsBuffers, let memory {
+                    members += fastPathMembers
+                    if showsBuffers, let memory {
                     members += [.init("Peak Memory Bytes", .integer(memory.peak)), .init("Temporary Bytes", .integer(memory.temporary))]
                 }
                 if showsSummary, let executionMS { members.append(.init("Execution Time", .number(executionMS))) }
             }
             return .object(members)
         })
+    }
+
+    private var fastPathMembers: [JSON.Member] {
+        guard let fastPaths, !fastPaths.taken.isEmpty || !fastPaths.declined.isEmpty else { return [] }
+        let declined: [JSON] = fastPaths.declined.map {
+            .object([.init("Fast Path", .string($0.name)), .init("Obstacle", .string($0.obstacle))])
+        }
+        return [.init("Fast Paths", .array(fastPaths.taken.map { .string($0) })), .init("Declined", .array(declined))]
     }
 
     private func json(_ node: PlanNode) -> JSON {

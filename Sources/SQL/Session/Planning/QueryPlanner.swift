@@ -93,11 +93,12 @@ struct QueryPlanner: StatementWork {
     private func engineDescription(_ describer: Describer, _ profile: ExecutionProfile, _ token: UInt64)
         async throws(LeibrixError) -> Description
     {
+        let chosen = StatementShapes(context: context).describing(describer.parsed, with: profile)
         // The engine may compute now() when it plans.
         let moment = context.transaction.isBlock ? context.moment() : 0
         return try await context.tracked { (control) async throws(LeibrixError) in
             try await context.server.engine.withExecutor(
-                profile, scanToken: token, momentMicros: moment, session: context.sessionNumber, control
+                chosen, scanToken: token, momentMicros: moment, session: context.sessionNumber, control
             ) { (executor) throws(LeibrixError) in try describer.describe(executor) }
         }
     }

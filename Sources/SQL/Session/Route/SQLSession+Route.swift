@@ -26,6 +26,9 @@ extension SQLSession {
             ?? plan.sourceNames.contains { server.datasets?.isSharded($0) == true }
         inputs.notReady = plan.sourceNames.lazy.compactMap { self.server.datasets?.notReady($0) }.first
         inputs.cache = cacheUse(plan, plan.routedFacts(inputs), text, parameters, profile)
+        if profile.accelerates, let facts = plan.routedFacts(inputs) {
+            inputs.shape = StatementShapes(context: context).run(plan, facts, parameters, profile)
+        }
         adjust(&inputs)
         return RoutedQuery(inputs, cache: server.results, accelerator: server.datasets?.accelerator)
     }

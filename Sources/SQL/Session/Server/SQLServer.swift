@@ -107,11 +107,14 @@ public final class SQLServer: DoorService {
         results = ResultCache(
             bytesMax: configuration.resultCacheBytesMax, entryBytesMax: configuration.resultCacheEntryBytesMax
         ) { connection.reserveMemory($0) }
+        let reruns = Reruns.Options(
+            cpuNanosPerSecond: configuration.rerunNanosPerSecond, choosesPlans: configuration.choosesPlansByCost
+        ) { datasets?.relationVersion ?? 0 }
         engine = Engine(
             database: database, limits: (configuration.concurrency, configuration.queueMax, configuration.executorsMax),
             results: results,
             aggregates: datasets?.accelerator?.makeAdmission()
-                ?? AggregateAdmission { _ in "this server has no accelerator" }, metrics)
+                ?? AggregateAdmission { _ in "this server has no accelerator" }, reruns: reruns, metrics)
         deadlines = home?.deadlines ?? Deadlines()
         counters = home?.counters ?? ServerCounters(metrics)
         measured = home?.measured ?? Measured(engine, results)
@@ -137,6 +140,10 @@ public final class SQLServer: DoorService {
     var tenantKeeper: (any TenantKeeper)? { (home ?? self).keeper.withLock { $0 } }
 
     public func resizeResultCache(to bytes: Int) { results.resize(to: bytes) }
+
+    package func limitReruns(cpuNanosPerSecond: Int) { engine.reruns.setBudget(cpuNanosPerSecond: cpuNanosPerSecond) }
+    /// Blocks until no statement runs again in the background.
+    package func stopReruns() { engine.reruns.close() }
 
     /// New sessions are refused from now on.
     public func stopAccepting() { isShutDown.store(true, ordering: .sequentiallyConsistent) }

@@ -37,6 +37,9 @@ public struct SQLServerConfiguration: Sendable {
     package var follower: (any FollowerControl)?
     /// Why the server takes no more writes, once another has its log archive.
     package var fence: (@Sendable () -> LeibrixError?)?
+    /// The CPU time for checking answers and measuring plain plans.
+    package var rerunNanosPerSecond: Int = 0
+    package var choosesPlansByCost: Bool = false
 
     public init() {}
 

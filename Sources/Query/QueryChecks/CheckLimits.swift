@@ -1,0 +1,31 @@
+/// The limits of shapes and their reruns.
+package enum CheckLimits {
+    /// Shapes of one database that are remembered, and those with a mismatch besides.
+    static let shapesMax: Int = 4_096
+    static let distrustedShapesMax: Int = 4_096
+    /// Sets of constants with a choice of their own, in a shape whose constants decide which plan is cheaper.
+    static let variantsMax: Int = 32
+    /// The first runs fill caches. This one is the first that is judged.
+    static let firstWarmRun: Int = 3
+    /// After its early runs, one in so many of a shape is checked.
+    static let sampleInterval: Int = 64
+    static let measureIntervalMax: Int = 256
+    /// A plan is clearly slower if it takes this much more than 1.2 times the other.
+    static let marginNanos: Int = 2_000_000
+    /// Plain runs before acceleration is tried again. They double each time it loses.
+    static let plainRuns: ClosedRange<Int> = 8...1_024
+    /// Unused budget accrues for this long.
+    static let savedSecondsMax: Int = 300
+    /// Samples leave so much of it for new shapes.
+    static let reservedSeconds: Int = 30
+    /// A rerun does not start with less.
+    static let rerunNanosMin: Int = 10_000_000
+    /// Of a larger answer only the number of rows is compared.
+    package static let answerBytesMax: Int = 2 << 20
+    package static let answerCellsMax: Int = 200_000
+    package static let waitingRerunsMax: Int = 16
+    /// From a statement's end until its rerun has ended or is given up. So long it may keep the rows of tables.
+    package static let rerunLifeMS: Int = 60_000
+    /// How long a rerun may go on after a publication, and so keep retired epochs mapped.
+    package static let outdatedMS: Int = 1_000
+}

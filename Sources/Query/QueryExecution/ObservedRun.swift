@@ -1,0 +1,69 @@
+internal import Base
+internal import Columnar
+internal import DuckDBKit
+internal import QueryChecks
+internal import QueryRouter
+
+/// A client's statement on its way through the engine: its CPU time, and what a rerun would need of it. Times are those
+/// of the threads that plan it and run its tasks, so other statements do not disturb them. Used by one thread at a time.
+final class ObservedRun: @unchecked Sendable {
+    private let run: ShapeRun
+    private let routed: RoutedQuery
+    private let reruns: Reruns
+    /// Of all attempts.
+    private var planningNanos: Int = 0
+    private var taskNanos: Int = 0
+    private var isExecuting: Bool = false
+    private var route: String = ""
+    private var kept: RerunInput?
+
+    init?(_ routed: RoutedQuery?, _ reruns: Reruns) {
+        guard let routed, let run = routed.inputs.shape, run.isObserved, run.plan != .distrusted,
+            !routed.inputs.isDryRun
+        else { return nil }
+        (self.run, self.routed, self.reruns) = (run, routed, reruns)
+    }
+
+    /// After the bind, which began when the thread's clock read `boundAt`.
+    func willExecute(
+        _ request: EngineRequest, _ plan: any QueryPlan, _ facts: QueryFacts?, boundAt: Int, on connection: Connection
+    ) {
+        let madeNanos = exchange(&plan.planningNanos, with: 0)
+        planningNanos += madeNanos + CPUClock.threadNanos() - boundAt
+        (isExecuting, route, kept) = (true, routed.decision.route.rawValue, nil)
+        _ = connection.takeTaskNanos()
+        guard run.plan == .accelerated, let facts, facts.volatility != .volatile, !facts.isSharded,
+            reruns.mayRerun(run, route: route), let tables = connection.pinTables(of: facts)
+        else { return }
+        let isRepeat = madeNanos == 0 && request.parameters.isEmpty && facts.volatility == .immutable
+        kept = RerunInput(request, facts: facts.shared, tables: tables, countsPlanning: !isRepeat)
+    }
+
+    /// DuckDB bound it again as it started, perhaps over other versions.
+    func boundLate() { kept = nil }
+
+    func fetched(_ batches: [Batch]) { for batch in batches { kept?.answer.append(batch) } }
+
+    /// An attempt has ended, however.
+    func leaves(_ connection: Connection) { if isExecuting { taskNanos += connection.takeTaskNanos() } }
+
+    /// After the last row.
+    func finished() {
+        guard exchange(&isExecuting, with: false), routed.cached == nil else { return }
+        let nanos = planningNanos + taskNanos
+        guard run.plan == .accelerated else { return reruns.ranPlain(run, nanos: nanos) }
+        // The same plan twice would only use up the budget.
+        let hasFastPath = routed.query?.rewrites.contains { $0.obstacle == nil } == true
+        let usedIndex = (routed.scannedRows ?? 0) < (routed.estimatedRows ?? 0) / 2
+        let differs = hasFastPath || usedIndex || planningNanos > taskNanos
+        reruns.ranAccelerated(run, route: route, nanos: nanos, kept.take(), differsFromPlain: differs)
+    }
+
+    /// The plain plan may exceed a limit that the accelerated one keeps. Returns whether to go back to that.
+    func givesUpPlainPlan(after error: LeibrixError) -> Bool {
+        guard case .plain = run.plan, error.code != .serializationFailure else { return false }
+        reruns.ranPlain(run, nanos: nil)
+        (run.plan, planningNanos, taskNanos, isExecuting) = (.accelerated, 0, 0, false)
+        return true
+    }
+}

@@ -1,0 +1,72 @@
+// One statement run again without acceleration, on the calling thread and a connection of its own. It passes no gate
+// and no log of the client's. It holds no dataset while it waits: if one was replaced meanwhile, there is no verdict.
+internal import Base
+internal import Columnar
+internal import DuckDBKit
+internal import Platform
+internal import QueryChecks
+
+/// What a rerun needs of the client's run.
+struct RerunInput: Sendable {
+    let sql: String
+    let profile: ExecutionProfile
+    let parameters: QueryParameters
+    let caution: Caution
+    let momentMicros: Int64
+    let facts: QueryFacts
+    let tables: PinnedTables
+    /// False if the client's run had its plan from an earlier one, as a plain run then would.
+    let countsPlanning: Bool
+    let damageBefore: UInt64 = MappedFile.damageCount
+    var answer = Answer()
+
+    init(_ request: EngineRequest, facts: QueryFacts, tables: PinnedTables, countsPlanning: Bool) {
+        var plain = request.profile
+        plain.accelerates = false
+        (sql, profile, parameters) = (request.text.sql, plain, request.parameters)
+        (caution, momentMicros) = (request.caution, request.momentMicros)
+        (self.facts, self.tables, self.countsPlanning) = (facts, tables, countsPlanning)
+    }
+}
+
+struct Rerun: Sendable {
+    let order: RerunOrder
+    let run: ShapeRun
+    let input: RerunInput
+    /// By the monotonic clock.
+    let deadlineNanos: UInt64
+
+    /// Between `beginRerun` and `endRerun`. Throws where there is neither a verdict nor a cost.
+    func perform(on connection: Connection) throws(LeibrixError) -> RerunOutcome {
+        connection.collectFacts()
+        connection.holdSnapshot(true)
+        let executor = Executor(number: 0, connection: connection)
+        try executor.apply(input.profile)
+        connection.setMoment(input.momentMicros)
+        let began = CPUClock.threadNanos()
+        let plan = try executor.plan(input.sql, input.caution).plan
+        // A query over tables alone is bound before it runs only if it is said to read some rows.
+        let tableRows = input.facts.readsDatasets ? 0 : 1
+        guard let facts = try plan.bind(input.parameters, tableRows: tableRows, on: connection), readsTheSame(facts)
+        else {
+            throw .stalePlan
+        }
+        let planningNanos = input.countsPlanning ? CPUClock.threadNanos() - began : 0
+        _ = connection.takeTaskNanos()
+        var result: QueryResult? = try plan.prepared.execute()
+        var answer = Answer()
+        while let batch = try result?.next() { if order.checks { answer.append(batch) } }
+        result = nil
+        guard MappedFile.damageCount == input.damageBefore else { throw .stalePlan }
+        let plainNanos = planningNanos + connection.takeTaskNanos()
+        let verdict = order.checks ? input.answer.compared(with: answer, connection.certainty) : nil
+        return RerunOutcome(verdict: verdict, plainNanos: plainNanos)
+    }
+
+    /// The connection holds the catalog as this bind found it.
+    private func readsTheSame(_ facts: QueryFacts) -> Bool {
+        input.facts.dependencies.hold && facts.volatility != .volatile
+            && Set(facts.relations.map(\.version)) == Set(input.facts.relations.map(\.version))
+            && !facts.relations.contains(where: \.readsEvicted.possibly)
+    }
+}

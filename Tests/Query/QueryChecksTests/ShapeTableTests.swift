@@ -1,0 +1,113 @@
+import QueryChecks
+import Testing
+
+private let millisecond = 1_000_000
+private let second: UInt64 = 1_000_000_000
+
+/// One shape, whose reruns end at once.
+private struct Driver {
+    let shape = Shape(text: "select $1", role: "ana", settings: "")
+    var table: ShapeTable
+    var now = 300 * second
+    var checkedRuns: [Int] = []
+    private var runs = 0
+
+    init(choosesPlans: Bool = true) {
+        table = ShapeTable(budget: RerunBudget(nanosPerSecond: 20 * millisecond, now: 0), choosesPlans: choosesPlans)
+    }
+
+    mutating func order(ms: Int, constants: Int = 0, route: String = "local") -> RerunOrder? {
+        let statement = ShapedStatement(shape: shape, constants: constants)
+        let isKept = table.mayRerun(statement, route: route, at: now)
+        return table.ranAccelerated(statement, route: route, nanos: ms * millisecond, isKept: isKept, at: now)
+    }
+
+    /// "A" for each run that was accelerated, and "p" for each that was not.
+    mutating func run(_ count: Int, accelerated: Int, plain: Int, constants: Int = 0) -> String {
+        var plans = ""
+        for _ in 0..<count {
+            runs += 1
+            guard table.plan(of: shape, constants: constants) == .accelerated else {
+                table.ranPlain(ShapedStatement(shape: shape, constants: constants), nanos: plain * millisecond)
+                plans += "p"
+                continue
+            }
+            plans += "A"
+            guard let order = order(ms: accelerated, constants: constants) else { continue }
+            if order.checks { checkedRuns.append(runs) }
+            let outcome = RerunOutcome(verdict: order.checks ? .equal : nil, plainNanos: plain * millisecond)
+            table.rerunEnded(order, outcome, at: now)
+        }
+        return plans
+    }
+}
+
+@Suite struct ShapeTableTests {
+    @Test func earlyRunsAndThenASampleAreChecked() {
+        var driver = Driver()
+        let plans = driver.run(140, accelerated: 1, plain: 50)
+        #expect(!plans.contains("p"))
+        #expect(driver.checkedRuns == [1, 3, 67, 131])
+        let byRollup = driver.order(ms: 1, route: "rollup")
+        #expect(byRollup?.checks == true)
+    }
+
+    @Test func aCheaperPlainPlanRunsAndIsRevisited() {
+        var driver = Driver()
+        let plans = driver.run(31, accelerated: 30, plain: 10)
+        #expect(plans == "AAA" + "pppppppp" + "AAA" + "pppppppppppppppp" + "A")
+        let later = driver.run(10, accelerated: 5, plain: 10)
+        #expect(later == "AAAAAAAAAA")
+    }
+
+    @Test func coldRunsSmallMarginsAndTheSettingKeepAcceleration() {
+        var (cold, close, off) = (Driver(), Driver(), Driver(choosesPlans: false))
+        let plans = [
+            cold.run(2, accelerated: 500, plain: 10) + cold.run(20, accelerated: 1, plain: 10),
+            close.run(20, accelerated: 14, plain: 10), off.run(20, accelerated: 500, plain: 10),
+        ]
+        #expect(!plans.joined().contains("p"))
+    }
+
+    @Test func constantsGetTheirOwnChoiceOnceTheShapesWasWrong() {
+        var driver = Driver()
+        let plans = [
+            driver.run(5, accelerated: 30, plain: 1, constants: 1),
+            driver.run(5, accelerated: 30, plain: 900, constants: 2),
+            driver.run(5, accelerated: 30, plain: 1, constants: 1),
+            driver.run(2, accelerated: 30, plain: 900, constants: 2),
+        ]
+        #expect(plans == ["AAApp", "pAAAA", "AAApp", "AA"])
+    }
+
+    @Test func aMismatchOutlastsOtherShapes() throws {
+        var driver = Driver()
+        let first = driver.order(ms: 1)
+        driver.table.rerunEnded(try #require(first), RerunOutcome(verdict: .mismatch), at: driver.now)
+        for number in 0..<5_000 {
+            let other = ShapedStatement(shape: Shape(text: "select $1", role: "\(number)", settings: ""), constants: 0)
+            _ = driver.table.ranAccelerated(other, route: "local", nanos: 1, isKept: false, at: driver.now)
+        }
+        let others = Shape(text: "select $1", role: "bob", settings: "")
+        let plans = [driver.table.plan(of: driver.shape, constants: 7), driver.table.plan(of: others, constants: 7)]
+        #expect(plans == [.distrusted, .accelerated])
+    }
+
+    @Test func aRerunThatOverdrewWaitsForTwiceAsMuch() throws {
+        var driver = Driver(choosesPlans: false)
+        driver.now = 0
+        let early = driver.order(ms: 1)
+        #expect(early == nil)
+        driver.now = 5 * second
+        let first = driver.order(ms: 1)
+        let outcome = RerunOutcome(spentNanos: 110 * millisecond, hasOverdrawn: true)
+        driver.table.rerunEnded(try #require(first), outcome, at: driver.now)
+        #expect(driver.table.budget.balance(at: driver.now) == -10 * millisecond)
+        driver.now += 10 * second
+        let poor = driver.order(ms: 1)
+        driver.now += 2 * second
+        let rich = driver.order(ms: 1)
+        #expect(poor == nil && rich?.checks == true)
+        #expect(driver.table.budget.balance(at: 1_000_000 * second) == 6_000 * millisecond)
+    }
+}
