@@ -3,6 +3,8 @@
 //   request                                            answer
 //   connect, directory, URL, [name, value]...          product, quote, schema, upper
 //   tables, pattern                                    tables: schema, name and kind of each
+//   keys, schema, table                                keys: name, position and column for each column of each key;
+//                                                      of a foreign key also schema, table and referenced
 //   describe, query                                    columns: name, code, type, precision, scale and signed of each
 //   read, query, count, fetch size, rounds, reader...  file, bytes and longest for each file of rows; at last count
 //   next                                               sent when a file has been read
@@ -32,6 +34,7 @@ import java.util.ServiceLoader;
 
 public final class Bridge {
     private static final int TABLES_MAX = 200_000;
+    private static final int KEY_COLUMNS_MAX = 1_000;
     private static final int BROKEN_DRIVERS_MAX = 20;
     private static final int CAUSES_MAX = 4;
     private static final long CLOSE_MS = 2_000;
@@ -83,6 +86,7 @@ public final class Bridge {
         switch (request.get(0)) {
             case "connect": return connect(request.get(1), request.get(2), request.subList(3, request.size()));
             case "tables": return tables(request.get(1));
+            case "keys": return keys(request.get(1), request.get(2));
             case "describe": return describe(request.get(1));
             case "read":
                 return read(request.get(1), request.get(2), Integer.parseInt(request.get(3)),
@@ -169,6 +173,38 @@ public final class Bridge {
             }
         }
         return "{\"tables\":[" + String.join(",", tables) + "]}";
+    }
+
+    /** A driver that cannot tell, as some cannot of a view, reports none: the table is then loaded without keys. */
+    private String keys(String place, String table) throws SQLException {
+        DatabaseMetaData source = connection.getMetaData();
+        String named = place.isEmpty() ? null : place;
+        boolean hasSchemas = source.supportsSchemasInDataManipulation();
+        String catalog = hasSchemas ? connection.getCatalog() : named;
+        String schema = hasSchemas ? named : null;
+        List<String> columns = new ArrayList<>();
+        try {
+            List<String> primary = new ArrayList<>();
+            try (ResultSet rows = source.getPrimaryKeys(catalog, schema, table)) {
+                while (rows.next()) {
+                    primary.add(Json.object(
+                        "column", rows.getString(4), "position", rows.getInt(5), "name", rows.getString(6)));
+                }
+            }
+            columns.addAll(primary);
+            List<String> foreign = new ArrayList<>();
+            try (ResultSet rows = source.getImportedKeys(catalog, schema, table)) {
+                while (rows.next() && foreign.size() <= KEY_COLUMNS_MAX) {
+                    foreign.add(Json.object("schema", rows.getString(hasSchemas ? 2 : 1), "table", rows.getString(3),
+                        "referenced", rows.getString(4), "column", rows.getString(8), "position", rows.getInt(9),
+                        "name", rows.getString(12)));
+                }
+            }
+            if (foreign.size() <= KEY_COLUMNS_MAX) columns.addAll(foreign);
+        } catch (SQLException | UnsupportedOperationException unknown) {
+            attempt(connection::rollback);
+        }
+        return "{\"keys\":[" + String.join(",", columns) + "]}";
     }
 
     private String describe(String query) throws SQLException {

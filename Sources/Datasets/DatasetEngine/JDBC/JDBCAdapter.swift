@@ -49,6 +49,10 @@ final class JDBCAdapter: SourceAdapter {
         try connected(connection).tables(in: namespace)
     }
 
+    func keys(of table: [String], _ connection: Connection) throws(LeibrixError) -> [DatasetConstraint] {
+        try connected(connection).keys(of: table)
+    }
+
     func poll(_ table: [String], pinned: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
         try SourceAdapters.refuseSnapshot(pinned, catalog)
         return .uncertain(location: "")

@@ -13,7 +13,7 @@ struct JDBCSession: Sendable {
     let product: String
     private let catalog: CatalogSpec
     private let quote: String
-    private let defaultSchema: String
+    let defaultSchema: String
     private let storesUpperCase: Bool
 
     init(_ catalog: CatalogSpec, _ runtime: JDBCRuntime, folder: String) throws(LeibrixError) {
@@ -54,6 +54,12 @@ struct JDBCSession: Sendable {
 
     /// The table's name in the source's SQL. Only what the source lists is read. Throws `undefinedSourceTable`.
     func resolve(_ path: [String]) throws(LeibrixError) -> String {
+        let table = try find(path)
+        return [table.schema, table.name].filter { !$0.isEmpty }.map(quoted).joined(separator: ".")
+    }
+
+    /// Its schema and name as the source stores them.
+    func find(_ path: [String]) throws(LeibrixError) -> (schema: String, name: String) {
         let (schema, name) = (path.count == 1 ? defaultSchema : path.first ?? "", path.last ?? "")
         // A full listing can take long, so the likely spellings are asked for first.
         for pattern in path.count > 2 ? [] : [name, name.uppercased(), "%"] {
@@ -61,8 +67,7 @@ struct JDBCSession: Sendable {
                 $0.name.lowercased() == name.lowercased() && $0.schema.lowercased() == schema.lowercased()
             }
             let exact = found.first { $0 == (schema, name) } ?? found.first { $0.name == name }
-            guard let table = exact ?? (found.count == 1 ? found.first : nil) else { continue }
-            return [table.schema, table.name].filter { !$0.isEmpty }.map(quoted).joined(separator: ".")
+            if let table = exact ?? (found.count == 1 ? found.first : nil) { return table }
         }
         throw SourceAdapters.noTable(path, catalog, try tables(in: []))
     }

@@ -113,6 +113,7 @@ final class LoaderService: Sendable {
         var schema = JSON.null
         if spec.dialect == .postgres {
             var sourceKeys = try (adapter as? ServerAdapter)?.keys(of: table, connection) ?? []
+            sourceKeys += try (adapter as? JDBCAdapter)?.keys(of: table, connection) ?? []
             // Shards have no imported keys, so nothing would validate it.
             if !found.identifierColumns.isEmpty, spec.sharding == nil {
                 sourceKeys.append(DatasetConstraint(name: "identifier", columns: found.identifierColumns))
