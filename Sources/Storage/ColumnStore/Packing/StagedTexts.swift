@@ -66,15 +66,16 @@ private func parseUUID(_ text: UnsafePointer<UInt8>, into target: UnsafeMutableP
 extension StagedTexts {
     /// nil if the codes take more than `bytesMax`.
     func packSymbols(bytesMax: Int) -> PackedData? {
-        guard longest <= Int(LBX_PACKED_TEXT_BYTES_MAX) else { return nil }
+        guard longest <= Int(LBX_PACKED_TEXT_BYTES_MAX), bytes <= Int32.max else { return nil }
         let trainer = SymbolTrainer(self)
         let table = trainer.train()
         guard trainer.codeShare * Double(bytes) <= Double(bytesMax) else { return nil }
-        let memory = AlignedBuffer(capacity: (rows + 1) * 4 + bytesMax + 2 * longest + 2)
+        let memory = AlignedBuffer(capacity: (rows + 1) * 4 + 2 * bytes + 8)
         defer { extendLifetime(memory) }
         let ends = unsafe memory.elements(UInt32.self)
         let codes = unsafe UnsafeMutableRawPointer(ends + rows + 1).assumingMemoryBound(to: UInt8.self)
-        guard unsafe table.encode(self, into: codes, offsets: ends, bytesMax: bytesMax) else { return nil }
+        unsafe table.encode(self, into: codes, offsets: ends)
+        guard unsafe ends[rows] <= bytesMax else { return nil }
         let (width, shift) = unsafe offsetShape(ends)
         var header = lbx_packed(rows: rows, width: width, shift: shift, count: longest)
         header.code_bytes = unsafe ends[rows]

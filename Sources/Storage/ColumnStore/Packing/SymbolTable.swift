@@ -67,30 +67,34 @@ final class SymbolTable {
         unsafe SymbolMatcher(slots: slots.elements(Slot.self), shortMatches: shortMatches.elements(UInt16.self))
     }
 
-    /// Writes the codes, and `rows` + 1 offsets. False once they take more than `bytesMax`, beyond which there must be
-    /// room for twice the longest text.
-    func encode(
-        _ texts: StagedTexts, into codes: UnsafeMutablePointer<UInt8>, offsets: UnsafeMutablePointer<UInt32>,
-        bytesMax: Int
-    ) -> Bool {
+    /// Writes the codes, and `rows` + 1 offsets. `codes` needs room for twice the texts' bytes, and 8 more.
+    func encode(_ texts: StagedTexts, into codes: UnsafeMutablePointer<UInt8>, offsets: UnsafeMutablePointer<UInt32>) {
         let matcher = matcher
         defer { extendLifetime(self) }
+        // Each match needs the length of the one before, so the processor is given several runs of rows at a time.
+        let starts = (0...3).map { texts.rows * $0 / 3 }
+        let places = (0..<3).map { unsafe 2 * (Int(texts.offsets[starts[$0]]) + $0) }
+        func makeRun(_ index: Int) -> EncodingRun {
+            unsafe EncodingRun(
+                row: starts[index], next: Int(texts.offsets[starts[index]]), target: codes + places[index])
+        }
+        var (a, b, c) = (makeRun(0), makeRun(1), makeRun(2))
+        let (endA, endB, endC) = (starts[1], starts[2], starts[3])
+        while a.row < endA, b.row < endB, c.row < endC {
+            unsafe a.step(texts, matcher, offsets)
+            unsafe b.step(texts, matcher, offsets)
+            unsafe c.step(texts, matcher, offsets)
+        }
         var count = 0
         unsafe offsets[0] = 0
-        for row in 0..<texts.rows {
-            var (next, end) = (texts.range(row).lowerBound, texts.range(row).upperBound)
-            while next < end {
-                let (code, length) = unsafe matcher.match(texts.heap + next, remaining: end &- next)
-                // The second byte counts only after an escape.
-                unsafe codes[count &+ 1] = texts.heap[next]
-                unsafe codes[count] = UInt8(truncatingIfNeeded: code)
-                count &+= 1 &+ (code &+ 1) &>> 8
-                next &+= length
-            }
-            guard count <= bytesMax else { return false }
-            unsafe offsets[row &+ 1] = UInt32(truncatingIfNeeded: count)
+        for (index, var run) in [a, b, c].enumerated() {
+            let (end, start) = (starts[index + 1], unsafe codes + places[index])
+            while run.row < end { unsafe run.step(texts, matcher, offsets) }
+            let shift = UInt32(truncatingIfNeeded: count &- Int(bitPattern: start))
+            for row in starts[index]..<end { unsafe offsets[row &+ 1] &+= shift }
+            unsafe (codes + count).update(from: start, count: run.target - start)
+            count += unsafe run.target - start
         }
-        return true
     }
 
     /// Writes the symbols and then their lengths, into zeroed memory.
@@ -112,11 +116,36 @@ struct SymbolMatcher {
     func match(_ text: UnsafePointer<UInt8>, remaining: Int) -> (code: Int, length: Int) {
         let word = unsafe UnsafeRawPointer(text).loadUnaligned(as: UInt64.self)
         let slot = unsafe slots[SymbolTable.slot(of: word)]
-        let short = unsafe UInt64(shortMatches[Int(remaining > 1 ? word & 0xFFFF : 65_536 | word & 0xFF)])
+        let ifLast = UInt64(truncatingIfNeeded: (remaining &- 2) &>> 63)
+        let short = unsafe UInt64(shortMatches[Int(word & (0xFFFF ^ ifLast & 0xFF00) | ifLast & 65_536)])
         // Chosen by a mask, since a branch here would be mispredicted for every other code.
         let excess = UInt64(truncatingIfNeeded: (remaining &- Int(truncatingIfNeeded: slot.match &>> 8)) &>> 63)
         let isLong: UInt64 = (word & slot.mask ^ slot.bytes) | excess == 0 ? 1 : 0
         let match = Int(truncatingIfNeeded: short ^ (short ^ slot.match) & (0 &- isLong))
         return (match & 255, match &>> 8)
+    }
+}
+
+/// A place in some rows that are being encoded.
+@safe
+private struct EncodingRun {
+    var row: Int
+    /// In the heap.
+    var next: Int
+    var target: UnsafeMutablePointer<UInt8>
+
+    /// Writes one code, or passes an empty text, without a branch. A row's end is noted as the low bits of its address.
+    @inline(__always)
+    mutating func step(_ texts: StagedTexts, _ matcher: SymbolMatcher, _ ends: UnsafeMutablePointer<UInt32>) {
+        let remaining = unsafe Int(texts.offsets[row &+ 1]) &- next
+        let (code, matched) = unsafe matcher.match(texts.heap + next, remaining: remaining)
+        let unlessEmpty = (0 &- remaining) &>> 63
+        // The second byte counts only after an escape.
+        unsafe target[1] = texts.heap[next]
+        unsafe target[0] = UInt8(truncatingIfNeeded: code)
+        unsafe target += (1 &+ (code &+ 1) &>> 8) & unlessEmpty
+        unsafe ends[row &+ 1] = UInt32(truncatingIfNeeded: Int(bitPattern: target))
+        next &+= matched & unlessEmpty
+        row &+= 1 &+ (matched &- remaining) &>> 63
     }
 }

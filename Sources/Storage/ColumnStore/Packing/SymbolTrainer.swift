@@ -2,7 +2,7 @@
 // before, and keeps the symbols and concatenations of two that cover the most bytes. The same rows give the same table.
 
 final class SymbolTrainer {
-    private static let sampleBytesMax: Int = 24 << 10
+    private static let sampleBytesMax: Int = 16 << 10
     private static let pieceBytesMax: Int = 256
     /// Each round reads one in so many pieces of the sample. The last makes no new symbols.
     private static let strides: [Int] = [8, 4, 2, 1, 1]
@@ -42,8 +42,16 @@ final class SymbolTrainer {
     }
 
     private func count(everyNth step: Int, withPairs: Bool) {
-        counts = Array(repeating: 0, count: Self.tokens)
-        let matcher = table.matcher
+        // Local arrays need no checks of exclusive access.
+        var counts = Array(repeating: 0, count: Self.tokens)
+        var (pairCounts, pairs) = (exchange(&self.pairCounts, with: []), exchange(&self.pairs, with: []))
+        defer { (self.counts, self.pairCounts, self.pairs) = (counts, pairCounts, pairs) }
+        func countPair(_ first: Int, _ second: Int) {
+            let pair = first * Self.tokens + second
+            if pairCounts[pair] == 0 { pairs.append(pair) }
+            pairCounts[pair] += 1
+        }
+        let (matcher, texts) = (table.matcher, texts)
         var (codes, bytes) = (0, 0)
         for index in stride(from: 0, to: sample.count, by: step) {
             var (next, end) = (sample[index].lowerBound, sample[index].upperBound)
@@ -67,13 +75,6 @@ final class SymbolTrainer {
         codeShare = Double(codes) / Double(max(bytes, 1))
     }
 
-    @inline(__always)
-    private func countPair(_ first: Int, _ second: Int) {
-        let pair = first * Self.tokens + second
-        if pairCounts[pair] == 0 { pairs.append(pair) }
-        pairCounts[pair] += 1
-    }
-
     /// The best first. Clears the counts of pairs.
     private func candidates() -> [Symbol] {
         let known = table.symbols
@@ -87,8 +88,8 @@ final class SymbolTrainer {
             gains[own, default: 0] += count * (own.length == 1 ? 8 : own.length)
         }
         for pair in pairs {
-            let (count, first) = (Int(exchange(&pairCounts[pair], with: 0)), symbol(pair / Self.tokens))
-            guard count > 2, first.length < 8 else { continue }
+            let count = Int(exchange(&pairCounts[pair], with: 0))
+            guard count > 2, case let first = symbol(pair / Self.tokens), first.length < 8 else { continue }
             let joined = first.followed(by: symbol(pair % Self.tokens))
             gains[joined, default: 0] += count * joined.length
         }

@@ -20,14 +20,14 @@ struct ValueDictionaryPlan {
     /// nil if the estimate was far too low. Values are compared by their bits.
     func pack(_ values: UnsafeRawPointer) -> PackedData? {
         switch valueWidth {
-        case 4: unsafe pack(values.assumingMemoryBound(to: UInt32.self))
-        case 8: unsafe pack(values.assumingMemoryBound(to: UInt64.self))
-        default: unsafe pack(values.assumingMemoryBound(to: UInt128.self))
+        case 4: unsafe pack(bits: values.assumingMemoryBound(to: UInt32.self))
+        case 8: unsafe pack(bits: values.assumingMemoryBound(to: UInt64.self))
+        default: unsafe pack(bits: values.assumingMemoryBound(to: UInt128.self))
         }
     }
 
     @inline(__always)
-    private func pack<Bits: FixedWidthInteger & BitwiseCopyable>(_ values: UnsafePointer<Bits>) -> PackedData? {
+    private func pack<Bits: FixedWidthInteger & BitwiseCopyable>(bits values: UnsafePointer<Bits>) -> PackedData? {
         let countMax = min(distinct + distinct / 4 + 64, Self.entriesMax)
         let mask = 1 << (Int.bitWidth - (2 * countMax).leadingZeroBitCount) - 1
         let entryBytes = aligned(countMax * valueWidth)
