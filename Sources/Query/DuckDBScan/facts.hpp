@@ -45,6 +45,8 @@ struct QueryFacts {
 	// The plan around the aggregates, without their terms. Empty if it cannot be compared.
 	string plan;
 	vector<shared_ptr<EpochAggregate>> aggregates;
+	// Those over a result of the statement, for which there are no epochs to choose providers for.
+	vector<shared_ptr<EpochAggregate>> derived_aggregates;
 	string declined;
 	vector<RewriteNote> rewrites;
 	// `plan` and the aggregates together, once these are no templates.

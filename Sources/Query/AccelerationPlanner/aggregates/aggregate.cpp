@@ -1,4 +1,5 @@
 #include "aggregate.hpp"
+#include "../rows/ordered_rows.hpp"
 
 #include <numeric>
 
@@ -54,6 +55,30 @@ EpochAggregate::EpochAggregate(const shared_ptr<Snapshot> &snapshot, ExpressionS
 	: snapshot(snapshot), settings(std::move(settings_p)), dataset(snapshot->dataset.id),
 	  settings_text(settings.Text()), names(snapshot->names) {}
 
+void EpochAggregate::Reads(const ScanBindData &scan) {
+	std::tie(relation, table, table_facts) = std::tuple(scan.schema + "." + scan.name, scan.live, scan.facts);
+}
+
+void EpochAggregate::Reads(const DerivedInput &input) {
+	relation = "result " + std::to_string(input.number);
+	std::tie(derived_input, held_rows) = std::tuple(input.number, input.columns);
+}
+
+void EpochAggregate::EachExpression(const std::function<void(const Expression &)> &visit) const {
+	for (auto &term : terms) {
+		visit(*term.expression);
+		if (term.second) {
+			visit(*term.second);
+		}
+	}
+	for (auto &condition : conditions) {
+		visit(*condition);
+	}
+	if (ordering) {
+		ordering->EachExpression([&](Bound &expression) { visit(*expression); });
+	}
+}
+
 // x::numeric leaves a call that changes nothing and cannot be stored.
 static void RemoveNumericMarkers(Bound &expression) {
 	ExpressionIterator::EnumerateChildren(*expression, RemoveNumericMarkers);
@@ -102,7 +127,8 @@ idx_t EpochAggregate::AddStatistic(const Statistic &statistic, Bound expression,
 
 bool EpochAggregate::AddRebound(const Term &term, LookupRebinder &rebinder) {
 	auto &copy = terms.emplace_back(term.Copy());
-	if (!LooksUpTable(*copy.expression) && !(copy.second && LooksUpTable(*copy.second))) {
+	auto changes = [](const Bound &own) { return own && (LooksUpTable(*own) || ReadsDerived(*own)); };
+	if (!changes(copy.expression) && !changes(copy.second)) {
 		return true;
 	}
 	if (!rebinder.Rebind(copy.expression) || (copy.second && !rebinder.Rebind(copy.second))) {
@@ -177,6 +203,11 @@ string EpochAggregate::Key() const {
 	for (auto &filter : filters) {
 		key += " where " + filter;
 	}
+	// Its filters were made before the derived relations had rows, so they may say less than its conditions.
+	for (idx_t i = 0; RunsWhole() && i < (origin ? origin->conditions : conditions).size(); i++) {
+		key += " if " + Signature(*(origin ? origin->conditions : conditions)[i], settings);
+	}
+	key += ordering ? ordering->Signature(settings) : "";
 	if (range.is_set) {
 		key += " while " + terms[time_term].signature + std::to_string(range.low) + " " + std::to_string(range.high);
 	}

@@ -1,6 +1,7 @@
 // The part of an aggregate that depends on one dataset alone: keys, filters and mergeable measures. Its result over any
 // rows is a Partial, and the plan above it merges the partials of disjoint sets of rows.
 #pragma once
+#include "../derived/derived.hpp"
 #include "../kernels/kernel_plan.hpp"
 
 #include "duckdb/common/serializer/memory_stream.hpp"
@@ -79,9 +80,13 @@ struct Assignment {
 	bool wants_steps = false;
 };
 
+struct Ordering;
+
 struct EpochAggregate {
 	EpochAggregate(const shared_ptr<Snapshot> &snapshot, ExpressionSettings settings);
 
+	void Reads(const ScanBindData &scan);
+	void Reads(const DerivedInput &input);
 	Term MakeTerm(lbx_role role, Bound expression) const;
 	// The index of the term, which is added unless an equal one is there.
 	idx_t Add(lbx_role role, Bound expression);
@@ -104,6 +109,10 @@ struct EpochAggregate {
 	string Key() const;
 	// A template never runs itself: each execution has an instance (templates.cpp).
 	bool IsTemplate() const { return !origin && (lacks_filter || table_facts || !table_lookups.empty()); }
+	// Whether it gets its instance when it starts, and then reads all rows itself: no partial or rollup can serve it.
+	bool RunsWhole() const { return !derived.empty() || ordering; }
+	// Of its terms, conditions and ordering.
+	void EachExpression(const std::function<void(const Expression &)> &visit) const;
 	void Assign(shared_ptr<Assignment> next);
 	shared_ptr<Assignment> Assigned();
 
@@ -142,6 +151,11 @@ struct EpochAggregate {
 	bool lacks_filter = false;
 	// See JoinTree::TableLookups.
 	vector<Bound> table_lookups;
+	// The derived relations that it needs, and the one among them whose rows it aggregates.
+	vector<idx_t> derived;
+	duckdb::optional_idx derived_input;
+	// Set if it gives its rows in an order, and no groups (rows/ordered_rows.hpp).
+	shared_ptr<Ordering> ordering;
 	// Of a table.
 	weak_ptr<LiveRows> table;
 	shared_ptr<Snapshot> table_facts;
@@ -167,14 +181,19 @@ private:
 // Whether a row group's zone maps give all measures of an aggregate without keys and filters.
 bool IsInStatistics(const EpochAggregate &aggregate, const Snapshot &rows, idx_t group);
 
-// templates.cpp. The instance that the running statement has for a template, or that it needs now. Throws "lbx:replan".
+// templates.cpp. The aggregate as the running statement has it, or needs it now. Throws "lbx:replan".
 shared_ptr<EpochAggregate> InstanceOf(ClientContext &context, const shared_ptr<EpochAggregate> &aggregate);
 // Stands for the WHERE clause in the text of a template.
 constexpr const char *FILTER_MARKER = "lbx_statement_filter";
 duckdb::ScalarFunction FilterMarkerFunction();
 
-// source.cpp: the operator that gives the partials of aggregate number `index` of the connection's facts.
-unique_ptr<duckdb::LogicalOperator> MakePartialSource(ClientContext &context, idx_t index, idx_t table);
+// source.cpp. The operator that gives the rows of an aggregate, which is added to the connection's facts.
+LogicalPlan MakeSource(ClientContext &context, duckdb::TableFunction function,
+                       const shared_ptr<EpochAggregate> &aggregate, vector<LogicalType> types, idx_t table);
+bool IsSource(const duckdb::LogicalOperator &op);
+const shared_ptr<EpochAggregate> &AggregateOf(const duckdb::FunctionData &source);
+// What all such functions have in common.
+duckdb::TableFunction SourceFunction(const string &name);
 duckdb::TableFunction PartialSourceFunction();
 // The same rows without a plan, with small partials merged.
 vector<shared_ptr<Partial>> ComputePartials(ClientContext &context, const shared_ptr<EpochAggregate> &aggregate);

@@ -54,7 +54,12 @@ FoundRows FindRowsByIndex(ClientContext &context, const ScanBindData &scan, cons
 	auto dataset = scan.facts ? Snapshot::WithFacts(rows, scan.facts) : rows;
 	EpochAggregate selection(dataset, ExpressionSettings::Of(context));
 	for (auto &condition : conditions) {
-		selection.Add(LBX_FILTER, std::move(condition));
+		// An aggregate's selection is of all times, and is found by its other filters.
+		lbx_time_range range;
+		auto column = RangeOf(*condition, selection.settings.IsUTC(), range);
+		if (!column.IsValid() || !TicksPerDay(rows->types[column.GetIndex()]) || range.low == range.high) {
+			selection.Add(LBX_FILTER, std::move(condition));
+		}
 	}
 	selection.Finish();
 	selection.kernel = KernelPlan::Of(context, selection);

@@ -1,5 +1,6 @@
 // The C interface of lbx_acceleration.h.
 #include "SQL/DuckDBPostgres/dialect.hpp"
+#include "../rows/ordered_rows.hpp"
 #include "../stages/stages.hpp"
 #include "step_runner.hpp"
 
@@ -13,11 +14,16 @@ using namespace duckdb;
 
 char *lbx_acceleration_install(duckdb_connection connection) {
 	return InTransaction(connection, [](ClientContext &context, Catalog &catalog) {
-		CreateTableFunctionInfo source(PartialSourceFunction());
-		CreateAggregateFunctionInfo merge(MergeCatalogFunction());
-		source.on_conflict = merge.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
-		catalog.CreateTableFunction(context, source);
-		catalog.CreateFunction(context, merge);
+		for (auto function : {PartialSourceFunction(), OrderedSourceFunction(), EstimateFunction()}) {
+			CreateTableFunctionInfo info(std::move(function));
+			info.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
+			catalog.CreateTableFunction(context, info);
+		}
+		for (auto function : {MergeCatalogFunction(), CollectorCatalogFunction()}) {
+			CreateAggregateFunctionInfo info(std::move(function));
+			info.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
+			catalog.CreateFunction(context, info);
+		}
 		for (auto function : {FilterMarkerFunction(), FinishCatalogFunction()}) {
 			CreateScalarFunctionInfo info(std::move(function));
 			info.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
@@ -57,7 +63,7 @@ lbx_aggregate_view lbx_aggregate_read(const lbx_aggregate *handle) {
 	        own.kernel != nullptr,
 	        own.slice_groups,
 	        own.held_table ? own.held_table->Context() : nullptr,
-	        own.is_final};
+	        own.is_final || own.RunsWhole()};
 }
 
 lbx_term lbx_aggregate_term(const lbx_aggregate *handle, size_t index) {

@@ -31,7 +31,7 @@ void ListScans(ClientContext &context, LogicalOperator &op, std::multimap<string
 bool IsReusable(ClientContext &context, const FactsState &state, const std::multimap<string, bool> &scans) {
 	auto &aggregates = state.facts->aggregates;
 	if (aggregates.size() != 1 || !aggregates[0]->lacks_filter || !aggregates[0]->table_lookups.empty() ||
-	    scans.count(aggregates[0]->relation) != 1 || !state.looked_up) {
+	    aggregates[0]->RunsWhole() || scans.count(aggregates[0]->relation) != 1 || !state.looked_up) {
 		return false;
 	}
 	vector<std::pair<string, string>> names;
@@ -63,18 +63,13 @@ unique_ptr<LogicalOperator> Finish(Binder &binder, LogicalAggregate &aggregate, 
 
 class Matcher {
 public:
-	Matcher(Optimizer &optimizer, FactsState &state) : optimizer(optimizer), state(state), search(optimizer, state) {}
+	Matcher(Optimizer &optimizer, FactsState &state, LogicalPlan &plan)
+		: optimizer(optimizer), state(state), search(optimizer, state, plan) {}
 
-	void Run(unique_ptr<LogicalOperator> &plan) {
+	void Run() {
+		auto &plan = search.root;
 		Match(*plan, {}, nullptr, {});
-		// The parts of a statement must keep their one scan, and a stage was planned whole before it was cut.
-		if (state.part == LBX_PLAN_WHOLE && !state.declares &&
-		    !optimizer.context.registered_state->Get<StageShards>(StageShards::KEY)) {
-			PlanFirstRows(optimizer.binder, search, *plan, [&](LogicalOperator &best) {
-				auto path = FindPath(best.children[0]);
-				return RewriteAggregate(optimizer, state, search, best, path, {}, {}, {}).declined.empty();
-			});
-		}
+		PlanRanking(search, state, plan, {});
 		ColumnBindingReplacer replacer;
 		RemoveMerges(plan, replacer.replacement_bindings);
 		if (!replacer.replacement_bindings.empty()) {
@@ -85,19 +80,25 @@ public:
 private:
 	// The reason that is reported is that of the rewrite without lookups.
 	RewriteResult Rewrite(LogicalOperator &op, const Path &path, const vector<Bound> &conditions, const Limit &limit,
-	                      bool is_distinct) {
+	                      RewriteOptions options) {
 		using Lookups = RewriteOptions::Lookups;
+		auto run = [&] { return RewriteAggregate(optimizer, state, search, op, path, conditions, limit, options); };
 		auto attempt = [&](Lookups lookups) {
-			auto result =
-				RewriteAggregate(optimizer, state, search, op, path, conditions, limit, {true, lookups, is_distinct});
+			std::tie(options.may_split_exactly, options.lookups) = std::tuple(true, lookups);
+			auto result = run();
+			if (result.declined == JoinTree::READS_PARTNERS && std::exchange(options.ignores_duplicates, false)) {
+				result = run();
+			}
+			options.may_split_exactly = false;
 			bool may_retry = !result.declined.empty() && result.was_split_exactly && lookups != Lookups::WHERE_NEEDED;
-			return may_retry ? RewriteAggregate(optimizer, state, search, op, path, conditions, limit,
-			                                    {false, lookups, is_distinct})
-			                 : result;
+			return may_retry && !options.is_derived ? run() : result;
 		};
 		auto is_join = [](auto place) { return (*place)->children.size() > 1; };
 		if (state.part == LBX_PLAN_FILTER || std::none_of(path.begin() + 1, path.end(), is_join)) {
 			return attempt(Lookups::NONE);
+		}
+		if (options.is_derived) {
+			return attempt(Lookups::ALL);
 		}
 		auto needed = attempt(Lookups::WHERE_NEEDED);
 		auto joined = needed.declined.empty() ? needed : attempt(Lookups::NONE);
@@ -114,37 +115,84 @@ private:
 		return !columns.count(SIZE_MAX) && columns.size() == distinct.children[0]->expressions.size();
 	}
 
+	static bool IgnoresDuplicates(const Bound &expression) {
+		static const unordered_set<string> of_distinct_values{"min", "max", "bool_and", "bool_or"};
+		auto &call = expression->Cast<BoundAggregateExpression>();
+		return call.IsDistinct() || (of_distinct_values.count(call.function.name) && call.children.size() == 1);
+	}
+
+	// A correlated subquery reads the few rows that its outer values select, so its aggregates are left alone.
+	void MatchRankings(LogicalPlan &plan, const ImpliedConditions &above) {
+		for (idx_t i = 0; i < plan->children.size(); i++) {
+			if (HasRanking(*plan->children[i])) {
+				bool is_definition = plan->type == Op::LOGICAL_MATERIALIZED_CTE && i == 0;
+				MatchRankings(plan->children[i],
+				              is_definition ? ImpliedConditions() : ConditionsOnChild(*plan, i, above));
+			}
+		}
+		PlanRanking(search, state, plan, above);
+	}
+
+	void MatchInputs(LogicalOperator &op, const ImpliedConditions &above, bool merges, const Limit &limit) {
+		bool drops_duplicates =
+			op.type == Op::LOGICAL_DISTINCT && op.Cast<LogicalDistinct>().distinct_type == DistinctType::DISTINCT;
+		// A recursive query starts its operators again in each round.
+		bool may_derive = std::exchange(search.may_derive, search.may_derive && op.type != Op::LOGICAL_RECURSIVE_CTE);
+		for (idx_t i = 0; i < op.children.size(); i++) {
+			auto &child = op.children[i];
+			if (op.type == Op::LOGICAL_DELIM_JOIN && i > 0) {
+				MatchRankings(child, {});
+				continue;
+			}
+			bool needs_conditions = !merges && (op.type != Op::LOGICAL_MATERIALIZED_CTE || HasRanking(*child) ||
+			                                    Contains(*child, Op::LOGICAL_AGGREGATE_AND_GROUP_BY));
+			auto below = needs_conditions ? ConditionsOnChild(op, i, above) : ImpliedConditions();
+			Match(*child, below, drops_duplicates ? &op.Cast<LogicalDistinct>() : nullptr, LimitBelow(op, limit));
+			PlanRanking(search, state, child, below);
+			if (op.type == Op::LOGICAL_MATERIALIZED_CTE) {
+				search.items[op.Cast<LogicalCTE>().table_index] = &op;
+			}
+		}
+		search.may_derive = may_derive;
+	}
+
 	// `distinct` is the operator above, if that drops duplicates.
 	void Match(LogicalOperator &op, const ImpliedConditions &above, LogicalDistinct *distinct, const Limit &limit) {
 		distinct = op.type == Op::LOGICAL_PROJECTION ? distinct : nullptr;
 		bool merges = op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY || distinct;
-		bool drops_duplicates =
-			op.type == Op::LOGICAL_DISTINCT && op.Cast<LogicalDistinct>().distinct_type == DistinctType::DISTINCT;
-		// A correlated subquery reads the few rows that its outer values select.
-		for (idx_t i = 0; i < (op.type == Op::LOGICAL_DELIM_JOIN ? 1 : op.children.size()); i++) {
-			auto &child = *op.children[i];
-			bool needs_conditions = !merges && (op.type != Op::LOGICAL_MATERIALIZED_CTE ||
-			                                    Contains(child, Op::LOGICAL_AGGREGATE_AND_GROUP_BY));
-			Match(child, needs_conditions ? ConditionsOnChild(op, i, above) : ImpliedConditions(),
-			      drops_duplicates ? &op.Cast<LogicalDistinct>() : nullptr, LimitBelow(op, limit));
+		MatchInputs(op, above, merges, limit);
+		if (!merges) {
+			return;
 		}
-		auto path = merges ? FindPath(op.children[0]) : Path();
-		bool misses_largest = merges && LargestDatasetRows(*op.children[0]) > RowsOf(path);
-		if (!path.empty()) {
-			vector<Bound> conditions;
-			for (auto &condition : ConditionsOnChild(op, 0, above)) {
-				conditions.push_back(std::move(condition.expression));
-			}
-			auto result = Rewrite(op, path, conditions, limit, distinct && ComparesAllColumns(*distinct));
-			state.facts->declined = result.declined.empty() ? state.facts->declined : result.declined;
-			if (result.is_final) {
-				needless.insert(distinct ? distinct : &op);
-			}
-			for (auto branch : result.branches) {
-				Match(*branch, {}, nullptr, {});
+		auto path = FindPath(op.children[0]);
+		bool misses_largest = LargestDatasetRows(*op.children[0]) > RowsOf(path);
+		vector<Bound> conditions;
+		for (auto &condition : ConditionsOnChild(op, 0, above)) {
+			conditions.push_back(std::move(condition.expression));
+		}
+		RewriteOptions options;
+		options.is_distinct = distinct && ComparesAllColumns(*distinct);
+		options.ignores_duplicates =
+			options.is_distinct ||
+			(!distinct && std::all_of(op.expressions.begin(), op.expressions.end(), IgnoresDuplicates));
+		auto result = path.empty() ? RewriteResult() : Rewrite(op, path, conditions, limit, options);
+		state.facts->declined = result.declined.empty() ? state.facts->declined : result.declined;
+		// A failed statement is tried again without acceleration only if it has an aggregate over epochs.
+		if ((path.empty() || !result.declined.empty()) && search.may_derive && !state.facts->aggregates.empty()) {
+			options.is_derived = true;
+			path = FindDerivedPath(search, op.children[0]);
+			result = path.empty() ? result : Rewrite(op, path, conditions, limit, options);
+			if (!path.empty() && !result.declined.empty()) {
+				NoteRewrite(optimizer.context, "aggregate of a derived relation", result.declined);
 			}
 		}
-		if (misses_largest) {
+		if (result.is_final) {
+			needless.insert(distinct ? distinct : &op);
+		}
+		for (auto branch : result.branches) {
+			Match(*branch, {}, nullptr, {});
+		}
+		if (misses_largest && LargestDatasetRows(*op.children[0]) > 0) {
 			state.facts->declined =
 				"a set operation, window, limit or join that partials cannot pass stands between the "
 				"aggregate and its largest dataset";
@@ -187,7 +235,7 @@ void MatchAggregates(Optimizer &optimizer, unique_ptr<LogicalOperator> &plan, Fa
 	if (state.part != LBX_PLAN_WHOLE) {
 		ListScans(optimizer.context, *plan, scans);
 	}
-	Matcher(optimizer, state).Run(plan);
+	Matcher(optimizer, state, plan).Run();
 	state.facts->is_reusable = IsReusable(optimizer.context, state, scans);
 }
 

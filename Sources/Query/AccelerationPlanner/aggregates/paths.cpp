@@ -1,4 +1,5 @@
 #include "paths.hpp"
+#include "../derived/calendars.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -92,6 +93,9 @@ idx_t LastFillingJoin(const Path &path) {
 bool KeepsNull(const Expression &expression) {
 	if (expression.GetExpressionClass() == ExpressionClass::BOUND_CAST) {
 		return KeepsNull(*expression.Cast<BoundCastExpression>().child);
+	}
+	if (IsOfCalendar(expression)) {
+		return KeepsNull(*expression.Cast<BoundFunctionExpression>().children[0]);
 	}
 	auto &name = FunctionName(expression);
 	if (name == "date_trunc" || name == "timezone") {

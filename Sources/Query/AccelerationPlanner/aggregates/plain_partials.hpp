@@ -10,8 +10,6 @@
 
 namespace lbx {
 
-using LogicalPlan = unique_ptr<duckdb::LogicalOperator>;
-
 // Takes the scan of a sharded dataset.
 LogicalPlan MakeShardPartial(duckdb::Binder &binder, const EpochAggregate &aggregate, LogicalPlan scan);
 // Takes the UNION ALL, and gives one of a projection over an aggregate for each branch.

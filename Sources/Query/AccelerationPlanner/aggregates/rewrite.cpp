@@ -1,6 +1,7 @@
 #include "rewrite.hpp"
 #include "SQL/DuckDBPostgres/functions/numeric/summands.hpp"
 #include "SQL/DuckDBPostgres/passes/row_policies.hpp"
+#include "../derived/calendars.hpp"
 #include "plain_partials.hpp"
 #include "splitter.hpp"
 
@@ -20,35 +21,43 @@ constexpr idx_t UNFILTERED_GROUPS_MAX = 1'000'000;
 
 constexpr const char *NOT_AT_HOLDERS = "an expression is computed where the session is";
 
-// A table's rows of now serve for estimates alone: the plan relies on its facts. Null if they cannot be read.
-shared_ptr<Snapshot> PlanningRows(ClientContext &context, LogicalPlan &input) {
-	auto scan = ScanOf(*input);
-	if (!scan || !scan->facts) {
-		return scan ? scan->entry->relation.snapshot : DescribeUnion(input);
-	}
-	try {
-		return Snapshot::WithFacts(scan->entry->relation.live->Scan(ScanContext::Of(context)->token), scan->facts);
-	} catch (const InvalidInputException &) {
-		return nullptr;
-	}
+lbx_estimate EstimateOf(const EpochAggregate &aggregate, const Snapshot &dataset, GroupEstimate groups) {
+	idx_t rows = dataset.RowCount(), epochs = MaxValue<idx_t>(EpochCount(dataset), 1);
+	auto slice_rows = MinValue<idx_t>(rows / epochs, LBX_ROW_GROUP_ROWS);
+	// A table's row groups are epochs only by name: its rows lie in no useful order.
+	return {aggregate.dataset.c_str(),
+	        rows,
+	        dataset.IsOfTable() && !dataset.IsSpread() ? 1 : epochs,
+	        slice_rows,
+	        idx_t(MinValue<double>(groups.in_slice, slice_rows)),
+	        aggregate.has_joins};
+}
+
+string Ask(FactsState &state, const lbx_estimate &estimate) {
+	std::unique_ptr<char, decltype(&free)> reason(state.admit(state.admit_context, &estimate), free);
+	return reason ? reason.get() : "";
 }
 
 class AggregateRewrite {
 public:
 	AggregateRewrite(Optimizer &optimizer, FactsState &state, JoinSearch &search, LogicalOperator &top,
-	                 const Path &path, shared_ptr<Snapshot> rows, RewriteOptions options)
-		: optimizer(optimizer), context(optimizer.context), state(state), top(top), path(path), options(options),
-		  scan(ScanOf(**path[0])), input_table((*path[0])->GetTableIndex()[0]), dataset(std::move(rows)),
+	                 const Path &path, shared_ptr<Snapshot> rows, std::optional<DerivedInput> derived,
+	                 RewriteOptions options)
+		: optimizer(optimizer), context(optimizer.context), state(state), search(search), top(top), path(path),
+		  options(options), derived(std::move(derived)), scan(ScanOf(**path[0])), dataset(std::move(rows)),
+		  tree(search, path, dataset, options.is_derived), input_table(tree.Table()),
 		  table(optimizer.binder.GenerateTableIndex()),
 		  aggregate(make_shared_ptr<EpochAggregate>(dataset, ExpressionSettings::Of(context))),
-		  splitter(context, *aggregate, input_table, table), tree(search, path, dataset) {
-		aggregate->is_computed_elsewhere = !scan || (dataset->sharding && !dataset->IsSpread() && !state.declares);
+		  splitter(context, *aggregate, input_table, table) {
+		aggregate->is_computed_elsewhere =
+			scan ? dataset->sharding && !dataset->IsSpread() && !state.declares : !options.is_derived;
 		aggregate->is_declaration = state.declares;
 		aggregate->has_joins = tree.JoinsLeft() > 0;
+		tree.ignores_duplicates = options.ignores_duplicates;
 		if (scan) {
-			aggregate->relation = scan->schema + "." + scan->name;
-			aggregate->table = scan->live;
-			aggregate->table_facts = scan->facts;
+			aggregate->Reads(*scan);
+		} else if (options.is_derived) {
+			aggregate->Reads(*this->derived);
 		}
 	}
 
@@ -93,9 +102,13 @@ public:
 		}
 		auto needs_set = [&](auto &copy) { return IsCall(*copy) && splitter.NeedsSet(*copy); };
 		bool filters_dimension = std::any_of(filters.expressions.begin(), filters.expressions.end(), ReadsDimension);
+		FindCalendar();
 		AddFilters();
 		is_split_exactly = options.may_split_exactly && IsPlainAggregate() &&
-		                   std::any_of(copies.expressions.begin(), copies.expressions.end(), needs_set);
+		                   (derived || std::any_of(copies.expressions.begin(), copies.expressions.end(), needs_set));
+		if (derived && !is_split_exactly) {
+			return "it has grouping sets, or a join that is not to-one";
+		}
 		if (options.lookups == RewriteOptions::Lookups::WHERE_NEEDED && !is_split_exactly && !filters_dimension &&
 		    tree.DimensionRows() <= GROUPED_KEYS_MAX) {
 			NoteRewrite(context, "join index", "grouping by the keys of small dimensions is as fast");
@@ -108,6 +121,9 @@ public:
 			return reason;
 		}
 		auto groups = splitter.EstimateGroups();
+		if (groups.in_all > options.groups_max) {
+			return "it has too many groups";
+		}
 		PlanKernel(limit, ranked);
 		if (is_split_exactly && !aggregate->kernel) {
 			return "the scan kernels cannot compute it";
@@ -147,9 +163,20 @@ private:
 		return has_lookups;
 	}
 
+	void FindCalendar() {
+		auto copy_of = [&](Bound &place) {
+			auto found = std::find(places.begin(), places.end(), &place);
+			return found == places.end() ? nullptr : &copies.expressions[found - places.begin()];
+		};
+		if (scan && aggregate->has_joins) {
+			calendar = Calendar::Find(search, path, tree, splitter, copy_of, filters.expressions);
+		}
+	}
+
 	void AddFilters() {
 		aggregate->table_lookups = tree.TableLookups();
-		for (idx_t i = 0; aggregate->IsTemplate() && i < filters.expressions.size(); i++) {
+		bool has_instances = aggregate->IsTemplate() || derived || calendar || tree.HasDerived();
+		for (idx_t i = 0; has_instances && i < filters.expressions.size(); i++) {
 			aggregate->conditions.push_back(filters.expressions[i]->Copy());
 		}
 		splitter.AddFilters(std::move(filters.expressions), copies.expressions);
@@ -168,6 +195,9 @@ private:
 		if (!options.may_split_exactly || !IsPlainAggregate() || IsRemote() || !splitter.declined.empty() ||
 		    !std::all_of(keys.begin(), keys.end(), is_exact)) {
 			return false;
+		}
+		if (derived) {
+			return !keys.empty();
 		}
 		auto groups = splitter.EstimateGroups(keys);
 		return groups.in_all > MERGED_GROUPS_MAX && !Admit(groups).empty();
@@ -230,7 +260,7 @@ private:
 	idx_t EstimateRows(GroupEstimate groups) const {
 		constexpr double TOP_ROWS = 4096;
 		auto slices = IsRemote() ? EpochCount(*dataset) : aggregate->slices.size();
-		auto rows = MinValue<double>(groups.in_slice * slices, dataset->RowCount());
+		auto rows = MinValue<double>(derived ? groups.in_all : groups.in_slice * slices, dataset->RowCount());
 		if (aggregate->kernel) {
 			rows = MinValue(rows, aggregate->top.count > 0 ? aggregate->top.count + TOP_ROWS : groups.in_all);
 		}
@@ -378,28 +408,22 @@ private:
 	}
 
 	string Admit(GroupEstimate groups) {
-		idx_t rows = dataset->RowCount(), epochs = MaxValue<idx_t>(EpochCount(*dataset), 1);
-		auto slice_rows = MinValue<idx_t>(rows / epochs, LBX_ROW_GROUP_ROWS);
-		// A table's row groups are epochs only by name: its rows lie in no useful order.
-		lbx_estimate estimate{aggregate->dataset.c_str(),
-		                      rows,
-		                      dataset->IsOfTable() && !dataset->IsSpread() ? 1 : epochs,
-		                      slice_rows,
-		                      idx_t(MinValue<double>(groups.in_slice, slice_rows)),
-		                      aggregate->has_joins};
+		if (derived) {
+			return "";
+		}
+		auto estimate = EstimateOf(*aggregate, *dataset, groups);
 		if (aggregate->kernel) {
 			// With a limit few groups are returned, but all are computed. Below a join they lose the join's filters.
 			auto all = groups.in_all * (aggregate->has_joins ? 2 : 1);
 			estimate.kernel_groups = 1 + (aggregate->top.count > 0 && aggregate->key_count == 1 ? all / 16 : all);
 			bool is_filtered =
 				aggregate->lacks_filter || aggregate->range.is_set || !aggregate->kernel->filters.empty();
-			if (aggregate->is_final && (is_filtered || all < MaxValue(UNFILTERED_GROUPS_MAX, rows / 2))) {
+			if (aggregate->is_final && (is_filtered || all < MaxValue(UNFILTERED_GROUPS_MAX, estimate.rows / 2))) {
 				estimate.kernel_groups = 1;
 			}
 		}
-		std::unique_ptr<char, decltype(&free)> reason(state.admit(state.admit_context, &estimate), free);
 		auto name = !scan ? "the UNION ALL" : (scan->facts ? "table " : "dataset ") + scan->name;
-		return reason ? StringUtil::Replace(reason.get(), "the dataset", name) : "";
+		return StringUtil::Replace(Ask(state, estimate), "the dataset", name);
 	}
 
 	string CollectSimplified(const vector<Bound> &implied) {
@@ -478,8 +502,7 @@ private:
 	// The operator that gives the partials, in the place of the input.
 	LogicalPlan Source() {
 		if (!aggregate->is_computed_elsewhere) {
-			state.facts->aggregates.push_back(aggregate);
-			return MakePartialSource(context, state.facts->aggregates.size() - 1, table);
+			return MakeSource(context, PartialSourceFunction(), aggregate, aggregate->Types(), table);
 		}
 		if (scan) {
 			return MakeShardPartial(optimizer.binder, *aggregate, std::move(*path[0]));
@@ -512,7 +535,22 @@ private:
 		for (auto place : moved) {
 			place->reset();
 		}
-		*path[0] = std::move(source);
+		DerivedInputs inputs;
+		tree.TakeDerived(inputs);
+		if (derived) {
+			inputs.Take(*derived);
+		}
+		auto &own = *(*path[0] = std::move(source));
+		RemoveSettled(are_lookups);
+		if (calendar) {
+			calendar->TakeSeries(search, inputs);
+			calendar->DefineSeries(top.children[0]);
+		}
+		inputs.Attach(search, *aggregate, own);
+	}
+
+	// The projections, lookups and filters of the path, whose work the source does.
+	void RemoveSettled(const vector<bool> &are_lookups) {
 		for (idx_t i = 1; i < path.size(); i++) {
 			auto place = path[i];
 			auto &op = **place;
@@ -537,17 +575,19 @@ private:
 	Optimizer &optimizer;
 	ClientContext &context;
 	FactsState &state;
+	JoinSearch &search;
 	LogicalOperator &top;
 	const Path &path;
 	const RewriteOptions options;
-	// Null for a UNION ALL.
+	const std::optional<DerivedInput> derived;
+	// Null for a UNION ALL and a derived relation.
 	ScanBindData *const scan;
-	const idx_t input_table;
 	const shared_ptr<Snapshot> dataset;
-	const idx_t table;
+	JoinTree tree;
+	const idx_t input_table, table;
 	const shared_ptr<EpochAggregate> aggregate;
 	TermSplitter splitter;
-	JoinTree tree;
+	std::optional<Calendar> calendar;
 	idx_t filling_join = FirstFillingJoin(path);
 	// Conditions on the dataset alone, and where they stood.
 	LogicalFilter filters;
@@ -560,19 +600,37 @@ private:
 
 } // namespace
 
+shared_ptr<Snapshot> PlanningRows(ClientContext &context, LogicalPlan &input) {
+	auto scan = ScanOf(*input);
+	if (!scan || !scan->facts) {
+		return scan ? scan->entry->relation.snapshot : DescribeUnion(input);
+	}
+	try {
+		return Snapshot::WithFacts(scan->entry->relation.live->Scan(ScanContext::Of(context)->token), scan->facts);
+	} catch (const InvalidInputException &) {
+		return nullptr;
+	}
+}
+
+string AdmitRows(FactsState &state, const EpochAggregate &aggregate, const Snapshot &rows) {
+	return Ask(state, EstimateOf(aggregate, rows, {}));
+}
+
 RewriteResult RewriteAggregate(Optimizer &optimizer, FactsState &state, JoinSearch &search, LogicalOperator &top,
                                const Path &path, const vector<Bound> &implied, const Limit &limit,
                                RewriteOptions options) {
-	auto rows = PlanningRows(optimizer.context, *path[0]);
+	auto derived = options.is_derived ? Derive(search, *path[0]) : std::nullopt;
+	auto rows = derived ? derived->columns : options.is_derived ? nullptr : PlanningRows(optimizer.context, *path[0]);
 	if (!rows) {
-		return {"its table could not be read while it was planned"};
+		return {options.is_derived ? "its input cannot be computed first"
+		                           : "its table could not be read while it was planned"};
 	}
 	search.Restart();
-	AggregateRewrite rewrite(optimizer, state, search, top, path, std::move(rows), options);
+	AggregateRewrite rewrite(optimizer, state, search, top, path, std::move(rows), std::move(derived), options);
 	auto noted = state.facts->rewrites.size();
 	auto declined = state.part == LBX_PLAN_FILTER ? rewrite.TakeFilter() : rewrite.Run(implied, limit);
 	if (declined.empty()) {
-		NoteRewrite(optimizer.context, "per-epoch aggregate");
+		NoteRewrite(optimizer.context, options.is_derived ? "aggregate of a derived relation" : "per-epoch aggregate");
 	} else {
 		state.facts->ForgetAppliedRewrites(noted);
 	}

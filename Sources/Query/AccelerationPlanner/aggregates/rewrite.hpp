@@ -23,6 +23,12 @@ struct RewriteOptions {
 	enum class Lookups { NONE, WHERE_NEEDED, ALL } lookups = Lookups::NONE;
 	// `top` is the projection of a SELECT DISTINCT.
 	bool is_distinct = false;
+	// Repeated rows would not change its result.
+	bool ignores_duplicates = false;
+	// The path begins with a derived relation.
+	bool is_derived = false;
+	// With more groups it is declined.
+	idx_t groups_max = SIZE_MAX;
 };
 
 struct RewriteResult {
@@ -34,6 +40,11 @@ struct RewriteResult {
 	// The aggregates that it has put into the branches of a UNION ALL.
 	vector<duckdb::LogicalOperator *> branches;
 };
+
+// A table's rows of now serve for estimates alone: the plan relies on its facts. Null if they cannot be read.
+shared_ptr<Snapshot> PlanningRows(ClientContext &context, LogicalPlan &input);
+// Why the relation is not accelerated, whatever is computed from it.
+string AdmitRows(FactsState &state, const EpochAggregate &aggregate, const Snapshot &rows);
 
 // `implied` are conditions on the input of `top` that filters above it repeat.
 RewriteResult RewriteAggregate(duckdb::Optimizer &optimizer, FactsState &state, JoinSearch &search,

@@ -18,10 +18,15 @@ constexpr idx_t ROWS_PER_THREAD = 250000;
 constexpr idx_t FINAL_GROUP_COST = 16;
 
 struct SourceData final : TableFunctionData {
-	SourceData(ClientContext &context, idx_t index)
-		: context(context), index(index), aggregate(FactsState::Of(context)->facts->aggregates[index]) {}
+	SourceData(ClientContext &context, idx_t index, bool is_derived)
+		: context(context), index(index), aggregate(AggregatesOf(context, is_derived)[index]) {}
 	unique_ptr<FunctionData> Copy() const override { return make_uniq<SourceData>(*this); }
-	bool Equals(const FunctionData &other) const override { return index == other.Cast<SourceData>().index; }
+	bool Equals(const FunctionData &other) const override { return aggregate == AggregateOf(other); }
+
+	static vector<shared_ptr<EpochAggregate>> &AggregatesOf(ClientContext &context, bool is_derived) {
+		auto &facts = *FactsState::Of(context)->facts;
+		return is_derived ? facts.derived_aggregates : facts.aggregates;
+	}
 
 	// A plan lives no longer than its connection.
 	ClientContext &context;
@@ -82,7 +87,7 @@ vector<KernelResult> RunKernelSteps(ClientContext &context, const EpochAggregate
 
 unique_ptr<SourceState> StartSteps(ClientContext &context, const shared_ptr<EpochAggregate> &planned) {
 	auto state = make_uniq<SourceState>();
-	state->aggregate = planned->IsTemplate() ? InstanceOf(context, planned) : planned;
+	state->aggregate = InstanceOf(context, planned);
 	auto &aggregate = *state->aggregate;
 	state->dataset = aggregate.Dataset();
 	state->assignment = aggregate.Assigned();
@@ -275,23 +280,16 @@ vector<shared_ptr<Partial>> ComputePartials(ClientContext &context, const shared
 	return all;
 }
 
-TableFunction PartialSourceFunction() {
-	TableFunction function("lbx_partial_aggregate", {}, ReadSource, nullptr, StartSource);
-	function.bind = [](auto &, auto &, auto &, auto &) -> unique_ptr<FunctionData> {
-		throw BinderException("lbx_partial_aggregate is part of plans; name the relation instead");
-	};
-	function.init_local = [](auto &, auto &, auto *) -> unique_ptr<LocalTableFunctionState> {
-		return make_uniq<SourceThread>();
+TableFunction SourceFunction(const string &name) {
+	TableFunction function(name, {}, nullptr);
+	function.bind = [](auto &, auto &input, auto &, auto &) -> unique_ptr<FunctionData> {
+		throw BinderException("%s is part of plans; name the relation instead", input.table_function.name);
 	};
 	// The kernels run at the start, on the statement's own thread, and DuckDB's threads help them. On one of those they
 	// would have one helper less, since the statement's thread takes only the tasks of its own pipelines.
 	function.global_initialization = TableFunctionInitialization::INITIALIZE_ON_SCHEDULE;
 	function.cardinality = [](ClientContext &, const FunctionData *data) {
 		return make_uniq<NodeStatistics>(data->Cast<SourceData>().aggregate->estimated_rows);
-	};
-	function.table_scan_progress = [](ClientContext &, const FunctionData *, const GlobalTableFunctionState *global) {
-		auto &state = global->Cast<SourceState>();
-		return MinValue(100.0, 100.0 * double(state.next) / double(state.assignment->steps.size() + 1));
 	};
 	function.to_string = [](TableFunctionToStringInput &input) {
 		InsertionOrderPreservingMap<string> result;
@@ -305,22 +303,49 @@ TableFunction PartialSourceFunction() {
 	// The optimizer copies and compares plans in their serialized form.
 	function.serialize = [](Serializer &serializer, const optional_ptr<FunctionData> data, const TableFunction &) {
 		serializer.WriteProperty(100, "aggregate", data->Cast<SourceData>().index);
+		serializer.WriteProperty(101, "is_derived", AggregateOf(*data)->derived_input.IsValid());
 	};
 	function.deserialize = [](Deserializer &deserializer, TableFunction &) -> unique_ptr<FunctionData> {
 		auto index = deserializer.ReadProperty<idx_t>(100, "aggregate");
-		return make_uniq<SourceData>(deserializer.Get<ClientContext &>(), index);
+		auto is_derived = deserializer.ReadProperty<bool>(101, "is_derived");
+		return make_uniq<SourceData>(deserializer.Get<ClientContext &>(), index, is_derived);
 	};
 	return function;
 }
 
-unique_ptr<LogicalOperator> MakePartialSource(ClientContext &context, idx_t index, idx_t table) {
-	auto data = make_uniq<SourceData>(context, index);
-	auto types = data->aggregate->Types();
+TableFunction PartialSourceFunction() {
+	auto function = SourceFunction("lbx_partial_aggregate");
+	std::tie(function.function, function.init_global) = std::tuple(ReadSource, StartSource);
+	function.init_local = [](auto &, auto &, auto *) -> unique_ptr<LocalTableFunctionState> {
+		return make_uniq<SourceThread>();
+	};
+	function.table_scan_progress = [](ClientContext &, const FunctionData *, const GlobalTableFunctionState *global) {
+		auto &state = global->Cast<SourceState>();
+		return MinValue(100.0, 100.0 * double(state.next) / double(state.assignment->steps.size() + 1));
+	};
+	return function;
+}
+
+bool IsSource(const LogicalOperator &op) {
+	return op.type == LogicalOperatorType::LOGICAL_GET &&
+	       dynamic_cast<const SourceData *>(op.Cast<LogicalGet>().bind_data.get());
+}
+
+const shared_ptr<EpochAggregate> &AggregateOf(const FunctionData &source) {
+	return source.Cast<SourceData>().aggregate;
+}
+
+LogicalPlan MakeSource(ClientContext &context, TableFunction function, const shared_ptr<EpochAggregate> &aggregate,
+                       vector<LogicalType> types, idx_t table) {
+	bool is_derived = aggregate->derived_input.IsValid();
+	auto &known = SourceData::AggregatesOf(context, is_derived);
+	known.push_back(aggregate);
+	auto data = make_uniq<SourceData>(context, known.size() - 1, is_derived);
 	vector<string> names;
 	for (idx_t i = 0; i < types.size(); i++) {
 		names.push_back("partial_" + std::to_string(i));
 	}
-	auto get = make_uniq<LogicalGet>(table, PartialSourceFunction(), std::move(data), types, std::move(names));
+	auto get = make_uniq<LogicalGet>(table, std::move(function), std::move(data), types, std::move(names));
 	for (idx_t i = 0; i < types.size(); i++) {
 		get->AddColumnId(i);
 	}

@@ -3,10 +3,12 @@
 //
 // - over a table, with the row groups that its snapshot sees;
 // - with lookups in tables, bound to the rows that its snapshot sees;
+// - over derived relations, or with lookups in them, once their rows are there (derived/derived.hpp);
 // - for statements that differ in their WHERE clauses, with the conditions of each (lbx_plan_part in lbx_facts.h).
 //
 // An instance is what matching the whole statement would have given, so both share partials, rollups and results.
 #include "SQL/DuckDBPostgres/drafts.hpp"
+#include "../rows/ordered_rows.hpp"
 #include "splitter.hpp"
 
 namespace lbx {
@@ -27,8 +29,16 @@ shared_ptr<EpochAggregate> Instantiate(ClientContext &context, const shared_ptr<
 	instance->relation = origin->relation;
 	std::tie(instance->has_joins, instance->has_exact_keys, instance->is_final, instance->slice_groups, instance->top) =
 		std::tie(origin->has_joins, origin->has_exact_keys, origin->is_final, origin->slice_groups, origin->top);
-	instance->held_dimensions = origin->table_lookups.empty() ? nullptr : tables;
+	instance->held_dimensions = origin->table_lookups.empty() && origin->derived.empty() ? nullptr : tables;
+	instance->derived = origin->derived;
 	LookupRebinder rebinder(context, origin->settings, *tables);
+	if (bool fits = true; origin->ordering) {
+		instance->ordering = origin->ordering->Copy();
+		instance->ordering->EachExpression([&](Bound &expression) { fits &= rebinder.Rebind(expression); });
+		if (!fits) {
+			return nullptr;
+		}
+	}
 	for (auto &lookup : origin->table_lookups) {
 		if (auto copy = lookup->Copy(); !rebinder.Rebind(copy)) {
 			return nullptr;
@@ -90,6 +100,9 @@ shared_ptr<LiveRows> TableOf(const EpochAggregate &origin) {
 
 shared_ptr<EpochAggregate> InstantiateAny(ClientContext &context, const shared_ptr<EpochAggregate> &origin,
                                           const EpochAggregate *filter, const shared_ptr<DimensionTables> &tables) {
+	if (origin->derived_input.IsValid()) {
+		return Instantiate(context, origin, filter, tables->derived.at(origin->derived_input.GetIndex()), tables);
+	}
 	return origin->table_facts ? InstantiateOverTable(context, origin, filter, TableOf(*origin), tables)
 	                           : Instantiate(context, origin, filter, origin->Dataset(), tables);
 }
@@ -136,13 +149,19 @@ unique_ptr<QueryFacts> InstantiateAll(ClientContext &context, const QueryFacts &
 } // namespace
 
 shared_ptr<EpochAggregate> InstanceOf(ClientContext &context, const shared_ptr<EpochAggregate> &aggregate) {
+	if (!aggregate->IsTemplate() && !aggregate->RunsWhole()) {
+		return aggregate;
+	}
 	for (auto &active : FactsState::Of(context)->instances) {
-		if (auto instance = active.lock(); instance && instance->origin == aggregate) {
+		if (auto instance = active.lock(); instance && instance->origin == aggregate && !aggregate->RunsWhole()) {
 			return instance;
 		}
 	}
 	auto tables =
 		make_shared_ptr<DimensionTables>([&context](auto &table) { return ScanContext::Of(context)->Scan(table); });
+	for (auto number : aggregate->derived) {
+		tables->derived[number] = TakeDerivedRows(context, number);
+	}
 	auto instance = aggregate->lacks_filter ? nullptr : InstantiateAny(context, aggregate, nullptr, tables);
 	return instance ? instance : (ThrowOutdated(aggregate->relation), nullptr);
 }

@@ -30,7 +30,7 @@ Zone PlannedZone(const Snapshot &dataset, column_t column) {
 		auto &known = dataset.sharding->columns[column];
 		return {known.min, known.max, known.has_nulls};
 	}
-	if (dataset.IsOfTable()) {
+	if (dataset.IsOfTable() || (dataset.GroupCount() == 0 && dataset.RowCount() > 0)) {
 		auto known = dataset.ColumnStatistics(column);
 		if (KindOf(dataset.types[column]) != LBX_VALUE_INTEGER || !NumericStats::HasMinMax(*known)) {
 			return {INT64_MIN, INT64_MAX, known->CanHaveNull()};

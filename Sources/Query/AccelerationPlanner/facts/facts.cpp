@@ -111,6 +111,9 @@ void QueryFacts::NoteAggregates() {
 		return;
 	}
 	key = plan;
+	for (auto &aggregate : derived_aggregates) {
+		key += plan.empty() ? "" : aggregate->Key();
+	}
 	for (auto &aggregate : aggregates) {
 		key += plan.empty() ? "" : aggregate->Key();
 		auto snapshot = aggregate->Dataset();
@@ -293,6 +296,7 @@ static void AfterOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOpe
 	bool has_stages = std::any_of(relations.begin(), relations.end(), is_sharded) && MayHaveStage(*plan);
 	if (!state->facts->aggregates.empty() && !has_stages) {
 		small::UseSmallOperators(input.context, plan);
+		RunDerivedInputsFirst(input.optimizer.binder, plan);
 	}
 }
 

@@ -134,7 +134,7 @@ private:
 
 string VersionOf(const Snapshot &rows, const std::set<column_t> &columns) {
 	if (!rows.IsOfTable()) {
-		return "snapshot " + std::to_string(rows.serial);
+		return rows.GroupCount() == 0 ? "no rows" : "snapshot " + std::to_string(rows.serial);
 	}
 	ContentHash hash;
 	hash.Add(rows.dataset.id.data(), rows.dataset.id.size());
@@ -166,6 +166,7 @@ unique_ptr<Dimension> Dimension::Copy() const {
 	auto copy = make_uniq<Dimension>();
 	std::tie(copy->relation, copy->is_table, copy->table, copy->distinct, copy->matches_null, copy->allows_duplicates) =
 		std::tie(relation, is_table, table, distinct, matches_null, allows_duplicates);
+	copy->derived = derived;
 	for (auto &key : keys) {
 		copy->keys.push_back(key->Copy());
 	}
@@ -190,6 +191,7 @@ void Dimension::EachExpression(const std::function<void(Bound &)> &visit) {
 
 bool Dimension::Seal(const shared_ptr<Snapshot> &snapshot, const ExpressionSettings &settings) {
 	rows = snapshot;
+	derived_rows = derived.IsValid() ? snapshot : nullptr;
 	definition = std::to_string(relation.size()) + ":" + relation + (allows_duplicates ? " any " : " one ");
 	for (bool flag : matches_null) {
 		definition += flag ? "n" : "k";

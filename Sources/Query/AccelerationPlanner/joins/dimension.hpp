@@ -16,6 +16,9 @@ public:
 		return rows ? rows : rows = read(table);
 	}
 
+	// By their numbers. Empty until the operator that reads them starts.
+	std::map<idx_t, shared_ptr<Snapshot>> derived;
+
 private:
 	const Reader read;
 	std::map<shared_ptr<LiveRows>, shared_ptr<Snapshot>> tables;
@@ -28,6 +31,8 @@ struct ValidityBound {
 	// NULL means no bound. Otherwise such a row is never valid.
 	bool is_open_if_null = false;
 };
+
+class JoinIndex;
 
 struct Dimension {
 	// Without its rows, and not sealed.
@@ -51,6 +56,9 @@ struct Dimension {
 	string relation;
 	bool is_table = false;
 	weak_ptr<LiveRows> table;
+	// Of a derived relation: its number. No cache has its index, which is null while it has no rows yet.
+	duckdb::optional_idx derived;
+	shared_ptr<JoinIndex> index;
 	// By column. A table has estimates only among its facts.
 	vector<idx_t> distinct;
 
@@ -69,6 +77,7 @@ struct Dimension {
 
 private:
 	weak_ptr<Snapshot> rows;
+	shared_ptr<Snapshot> derived_rows;
 };
 
 // Equal only for the same visible rows of one relation, in the same places and with the same values in these columns.

@@ -80,6 +80,18 @@ std::optional<int64_t> PointOf(const ValidityBound &bound, const Integers &value
 } // namespace
 
 shared_ptr<JoinIndex> JoinIndex::Of(ClientContext &context, const Dimension &dimension) {
+	if (dimension.index) {
+		return dimension.index;
+	}
+	if (dimension.derived.IsValid()) {
+		auto index = make_shared_ptr<JoinIndex>();
+		// Its keys were proven unique, so it is too large or an expression has failed. The plain plan is tried next.
+		if (!index->Build(context, dimension)) {
+			throw InvalidInputException("an intermediate result could not be indexed");
+		}
+		index->memory.emplace(context).Add(index->GetEstimatedCacheMemory().GetIndex());
+		return index;
+	}
 	auto &cache = ObjectCache::GetObjectCache(context);
 	auto name = dimension.definition + " at " + dimension.version;
 	// A newer version takes the place of the one before.
@@ -116,7 +128,9 @@ bool JoinIndex::Build(ClientContext &context, const Dimension &dimension) {
 		first_key = zone.min;
 		key_places.assign(is_dense ? count : 0, NO_PLACE);
 	}
-	slots.assign(is_dense ? 0 : 64, 0);
+	// The rows of a derived relation are mostly its keys, so the table need not grow.
+	bool is_sized = dimension.derived.IsValid() && rows->GroupCount() > 0 && dimension.conditions.empty();
+	slots.assign(is_dense ? 0 : is_sized ? NextPowerOfTwo(2 * rows->RowCount() + 64) : 64, 0);
 	vector<const Expression *> outputs;
 	for (auto &key : dimension.keys) {
 		outputs.push_back(key.get());
@@ -137,7 +151,7 @@ bool JoinIndex::Build(ClientContext &context, const Dimension &dimension) {
 	}
 	key_bytes.shrink_to_fit();
 	key_ends.shrink_to_fit();
-	return fits && (!has_validity || SortPeriods());
+	return fits && (!has_validity || SortPeriods(dimension.allows_duplicates));
 }
 
 bool JoinIndex::AddDense(const Dimension &dimension, DataChunk &values, const uint32_t *places) {
@@ -188,16 +202,27 @@ bool JoinIndex::Add(const Dimension &dimension, DataChunk &values, const uint32_
 	return true;
 }
 
-bool JoinIndex::SortPeriods() {
+bool JoinIndex::SortPeriods(bool may_overlap) {
 	std::sort(periods.begin(), periods.end(),
 	          [](auto &a, auto &b) { return std::tie(a.key, a.first) < std::tie(b.key, b.first); });
+	auto overlap = [](auto &a, auto &b) { return a.key == b.key && a.last >= b.first; };
+	idx_t kept = 0;
+	for (auto &period : periods) {
+		if (kept == 0 || !overlap(periods[kept - 1], period)) {
+			periods[kept++] = period;
+		} else if (may_overlap) {
+			periods[kept - 1].last = MaxValue(periods[kept - 1].last, period.last);
+		} else {
+			return false;
+		}
+	}
+	periods.resize(kept);
 	key_places.assign(key_count + 1, 0);
 	for (auto &period : periods) {
 		key_places[period.key + 1]++;
 	}
 	std::partial_sum(key_places.begin(), key_places.end(), key_places.begin());
-	auto overlap = [](auto &a, auto &b) { return a.key == b.key && a.last >= b.first; };
-	return std::adjacent_find(periods.begin(), periods.end(), overlap) == periods.end();
+	return true;
 }
 
 std::string_view JoinIndex::KeyAt(uint32_t number) const {

@@ -1,6 +1,7 @@
 // From a key to the dimension's row that has it. Building it checks that no key has two rows, or with a validity range
 // that no two rows of a key overlap. It copies the keys, so it holds on to no snapshot.
 #pragma once
+#include "../derived/derived.hpp"
 #include "dimension.hpp"
 
 #include "duckdb/storage/object_cache.hpp"
@@ -36,13 +37,15 @@ private:
 	bool Build(ClientContext &context, const Dimension &dimension);
 	bool Add(const Dimension &dimension, DataChunk &values, const uint32_t *places);
 	bool AddDense(const Dimension &dimension, DataChunk &values, const uint32_t *places);
-	bool SortPeriods();
+	bool SortPeriods(bool may_overlap);
 	// The slot that has the key, or the empty one where it belongs.
 	idx_t Probe(std::string_view key, uint64_t hash) const;
 	std::string_view KeyAt(uint32_t number) const;
 	void Grow();
 
 	string name;
+	// Of an index that is in no cache.
+	std::optional<Reservation> memory;
 	bool is_usable = false, is_dense = false, has_validity = false;
 	vector<bool> matches_null;
 	// Dense: the place for each integer from `first_key` on. Otherwise the place for each key, by its number.

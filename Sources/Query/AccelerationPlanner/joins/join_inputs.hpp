@@ -29,6 +29,7 @@ struct JoinTree::Input {
 
 	// Set once it is resolved.
 	shared_ptr<const Dimension> dimension;
+	std::optional<DerivedInput> derived;
 	unique_ptr<JoinTree> tree;
 	vector<Bound> arguments;
 	// What must hold besides there being a row in the index, over the fact.

@@ -1,6 +1,8 @@
 #include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 #include "join_inputs.hpp"
 
+#include "duckdb/optimizer/column_binding_replacer.hpp"
+
 namespace lbx {
 using namespace duckdb;
 
@@ -56,10 +58,26 @@ bool HasPolicies(ClientContext &context, FactsState &state) {
 	return CountRestricted(context, names) > 0;
 }
 
-JoinSearch::JoinSearch(Optimizer &optimizer, FactsState &state)
+JoinSearch::JoinSearch(Optimizer &optimizer, FactsState &state, LogicalPlan &root)
 	: optimizer(optimizer), context(optimizer.context), settings(ExpressionSettings::Of(context)),
 	  has_policies(HasPolicies(context, state)),
-	  tables([&context = context](auto &table) { return table->Scan(ScanContext::Of(context)->token); }) {}
+	  tables([&context = context](auto &table) { return table->Scan(ScanContext::Of(context)->token); }), root(root),
+	  is_whole(state.part == LBX_PLAN_WHOLE && !state.declares &&
+               !context.registered_state->Get<StageShards>(StageShards::KEY)) {
+	// Stages and sources run only DuckDB's own operators.
+	auto is_elsewhere = [](auto &own) { return own.numbers.kind == LBX_SHARDED_DATASET || own.numbers.is_partial; };
+	auto &relations = state.facts->relations;
+	may_derive =
+		(is_whole || state.part == LBX_PLAN_TEMPLATE) && std::none_of(relations.begin(), relations.end(), is_elsewhere);
+}
+
+void JoinSearch::Rename(const vector<ColumnBinding> &before, const vector<ColumnBinding> &after) const {
+	ColumnBindingReplacer replacer;
+	for (idx_t i = 0; i < before.size(); i++) {
+		replacer.replacement_bindings.emplace_back(before[i], after[i]);
+	}
+	replacer.VisitOperator(*root);
+}
 
 Bound JoinTree::Input::Call(optional_idx column) const {
 	vector<Bound> copies;
@@ -98,8 +116,10 @@ Bound JoinTree::Input::HasPartner() const {
 	return AllOf(std::move(parts));
 }
 
-JoinTree::JoinTree(JoinSearch &search, Path given, shared_ptr<Snapshot> rows)
-	: search(search), path(std::move(given)), rows(std::move(rows)), table((*path[0])->GetTableIndex()[0]) {}
+JoinTree::JoinTree(JoinSearch &search, Path given, shared_ptr<Snapshot> rows, bool is_derived)
+	: search(search), path(std::move(given)), rows(std::move(rows)),
+	  derived_columns(is_derived ? (*path[0])->GetColumnBindings() : vector<ColumnBinding>()),
+	  table(is_derived ? search.optimizer.binder.GenerateTableIndex() : (*path[0])->GetTableIndex()[0]) {}
 
 JoinTree::~JoinTree() = default;
 
@@ -122,7 +142,13 @@ Bound JoinTree::InlineColumn(const BoundColumnRefExpression &column) {
 		return make_uniq<BoundConstantExpression>(Value(column.return_type));
 	}
 	search.columns_left--;
-	if (source == table) {
+	if (auto found = std::find(derived_columns.begin(), derived_columns.end(), column.binding);
+	    found != derived_columns.end()) {
+		idx_t own = found - derived_columns.begin();
+		declined = rows->types[own].IsNested() ? "it reads a nested column of a subquery" : declined;
+		return make_uniq<BoundColumnRefExpression>(rows->names[own], rows->types[own], ColumnBinding(table, own));
+	}
+	if (source == table && derived_columns.empty()) {
 		auto id = ScanOf(**path[0]) ? (*path[0])->Cast<LogicalGet>().GetColumnIds()[index] : ColumnIndex(index);
 		if (auto own = id.GetPrimaryIndex(); own < rows->ColumnCount() && !id.HasChildren()) {
 			return make_uniq<BoundColumnRefExpression>(rows->names[own], rows->types[own], ColumnBinding(table, own));
@@ -158,6 +184,13 @@ Bound JoinTree::ColumnOfInput(Input &input, const BoundColumnRefExpression &colu
 		declined = "it reads a nested column of a dimension";
 		return make_uniq<BoundConstantExpression>(Value(column.return_type));
 	}
+	EachColumn(*value, [&](auto &own) {
+		auto is_own = [&](auto &key) { return ColumnOf(*key) && ColumnOf(*key)->binding == own.binding; };
+		auto &keys = input.dimension->keys;
+		if (input.dimension->allows_duplicates && std::none_of(keys.begin(), keys.end(), is_own)) {
+			declined = READS_PARTNERS;
+		}
+	});
 	bool needs_test = input.kind == Input::LEFT && !(input.residual.empty() && IsNullWithoutRow(*value));
 	value = input.OverFact(std::move(value));
 	return needs_test ? Either(input.HasPartner(), std::move(value), Value(column.return_type)) : std::move(value);
@@ -223,6 +256,18 @@ vector<Bound> JoinTree::TableLookups() const {
 		}
 	}
 	return lookups;
+}
+
+bool JoinTree::HasDerived() const {
+	return std::any_of(inputs.begin(), inputs.end(), [](auto &input) { return input->derived.has_value(); });
+}
+
+void JoinTree::TakeDerived(DerivedInputs &taken) {
+	for (auto &input : inputs) {
+		if (input->derived) {
+			taken.Take(*input->derived);
+		}
+	}
 }
 
 bool JoinTree::IsLookup(const LogicalOperator &op) const {

@@ -11,7 +11,7 @@
 // The other input of such a join is a tree of its own, so it may be a view with joins, filters and a row policy. A LEFT
 // JOIN whose columns nobody reads leaves nothing behind.
 #pragma once
-#include "../aggregates/paths.hpp"
+#include "../derived/derived.hpp"
 #include "join_conditions.hpp"
 #include "lookups.hpp"
 
@@ -24,9 +24,11 @@ bool HasPolicies(ClientContext &context, FactsState &state);
 
 // What the trees of one statement share.
 struct JoinSearch {
-	JoinSearch(duckdb::Optimizer &optimizer, FactsState &state);
+	JoinSearch(duckdb::Optimizer &optimizer, FactsState &state, LogicalPlan &root);
 	// Before each rewrite.
 	void Restart() { std::tie(columns_left, attempts_left) = std::tuple(4000, 256); }
+	// In the whole plan, as far as it hangs together at the moment.
+	void Rename(const vector<duckdb::ColumnBinding> &before, const vector<duckdb::ColumnBinding> &after) const;
 
 	duckdb::Optimizer &optimizer;
 	ClientContext &context;
@@ -35,17 +37,37 @@ struct JoinSearch {
 	DimensionTables tables;
 	// Views over views can double an expression at each level, and each scan of a view may be its root.
 	idx_t columns_left = 0, attempts_left = 0;
+
+	LogicalPlan &root;
+	// It is no part of a statement, no stage and no rollup's definition.
+	const bool is_whole;
+	// Whether derived relations and ordered rows are possible here.
+	bool may_derive;
+	idx_t derived_count = 0;
+	// The WITH items that the walk has met, by their indexes; and the rows of their definitions.
+	std::map<idx_t, duckdb::LogicalOperator *> items;
+	std::map<duckdb::LogicalOperator *, idx_t> item_rows;
+	// The table indexes of ordered rows, each with a key of its rows or none.
+	std::map<idx_t, vector<duckdb::ColumnBinding>> ordered;
+	// Operators that have left the plan. They stay, so that no new one gets the address of one that was noted.
+	vector<LogicalPlan> removed;
 };
 
 class JoinTree {
 public:
 	// `rows` have the columns of the path's first operator. Inlined columns keep its table index, and are numbered as
-	// in `rows`, so nothing is inlined twice.
-	JoinTree(JoinSearch &search, Path path, shared_ptr<Snapshot> rows);
+	// in `rows`, so nothing is inlined twice. Those of a derived relation get a new one.
+	JoinTree(JoinSearch &search, Path path, shared_ptr<Snapshot> rows, bool is_derived = false);
 	~JoinTree();
 
+	idx_t Table() const { return table; }
 	// Turns as many joins into lookups as it can. Returns whether there are any.
 	bool FindLookups();
+	bool HasDerived() const;
+	// When the lookups take the place of their joins.
+	void TakeDerived(DerivedInputs &taken);
+	// Where no join is left: all filters, from the scan upwards.
+	vector<Bound> AllConditions();
 
 	// A copy without the projections and lookups of the path. Columns of other joins stay.
 	Bound Inline(const Expression &expression);
@@ -68,6 +90,11 @@ public:
 
 	// Why an expression could not be inlined.
 	string declined;
+	// Whether a joined subquery may become a derived relation. The tree of a dimension has none.
+	bool may_derive = true;
+	// Repeated rows would not change the result, so an inner join need not be to-one. Unless its columns are read.
+	bool ignores_duplicates = false;
+	static constexpr const char *READS_PARTNERS = "it reads a join that is not to-one";
 
 private:
 	struct Condition;
@@ -79,14 +106,14 @@ private:
 	void AddInnerInput(unique_ptr<duckdb::LogicalOperator> &plan, idx_t place);
 	bool Resolve(Input &input);
 	bool IsComplete(idx_t place);
-	// Of the tree of a dimension: all filters, from the scan upwards.
-	vector<Bound> AllConditions();
 	Bound InlineColumn(const BoundColumnRefExpression &column);
 	Bound ColumnOfInput(Input &input, const BoundColumnRefExpression &column);
 
 	JoinSearch &search;
 	const Path path;
 	const shared_ptr<Snapshot> rows;
+	// Of a derived relation: its columns in the plan.
+	const vector<duckdb::ColumnBinding> derived_columns;
 	const idx_t table;
 	// The other inputs of the joins that are lookups.
 	vector<unique_ptr<Input>> inputs;

@@ -1,4 +1,5 @@
 #include "lookups.hpp"
+#include "../derived/calendars.hpp"
 #include "join_index.hpp"
 
 namespace lbx {
@@ -16,8 +17,51 @@ struct LookupState final : FunctionLocalState {
 	bool numbers_key;
 };
 
-// Reads the column at the places, one row group at a time.
-void Fetch(const Snapshot &rows, column_t column, const uint32_t *places, idx_t count, Vector &result) {
+void LookUp(DataChunk &arguments, ExpressionState &state, Vector &result) {
+	auto &own = ExecuteFunctionState::GetFunctionState(state)->Cast<LookupState>();
+	uint32_t places[STANDARD_VECTOR_SIZE];
+	own.numbers_key ? own.index->FindKeys(arguments, places) : own.index->Find(arguments, places);
+	result.SetVectorType(VectorType::FLAT_VECTOR);
+	FlatVector::Validity(result).Reset();
+	if (own.numbers_key) {
+		for (idx_t row = 0; row < arguments.size(); row++) {
+			FlatVector::GetData<int32_t>(result)[row] = places[row];
+			FlatVector::Validity(result).Set(row, places[row] != JoinIndex::NO_PLACE);
+		}
+	} else if (own.column.IsValid()) {
+		FetchRows(*own.rows, own.column.GetIndex(), places, arguments.size(), result);
+	} else {
+		std::transform(places, places + arguments.size(), FlatVector::GetData<bool>(result),
+		               [](uint32_t place) { return place != JoinIndex::NO_PLACE; });
+	}
+	if (arguments.AllConstant()) {
+		result.SetVectorType(VectorType::CONSTANT_VECTOR);
+	}
+}
+
+unique_ptr<FunctionLocalState> StartLookup(ExpressionState &state, const BoundFunctionExpression &,
+                                           FunctionData *data) {
+	auto &lookup = data->Cast<Lookup>();
+	auto local = make_uniq<LookupState>();
+	local->rows = lookup.dimension->Rows();
+	std::tie(local->column, local->numbers_key) = std::tie(lookup.column, lookup.numbers_key);
+	// It was usable when the plan was made, but the memory limit may have been lowered since.
+	if (!(local->index = JoinIndex::Of(state.GetContext(), *lookup.dimension))) {
+		throw BinderException("lbx:replan the join with \"%s\" has no index", lookup.dimension->relation);
+	}
+	return std::move(local);
+}
+
+bool AnyLookup(const Expression &expression, bool (*test)(const Lookup &)) {
+	bool is_found = LookupOf(expression) && test(*LookupOf(expression));
+	ExpressionIterator::EnumerateChildren(expression,
+	                                      [&](const Expression &child) { is_found |= AnyLookup(child, test); });
+	return is_found;
+}
+
+} // namespace
+
+void FetchRows(const Snapshot &rows, column_t column, const uint32_t *places, idx_t count, Vector &result) {
 	std::vector<uint32_t> starts(rows.GroupCount() + 2);
 	auto group_of = [&](uint32_t place) { return MinValue<idx_t>(place / Dimension::GROUP_PLACES, rows.GroupCount()); };
 	for (idx_t row = 0; row < count; row++) {
@@ -58,50 +102,6 @@ void Fetch(const Snapshot &rows, column_t column, const uint32_t *places, idx_t 
 		}
 	}
 }
-
-void LookUp(DataChunk &arguments, ExpressionState &state, Vector &result) {
-	auto &own = ExecuteFunctionState::GetFunctionState(state)->Cast<LookupState>();
-	uint32_t places[STANDARD_VECTOR_SIZE];
-	own.numbers_key ? own.index->FindKeys(arguments, places) : own.index->Find(arguments, places);
-	result.SetVectorType(VectorType::FLAT_VECTOR);
-	FlatVector::Validity(result).Reset();
-	if (own.numbers_key) {
-		for (idx_t row = 0; row < arguments.size(); row++) {
-			FlatVector::GetData<int32_t>(result)[row] = places[row];
-			FlatVector::Validity(result).Set(row, places[row] != JoinIndex::NO_PLACE);
-		}
-	} else if (own.column.IsValid()) {
-		Fetch(*own.rows, own.column.GetIndex(), places, arguments.size(), result);
-	} else {
-		std::transform(places, places + arguments.size(), FlatVector::GetData<bool>(result),
-		               [](uint32_t place) { return place != JoinIndex::NO_PLACE; });
-	}
-	if (arguments.AllConstant()) {
-		result.SetVectorType(VectorType::CONSTANT_VECTOR);
-	}
-}
-
-unique_ptr<FunctionLocalState> StartLookup(ExpressionState &state, const BoundFunctionExpression &,
-                                           FunctionData *data) {
-	auto &lookup = data->Cast<Lookup>();
-	auto local = make_uniq<LookupState>();
-	local->rows = lookup.dimension->Rows();
-	std::tie(local->column, local->numbers_key) = std::tie(lookup.column, lookup.numbers_key);
-	// It was usable when the plan was made, but the memory limit may have been lowered since.
-	if (!(local->index = JoinIndex::Of(state.GetContext(), *lookup.dimension))) {
-		throw BinderException("lbx:replan the join with \"%s\" has no index", lookup.dimension->relation);
-	}
-	return std::move(local);
-}
-
-bool AnyLookup(const Expression &expression, bool (*test)(const Lookup &)) {
-	bool is_found = LookupOf(expression) && test(*LookupOf(expression));
-	ExpressionIterator::EnumerateChildren(expression,
-	                                      [&](const Expression &child) { is_found |= AnyLookup(child, test); });
-	return is_found;
-}
-
-} // namespace
 
 // A snapshot's serial starts again with the process, as does everything that is cached under a signature with it.
 Lookup::Lookup(shared_ptr<const Dimension> given, optional_idx column, bool numbers_key)
@@ -161,15 +161,23 @@ shared_ptr<const Dimension> LookupRebinder::Rebound(const Dimension &planned) {
 	auto copy = planned.Copy();
 	bool fits = true;
 	copy->EachExpression([&](Bound &expression) { fits &= Rebind(expression); });
-	fits = fits && copy->Seal(table ? tables.RowsOf(table) : planned.Rows(), settings) && JoinIndex::Of(context, *copy);
-	return dimensions[planned.definition] = fits ? shared_ptr<const Dimension>(copy.release()) : nullptr;
+	auto rows = table                       ? tables.RowsOf(table)
+	            : planned.derived.IsValid() ? tables.derived.at(planned.derived.GetIndex())
+	                                        : planned.Rows();
+	auto index = fits && copy->Seal(rows, settings) ? JoinIndex::Of(context, *copy) : nullptr;
+	copy->index = planned.derived.IsValid() ? index : nullptr;
+	return dimensions[planned.definition] = index ? shared_ptr<const Dimension>(copy.release()) : nullptr;
 }
 
 bool LookupRebinder::Rebind(Bound &expression) {
 	bool fits = true;
 	ExpressionIterator::EnumerateChildren(*expression, [&](Bound &child) { fits &= Rebind(child); });
+	if (IsOfCalendar(*expression)) {
+		BindCalendar(expression, tables.derived);
+	}
 	auto lookup = LookupOf(*expression);
-	if (!fits || !lookup || !lookup->dimension->ReadsTable()) {
+	if (!fits || !lookup ||
+	    !(lookup->dimension->ReadsTable() || (lookup->dimension->derived.IsValid() && !tables.derived.empty()))) {
 		return fits;
 	}
 	auto dimension = Rebound(*lookup->dimension);

@@ -27,6 +27,9 @@ private:
 	string name;
 };
 
+// Reads a column at some places (dimension.hpp), one row group at a time. NO_PLACE gives NULL.
+void FetchRows(const Snapshot &rows, column_t column, const uint32_t *places, idx_t count, Vector &result);
+
 // Null for another expression.
 const Lookup *LookupOf(const Expression &expression);
 bool HasLookup(const Expression &expression);
@@ -34,7 +37,7 @@ bool LooksUpTable(const Expression &expression);
 // The first argument of a lookup.
 const Expression &KeyOfLookup(const Expression &call);
 
-// Makes the lookups of a template's expressions read their tables as one statement sees them.
+// Makes the lookups of a template's expressions read their tables, and derived relations, as one statement sees them.
 class LookupRebinder {
 public:
 	LookupRebinder(ClientContext &context, const ExpressionSettings &settings, DimensionTables &tables)

@@ -47,15 +47,14 @@ public:
 
 	bool Run() {
 		auto compares = [](const Part &part) { return part.comparison.has_value(); };
-		vector<Path> paths;
-		if (std::any_of(parts.begin(), parts.end(), compares) && (input.kind == Input::INNER || ReadsNothingElse())) {
-			CollectPaths(*input.plan, paths);
-			if (paths.empty()) {
-				Decline("a joined subquery does more than join, filter and project");
-			}
+		if (std::none_of(parts.begin(), parts.end(), compares) || (input.kind != Input::INNER && !ReadsNothingElse())) {
+			return false;
 		}
-		return std::any_of(paths.begin(), paths.end(),
-		                   [&](Path &path) { return Open(std::move(path)) && (TryIndexes() || DeclineKeys()); });
+		vector<Path> paths;
+		CollectPaths(*input.plan, paths);
+		auto resolves = [&](Path &path) { return Open(std::move(path)) && (TryIndexes() || DeclineKeys()); };
+		return std::any_of(paths.begin(), paths.end(), resolves) || (OpenDerived() && TryIndexes()) ||
+		       (paths.empty() && Decline("a joined subquery is not grouped by the join's key"));
 	}
 
 private:
@@ -72,6 +71,9 @@ private:
 		Part *from = nullptr, *until = nullptr;
 		Filters filters = Filters::NONE;
 		bool allows_duplicates = false;
+
+		// What the validity range is compared with; null without one.
+		const Expression *Point() const { return from || until ? (from ? from : until)->comparison->fact : nullptr; }
 	};
 
 	bool Decline(const string &obstacle) const { return NoteRewrite(search.context, "join index", obstacle), false; }
@@ -125,10 +127,29 @@ private:
 			return Decline("not all rows of " + scan->name + " are in this process");
 		}
 		tree = make_uniq<JoinTree>(search, std::move(path), rows);
+		tree->may_derive = false;
 		tree->FindLookups();
 		inside = tree->JoinsLeft() == 0 ? tree->AllConditions() : vector<Bound>();
 		return tree->JoinsLeft() == 0 && tree->declined.empty();
 	}
+
+	// Takes the whole input for the dimension. Its rows are computed for each statement, as a hash join's would be.
+	bool OpenDerived() {
+		auto &plan = *input.plan;
+		bool is_worth = (IsSemi() || HoldsRows(search, *plan)) && RowsAtMost(search, *plan) <= DerivedRowsMax();
+		if (!fact.may_derive || !is_worth || !(derived = Derive(search, plan))) {
+			return false;
+		}
+		std::tie(scan, rows) = std::tuple(nullptr, derived->columns);
+		tree = make_uniq<JoinTree>(search, Path{&plan}, rows, true);
+		inside.clear();
+		return true;
+	}
+
+	// A hash join would hold the fact instead.
+	idx_t DerivedRowsMax() const { return MaxValue(CHEAP_DIMENSION_ROWS, 2 * fact.rows->RowCount()); }
+
+	bool IsSemi() const { return input.kind != Input::INNER && input.kind != Input::LEFT; }
 
 	// The most that there can be of the key's values; 0 if that is unknown.
 	idx_t Values(const Part &key) {
@@ -138,7 +159,7 @@ private:
 	}
 
 	idx_t DistinctOf(column_t column) const {
-		auto known = scan->Known()->ColumnStatistics(column);
+		auto known = (scan ? scan->Known() : rows)->ColumnStatistics(column);
 		auto count = known ? known->GetDistinctCount() : 0;
 		return count > 0 ? MinValue(count, rows->RowCount()) : rows->RowCount();
 	}
@@ -178,8 +199,8 @@ private:
 		bool has_own = std::any_of(parts.begin(), parts.end(), [&](auto &part) { return IsOfInput(*part.inlined); });
 		// A policy stays in the index, so that no expression sees a hidden row. Its constants seldom change.
 		bool is_restricted = search.has_policies && !inside.empty();
-		bool may_filter =
-			rows->RowCount() <= MaxValue(CHEAP_DIMENSION_ROWS, fact.rows->RowCount() / FACT_ROWS_PER_FILTERED_ROW);
+		bool may_filter = derived || rows->RowCount() <= MaxValue(CHEAP_DIMENSION_ROWS,
+		                                                          fact.rows->RowCount() / FACT_ROWS_PER_FILTERED_ROW);
 		vector<Filters> levels{is_restricted ? Filters::INSIDE : Filters::NONE};
 		if (may_filter && !is_restricted && !inside.empty()) {
 			levels.push_back(Filters::INSIDE);
@@ -195,15 +216,45 @@ private:
 				}
 			}
 		}
-		// A semi join may have any number of partners, if the index decides alone which rows they are.
-		auto whole = std::find_if(choices.rbegin(), choices.rend(), [](auto &choice) { return !choice.from; });
 		bool is_filtered = has_own || !inside.empty();
-		if (input.kind == Input::INNER || input.kind == Input::LEFT || whole == choices.rend() ||
-		    (is_filtered && !may_filter)) {
-			return false;
+		return (IsSemi() || (input.kind == Input::INNER && derived && fact.ignores_duplicates)) &&
+		       (may_filter || !is_filtered) && TryAnyPartner();
+	}
+
+	// A semi join may have any number of partners, if the index decides alone which rows they are. Their validity
+	// ranges may then overlap, and lack an end.
+	bool TryAnyPartner() {
+		Choice any{{}, nullptr, nullptr, Filters::ALL, true};
+		for (auto &part : parts) {
+			if (part.comparison && part.comparison->IsEquality()) {
+				any.keys.push_back(&part);
+			} else if (part.comparison && !part.comparison->allows_null) {
+				auto &bound = part.comparison->IsLowerBound() ? any.from : any.until;
+				bool is_of_same = !any.Point() || any.Point()->Equals(*part.comparison->fact);
+				bound = !bound && is_of_same ? &part : bound;
+			}
 		}
-		Choice any{whole->keys, nullptr, nullptr, Filters::ALL, true};
-		return std::all_of(parts.begin(), parts.end(), [&](Part &part) { return Covers(any, part); }) && Try(any);
+		auto is_decided = [&](Part &part) {
+			bool reads_input = false;
+			EachColumn(*part.inlined,
+			           [&](auto &column) { reads_input |= input.tables.count(column.binding.table_index); });
+			return !reads_input || Covers(any, part);
+		};
+		return !any.keys.empty() && std::all_of(parts.begin(), parts.end(), is_decided) && Try(any);
+	}
+
+	// The rows of a derived relation are not there yet, so its operators must prove that no key repeats.
+	bool HasIndex(const Dimension &dimension) const {
+		if (!derived) {
+			return JoinIndex::Of(search.context, dimension) != nullptr;
+		}
+		vector<ColumnBinding> columns, all = (*input.plan)->GetColumnBindings();
+		for (auto &key : dimension.keys) {
+			if (auto column = ColumnOf(WithoutIntegerWidening(*key))) {
+				columns.push_back(all[column->binding.column_index]);
+			}
+		}
+		return dimension.allows_duplicates || (!dimension.HasValidity() && IsUnique(search, **input.plan, columns));
 	}
 
 	bool Covers(const Choice &choice, Part &part) const {
@@ -213,8 +264,12 @@ private:
 
 	unique_ptr<Dimension> Define(const Choice &choice) {
 		auto dimension = make_uniq<Dimension>();
-		dimension->relation = scan->schema + "." + scan->name;
-		std::tie(dimension->is_table, dimension->table) = std::tuple(scan->facts != nullptr, scan->live);
+		if (derived) {
+			dimension->relation = "result " + std::to_string((dimension->derived = derived->number).GetIndex());
+		} else {
+			dimension->relation = scan->schema + "." + scan->name;
+			std::tie(dimension->is_table, dimension->table) = std::tuple(scan->facts != nullptr, scan->live);
+		}
 		dimension->allows_duplicates = choice.allows_duplicates;
 		for (idx_t column = 0; column < rows->ColumnCount(); column++) {
 			dimension->distinct.push_back(DistinctOf(column));
@@ -223,9 +278,12 @@ private:
 			dimension->keys.push_back(tree->Inline(*key->comparison->dimension));
 			dimension->matches_null.push_back(key->comparison->allows_null);
 		}
-		if (choice.from) {
-			dimension->from = choice.from->comparison->AsBound(tree->Inline(*choice.from->comparison->dimension));
-			dimension->until = choice.until->comparison->AsBound(tree->Inline(*choice.until->comparison->dimension));
+		auto bound_of = [&](Part *part) -> ValidityBound {
+			return part ? part->comparison->AsBound(tree->Inline(*part->comparison->dimension))
+			            : ValidityBound{make_uniq<BoundConstantExpression>(Value(LogicalType::BIGINT)), true, true};
+		};
+		if (choice.Point()) {
+			std::tie(dimension->from, dimension->until) = std::tuple(bound_of(choice.from), bound_of(choice.until));
 		}
 		for (idx_t i = 0; choice.filters != Filters::NONE && i < inside.size(); i++) {
 			dimension->conditions.push_back(inside[i]->Copy());
@@ -245,16 +303,17 @@ private:
 		for (auto &condition : inside) {
 			EachColumn(*condition, [&](auto &column) { is_readable &= !column.return_type.IsNested(); });
 		}
-		if (!is_readable || !dimension->Seal(rows, search.settings) || !JoinIndex::Of(search.context, *dimension)) {
+		if (!is_readable || !dimension->Seal(rows, search.settings) || !HasIndex(*dimension)) {
 			return false;
 		}
 		input.dimension = shared_ptr<const Dimension>(dimension.release());
 		input.tree = std::move(tree);
+		input.derived = derived;
 		for (auto key : choice.keys) {
 			input.arguments.push_back(key->comparison->fact->Copy());
 		}
-		if (choice.from) {
-			input.arguments.push_back(choice.from->comparison->fact->Copy());
+		if (choice.Point()) {
+			input.arguments.push_back(choice.Point()->Copy());
 		}
 		vector<Bound> residual;
 		for (idx_t i = 0; choice.filters == Filters::NONE && i < inside.size(); i++) {
@@ -275,8 +334,9 @@ private:
 	JoinSearch &search;
 	Input &input;
 	std::deque<Part> parts;
-	// Of the scan that is being tried.
+	// Of the scan, or the derived relation, that is being tried.
 	ScanBindData *scan = nullptr;
+	std::optional<DerivedInput> derived;
 	shared_ptr<Snapshot> rows;
 	unique_ptr<JoinTree> tree;
 	vector<Bound> inside;

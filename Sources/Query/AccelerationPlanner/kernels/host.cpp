@@ -1,6 +1,6 @@
 // Runs the kernels within a query: on DuckDB's threads, under its memory limit, and with its expressions. No exception
 // passes through Swift: a call that fails keeps it and returns false, and it is thrown again at the end.
-#include "../aggregates/aggregate.hpp"
+#include "../rows/ordered_rows.hpp"
 
 #include "duckdb/parallel/task_executor.hpp"
 #include "duckdb/parallel/task_scheduler.hpp"
@@ -171,6 +171,14 @@ public:
 		return std::move(results);
 	}
 
+	void Order(std::vector<uint32_t> &places, std::vector<uint8_t> &marks) {
+		for (idx_t group = 0; group < dataset->GroupCount(); group++) {
+			AddScan(group, 0, aggregate.range);
+		}
+		Send(false, {});
+		std::tie(places, marks) = std::tuple(std::move(ordered_places), std::move(ordered_marks));
+	}
+
 	FoundRows LookUp(const vector<idx_t> &wanted) {
 		for (auto group : wanted) {
 			if (!dataset->IsAbsent(group)) {
@@ -199,6 +207,11 @@ private:
 		request.time_column = plan.time_column;
 		request.filter_signature = plan.filter_signature.c_str();
 		request.wants_steps = wants_steps;
+		if (auto &ordering = aggregate.ordering) {
+			bool has_nulls_first =
+				!ordering->orders.empty() && ordering->orders[0].null_order == OrderByNullType::NULLS_FIRST;
+			request.order = {true, has_nulls_first, uint32_t(ordering->rank_max)};
+		}
 		std::tie(request.top_count, request.top_measure, request.top_is_ascending) =
 			std::tuple(top.count, top.count ? plan.measure_inputs[top.measure].first : 0, top.is_ascending);
 		auto &kernels = plan.kernels->given;
@@ -266,7 +279,8 @@ private:
 		for (auto &own : plan.computed) {
 			expressions.push_back({own.kind, own.operands.data(), own.operands.size(),
 			                       StepsOf(own.time.get(), own.time ? own.operands[0].source : 0),
-			                       own.signature.empty() ? nullptr : own.signature.c_str(), own.may_fail});
+			                       own.signature.empty() ? nullptr : own.signature.c_str(), own.may_fail,
+			                       own.is_transient});
 		}
 		return expressions;
 	}
@@ -318,7 +332,8 @@ private:
 			throw InterruptException();
 		}
 		dataset->Verify(groups[scan], plan.read);
-		budget->Spend(rows);
+		// The rows of a derived relation were counted where they came from.
+		budget->Spend(aggregate.dataset.empty() ? 0 : rows);
 		return true;
 	}
 
@@ -378,6 +393,16 @@ private:
 	}
 
 	bool Emit(int64_t step, size_t count, const lbx_kernel_result *columns) {
+		if (aggregate.ordering) {
+			auto rows = reinterpret_cast<const lbx_kernel_row *>(columns->values->low);
+			ordered_places.resize(columns->values->high / sizeof(*rows));
+			ordered_marks.resize(ordered_places.size());
+			for (idx_t i = 0; i < ordered_places.size(); i++) {
+				ordered_places[i] = groups[rows[i].scan] * Dimension::GROUP_PLACES + rows[i].row;
+				ordered_marks[i] = rows[i].marks;
+			}
+			return true;
+		}
 		if (plan.measures.empty()) {
 			auto &rows = found_rows[groups[step]];
 			std::transform(columns->values, columns->values + count, std::back_inserter(rows),
@@ -419,12 +444,19 @@ private:
 	std::exception_ptr failure;
 	vector<KernelResult> results;
 	FoundRows found_rows;
+	std::vector<uint32_t> ordered_places;
+	std::vector<uint8_t> ordered_marks;
 };
 
 } // namespace
 
 FoundRows LookUpRows(ClientContext &context, const EpochAggregate &aggregate, const vector<idx_t> &groups) {
 	return KernelHost(context, aggregate).LookUp(groups);
+}
+
+void OrderRows(ClientContext &context, const EpochAggregate &aggregate, std::vector<uint32_t> &places,
+               std::vector<uint8_t> &marks) {
+	KernelHost(context, aggregate).Order(places, marks);
 }
 
 vector<KernelResult> RunKernels(ClientContext &context, const EpochAggregate &aggregate,

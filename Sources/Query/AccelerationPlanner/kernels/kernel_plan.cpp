@@ -119,7 +119,9 @@ private:
 			if (term.role != LBX_FILTER) {
 				continue;
 			}
-			signatures.push_back(term.signature);
+			if (term.keys || !ReadsDerived(*term.expression)) {
+				signatures.push_back(term.signature);
+			}
 			if (term.keys) {
 				by_keys.push_back(&term);
 			} else if (!Conditions(*term.expression, plan.filters) && !aggregate.outputs.empty()) {
@@ -136,7 +138,7 @@ private:
 			plan.filters.push_back(ExpressionFilter(*AllOf(std::move(conditions))));
 		}
 		std::sort(signatures.begin(), signatures.end());
-		plan.filter_signature = aggregate.outputs.empty() ? "" : StringUtil::Join(signatures, ",");
+		plan.filter_signature = StringUtil::Join(signatures, ",");
 	}
 
 	// Sets `type` to that of the values which the kernels read.

@@ -103,7 +103,7 @@ struct KernelPlan {
 		unique_ptr<TimeFunction> time;
 		// Empty unless its values are worth keeping.
 		string signature;
-		bool is_filter = false, may_fail = true;
+		bool is_filter = false, may_fail = true, is_transient = false;
 		// Several measures read it, as the sum and the count of an average do.
 		bool is_shared = false;
 		// Above 0: the value is rounded down to a multiple.
@@ -171,6 +171,9 @@ shared_ptr<Partial> PartialOf(ClientContext &context, const EpochAggregate &aggr
 // host.cpp
 // For each row group in which an index finds them, the rows that pass the aggregate's filters. It has no outputs.
 FoundRows LookUpRows(ClientContext &context, const EpochAggregate &aggregate, const vector<idx_t> &groups);
+// For an aggregate with an ordering: the places (joins/dimension.hpp) and the marks of its rows.
+void OrderRows(ClientContext &context, const EpochAggregate &aggregate, std::vector<uint32_t> &places,
+               std::vector<uint8_t> &marks);
 struct KernelResult {
 	// Among the given steps; not set for a result of all of them.
 	duckdb::optional_idx step;

@@ -1,4 +1,5 @@
 #include "monotone.hpp"
+#include "../derived/calendars.hpp"
 #include "SQL/DuckDBPostgres/functions/numeric/open_type.hpp"
 
 namespace lbx {
@@ -73,6 +74,9 @@ private:
 		auto kind = expression.GetExpressionType();
 		if (kind >= ExpressionType::COMPARE_LESSTHAN && kind <= ExpressionType::COMPARE_GREATERTHANOREQUALTO) {
 			return input.IsNumeric() || TicksPerDay(input) > 0;
+		}
+		if (IsOfCalendar(expression)) {
+			return true;
 		}
 		auto name = FunctionName(expression);
 		name = StringUtil::StartsWith(name, OPEN_PREFIX) ? name.substr(OPEN_PREFIX.size()) : name;

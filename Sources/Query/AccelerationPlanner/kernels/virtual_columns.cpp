@@ -89,7 +89,8 @@ bool VirtualColumns::ReadsText(const std::set<column_t> &columns) const {
 
 bool VirtualColumns::ShareMemo(const Expression &a, const Expression &b) {
 	auto columns = ColumnsOf(a);
-	return columns == ColumnsOf(b) && !HasLookup(a) && !HasLookup(b) && HasFewValues(columns);
+	return columns == ColumnsOf(b) && !HasLookup(a) && !HasLookup(b) && !ReadsDerived(a) && !ReadsDerived(b) &&
+	       HasFewValues(columns);
 }
 
 // A date is a small integer already.
@@ -151,7 +152,8 @@ uint32_t VirtualColumns::Add(const Expression &expression, Use use, lbx_value_ki
 	bool is_condition = use == Use::FILTER || (expression.return_type == LogicalType::BOOLEAN && !LookupOf(expression));
 	bool is_costly =
 		LookupOf(expression) || (cut.columns.size() == 1 && (HasLookup(expression) || ReadsText(cut.columns)));
-	bool is_kept = use == Use::KEY || (is_costly && !is_condition);
+	computed.is_transient = ReadsDerived(expression);
+	bool is_kept = !computed.is_transient && (use == Use::KEY || (is_costly && !is_condition));
 	computed.signature = is_kept ? signature : "";
 	cut.keeps_whole = computed.time || (is_kept && cut.columns.size() == 1);
 	CutOperands(computed.expression, cut, false);

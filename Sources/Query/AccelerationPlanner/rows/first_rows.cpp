@@ -7,13 +7,14 @@
 //     AND (host, t) IN (SELECT host, max(t) FROM cpu WHERE t < '2026-01-01' GROUP BY host) ORDER BY host, t DESC
 //
 // So each spelling keeps its treatment of ties. The aggregate is computed per epoch like any other, and the join's
-// bounds let the scan skip the row groups without a winner.
+// bounds let the scan skip the row groups without a winner. For many keys, or more rows of each, ordered rows
+// (ordered_rows.hpp) take the place of the scan instead.
 //
 // The keys are all columns of the scan that the partition, the joins and the other filters read. Rows that agree in
 // them share their fate on the way up, so only the best of them can be first.
-#include "../aggregates/implied_conditions.hpp"
 #include "../aggregates/plain_partials.hpp"
-#include "../kernels/kernel_plan.hpp"
+#include "../aggregates/rewrite.hpp"
+#include "ordered_rows.hpp"
 #include "rows.hpp"
 
 namespace lbx {
@@ -23,79 +24,52 @@ namespace {
 
 using Op = LogicalOperatorType;
 
-struct Ranking {
-	vector<const Expression *> partition;
-	const BoundOrderByNode *order = nullptr;
-};
-
-Ranking RankingOfDistinct(LogicalDistinct &distinct) {
-	Ranking ranking;
-	for (auto &target : distinct.distinct_targets) {
-		ranking.partition.push_back(target.get());
-	}
-	for (idx_t i = 0; distinct.order_by && !ranking.order && i < distinct.order_by->orders.size(); i++) {
-		auto &order = distinct.order_by->orders[i];
-		auto is_same = [&](auto key) { return key->Equals(*order.expression); };
-		ranking.order = std::any_of(ranking.partition.begin(), ranking.partition.end(), is_same) ? nullptr : &order;
-	}
-	return ranking;
-}
-
-Ranking RankingOfWindow(ClientContext &context, LogicalWindow &window, const ImpliedConditions &conditions) {
-	auto kind = window.expressions[0]->GetExpressionType();
-	bool numbers = kind == ExpressionType::WINDOW_ROW_NUMBER || kind == ExpressionType::WINDOW_RANK ||
-	               kind == ExpressionType::WINDOW_RANK_DENSE;
-	auto keeps_first = [&](auto &condition) {
-		auto copy = condition.expression->Copy();
-		if (copy->GetExpressionClass() != ExpressionClass::BOUND_COMPARISON) {
-			return false;
-		}
-		auto &sides = copy->template Cast<BoundComparisonExpression>();
-		auto column = ColumnOf(*sides.left);
-		auto range = ALL_TIMES;
-		Value bound;
-		return column && column->binding.table_index == window.window_index && sides.right->IsFoldable() &&
-		       ExpressionExecutor::TryEvaluateScalar(context, *sides.right, bound) &&
-		       Narrow(range, copy->GetExpressionType(), bound) && range.high == 1;
-	};
-	auto &call = window.expressions[0]->Cast<BoundWindowExpression>();
-	if (!numbers || window.expressions.size() != 1 || call.orders.empty() || !call.arg_orders.empty() ||
-	    std::none_of(conditions.begin(), conditions.end(), keeps_first)) {
-		return {};
-	}
-	Ranking ranking{{}, &call.orders[0]};
-	for (auto &key : call.partitions) {
-		ranking.partition.push_back(key.get());
-	}
-	return ranking;
-}
-
 class FirstRows {
 public:
-	FirstRows(Binder &binder, JoinSearch &search, const Path &path)
-		: binder(binder), search(search), path(path), get((*path[0])->Cast<LogicalGet>()), known(ScanOf(get)->Known()),
-		  tree(search, path, known) {}
+	FirstRows(JoinSearch &search, FactsState &state, const Path &path)
+		: binder(search.optimizer.binder), search(search), state(state), path(path),
+		  get((*path[0])->Cast<LogicalGet>()), known(ScanOf(get)->Known()), tree(search, path, known) {}
 
-	void Run(const Ranking &ranking, const Accelerate &accelerate) {
-		auto ranked = tree.Inline(*ranking.order->expression);
-		auto column = ColumnOf(*ranked);
-		if (!column || !tree.IsOfScan(*ranked) || KindOf(column->return_type) != LBX_VALUE_INTEGER ||
-		    !Collect(ranking)) {
-			return NoteRewrite(search.context, NAME,
-			                   "it needs an order by a time, integer or decimal column, and exact keys");
+	string Scan(const Ranking &ranking) {
+		auto rows = Collect(ranking) ? PlanningRows(search.context, *path[0]) : nullptr;
+		if (!rows) {
+			return UNFIT;
 		}
-		order_column = column->binding.column_index;
-		if (keys.empty() || keys.count(order_column) || !EqualsByBytes(column->return_type)) {
-			return;
+		OrderedPlan ordered(search, state, *path[0], rows, get.table_index);
+		auto &ordering = *ordered.aggregate->ordering;
+		auto column_of = [&](column_t column) -> Bound {
+			return make_uniq<BoundColumnRefExpression>(known->types[column], ColumnBinding(get.table_index, column));
+		};
+		ordering.rank_max = ranking.rank_max;
+		ordering.orders.emplace_back(ranking.orders[0]->type, ranking.orders[0]->null_order, column_of(order_column));
+		for (auto &column : ColumnsOfPlan(get)) {
+			ordering.outputs.push_back({Ordering::Output::VALUE, column->return_type, tree.Inline(*column)});
+		}
+		vector<Bound> partition;
+		std::transform(keys.begin(), keys.end(), std::back_inserter(partition), column_of);
+		auto reason =
+			tree.declined.empty() ? ordered.Finish(std::move(partition), std::move(conditions)) : tree.declined;
+		if (reason.empty()) {
+			*path[0] = ordered.Source(get.table_index);
+		}
+		return reason;
+	}
+
+	string JoinBestValues(const Ranking &ranking, idx_t keys_max) {
+		if (!Collect(ranking) || KindOf(known->types[order_column]) != LBX_VALUE_INTEGER ||
+		    !EqualsByBytes(known->types[order_column])) {
+			return UNFIT;
 		}
 		// A key with a NULL among its times has that first or last. Where it is first, the key's best value is NULL.
 		bool has_nulls = known->ColumnStatistics(order_column)->CanHaveNull();
-		bool counts_nulls = has_nulls && ranking.order->null_order == OrderByNullType::NULLS_FIRST;
-		auto best = MakeAggregate(ranking.order->type == OrderType::DESCENDING ? "max" : "min", counts_nulls);
-		if (!accelerate(*best)) {
-			return NoteRewrite(search.context, NAME, "the best value of each key is not worth computing per epoch");
+		bool counts_nulls = has_nulls && ranking.orders[0]->null_order == OrderByNullType::NULLS_FIRST;
+		auto best = MakeAggregate(ranking.orders[0]->type == OrderType::DESCENDING ? "max" : "min", counts_nulls);
+		RewriteOptions options;
+		options.groups_max = keys_max;
+		if (!RewriteAggregate(search.optimizer, state, search, *best, FindPath(best->children[0]), {}, {}, options)
+		         .declined.empty()) {
+			return "the best value of each key is not worth computing per epoch";
 		}
-		NoteRewrite(search.context, NAME);
 		auto values = ColumnsOfPlan(*best);
 		auto join = make_uniq<LogicalComparisonJoin>(JoinType::SEMI);
 		auto add = [&](column_t own, Bound value) {
@@ -109,8 +83,9 @@ public:
 		if (counts_nulls) {
 			auto has_no_null = make_uniq<BoundComparisonExpression>(
 				ExpressionType::COMPARE_EQUAL, std::move(values[keys.size() + 1]), std::move(values[keys.size() + 2]));
-			extreme = make_uniq<BoundCaseExpression>(std::move(has_no_null), std::move(extreme),
-			                                         make_uniq<BoundConstantExpression>(Value(column->return_type)));
+			extreme =
+				make_uniq<BoundCaseExpression>(std::move(has_no_null), std::move(extreme),
+			                                   make_uniq<BoundConstantExpression>(Value(known->types[order_column])));
 		}
 		add(order_column, std::move(extreme));
 		for (auto key : keys) {
@@ -119,10 +94,11 @@ public:
 		join->AddChild(std::move(*path[0]));
 		join->AddChild(std::move(best));
 		*path[0] = std::move(join);
+		return "";
 	}
 
 private:
-	static constexpr const char *NAME = "first row of each key";
+	static constexpr const char *UNFIT = "it needs an order by a time, integer or decimal column, and exact keys";
 
 	void AddKeys(const Expression &inlined) {
 		EachColumn(inlined, [&](auto &column) {
@@ -133,6 +109,11 @@ private:
 	}
 
 	bool Collect(const Ranking &ranking) {
+		auto ranked = tree.Inline(*ranking.orders[0]->expression);
+		if (!ColumnOf(*ranked) || !tree.IsOfScan(*ranked)) {
+			return false;
+		}
+		order_column = ColumnOf(*ranked)->binding.column_index;
 		for (auto key : ranking.partition) {
 			AddKeys(*tree.Inline(*key));
 		}
@@ -153,7 +134,8 @@ private:
 			});
 		}
 		auto is_exact = [&](column_t key) { return EqualsByBytes(known->types[key]); };
-		return tree.declined.empty() && std::all_of(keys.begin(), keys.end(), is_exact);
+		return tree.declined.empty() && !keys.empty() && !keys.count(order_column) &&
+		       std::all_of(keys.begin(), keys.end(), is_exact);
 	}
 
 	static Bound ColumnOfScan(LogicalGet &scan, column_t column) {
@@ -189,6 +171,7 @@ private:
 
 	Binder &binder;
 	JoinSearch &search;
+	FactsState &state;
 	const Path &path;
 	LogicalGet &get;
 	const shared_ptr<Snapshot> known;
@@ -199,39 +182,16 @@ private:
 	vector<Bound> conditions;
 };
 
-void VisitRankings(Binder &binder, JoinSearch &search, LogicalOperator &op, const ImpliedConditions &conditions,
-                   const Accelerate &accelerate) {
-	for (idx_t i = 0; i < op.children.size(); i++) {
-		bool is_definition = op.type == Op::LOGICAL_MATERIALIZED_CTE && i == 0;
-		if (HasRanking(*op.children[i])) {
-			auto below = is_definition ? ImpliedConditions() : ConditionsOnChild(op, i, conditions);
-			VisitRankings(binder, search, *op.children[i], below, accelerate);
-		}
-	}
-	Ranking ranking;
-	if (op.type == Op::LOGICAL_WINDOW) {
-		ranking = RankingOfWindow(search.context, op.Cast<LogicalWindow>(), conditions);
-	} else if (op.type == Op::LOGICAL_DISTINCT &&
-	           op.Cast<LogicalDistinct>().distinct_type == DistinctType::DISTINCT_ON) {
-		ranking = RankingOfDistinct(op.Cast<LogicalDistinct>());
-	}
-	auto path = ranking.order ? FindPath(op.children[0]) : Path();
-	if (!path.empty() && ScanOf(**path[0]) && !ScanOf(**path[0])->entry->Shards() &&
-	    FirstFillingJoin(path) == path.size()) {
-		search.Restart();
-		FirstRows(binder, search, path).Run(ranking, accelerate);
-	}
-}
-
 } // namespace
 
-bool HasRanking(LogicalOperator &op) {
-	return op.type == Op::LOGICAL_WINDOW || op.type == Op::LOGICAL_DISTINCT ||
-	       std::any_of(op.children.begin(), op.children.end(), [](auto &child) { return HasRanking(*child); });
+string JoinBestValues(JoinSearch &search, FactsState &state, const Path &path, const Ranking &ranking, idx_t keys_max) {
+	search.Restart();
+	return FirstRows(search, state, path).JoinBestValues(ranking, keys_max);
 }
 
-void PlanFirstRows(Binder &binder, JoinSearch &search, LogicalOperator &plan, const Accelerate &accelerate) {
-	VisitRankings(binder, search, plan, {}, accelerate);
+string ScanFirstRows(JoinSearch &search, FactsState &state, const Path &path, const Ranking &ranking) {
+	search.Restart();
+	return FirstRows(search, state, path).Scan(ranking);
 }
 
 } // namespace lbx

@@ -1,5 +1,6 @@
 // Rewrites that spare a plan most rows of its largest relation, where no aggregate stands directly above that.
 #pragma once
+#include "../aggregates/implied_conditions.hpp"
 #include "../joins/join_tree.hpp"
 
 namespace lbx {
@@ -9,12 +10,47 @@ void InlinePlainItems(duckdb::Binder &binder, unique_ptr<duckdb::LogicalOperator
 // A copy with the same column ids under a new table index.
 unique_ptr<duckdb::LogicalOperator> CopyScan(duckdb::Binder &binder, const duckdb::LogicalGet &scan);
 
-// first_rows.cpp
+// What a window operator or DISTINCT ON asks of its input.
+struct Ranking {
+	vector<const Expression *> partition;
+	vector<const duckdb::BoundOrderByNode *> orders;
+	// If not 0, it needs no row that so many of its partition precede.
+	idx_t rank_max = 0;
+};
+
+// rankings.cpp. `above` are conditions that the operator's rows must pass.
 bool HasRanking(duckdb::LogicalOperator &plan);
-// Rewrites an aggregate, and returns whether it could.
-using Accelerate = std::function<bool(duckdb::LogicalOperator &)>;
-void PlanFirstRows(duckdb::Binder &binder, JoinSearch &search, duckdb::LogicalOperator &plan,
-                   const Accelerate &accelerate);
+void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan, const ImpliedConditions &above);
+
+// These return why they have changed nothing.
+
+// first_rows.cpp
+string JoinBestValues(JoinSearch &search, FactsState &state, const Path &path, const Ranking &ranking, idx_t keys_max);
+string ScanFirstRows(JoinSearch &search, FactsState &state, const Path &path, const Ranking &ranking);
+
+// ordered_rows.cpp. `is_derived`: the operator's whole input becomes a derived relation.
+string PlanOrderedRows(JoinSearch &search, FactsState &state, LogicalPlan &plan, const Ranking &ranking,
+                       const ImpliedConditions &above, bool is_derived);
+
+// Ordered rows while they are planned. The caller fills in the aggregate's ordering.
+class OrderedPlan {
+	JoinSearch &search;
+	FactsState &state;
+	ScanBindData *const scan;
+	const shared_ptr<Snapshot> rows;
+	const idx_t table;
+
+	string AddTerms(vector<Bound> filters, vector<Bound> values, idx_t key_count);
+
+public:
+	// The columns of `rows` are bound to `table`.
+	OrderedPlan(JoinSearch &search, FactsState &state, LogicalPlan &input, shared_ptr<Snapshot> rows, idx_t table);
+	// Returns why the kernels cannot give these rows.
+	string Finish(vector<Bound> keys, vector<Bound> conditions);
+	LogicalPlan Source(idx_t source_table);
+
+	const shared_ptr<EpochAggregate> aggregate;
+};
 
 // limits.cpp. Returns whether it has changed the plan.
 bool LimitBeforeOuterJoins(ClientContext &context, FactsState &state, duckdb::LogicalOperator &plan);

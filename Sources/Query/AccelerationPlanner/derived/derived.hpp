@@ -1,0 +1,89 @@
+// A derived relation is the result of a part of the statement, held as row groups while the statement runs. The kernels
+// read it as they read a dataset: they aggregate it again, sort it, or look it up as a dimension.
+//
+//   SELECT avg(n) FROM (SELECT visit, count(*) AS n FROM hits GROUP BY 1)
+//   SELECT since, count(*) FROM hits JOIN (SELECT visitor, min(day) AS since FROM hits GROUP BY 1) USING (visitor) …
+//
+// The operator that reads one is planned over its columns alone, and gets its instance (templates.cpp) once the rows
+// are there. Nothing that depends on them is cached.
+#pragma once
+#include "../aggregates/paths.hpp"
+
+namespace lbx {
+
+struct EpochAggregate;
+struct JoinSearch;
+
+using LogicalPlan = unique_ptr<duckdb::LogicalOperator>;
+
+// DuckDB's own operators finish fewer rows before the kernels have started.
+constexpr idx_t DERIVED_ROWS_MIN = 16384;
+
+// Memory that is held outside DuckDB's buffers, and counts against its limit. One thread adds to it.
+class Reservation {
+public:
+	explicit Reservation(ClientContext &context);
+	Reservation(const Reservation &) = delete;
+	~Reservation();
+	void Add(idx_t bytes);
+
+private:
+	duckdb::BufferManager &memory;
+	idx_t reserved = 0;
+};
+
+// A part of the plan whose rows are to become a derived relation.
+struct DerivedInput {
+	// Unique in the statement.
+	idx_t number;
+	LogicalPlan *plan;
+	// Its columns, and at most how many rows it has.
+	shared_ptr<Snapshot> columns;
+};
+
+// subplans.cpp
+
+// From the sizes of its relations. A join may give more.
+idx_t RowsAtMost(JoinSearch &search, duckdb::LogicalOperator &plan);
+// Whether the operator has all its rows at hand before it gives the first, so that holding them costs little more.
+bool HoldsRows(JoinSearch &search, duckdb::LogicalOperator &plan);
+// Whether its operators guarantee that no two rows agree in these columns.
+bool IsUnique(JoinSearch &search, duckdb::LogicalOperator &plan, const vector<duckdb::ColumnBinding> &columns);
+// Nothing if the statement can have no derived relation, or the subplan reads a row from outside.
+std::optional<DerivedInput> Derive(JoinSearch &search, LogicalPlan &plan);
+// As FindPath, to the largest result that is worth deriving.
+Path FindDerivedPath(JoinSearch &search, LogicalPlan &plan);
+
+// Whether its value depends on a derived relation.
+bool ReadsDerived(const Expression &expression);
+
+// The subplans that one operator reads, between their removal from the plan and their return below that operator.
+class DerivedInputs {
+public:
+	// Takes the subplan. `is_whole`: all its columns are needed, whatever the aggregate's expressions read.
+	void Take(const DerivedInput &input, bool is_whole = false);
+	// Puts those that `aggregate` reads below its source, and notes them in it.
+	void Attach(JoinSearch &search, EpochAggregate &aggregate, duckdb::LogicalOperator &source);
+
+private:
+	struct Taken {
+		idx_t number;
+		LogicalPlan plan;
+		bool is_whole;
+	};
+	vector<Taken> taken;
+};
+
+// After the optimizer. Makes each source wait for the subplans below it.
+void RunDerivedInputsFirst(duckdb::Binder &binder, LogicalPlan &plan);
+duckdb::TableFunction EstimateFunction();
+
+// collector.cpp
+
+// An aggregate that keeps the `wanted` columns of the subplan's rows for the statement.
+LogicalPlan MakeCollector(duckdb::Binder &binder, idx_t number, LogicalPlan plan, const std::set<column_t> &wanted);
+duckdb::AggregateFunction CollectorCatalogFunction();
+// What a collector has left.
+shared_ptr<Snapshot> TakeDerivedRows(ClientContext &context, idx_t number);
+
+} // namespace lbx
