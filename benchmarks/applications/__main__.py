@@ -9,18 +9,19 @@ import os
 import re
 import signal
 import sys
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 import duckdb
 
 from . import report
 from .peers import ROOT
-from .runner import Options, WorkloadRun
-from .workload import Phase, Workload
+from .runner import Options, PhaseResult, WorkloadRun
+from .workload import LIVE_TABLES, STORAGES, Phase, Workload
 from .workloads import GENERATED, shop
 
-STORAGES = ["datasets", "tables"]
 SCALE_MIN, SCALE_MAX = 0.001, 100
+TENTH = "a tenth of the rows"
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -29,10 +30,12 @@ def parse_arguments() -> argparse.Namespace:
     add("workloads", nargs="*", metavar="WORKLOAD", help=f"{', '.join(GENERATED)} or shop (default: all that can run)")
     add("--binary", type=Path, default=ROOT / ".build/release/leibrix", help="the server (default: the release build)")
     add("--scale", type=float, default=1, help="of the data; at 1 a workload has 2 to 20 million rows (default 1)")
-    add("--storage", choices=STORAGES, help="only this one (default: both)")
+    add("--storage", choices=STORAGES, help=f"only this one; {LIVE_TABLES} get new rows (default: all)")
     add("--threads", type=int, default=len(os.sched_getaffinity(0)), help="of each system (default: processors)")
     add("--only", type=re.compile, default="", metavar="PATTERN", help="only the queries whose names match")
     add("--quick", action="store_true", help="measure only each query's second run")
+    add("--fifth", action="store_true", help="measure only each query's fifth run")
+    add("--growth", action="store_true", help="also run at a tenth of the scale, and compare")
     add("--check", action="store_true", help="only compare the answers of each query's first run")
     add("--plans", action="store_true", help="keep each query's EXPLAIN with its times")
     add("--rtabench", type=Path, metavar="DIR", help="a checkout of timescale/rtabench, whose queries shop runs")
@@ -48,17 +51,35 @@ def parse_arguments() -> argparse.Namespace:
         parser.error(f"{arguments.binary} is no executable; run make server, or name one with --binary")
     if not SCALE_MIN <= arguments.scale <= SCALE_MAX or arguments.threads < 1:
         parser.error(f"--scale is from {SCALE_MIN} to {SCALE_MAX}, and --threads at least 1")
+    if arguments.quick + arguments.fifth + arguments.check > 1:
+        parser.error("--quick, --fifth and --check exclude each other")
+    if arguments.growth and arguments.scale / 10 < SCALE_MIN:
+        parser.error(f"--growth needs a --scale of at least {SCALE_MIN * 10}")
+    # A variant, such as mart-int, runs after the workload that it is compared with.
+    arguments.workloads.sort(key=lambda name: "-" in name)
     return arguments
 
 
-def chosen_workload(name: str, arguments: argparse.Namespace) -> Workload:
-    scale = arguments.scale
+def chosen_workload(name: str, scale: float, arguments: argparse.Namespace) -> Workload:
     workload = shop.workload(scale, arguments.rtabench) if name == "shop" else GENERATED[name](scale)
     phases = workload.phases
     if arguments.check or arguments.quick:
         phases = [Phase("first run", 0, 1) if arguments.check else Phase("second run", 1, 1)]
+    elif arguments.fifth:
+        phases = [Phase("fifth run", 4, 1)]
     templates = {name: template for name, template in workload.templates.items() if arguments.only.search(name)}
     return dataclasses.replace(workload, phases=phases, templates=templates)
+
+
+def run(workload: Workload, options: Options, baselines: Mapping[str, Sequence[PhaseResult]]) -> list[PhaseResult]:
+    results = []
+    for result in WorkloadRun(workload, options).results():
+        print(report.query_table(result), end="\n\n", flush=True)
+        for name, others in baselines.items():
+            same = (other for other in others if (other.storage, other.phase) == (result.storage, result.phase))
+            result.baselines.update((name, other) for other in same)
+        results.append(result)
+    return results
 
 
 def main() -> int:
@@ -77,18 +98,24 @@ def main() -> int:
     settings = {"scale": str(arguments.scale), "threads": str(options.threads), "DuckDB": duckdb.__version__}
     if arguments.only.pattern:
         settings["only"] = arguments.only.pattern
-    workloads = [each for name in arguments.workloads if (each := chosen_workload(name, arguments)).templates]
+    chosen = {name: chosen_workload(name, arguments.scale, arguments) for name in arguments.workloads}
+    workloads = {name: workload for name, workload in chosen.items() if workload.templates}
     if not workloads:
         sys.exit(f"no query's name matches {arguments.only.pattern}")
-    workloads = [each for each in workloads if any(map(each.runs_on, options.storages))]
+    workloads = {name: each for name, each in workloads.items() if any(map(each.runs_on, options.storages))}
+    if not workloads and arguments.storage == LIVE_TABLES:
+        sys.exit(f"only web gets new rows, which {LIVE_TABLES} need")
     if not workloads:
         sys.exit("mart-numeric runs on tables only: Parquet has no numeric without a precision")
-    everything = []
-    for workload in workloads:
-        results = []
-        for result in WorkloadRun(workload, options).results():
-            print(report.query_table(result), end="\n\n", flush=True)
-            results.append(result)
+    everything: list[PhaseResult] = []
+    for name, workload in workloads.items():
+        original = name.partition("-")[0]
+        baselines = {original: [result for result in everything if result.workload == original]}
+        if arguments.growth:
+            tenth = chosen_workload(name, arguments.scale / 10, arguments)
+            baselines[TENTH] = run(dataclasses.replace(tenth, name=f"{name}-tenth", has_clickhouse=False), options, {})
+            everything += baselines[TENTH]
+        results = run(workload, options, baselines)
         report.save_queries(results, options.cache / f"applications-{workload.name}-queries.json")
         if not options.is_check:
             report.save(results, options.binary, settings, arguments.results / f"applications-{workload.name}.json")

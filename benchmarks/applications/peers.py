@@ -27,6 +27,8 @@ class DuckDB:
         execute = self._connection.execute
         execute("SET TimeZone = 'UTC'; SET enable_progress_bar = false")
         execute("SET default_null_order = 'nulls_last_on_asc_first_on_desc'; SET integer_division = true")
+        # Otherwise the Parquet files that it has read would count as its memory.
+        execute("SET enable_external_file_cache = false")
         execute("ATTACH ':memory:' AS peer (COMPRESS); USE peer")
         for table in workload.tables:
             order = f"ORDER BY {table.sort_key}" if table.sort_key else ""
@@ -36,6 +38,12 @@ class DuckDB:
 
     def close(self) -> None:
         self._connection.close()
+
+    def stored_bytes(self) -> int:
+        return int(self._connection.execute("SELECT sum(memory_usage_bytes) FROM duckdb_memory()").fetchall()[0][0])
+
+    def texts(self, sql: str) -> list[tuple[str | None, ...]]:
+        return self._connection.execute(f"SELECT COLUMNS(*)::VARCHAR FROM ({sql})").fetchall()
 
     def spelling(self, query: Query) -> str:
         return query.duckdb or self._workload.to_duckdb(query.sql)

@@ -16,6 +16,9 @@ from .runner import LEIBRIX, UNACCELERATED, PhaseResult, QueryResult
 from .timing import Timing
 
 PEERS = {UNACCELERATED: "off", DuckDB.name: "DuckDB", ClickHouse.name: "ClickHouse"}
+FASTER_PEER = "the faster peer"
+# A system's CPU time for a query should not exceed this factor of another's, plus these milliseconds.
+ALLOWANCES = [(LEIBRIX, UNACCELERATED, 1.2, 2), (UNACCELERATED, DuckDB.name, 1.5, 3)]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -51,18 +54,75 @@ def figures(result: PhaseResult) -> list[Figure]:
         Figure("CPU time in the background before", "ms", result.background_cpu_ms),
     ]
     for peer in PEERS:
-        if not (pairs := [(each[LEIBRIX], each[peer]) for each in means if peer in each]):
-            continue
-        cpu = [(ours.cpu_ms, theirs.cpu_ms) for ours, theirs in pairs]
-        elapsed = [(ours.elapsed_ms, theirs.elapsed_ms) for ours, theirs in pairs]
-        for measure, times in ("CPU time", cpu), ("elapsed time", elapsed):
-            ours, theirs = zip(*times)
-            found += [
-                Figure(f"{measure}, geometric mean", "ms", geometric_mean(ours), geometric_mean(theirs), peer),
-                Figure(f"{measure}, total", "ms", sum(ours), sum(theirs), peer),
-            ]
-        worst = max(cpu, key=lambda pair: pair[0] / pair[1])
-        found.append(Figure("CPU time, worst query", "ms", worst[0], worst[1], peer))
+        if pairs := [(each[LEIBRIX], each[peer]) for each in means if peer in each]:
+            found += time_figures(pairs, peer)
+    found += [Figure(rule, "queries", len(names)) for rule, names in slow_queries(result).items()]
+    return found + faster_peer_figures(means) + baseline_figures(result) + storage_figures(result)
+
+
+def time_figures(pairs: Sequence[tuple[Timing, Timing]], peer: str) -> list[Figure]:
+    found = []
+    cpu = [(ours.cpu_ms, theirs.cpu_ms) for ours, theirs in pairs]
+    elapsed = [(ours.elapsed_ms, theirs.elapsed_ms) for ours, theirs in pairs]
+    for measure, times in ("CPU time", cpu), ("elapsed time", elapsed):
+        ours, theirs = zip(*times)
+        found += [
+            Figure(f"{measure}, geometric mean", "ms", geometric_mean(ours), geometric_mean(theirs), peer),
+            Figure(f"{measure}, total", "ms", sum(ours), sum(theirs), peer),
+        ]
+    worst = max(cpu, key=lambda pair: pair[0] / pair[1])
+    return [*found, Figure("CPU time, worst query", "ms", worst[0], worst[1], peer)]
+
+
+def slow_queries(result: PhaseResult) -> dict[str, list[str]]:
+    """By allowance, the queries that exceed it."""
+    means = {name: mean_timings(query) for name, query in result.queries.items()}
+    return {
+        f"{system} over {factor} times {PEERS[other]} plus {extra_ms} ms": [
+            name
+            for name, each in means.items()
+            if system in each and other in each and each[system].cpu_ms > factor * each[other].cpu_ms + extra_ms
+        ]
+        for system, other, factor, extra_ms in ALLOWANCES
+    }
+
+
+def faster_peer_figures(means: Sequence[Mapping[str, Timing]]) -> list[Figure]:
+    """The total against the peer whose total is less, and each query against the peer that is faster at it."""
+    systems = LEIBRIX, DuckDB.name, ClickHouse.name
+    times = [[each[system].elapsed_ms for system in systems] for each in means if all(map(each.get, systems))]
+    if not times:
+        return []
+    ours, *peers = map(sum, zip(*times))
+    worst = max(times, key=lambda query: query[0] / min(query[1:]))
+    return [
+        Figure("elapsed time, total", "ms", ours, min(peers), FASTER_PEER),
+        Figure("elapsed time, worst query", "ms", worst[0], min(worst[1:]), FASTER_PEER),
+    ]
+
+
+def baseline_figures(result: PhaseResult) -> list[Figure]:
+    found = []
+    for baseline, other in result.baselines.items():
+        pairs = [
+            (mean_timings(query)[LEIBRIX], mean_timings(other.queries[name])[LEIBRIX])
+            for name, query in result.queries.items()
+            if name in other.queries and not (query.error or other.queries[name].error)
+        ]
+        if pairs:
+            found += time_figures(pairs, baseline)
+    return found
+
+
+def storage_figures(result: PhaseResult) -> list[Figure]:
+    ours, theirs = result.loads[LEIBRIX], result.loads[DuckDB.name]
+    found = [
+        Figure("load", "s", ours.seconds, theirs.seconds, DuckDB.name),
+        Figure("stored rows", "MB", ours.stored_bytes / 1e6, theirs.stored_bytes / 1e6, DuckDB.name),
+        Figure("derived data", "MB", result.derived_bytes / 1e6, ours.stored_bytes / 1e6, "the stored rows"),
+    ]
+    if result.new_rows_per_second is not None:
+        found.append(Figure("new rows a second", "", result.new_rows_per_second))
     return found
 
 
@@ -82,9 +142,10 @@ def summary(result: PhaseResult) -> str:
     found = figures(result)
     counts = ", ".join(f"{figure.name} {figure.ours:.0f}" for figure in found if not figure.unit)
     lines = [f"{title(result)}: {counts}"]
-    for peer, label in PEERS.items():
-        if ratios := [f"{figure.name} {figure.ratio:.2f}" for figure in found if figure.peer_name == peer]:
-            lines.append(f"  relative to {label}: " + "; ".join(ratios))
+    for peer in dict.fromkeys(figure.peer_name for figure in found if figure.peer):
+        ratios = [f"{each.name} {each.ratio:.2f}" for each in found if each.peer and each.peer_name == peer]
+        lines.append(f"  relative to {PEERS.get(peer, peer)}: " + "; ".join(ratios))
+    lines += [f"  {rule}: {', '.join(names) or 'none'}" for rule, names in slow_queries(result).items()]
     return "\n".join(lines)
 
 

@@ -4,6 +4,7 @@ All systems get the same queries in the same rounds. Only one of them works at a
 """
 
 import contextlib
+import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -16,7 +17,8 @@ from .lake import write_lake
 from .peers import ClickHouse, DuckDB
 from .server import Server, serving
 from .timing import Timing
-from .workload import Draw, Phase, Query, Workload
+from .workload import DATASETS, LIVE_TABLES, Draw, Phase, Query, Workload
+from .writer import Writer
 
 LEIBRIX, UNACCELERATED = "Leibrix", "acceleration off"
 DRAWS_MAX = 200
@@ -31,7 +33,7 @@ class Options:
     threads: int
     storages: Sequence[str]
     is_check: bool
-    """Only the answers matter: there is no ClickHouse, no run with acceleration off, and no wait."""
+    """Only the answers matter: there is no ClickHouse, no wait, and acceleration is off only on live tables."""
     keeps_plans: bool
 
 
@@ -66,12 +68,25 @@ class QueryResult:
 
 
 @dataclass(frozen=True)
+class Load:
+    """What it took one system to get the workload's rows."""
+
+    seconds: float
+    stored_bytes: int
+
+
+@dataclass(frozen=True)
 class PhaseResult:
     workload: str
     storage: str
     phase: str
     background_cpu_ms: float
     queries: dict[str, QueryResult]
+    loads: dict[str, Load]
+    derived_bytes: int
+    new_rows_per_second: float | None
+    baselines: dict[str, "PhaseResult"] = field(default_factory=dict)
+    """By name, other runs of the same queries that this one is compared with."""
 
 
 def draw_steps(workload: Workload) -> list[PhaseSteps]:
@@ -109,23 +124,33 @@ class WorkloadRun:
         # The peers learn nothing, so one round warms them up.
         self._warm_up = self._phases[0].learning[: len(workload.templates)]
         self._measured = [step for phase in self._phases for step in phase.measured]
+        self._loads: dict[str, Load] = {}
         self._note("generating the rows")
         self._lake = write_lake(workload, options.cache)
 
     def results(self) -> Iterator[PhaseResult]:
         self._note(DuckDB.name)
+        start = time.perf_counter()
         with contextlib.closing(DuckDB(self._workload, self._lake, self._options.threads)) as duckdb:
+            self._loads[DuckDB.name] = Load(time.perf_counter() - start, duckdb.stored_bytes())
             for step in self._warm_up + self._measured:
                 step.peers[DuckDB.name], step.reference = duckdb.run(duckdb.spelling(step.query))
             if self._workload.has_clickhouse and not self._options.is_check:
                 self._run_clickhouse()
             for storage in filter(self._workload.runs_on, self._options.storages):
-                self._note(f"Leibrix on {storage}")
-                with serving(self._options.binary, self._options.threads) as server:
-                    for note in server.load(self._workload, self._lake, as_tables=storage == "tables"):
-                        self._note(note)
-                    for phase in self._phases:
-                        yield self._run_phase(phase, storage, server, duckdb)
+                yield from self._run_server(storage, duckdb)
+
+    def _run_server(self, storage: str, duckdb: DuckDB) -> Iterator[PhaseResult]:
+        self._note(f"Leibrix on {storage}")
+        with serving(self._options.binary, self._options.threads) as server:
+            start = time.perf_counter()
+            for note in server.load(self._workload, self._lake, as_tables=storage != DATASETS):
+                self._note(note)
+            self._loads[LEIBRIX] = Load(time.perf_counter() - start, server.stored_bytes())
+            feed = self._workload.feed if storage == LIVE_TABLES else None
+            writer = Writer(feed, duckdb.texts(feed.select), server.connect()) if feed else None
+            for phase in self._phases:
+                yield self._run_phase(phase, storage, server, duckdb, writer)
 
     def _note(self, text: str) -> None:
         print(f"{self._workload.name}: {text}", flush=True)
@@ -145,8 +170,12 @@ class WorkloadRun:
             else:
                 step.peers[ClickHouse.name] = outcome[0]
 
-    def _run_phase(self, phase: PhaseSteps, storage: str, server: Server, duckdb: DuckDB) -> PhaseResult:
+    def _run_phase(
+        self, phase: PhaseSteps, storage: str, server: Server, duckdb: DuckDB, writer: Writer | None
+    ) -> PhaseResult:
+        """The writer pauses during the wait, or the server would never come to rest."""
         results = {name: QueryResult() for name in self._workload.templates}
+        writing = writer.running if writer else contextlib.nullcontext
 
         def run(steps: list[Step], is_measured: bool) -> None:
             for step in steps:
@@ -154,7 +183,10 @@ class WorkloadRun:
                 if result.error:
                     continue
                 try:
-                    if is_measured:
+                    if is_measured and writer:
+                        with server.one_snapshot():
+                            self._measure(step, result, server, None)
+                    elif is_measured:
                         self._measure(step, result, server, duckdb)
                     else:
                         server.run(step.query.sql)
@@ -164,17 +196,29 @@ class WorkloadRun:
                         raise
                     result.error, result.sql = str(error).splitlines()[0], step.query.sql
 
-        run(phase.learning, is_measured=False)
+        with writing():
+            run(phase.learning, is_measured=False)
         background_ms, is_at_rest = (0.0, True) if self._options.is_check else server.wait_for_background_work()
         if not is_at_rest:
             self._note("the server is still working in the background, which counts towards its queries")
-        run(phase.measured, is_measured=True)
-        return PhaseResult(self._workload.name, storage, phase.name, background_ms, results)
+        with writing():
+            run(phase.measured, is_measured=True)
+        return PhaseResult(
+            self._workload.name,
+            storage,
+            phase.name,
+            background_ms,
+            results,
+            loads=dict(self._loads),
+            derived_bytes=server.derived_bytes(),
+            new_rows_per_second=writer.rows_per_second if writer else None,
+        )
 
-    def _measure(self, step: Step, result: QueryResult, server: Server, duckdb: DuckDB) -> None:
+    def _measure(self, step: Step, result: QueryResult, server: Server, duckdb: DuckDB | None) -> None:
+        """Without DuckDB, which lacks the new rows of live tables, the reference is the run with acceleration off."""
         sql = step.query.sql
         runs = {LEIBRIX: server.run(sql)}
-        if not self._options.is_check:
+        if not (self._options.is_check and duckdb):
             result.routes.add(server.last_route())
             runs[UNACCELERATED] = server.run_unaccelerated(sql)
         for system, timing in ({system: timing for system, (timing, _) in runs.items()} | step.peers).items():
@@ -185,7 +229,11 @@ class WorkloadRun:
         result.sql, result.rows = sql, len(runs[LEIBRIX][1].rows)
         result.plan = server.explain(sql) if self._options.keeps_plans else None
         for system, (_, answer) in runs.items():
-            if not result.mismatch and (mismatch := find_mismatch(step, answer, duckdb)):
+            if duckdb:
+                mismatch = find_mismatch(step, answer, duckdb)
+            else:
+                mismatch = answers.difference(answer, runs[UNACCELERATED][1])
+            if mismatch and not result.mismatch:
                 result.mismatch = f"{system}: {mismatch}"
 
 

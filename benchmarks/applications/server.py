@@ -25,10 +25,12 @@ class Server:
     def __init__(self, process_id: int, port: int) -> None:
         # Linux's clock for the CPU time of all threads of another process. The default tenant's queries run there.
         self._cpu_clock = (~process_id << 3) | 2
-        self._connection = psycopg.connect(
-            host="127.0.0.1", port=port, user="admin", dbname="leibrix", autocommit=True, prepare_threshold=None
-        )
+        self._address = f"host=127.0.0.1 port={port} user=admin dbname=leibrix"
+        self._connection = psycopg.connect(self._address, autocommit=True, prepare_threshold=None)
         self._execute("SET TimeZone = 'UTC'; SET statement_timeout = 0")
+
+    def connect(self) -> psycopg.Connection[Any]:
+        return psycopg.connect(self._address, autocommit=True)
 
     def _execute(self, sql: str) -> list[Any]:
         cursor = self._connection.execute(sql)
@@ -68,6 +70,24 @@ class Server:
         if table.primary_key:
             self._execute(f"ALTER TABLE {table.name} ADD PRIMARY KEY ({table.primary_key})")
 
+    def stored_bytes(self) -> int:
+        """Of the rows, in datasets or in tables."""
+        sizes = "SELECT bytes FROM leibrix.datasets UNION ALL SELECT bytes FROM leibrix.tables"
+        return int(self._execute(f"SELECT sum(bytes) FROM ({sizes}) AS sizes")[0][0])
+
+    def derived_bytes(self) -> int:
+        """Of rollups, indexes, ids and caches."""
+        names = "^leibrix_(rollup|[a-z_]*(cache|index|ids?))_bytes$"
+        return int(self._execute(f"SELECT sum(value) FROM leibrix.metrics WHERE name ~ '{names}'")[0][0])
+
+    @contextlib.contextmanager
+    def one_snapshot(self) -> Iterator[None]:
+        self._execute("BEGIN ISOLATION LEVEL REPEATABLE READ")
+        try:
+            yield
+        finally:
+            self._execute("ROLLBACK")
+
     def run(self, sql: str) -> tuple[Timing, Answer]:
         """The time includes sending the rows, and not the client's decoding of them."""
         elapsed, cpu = time.perf_counter(), self._cpu_ms()
@@ -83,7 +103,9 @@ class Server:
         try:
             return self.run(sql)
         finally:
-            self._execute("SET acceleration = on")
+            # A failed block takes no statement, and its ROLLBACK undoes the setting.
+            if self._connection.info.transaction_status != psycopg.pq.TransactionStatus.INERROR:
+                self._execute("SET acceleration = on")
 
     def last_route(self) -> str:
         own = "session = pg_backend_pid() AND query NOT LIKE '%leibrix.queries%'"

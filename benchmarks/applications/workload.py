@@ -4,6 +4,8 @@ import random
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
+DATASETS, TABLES, LIVE_TABLES = STORAGES = "datasets", "tables", "live-tables"
+
 
 @dataclass(frozen=True)
 class Table:
@@ -61,6 +63,16 @@ class Phase:
 
 
 @dataclass(frozen=True)
+class Feed:
+    """Rows that arrive one by one while a workload runs on live tables."""
+
+    table: str
+    select: str
+    """DuckDB's query that generates them from the workload's tables."""
+    rows_per_second: int
+
+
+@dataclass(frozen=True)
 class Workload:
     name: str
     tables: Sequence[Table]
@@ -72,9 +84,12 @@ class Workload:
     duckdb_macros: Sequence[str] = ()
     to_duckdb: Callable[[str], str] = str
     has_clickhouse: bool = False
+    feed: Feed | None = None
 
     def runs_on(self, storage: str) -> bool:
-        return storage == "tables" or not any(table.numeric for table in self.tables)
+        if storage == LIVE_TABLES:
+            return self.feed is not None
+        return storage == TABLES or not any(table.numeric for table in self.tables)
 
 
 def scaled(count: int, scale: float, least: int = 1) -> int:

@@ -9,9 +9,11 @@ import random
 import uuid
 from functools import partial
 
-from ..workload import Draw, Phase, Query, Table, Template, Workload, fraction, pick, scaled
+from ..workload import Draw, Feed, Phase, Query, Table, Template, Workload, fraction, pick, scaled
 
 SITES, END = 200, datetime.datetime(2026, 6, 30)
+# Enough for twenty minutes.
+NEW_HITS = 120_000
 ZONE = "'Europe/Berlin'"
 LOCAL_TIME = f"h.ts AT TIME ZONE {ZONE}"
 VISITOR_JOIN = "JOIN visitors v ON v.visitor = h.visitor AND v.site = h.site"
@@ -128,6 +130,7 @@ def workload(scale: float) -> Workload:
         phases=[Phase("after learning", 5, 8)],
         intermediates=[people(scaled(1_500_000, scale)), events()],
         has_clickhouse=True,
+        feed=Feed("hits", new_hits(), rows_per_second=100),
     )
 
 
@@ -165,6 +168,18 @@ def events() -> str:
                     first_seen + to_seconds(CASE WHEN n = 0 THEN 0 ELSE (hash(i, n) % 2500000)::int END) AS began
                 FROM (SELECT *, unnest(range(1 + {pick(6, "i", 14, 4)})) AS n FROM people)))
         WHERE began < '{END}+00'"""
+
+
+def new_hits() -> str:
+    """New visits of known visitors, four hits each, in the last hour of every page's period."""
+    return f"""
+        SELECT md5('new ' || n)::uuid AS id, site, visitor, md5('new visit ' || n // 4)::uuid AS visit,
+            TIMESTAMPTZ '{END}+00' - INTERVAL 1 HOUR + to_milliseconds(n * 10) AS ts,
+            '/p/' || {pick(3000, "n", 8, 6)} AS path, '' AS referrer, '' AS medium,
+            CASE WHEN n % 7 = 0 THEN 2 ELSE 1 END AS kind, CASE WHEN n % 7 = 0 THEN 'act0' END AS name
+        FROM (SELECT n, n // 4 % (SELECT count(*) FROM visitors) AS place FROM range({NEW_HITS}) t(n))
+        JOIN (SELECT site, visitor, row_number() OVER (ORDER BY visitor) - 1 AS place FROM visitors) USING (place)
+        ORDER BY n"""
 
 
 def page_filters(round_number: int) -> dict[str, str]:
