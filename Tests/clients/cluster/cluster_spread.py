@@ -11,12 +11,13 @@ import os
 import signal
 import sys
 import threading
+import time
 from functools import partial
 
 import lakes
 from answers import answer, route, rows, same, value
 from certificates import Authority, SecretVolume, shown
-from check import check, checked, done, equal
+from check import check, checked, done, equal, sized
 from own_cluster import Cluster, add_file, failure, free_ports, get, read, until
 from own_server import Server, refusal
 
@@ -127,8 +128,10 @@ def tiles(kinds, ranges):
 
 
 class Load(threading.Thread):
-    """Asks without a pause, past the result cache, and keeps each answer that differs from the one before."""
+    """Keeps asking, past the result cache, and keeps each answer that differs from the one before."""
 
+    # Without a pause it takes a whole processor for as long as leases and placements are awaited.
+    PAUSE_S = 0 if rounds else sized(0.1, 0)
     WHOLE = "SELECT count(*), sum(id), count(DISTINCT visit) FROM events WHERE id > {}"
     STAGED = "SELECT count(*), sum(id), count(DISTINCT visit) FROM events WHERE id > {} AND random() < 2"
 
@@ -148,6 +151,7 @@ class Load(threading.Thread):
             except Exception as error:
                 self.errors.append(error)
             self.count += 1
+            time.sleep(self.PAUSE_S)
 
     def goes_on(self):
         wanted = self.count + 8

@@ -15,7 +15,7 @@ import subprocess
 import time
 
 import boto3
-from check import done, equal
+from check import done, equal, sized
 from listeners import Stalling
 from own_cluster import Cluster, add_file, failure, get, one, until
 from own_server import Server, refusal
@@ -198,7 +198,7 @@ class Model:
             self.rows[key] = value
         self.moments.append((now(), sorted(self.rows.items())))
 
-    def work(self, connection, follower, changes=25):
+    def work(self, connection, follower, changes=sized(10, 25)):
         for _ in range(changes):
             self.change(connection)
             require_balanced(follower)
@@ -315,8 +315,10 @@ with running:
         model, before_kills = Model(), []
         primary.run(BANK)
         agree(follower, primary, "TABLE model")
+        # Unthrottled, pgbench and the two servers take both processors.
+        rate = sized(["--rate", "50"], []) if KILLS == 1 else []
         for number in range(KILLS):
-            with pgbench(primary.port):
+            with pgbench(primary.port, *rate):
                 model.work(primary, follower)
                 primary.execute(f"ALTER TABLE pgbench_accounts ADD COLUMN c{number} int DEFAULT {number}")
                 primary.execute(f"CREATE INDEX ON pgbench_tellers (tbalance); CREATE TABLE d{number} AS TABLE model")
@@ -326,7 +328,7 @@ with running:
                 model.work(primary, follower)
                 before_kills.append(model.moments[-1])
                 primary.restart()
-            with pgbench(primary.port):
+            with pgbench(primary.port, *rate):
                 model.work(primary, follower)
         settle(primary, follower)
         for table in "pgbench_accounts", "pgbench_tellers", "pgbench_history", "model":

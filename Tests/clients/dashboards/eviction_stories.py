@@ -7,14 +7,14 @@ import random
 import sys
 
 import visits
-from check import checked, done, equal
+from check import checked, done, equal, sized
 from deltalake import write_deltalake
 from imports import iceberg
 from lakes import duckdb
 from own_server import Server
 from visits import explain, value, wait_until
 
-program, folder, kills = (sys.argv[1:] + [2])[:3]
+program, folder, kills = (sys.argv[1:] + [sized(1, 2)])[:3]
 DAYS = 8
 TOTAL = "SELECT count(qty), sum(id), count(DISTINCT visitor) FROM {}"
 

@@ -10,12 +10,12 @@ import sys
 
 import tiles
 import visits
-from check import check, done, equal
+from check import check, done, equal, sized
 from own_server import Server
 from tiles import DAYS, day_rows, dice
 
 program, folder = sys.argv[1:3]
-count = int(sys.argv[3]) if len(sys.argv) > 3 else 100
+count = int(sys.argv[3]) if len(sys.argv) > 3 else sized(24, 100)
 seed = int(sys.argv[4]) if len(sys.argv) > 4 else 1
 thinning = int(sys.argv[5]) if len(sys.argv) > 5 else 1
 dice.seed(seed)
@@ -113,9 +113,10 @@ def share_expressions(server):
     later = "min(ts + INTERVAL '1 month')::text, max(ts + INTERVAL '30 days')::date::text"
     found = session.execute(f"SELECT {later} FROM plain WHERE ts < '2025-10-25'").fetchall()
     equal(found, [("2025-11-24 00:00:00", "2025-11-23")])
-    for value in "length(phrase) + qty", "weight * 2", "amount * qty":
+    for number, value in enumerate(["length(phrase) + qty", "weight * 2", "amount * qty"]):
         measures = ", ".join(f"{name}({value})" for name in ("count", "avg", "min", "stddev", "median", "max"))
-        for where in "true", "country = 'a'", "account = 7":
+        filters = ["true", "country = 'a'", "account = 7"]
+        for where in sized([filters[number]], filters):
             for more in "", f", count(DISTINCT {value})":
                 visits.judge(session, f"SELECT device, {measures}{more} FROM plain WHERE {where} GROUP BY 1")
 

@@ -10,11 +10,11 @@ import random
 import sys
 
 import visits
-from check import check, done, equal
+from check import check, done, equal, sized
 from own_server import Server
 
 program, folder = sys.argv[1:3]
-count = int(sys.argv[3]) if len(sys.argv) > 3 else 300
+count = int(sys.argv[3]) if len(sys.argv) > 3 else sized(80, 300)
 seed = int(sys.argv[4]) if len(sys.argv) > 4 else 1
 dice = random.Random(seed)
 lake = f"{folder}/lake"
@@ -263,7 +263,7 @@ def run(server, queries, tiles):
 
 print(f"seed {seed}")
 recent = collections.deque(maxlen=12)
-per_start = 150 if count <= 300 else 500
+per_start = (count + 1) // 2 if count <= 300 else 500
 for start in range(0, count, per_start):
     with Server(program, f"{folder}/server") as running:
         if start == 0:

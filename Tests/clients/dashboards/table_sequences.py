@@ -7,13 +7,13 @@ import sys
 
 import tiles
 import visits
-from check import check, done, equal
+from check import check, done, equal, sized
 from lakes import psycopg
 from own_server import Server
 from tiles import dice
 
 program, folder = sys.argv[1:3]
-count = int(sys.argv[3]) if len(sys.argv) > 3 else 60
+count = int(sys.argv[3]) if len(sys.argv) > 3 else sized(20, 60)
 seed = int(sys.argv[4]) if len(sys.argv) > 4 else 1
 dice.seed(seed)
 BOTH = "(SELECT tz, country, amount FROM events UNION ALL SELECT tz, country, amount FROM live) u"
@@ -66,7 +66,7 @@ def run(server, count):
     session, writer = server.connect(), server.connect()
     relations = [("live", [], [])] * 12 + tiles.joined("live")
     for number, sql in enumerate(tiles.pages(session, relations, count)):
-        if number % 100 == 20:
+        if number % 100 == min(20, count // 2):
             redefine(writer)
         if dice.random() < 0.4:
             change(writer)

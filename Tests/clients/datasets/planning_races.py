@@ -8,11 +8,12 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from check import checked, done, equal
+from check import checked, done, equal, sized
 from own_server import Server
 
 program, folder = sys.argv[1:]
 READERS_PER_PROTOCOL = 2
+ROUNDS = sized(4, 15)
 
 
 def simple_query(connection, sql):
@@ -65,7 +66,7 @@ with Server(program, f"{folder}/server") as server:
         """a column is added and dropped again"""
         server.execute("CREATE TABLE shifting AS SELECT 1 AS id")
         with reading("SELECT *, rank() OVER () FROM shifting WHERE id % 1000 = 1"):
-            for _ in range(15):
+            for _ in range(ROUNDS):
                 server.execute("ALTER TABLE shifting ADD x text")
                 server.execute("ALTER TABLE shifting DROP x")
 
@@ -75,7 +76,7 @@ with Server(program, f"{folder}/server") as server:
         Path(folder, "lake").mkdir()
         Path(folder, "lake/orders.csv").write_text("id\n1\n")
         server.execute(f"CREATE CATALOG lake WITH (type = 'files', uri = '{folder}/lake')")
-        for number in range(15):
+        for number in range(ROUNDS):
             server.execute(f"CREATE DATASET orders_{number} FROM lake.orders")
             with reading(f"SELECT count(*) FROM orders_{number}"):
                 server.execute(f"REFRESH DATASET orders_{number}")

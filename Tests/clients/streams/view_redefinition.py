@@ -4,10 +4,10 @@ import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from check import checked, done, equal
+from check import checked, done, equal, sized
 from own_server import Server
 
-program, folder, rounds = (sys.argv[1:] + [40])[:3]
+program, folder, rounds = (sys.argv[1:] + [sized(12, 40)])[:3]
 stop = threading.Event()
 
 

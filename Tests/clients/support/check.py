@@ -14,6 +14,11 @@ failures = 0
 passed = 0
 
 
+def sized(short, long):
+    """The size of a run: `short` in CI, and `long` with LEIBRIX_SOAK."""
+    return long if os.environ.get("LEIBRIX_SOAK") else short
+
+
 def check(name, function):
     """Runs one check; a false answer or an exception is a failure, and the next check still runs."""
     global failures, passed

@@ -16,13 +16,18 @@ import Testing
     /// These repeat, with other drivers or sizes, what the remaining benchmarks and the client tests do.
     private static let soakOnly: Set = [
         "residency", "engine", "pgbench", "ycsb", "fetch", "isolation", "tenants", "memory", "connectors", "fresh",
-        "scale",
+        "scale", "tpchtables", "ch", "latency", "connections", "keys",
     ]
 
     @Test(arguments: Bench.all.map(\.name).filter { SeedRun.isSoak || !BenchTests.soakOnly.contains($0) })
     func small(_ name: String) throws {
         var context = context
         if name == "dashboard" { context.scale = 0.003 }
+        if !SeedRun.isSoak {
+            // The customer page has the wide page's tiles, on two more servers.
+            context.dashboardPages = ["wide", "narrow"]
+            context.isBrief = true
+        }
         for report in try Bench.run(name, context) {
             #expect(!report.figures.isEmpty)
             // These are differences, which noise can turn round.
