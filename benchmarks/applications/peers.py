@@ -43,7 +43,7 @@ class DuckDB:
         return int(self._connection.execute("SELECT sum(memory_usage_bytes) FROM duckdb_memory()").fetchall()[0][0])
 
     def texts(self, sql: str) -> list[tuple[str | None, ...]]:
-        return self._connection.execute(f"SELECT COLUMNS(*)::VARCHAR FROM ({sql})").fetchall()
+        return list(self._connection.execute(f"SELECT COLUMNS(*)::VARCHAR FROM ({sql})").fetchall())
 
     def spelling(self, query: Query) -> str:
         return query.duckdb or self._workload.to_duckdb(query.sql)

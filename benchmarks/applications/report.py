@@ -14,6 +14,7 @@ from statistics import geometric_mean
 from .peers import ClickHouse, DuckDB
 from .runner import LEIBRIX, UNACCELERATED, PhaseResult, QueryResult
 from .timing import Timing
+from .workload import DATASETS
 
 PEERS = {UNACCELERATED: "off", DuckDB.name: "DuckDB", ClickHouse.name: "ClickHouse"}
 FASTER_PEER = "the faster peer"
@@ -116,11 +117,12 @@ def baseline_figures(result: PhaseResult) -> list[Figure]:
 
 def storage_figures(result: PhaseResult) -> list[Figure]:
     ours, theirs = result.loads[LEIBRIX], result.loads[DuckDB.name]
-    found = [
-        Figure("load", "s", ours.seconds, theirs.seconds, DuckDB.name),
-        Figure("stored rows", "MB", ours.stored_bytes / 1e6, theirs.stored_bytes / 1e6, DuckDB.name),
-        Figure("derived data", "MB", result.derived_bytes / 1e6, ours.stored_bytes / 1e6, "the stored rows"),
-    ]
+    found = [Figure("load", "s", ours.seconds, theirs.seconds, DuckDB.name)]
+    if result.storage == DATASETS:
+        found += [
+            Figure("stored rows", "MB", ours.stored_bytes / 1e6, theirs.stored_bytes / 1e6, DuckDB.name),
+            Figure("derived data", "MB", result.derived_bytes / 1e6, ours.stored_bytes / 1e6, "the stored rows"),
+        ]
     if result.new_rows_per_second is not None:
         found.append(Figure("new rows a second", "", result.new_rows_per_second))
     return found

@@ -71,9 +71,8 @@ class Server:
             self._execute(f"ALTER TABLE {table.name} ADD PRIMARY KEY ({table.primary_key})")
 
     def stored_bytes(self) -> int:
-        """Of the rows, in datasets or in tables."""
-        sizes = "SELECT bytes FROM leibrix.datasets UNION ALL SELECT bytes FROM leibrix.tables"
-        return int(self._execute(f"SELECT sum(bytes) FROM ({sizes}) AS sizes")[0][0])
+        """Of the datasets. Tables do not report the size of row groups that are mapped from files."""
+        return int(self._execute("SELECT coalesce(sum(bytes), 0) FROM leibrix.datasets")[0][0])
 
     def derived_bytes(self) -> int:
         """Of rollups, indexes, ids and caches."""

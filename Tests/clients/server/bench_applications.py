@@ -90,17 +90,18 @@ def measures():
     assert result["commit"] and result["machine"]
     means = [figure for figure in result["figures"] if figure["name"].endswith("CPU time, geometric mean")]
     assert len(means) == 2 and all(figure["ratio"] > 0 for figure in means), means
+    assert [figure["ratio"] > 0 for figure in result["figures"] if figure["name"].endswith("stored rows")] == [True]
 
 
 @checked
 def live_and_growing():
     """the web page runs on tables that get new hits, and is compared with a tenth of the rows"""
-    passes("web", "--quick", "--growth", "--only", "totals|funnel", "--storage", "live-tables")
+    passes("web", "--quick", "--growth", "--only", "totals|funnel", "--storage", "live-tables", "--scale", "0.01")
+    passes("web", "--check", "--storage", "live-tables")
     figures = json.loads(Path(FOLDER, "results/applications-web.json").read_text())["figures"]
     found = {(figure["name"].partition(": ")[2], figure["peer_name"]): figure for figure in figures}
     assert found["new rows a second", ""]["ours"] > 0
     assert found["elapsed time, total", "a tenth of the rows"]["ratio"] > 0
-    assert found["stored rows", "DuckDB in memory, compressed"]["ratio"] > 0
 
 
 @checked
