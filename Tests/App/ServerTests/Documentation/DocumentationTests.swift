@@ -1,5 +1,5 @@
-// The statements of the README and of docs/sql, as a newcomer runs them: page after page on one fresh server, in the order they stand in. Blocks
-// marked sql work, blocks marked sql refused are refused with a hint.
+// The statements of the README, docs/sql and docs/dashboards.md, as a newcomer runs them: page after page on one fresh
+// server, in the order they stand in. Blocks marked sql work, blocks marked sql refused are refused with a hint.
 import Foundation
 import PostgresClient
 import Testing
@@ -11,7 +11,10 @@ import Testing
         var text: String
     }
 
-    static let pages = ["README", "docs/sql/README", "docs/sql/datasets", "docs/sql/tables", "docs/sql/streams", "docs/sql/tenants"]
+    static let pages = [
+        "README", "docs/sql/README", "docs/sql/datasets", "docs/sql/tables", "docs/dashboards", "docs/sql/streams",
+        "docs/sql/tenants",
+    ]
 
     @Test func statementsWork() throws {
         let files = TemporaryFolder("docs")
