@@ -239,7 +239,8 @@ url = f"file://{folder}/archive"
 cluster = Cluster(program, folder, workers=3, store=f"127.0.0.1:{port}")
 routes = {worker: Route() for worker in cluster.workers}
 for worker, offset in zip(cluster.workers, ("+2d", "-1h", "+0"), strict=True):
-    worker.command[worker.command.index("--cluster-store") + 1] = f"127.0.0.1:{routes[worker].listener.getsockname()[1]}"
+    own_port = routes[worker].listener.getsockname()[1]
+    worker.command[worker.command.index("--cluster-store") + 1] = f"127.0.0.1:{own_port}"
     worker.command = [*with_clock(offset), *worker.command, "--archive-url", url]
 etcd = start_etcd("etcd")
 try:

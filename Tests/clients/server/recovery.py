@@ -422,7 +422,8 @@ def follower_views():
     equal((one(follower, "SELECT sum(total) FROM sums"), refusal(follower, "TABLE events").sqlstate), (3, "42P01"))
     agree("INSERT INTO t VALUES ('ana', 4)", "CREATE MATERIALIZED VIEW most AS SELECT max(total) FROM sums",
           "GRANT SELECT ON sums TO ana", "CREATE VIEW own AS SELECT who FROM sums", "ALTER VIEW own OWNER TO ana")
-    agree("ALTER MATERIALIZED VIEW sums ENABLE ROW LEVEL SECURITY", "CREATE POLICY mine ON sums USING (who = current_user)")
+    agree("ALTER MATERIALIZED VIEW sums ENABLE ROW LEVEL SECURITY",
+          "CREATE POLICY mine ON sums USING (who = current_user)")
     equal(one(follower.connect("ana"), "SELECT count(*) FROM own"), 1)
     stop(server)
     server = primary("main")

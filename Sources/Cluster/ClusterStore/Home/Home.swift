@@ -26,9 +26,13 @@ final class Home: Sendable {
         var unmarked: String?
         /// Workers to which copies keep failing.
         var avoidedUntilNanos: [String: UInt64] = [:]
+        /// Since when the store has had no report of the primary's worker.
+        var primaryAbsentSinceNanos: UInt64?
     }
 
     private static let movePauseMS = 2_000...60_000
+    /// A worker that lost its lease while the store was away has a new one sooner.
+    private static let absentLeasesMax = 2
     private static let avoidedNanos: UInt64 = 600_000_000_000
 
     private let folder: HomeFolder
@@ -56,8 +60,11 @@ final class Home: Sendable {
     var hasStandby: Bool { state.withLock { $0.recordedStandby != nil } }
 
     var machine: HomeState {
-        var (machine, standbys) = state.withLock { ($0.machine, $0.standbys) }
-        machine.hearsPrimary = standbys.values.contains { $0.silenceMS < context.leaseMS }
+        var (machine, standbys, since) = state.withLock { ($0.machine, $0.standbys, $0.primaryAbsentSinceNanos) }
+        // Gateways find no worker that is cut off from the store, however well it feeds its standby.
+        let absentMS = since.map { Int((Clock.system.monotonicNanos() - $0) / 1_000_000) } ?? 0
+        let isCutOff = absentMS > Self.absentLeasesMax * context.leaseMS
+        machine.hearsPrimary = !isCutOff && standbys.values.contains { $0.silenceMS < context.leaseMS }
         return machine
     }
 
@@ -153,6 +160,8 @@ final class Home: Sendable {
                 state.machine.wanted = now < state.moveRetry.nanos ? nil : wanted
                 state.avoidedUntilNanos = state.avoidedUntilNanos.filter { workers[$0.key] != nil && now < $0.value }
                 state.machine.unreachable = Set(state.avoidedUntilNanos.keys)
+                let isAbsent = heard?.primary.map { workers[$0.worker] == nil } ?? false
+                state.primaryAbsentSinceNanos = isAbsent ? state.primaryAbsentSinceNanos ?? now : nil
             }
             markAgain()
             do throws(LeibrixError) {
