@@ -31,6 +31,12 @@ groups:
         annotations:
           summary: "Dataset {{ $labels.dataset }} of {{ $labels.tenant }} is going stale"
           description: Its READY epochs keep serving. leibrix.datasets has the reason.
+      - alert: LeibrixAnswerMismatch
+        expr: '{__name__=~"leibrix_(tenant_)?answer_mismatches_total"} > 0'
+        labels: { severity: critical }
+        annotations:
+          summary: "An accelerated answer on {{ $labels.instance }} was wrong"
+          description: Such statements now run without acceleration. Find answer.mismatch in the log, and report it.
       - alert: LeibrixMirrorFailing
         expr: leibrix_mirror_failed == 1
         for: 15m

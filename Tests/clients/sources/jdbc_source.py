@@ -49,7 +49,17 @@ INSERT INTO staff VALUES (1, -128, 0.25, '2024-01-01 00:00:00.123456789', '2024-
 CREATE SCHEMA sales;
 CREATE TABLE sales.orders AS SELECT x AS id, DATEADD(DAY, x, DATE '2023-12-31') AS placed FROM SYSTEM_RANGE(1, 60);
 CREATE VIEW sales.nothing AS SELECT * FROM sales.orders WHERE id < 0;
+ALTER TABLE staff ALTER id SET NOT NULL;
+ALTER TABLE staff ADD CONSTRAINT staff_key PRIMARY KEY (id);
+ALTER TABLE sales.orders ADD seller INT;
+ALTER TABLE sales.orders ADD CONSTRAINT sold_by FOREIGN KEY (seller) REFERENCES public.staff;
 '''
+# Unnamed keys of several columns, two of them to one table.
+SQLITE_KEYS = """
+CREATE TABLE ports (code text, land text, PRIMARY KEY (land, code));
+CREATE TABLE trips (a text, b text, c text, d text, FOREIGN KEY (b, a) REFERENCES ports (land, code),
+                    FOREIGN KEY (c, d) REFERENCES ports (land, code));
+"""
 
 
 def java_processes():
@@ -81,6 +91,11 @@ def loaded(name):
 def reason(name):
     equal(loaded(name), "FAILED")
     return rows(f"SELECT reason FROM leibrix.epochs WHERE dataset = '{name}'")[0][0]
+
+
+def keys(dataset):
+    return rows("SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint "
+                f"WHERE conrelid = '{dataset}'::regclass ORDER BY 1")
 
 
 def assert_in(part, text):
@@ -148,6 +163,8 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
         equal(rows(f"SELECT {cells} FROM staff"),
               [(1, -128, "0.2500000000", "2024-01-01 00:00:00.123456789", "2024-01-01 00:00:00+00", "long", b"\0\xff",
                 [1, 2], "12151fd2-7586-11e9-8f9e-2a86e4085a59", "Ann")])
+        equal(keys("staff") + keys("sales.orders"),
+              [("staff_key", "PRIMARY KEY (id)"), ("sold_by", "FOREIGN KEY (seller) REFERENCES staff(id)")])
         assert_in("It has: sales.nothing", refusal(server, "CREATE DATASET lost FROM h2.sales.lost"))
 
     @checked
@@ -174,10 +191,17 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
 
     @checked
     def wide_values():
-        """SQLite's REAL keeps its 8 bytes, and with allow_rounding a TIMESTAMP(7) reaches the year 9999"""
+        """SQLite's REAL and keys are kept, and with allow_rounding a TIMESTAMP(7) reaches the year 9999"""
         os.symlink("/usr/share/java/sqlite-jdbc.jar", f"{DRIVERS}/sqlite.jar")
         sqlite3.connect(f"{folder}/a.db").executescript("CREATE TABLE r (x real); INSERT INTO r VALUES (16777217.25)")
         server.execute(f"CREATE CATALOG lite WITH (type = 'jdbc', uri = 'jdbc:sqlite:{folder}/a.db')")
+        sqlite3.connect(f"{folder}/a.db").executescript(SQLITE_KEYS)
+        for table in "ports", "trips":
+            load(table, f"lite.{table}", "dialect = 'postgres'")
+        equal(keys("ports") + keys("trips"), [
+            ("ports_pkey", "PRIMARY KEY (land, code)"),
+            ("trips_b_a_fkey", "FOREIGN KEY (b, a) REFERENCES ports(land, code)"),
+            ("trips_c_d_fkey", "FOREIGN KEY (c, d) REFERENCES ports(land, code)")])
         load("reals", "lite.r")
         equal(rows("SELECT x FROM reals"), [(16777217.25,)])
         server.execute(f"CREATE CATALOG rounded WITH ({H2_OPTIONS.replace('shop', 'ends')}, allow_rounding = true)")

@@ -58,3 +58,12 @@ tests:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 30m
         exp_samples: [{ labels: '{instance="sick"}', value: 11 }]
+  - interval: 1m
+    input_series:
+      - { series: 'leibrix_answer_mismatches_total{instance="sick"}', values: 0x25 1x5 }
+      - { series: 'leibrix_tenant_answer_mismatches_total{instance="sick",tenant="acme"}', values: 1x30 }
+      - { series: 'leibrix_answer_mismatches_total{instance="well"}', values: 0x30 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{ labels: '{instance="sick"}', value: 2 }]

@@ -102,6 +102,9 @@ private:
 		}
 		auto needed = attempt(Lookups::WHERE_NEEDED);
 		auto joined = needed.declined.empty() ? needed : attempt(Lookups::NONE);
+		if (joined.declined.empty() && needed.declined == SMALL_DIMENSIONS) {
+			NoteRewrite(optimizer.context, "join index", SMALL_DIMENSIONS);
+		}
 		auto last = joined.declined.empty() ? joined : attempt(Lookups::ALL);
 		return last.declined.empty() ? last : joined;
 	}

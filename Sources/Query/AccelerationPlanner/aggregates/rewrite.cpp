@@ -111,8 +111,7 @@ public:
 		}
 		if (options.lookups == RewriteOptions::Lookups::WHERE_NEEDED && !is_split_exactly && !filters_dimension &&
 		    tree.DimensionRows() <= GROUPED_KEYS_MAX) {
-			NoteRewrite(context, "join index", "grouping by the keys of small dimensions is as fast");
-			return "its dimensions are small";
+			return SMALL_DIMENSIONS;
 		}
 		is_split_exactly |= aggregate->is_final = HasManyGroups();
 		auto ranked = SplitAll(limit);

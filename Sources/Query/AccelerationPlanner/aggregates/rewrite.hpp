@@ -31,6 +31,8 @@ struct RewriteOptions {
 	idx_t groups_max = SIZE_MAX;
 };
 
+constexpr const char *SMALL_DIMENSIONS = "grouping by the keys of small dimensions is as fast";
+
 struct RewriteResult {
 	// Why nothing was changed.
 	string declined;
