@@ -1,0 +1,129 @@
+"""Random statements of two levels, windows and calendars, with changing rows: acceleration on against off.
+
+level_sequences.py LEIBRIX FOLDER [QUERIES] [SEED]
+"""
+
+import sys
+
+import levels
+import tiles
+import visits
+from check import check, done, equal
+from lakes import psycopg
+from levels import dice
+from own_server import Server
+
+program, folder = sys.argv[1:3]
+count = int(sys.argv[3]) if len(sys.argv) > 3 else 24
+seed = int(sys.argv[4]) if len(sys.argv) > 4 else 1
+dice.seed(seed)
+lake = f"{folder}/lake"
+SECOND, ORDERED = "aggregate of a derived relation", "ordered rows of each key"
+FIRST_SEEN = "(SELECT visitor, min(t) AS since FROM hits GROUP BY 1)"
+SLOTS = f"generate_series({levels.START}, {levels.START} + INTERVAL '5 hours', INTERVAL '1 hour') g(slot)"
+HOURS = f"SELECT slot, count(qty) FROM {SLOTS} LEFT JOIN hits ON t >= slot AND t < slot + INTERVAL '1 hour' GROUP BY 1"
+
+
+def set_up(admin):
+    for day in range(levels.DAYS):
+        visits.write(f"{lake}/hits/{day}.parquet", levels.hit_rows(day))
+    admin.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{lake}')")
+    visits.create(admin, "hits", "hits", "time_column = 't', granularity = 'day', dialect = 'postgres'")
+    admin.execute("CREATE TABLE hosts AS SELECT i AS id, 'zone ' || i % 3 AS zone, i AS weight FROM generate_series(0, 35) r(i)")
+    admin.execute(
+        "CREATE TABLE live AS SELECT id + 10000000 * n AS id, t, visitor, visit || n AS visit, host, path, qty, amount,"
+        " ratio, edge FROM hits, generate_series(0, 3) r(n) WHERE n < 3 OR id > 1010000"
+    )
+    admin.execute("CREATE USER viewer PASSWORD 'p'; GRANT SELECT ON hits, hosts, live TO viewer")
+    admin.execute("CREATE POLICY own ON hits TO viewer USING (host <> 7)")
+    admin.execute("ALTER TABLE live ENABLE ROW LEVEL SECURITY")
+    admin.execute("CREATE POLICY own ON live TO viewer USING (host IN (SELECT id FROM hosts WHERE weight < 30))")
+
+
+def change(admin, number):
+    if dice.random() < 0.2:
+        visits.write(f"{lake}/hits/late.parquet", levels.hit_rows(number + 5, 500).replace(f"({number + 5} -", "(1 -"))
+        admin.execute("REFRESH DATASET hits")
+        return
+    part = dice.randrange(500)
+    admin.execute(
+        levels.pick(
+            f"UPDATE live SET t = t + INTERVAL '2 days', qty = NULL WHERE id % 500 = {part}",
+            f"DELETE FROM live WHERE id % 2000 = {part}",
+            f"INSERT INTO live SELECT id + {number + 1}00000000::bigint, t - INTERVAL '1 day', visitor, visit, host"
+            f" FROM hits WHERE id % 500 = {part}",
+            f"UPDATE hosts SET zone = 'zone {part % 3}', weight = {part % 40} WHERE id % 7 = {part % 7}",
+        )
+    )
+
+
+def run(server):
+    admin, viewer, known = server.connect(), server.connect("viewer"), []
+    for number in range(count):
+        if dice.random() < 0.2:
+            change(admin, number)
+        # A statement that comes again meets its plan, with other rows.
+        kind, hits = levels.KINDS[number % len(levels.KINDS)], "live" if dice.random() < 0.15 else "hits"
+        known = known[-5:] + [dice.choice(known) if known and dice.random() < 0.15 else kind(hits)]
+        try:
+            visits.judge(viewer if dice.random() < 0.2 else admin, known[-1])
+        except psycopg.Error as error:
+            raise AssertionError(f"{error}: {known[-1]}") from error
+    tiles.assert_no_hidden_failure(server)
+
+
+def take_fast_paths(server):
+    session = server.connect()
+    for path, sql in [
+        (SECOND, "SELECT avg(n), count(DISTINCT visit) FROM (SELECT visit, count(*) AS n FROM hits GROUP BY 1) v"),
+        (SECOND, "SELECT path, count(*) FROM (SELECT DISTINCT visit, path FROM hits) v GROUP BY 1"),
+        ("join index", f"SELECT since::date, count(*) FROM hits JOIN {FIRST_SEEN} f USING (visitor) GROUP BY 1"),
+        (
+            "join index",
+            "SELECT count(*) FROM hits h WHERE EXISTS"
+            " (SELECT FROM hits e WHERE e.visitor = h.visitor AND e.path = '/p/0' AND e.t < h.t)",
+        ),
+        ("first row of each key", "SELECT DISTINCT ON (host) host, t FROM hits ORDER BY host, t"),
+        (ORDERED, "SELECT DISTINCT ON (visit) visit, t FROM hits ORDER BY visit, t"),
+        (ORDERED, "SELECT id, lag(path) OVER (PARTITION BY visitor ORDER BY t, id) FROM hits WHERE qty = 1"),
+        (ORDERED, "SELECT o.id, t FROM hosts o, LATERAL (SELECT t FROM hits WHERE host = o.id ORDER BY t LIMIT 3) l"),
+        ("calendar", HOURS),
+    ]:
+        told = visits.judge(session, sql)
+        assert path in told.get("fast paths", ""), f"{sql}: {told}"
+    tiles.assert_no_hidden_failure(server)
+
+
+def skip_epochs(server):
+    session, sql = server.connect(), HOURS.replace("count(qty)", "count(qty) AS in_hour")
+    session.execute(sql)
+    assert 0 < visits.last_query(session, "in_hour", "scanned_rows")[0] <= levels.DAY_ROWS + 500
+
+
+def cache_nothing_derived(server):
+    session = server.connect()
+    session.execute("CREATE TABLE chosen (host int); INSERT INTO chosen VALUES (1), (1)")
+    sql = "SELECT count(*), count(DISTINCT visit) FROM hits JOIN (SELECT DISTINCT host FROM chosen) c USING (host)"
+    found = []
+    for host in 2, 4:
+        found += [visits.value(session, sql) for _ in range(3)]
+        session.execute(f"UPDATE chosen SET host = {host}")
+    equal(found, [visits.value(session, f"SELECT count(*) FROM hits WHERE host = {host}") for host in (1, 1, 1, 2, 2, 2)])
+
+
+def hide_rows_from_errors(server):
+    viewer = server.connect("viewer")
+    visits.judge(viewer, "SELECT id, rank() OVER (PARTITION BY visit ORDER BY t) FROM hits WHERE 9 / (host - 7) > 4")
+    visits.judge(viewer, "SELECT max(n) FROM (SELECT visit, sum(9 / (host - 7)) AS n FROM hits GROUP BY 1) v")
+    tiles.assert_no_hidden_failure(server)
+
+
+print(f"seed {seed}")
+with Server(program, f"{folder}/server") as running:
+    set_up(running.connect())
+    check("each level has its fast path", lambda: take_fast_paths(running))
+    check("a calendar skips the epochs outside its periods", lambda: skip_epochs(running))
+    check("nothing is kept of a statement's own results", lambda: cache_nothing_derived(running))
+    check("an expression sees no row that a policy hides", lambda: hide_rows_from_errors(running))
+    check(f"{count} statements agree", lambda: run(running))
+done()
