@@ -25,6 +25,8 @@ enum KafkaLimits {
     /// A task that has found nothing for so long stops fetching, and asks for its partitions' ends at this interval.
     static let quietNanos: UInt64 = 500_000_000
     static let wakeCheckNanos: UInt64 = 200_000_000
+    /// The rows that replace a topic's, and its other keys.
+    static let replacementBytesMax = 256 << 20
     static let requestMS: Int32 = 5_000
     static let transactionMS: Int32 = 20_000
     /// Between two looks for new partitions.

@@ -129,6 +129,22 @@ with running:
     REGISTRY = f", schema.registry.url = 'http://127.0.0.1:{registry.server_port}'"
 
     @story
+    def replacing():
+        """replace_rows gives tombstones to the keys of a topic that a new sink's rows lack"""
+        server.run("CREATE TABLE parts (id int PRIMARY KEY, n int);\nINSERT INTO parts VALUES (1, 0), (2, 0), (3, 0)")
+        sink = f"""CREATE SINK parts_out AS SELECT * FROM parts
+            INTO KAFKA ({topic("parts", 2)}, key = 'id', {{}}) FORMAT JSON""".format
+        server.refuses(sink("envelope = 'debezium', replace_rows = true"), "tombstones")
+        server.execute(sink("envelope = 'upsert'"))
+        server.run("CHECKPOINT;\nDELETE FROM parts WHERE id = 1;\nCHECKPOINT;\nDROP SINK parts_out")
+        server.execute("DELETE FROM parts WHERE id = 2; UPDATE parts SET n = 5")
+        server.execute(sink("envelope = 'upsert', replace_rows = true"))
+        messages = committed("parts")
+        latest = {message.key(): message.value() for message in messages}
+        equal(([json.loads(value) for value in latest.values() if value], len(messages)), ([{"id": 3, "n": 5}], 6))
+        server.execute("DROP TABLE parts CASCADE")
+
+    @story
     def records():
         """keys, headers and offsets are columns; bad records go to the dead letters"""
         options = topic("records")

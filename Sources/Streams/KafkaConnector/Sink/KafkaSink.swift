@@ -6,7 +6,7 @@ internal import Columnar
 internal import Connectors
 internal import DuckDBKit
 
-final class KafkaSink: TransactionalSink {
+final class KafkaSink: ReplacingSink {
     private enum Compression: String, CaseIterable { case none, gzip, snappy, lz4, zstd }
 
     private struct Producer {
@@ -17,9 +17,12 @@ final class KafkaSink: TransactionalSink {
     }
 
     static let options =
-        ["key", "headers", "compression", "message.max.bytes"] + SinkBatching.options + SinkDeadLetters.options
+        ["key", "headers", "compression", "message.max.bytes", "replace_rows"] + SinkBatching.options
+        + SinkDeadLetters.options
 
     let batching: SinkBatching
+    let replacesRows: Bool
+    let followsSchema = false
     private let options: KafkaOptions
     private let columns: [DataType.Field]
     private let messageKey: [Int]
@@ -30,6 +33,7 @@ final class KafkaSink: TransactionalSink {
     private let compression: Compression
     private let buffer: ConnectorMemory.Reservation
     private var producer: Producer?
+    private var replacement = TopicReplacement()
 
     init(_ spec: ConnectorSpec, _ context: ConnectorContext, _ reader: inout OptionReader) throws(LeibrixError) {
         options = try KafkaOptions(spec, context, &reader)
@@ -47,6 +51,12 @@ final class KafkaSink: TransactionalSink {
                 try reader.integer("message.max.bytes", in: 1_000...1_000_000_000)
                     ?? (deadLetters == nil ? .max : 1_000_000), bytesMax)
         hasCheckedAccess = !context.isNew
+        replacesRows = try reader.replacesRows(key: messageKey)
+        if replacesRows, options.envelope != .upsert {
+            throw LeibrixError(
+                .streamConnector, "replace_rows deletes a topic's other keys by tombstones",
+                hint: "Say envelope = 'upsert'.")
+        }
         if options.envelope == .append ? context.hasChanges : messageKey.isEmpty {
             throw LeibrixError(
                 .streamConnector, "a KAFKA sink of rows that change needs an envelope and a key",
@@ -102,6 +112,30 @@ final class KafkaSink: TransactionalSink {
         guard let producer else { throw LeibrixError(.internal, "the sink is not connected") }
         deadLetters?.discard()
         try producer.client.beginTransaction()
+        try encode(parts, producer) { (message) throws(LeibrixError) in try produce(message, producer.client) }
+        try deadLetters?.write(epoch: epoch)
+        try producer.client.commitTransaction(offset: epoch, group: producer.group)
+    }
+
+    func stage(_ parts: [SinkRows], epoch: Int64) throws(LeibrixError) {
+        guard let producer else { throw LeibrixError(.internal, "the sink is not connected") }
+        try encode(parts, producer) { (message) throws(LeibrixError) in try replacement.stage(message) }
+    }
+
+    func commitReplacement(epoch: Int64) throws(LeibrixError) {
+        guard let producer else { throw LeibrixError(.internal, "the sink is not connected") }
+        let messages = try exchange(&replacement, with: TopicReplacement()).messages(replacing: options)
+        deadLetters?.discard()
+        try producer.client.beginTransaction()
+        for message in messages { try produce(message, producer.client) }
+        try deadLetters?.write(epoch: epoch)
+        try producer.client.commitTransaction(offset: epoch, group: producer.group)
+    }
+
+    /// A message for each row, or with an envelope for each key's net change.
+    private func encode(_ parts: [SinkRows], _ producer: Producer, _ body: (KafkaMessage) throws(LeibrixError) -> Void)
+        throws(LeibrixError)
+    {
         var changes = NetChanges<[UInt8]?, KafkaMessage>()
         for part in parts {
             let keys = producer.keys?.encode(part.batch)
@@ -111,7 +145,7 @@ final class KafkaSink: TransactionalSink {
                     message.headers[columns[column].name] = part.batch.columns[column].value(at: row).shownText
                 }
                 if options.envelope == .append {
-                    try produce(message, producer.client)
+                    try body(message)
                 } else {
                     changes.add(message, key: message.key, isDelete: part.isDelete(row))
                 }
@@ -122,10 +156,8 @@ final class KafkaSink: TransactionalSink {
             message.value =
                 options.envelope == .upsert
                 ? change.after?.value : Self.debezium(change.before?.value, change.after?.value)
-            if change.before != nil || change.after != nil { try produce(message, producer.client) }
+            if change.before != nil || change.after != nil { try body(message) }
         }
-        try deadLetters?.write(epoch: epoch)
-        try producer.client.commitTransaction(offset: epoch, group: producer.group)
     }
 
     private func produce(_ message: KafkaMessage, _ client: KafkaClient) throws(LeibrixError) {
@@ -143,5 +175,5 @@ final class KafkaSink: TransactionalSink {
         return Array(#"{"before":\#(text(before)),"after":\#(text(after)),"op":"\#(operation)"}"#.utf8)
     }
 
-    func close() { producer = nil }
+    func close() { (producer, replacement) = (nil, TopicReplacement()) }
 }

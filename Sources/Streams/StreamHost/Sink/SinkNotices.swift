@@ -24,7 +24,7 @@ struct SinkNotices {
             var warning = LeibrixError(
                 .streamConnector,
                 "the target of sink \"\(sink.name)\" has rows that it did not write: those whose keys its input lacks stay",
-                hint: "With replace_rows = true an Iceberg or PostgreSQL sink replaces them.", sqlState: "01000")
+                hint: "With replace_rows = true the sink replaces them.", sqlState: "01000")
             warning.level = .warning
             notices.append(warning)
         }
