@@ -3,8 +3,11 @@
 usage: following.py LEIBRIX FOLDER [CHECK...]
 TEST_EARLIER names the executable of an earlier release to upgrade from.
 """
+import collections
 import concurrent.futures
+import glob
 import itertools
+import json
 import os
 
 from check import done, equal
@@ -97,17 +100,21 @@ with running:
             mirror("stored", """id int PRIMARY KEY REFERENCES elder, gone int, n level, hues hue[],
                 twice int GENERATED ALWAYS AS (id * 2) STORED""", "VALUES (1, 0, 1, '{red}'), (2, 0, 2, NULL)")
             server.run(f"""{iceberg("stored_lake", "SELECT id, n FROM stored")};
+                CREATE STREAM stored_ids AS SELECT n, id FROM stored;
+                CREATE MATERIALIZED VIEW stored_sum AS SELECT sum(id), max(n) FROM stored_ids;
                 CREATE MATERIALIZED VIEW stored_count AS SELECT count(hues) FROM stored;
                 CREATE SINK stored_copy AS SELECT id, n FROM stored
                     INTO POSTGRES (uri = '{source.uri}', table = 'stored_copy', key = 'id');\nCHECKPOINT""")
         for sql, count in [("INSERT INTO stored VALUES (3, 0, 3, '{red}')", 2),
-                           ("ALTER TABLE stored DROP gone; DELETE FROM stored WHERE id = 1", 1)]:
+                           ("ALTER TABLE stored DROP gone; DELETE FROM stored WHERE id = 1", 1),
+                           ("INSERT INTO stored VALUES (4, 4, '{red}')", 2)]:
             source.execute(sql)
             server.restart()
             lake_has("stored_lake", "stored", "id, n::text")
             wanted = source.rows("SELECT id, n::text FROM stored ORDER BY 1")
             eventually(lambda: source.rows("TABLE stored_copy ORDER BY 1"), wanted)
             eventually(lambda: attempt("TABLE stored_count"), [(count,)])
+            server.expect("TABLE stored_sum", source.rows("SELECT sum(id), max(n)::text FROM stored"))
             server.is_sound("stored")
         equal(server.rows("SELECT count(*) FROM pg_constraint WHERE contype = 'f'"), [(0,)])
         equal((server.reloads("stored"), server.reloads("elder")), (0, 0))
@@ -242,20 +249,73 @@ with running:
         source.execute("ALTER TABLE items ALTER qty TYPE int USING 7")
         server.is_sound("items")
         same("items")
-        server.execute("CREATE STREAM events AS SELECT id FROM items")
-        source.execute("ALTER TABLE items RENAME note TO remark")
-        same("items", "id, remark")
-        source.execute("ALTER TABLE items DROP remark")
-        server.reports("mirror", "items", "STOPPED", "stream events cannot start again")
         drop("items")
 
     @checked
+    def unread():
+        """streams, lookups and sinks without a key go on while other columns change, and neither lose nor repeat rows"""
+        mirror("wide", "gone int, id int PRIMARY KEY, note text, at int, n int", "VALUES (0, 1, 'a', 0, 1)")
+        server.run("""CREATE SOURCE clicks (id int, note text);
+            CREATE STREAM events AS SELECT id AS gone, n FROM wide WHERE n::text <> 'note';
+            CREATE MATERIALIZED VIEW total AS SELECT count(*), sum(n) FROM events;
+            CREATE STREAM found AS SELECT c.*, w.n FROM clicks c
+                JOIN wide FOR SYSTEM_TIME AS OF PROCTIME() AS w ON w.id = c.id;
+            CREATE TABLE seen (id int, note text, n int);\nCREATE SINK seen_rows FROM found INTO TABLE seen""")
+        changes = f"{FOLDER}/changes"
+        server.execute(f"CREATE SINK changes AS SELECT id, n FROM wide INTO FILES (path = '{changes}/') FORMAT JSON")
+        steps = ["DROP gone", "ALTER at TYPE time USING '01:00'", "DROP note", "DROP at, ADD at int DEFAULT 5"]
+        for number, change in enumerate(steps, 2):
+            source.execute("UPDATE wide SET n = n + 1")
+            source.execute(f"ALTER TABLE wide {change}; INSERT INTO wide (id, n) VALUES ({number}, 10)")
+            same("wide")
+            if number % 2:
+                server.restart()
+            server.expect("TABLE total", source.rows("SELECT count(*), sum(n) FROM wide"))
+            server.execute(f"INSERT INTO clicks VALUES ({number}, 'x')")
+            server.expect("TABLE seen ORDER BY 1", [(id, "x", 10) for id in range(2, number + 1)])
+        server.execute("CHECKPOINT")
+        net = collections.Counter()
+        for row in [json.loads(line) for path in glob.glob(f"{changes}/*.jsonl") for line in open(path)]:
+            net[row["id"], row["n"]] += int(row.get("op", 1))
+        equal({row: count for row, count in net.items() if count}, dict.fromkeys(source.rows("SELECT id, n FROM wide"), 1))
+        source.execute("ALTER TABLE wide DROP n")
+        server.reports("mirror", "wide", "STOPPED", 'column "n" of public.wide was dropped, and stream')
+        drop("wide")
+        server.execute("DROP SOURCE clicks CASCADE")
+
+    @checked
+    def resting():
+        """a mirror waits with a migration while the streams rest, before and after its sink was suspended"""
+        mirror("rested")
+        server.execute(iceberg("rested_lake", "SELECT * FROM rested", ", follow_schema = true"))
+        log = f"{server.folder}/data/streams/log"
+        for number, (column, fault) in enumerate([("note", None), ("n", "readers-committed")], 1):
+            if fault:
+                server.restart(fault)
+                source.execute(f"ALTER TABLE rested DROP {column}")
+                server.process.wait(60)
+            server.__exit__()
+            os.rename(log, f"{log}.aside")
+            open(log, "w").close()
+            source.execute(f"ALTER TABLE rested DROP IF EXISTS {column}; DELETE FROM rested WHERE id = {number}")
+            server.restart()
+            server.reports("mirror", "rested", "RETRYING", "the streams rest" if fault else "wait for sink rested_lake")
+            equal(server.rows("SELECT min(id) FROM rested"), [(number,)])
+            server.__exit__()
+            os.remove(log)
+            os.rename(f"{log}.aside", log)
+            server.restart()
+            lake_has("rested_lake", "rested", "*")
+        drop("rested")
+
+    @checked
     def sinks():
-        """sinks with a key miss no delete while unread columns change, also through kills; a new column is announced"""
+        """sinks with a key miss no delete while columns change, also through kills; a new column is announced"""
         mirror("stock", "id int PRIMARY KEY, gone int, old int, note text, n int",
                "SELECT g, 0, 0, '1', g FROM generate_series(1, 9) g")
         source.execute("CREATE TABLE copied (id int PRIMARY KEY, n int)")
         server.execute(iceberg("narrow", "SELECT id, n FROM stock"))
+        server.execute(iceberg("following", "SELECT * FROM stock", ", follow_schema = true"))
         server.execute(f"""CREATE SINK copied AS SELECT id, n FROM stock
             INTO POSTGRES (uri = '{source.uri}', table = 'copied', key = 'id')""")
         identities = source.rows("SELECT sink FROM leibrix_sink_epochs ORDER BY 1")
@@ -271,15 +331,18 @@ with running:
                 server.restart()
             same("stock")
             lake_has("narrow", "stock", "id, n")
+            lake_has("following", "stock", "id, n")
             eventually(lambda: source.rows("TABLE copied ORDER BY 1"),
                        source.rows("SELECT id, n FROM stock ORDER BY 1"))
         equal(source.rows("SELECT sink FROM leibrix_sink_epochs ORDER BY 1"), identities)
         server.execute(iceberg("whole", "SELECT * FROM stock"))
         source.execute("ALTER TABLE stock ADD extra int")
         server.reports("sink", "whole", "RUNNING", 'new column "extra"')
-        server.execute("ALTER SINK narrow PAUSE")
+        server.run("ALTER SINK narrow PAUSE;\nALTER SINK following PAUSE")
         source.execute("ALTER TABLE stock DROP extra; DELETE FROM stock WHERE id = 9")
-        server.reports("mirror", "stock", "RETRYING", "wait for sink narrow")
+        server.reports("mirror", "stock", "RETRYING", "wait for sink following")
+        server.execute("ALTER SINK following RESUME")
+        same("stock")
         server.execute("ALTER SINK narrow RESUME")
         for name in "narrow", "whole":
             lake_has(name, "stock", "id, n")

@@ -71,14 +71,18 @@ with running:
         assert status == 0 and "parts 1 rows STREAMING 1 of 1 mirrors" in output, output
 
     def upgrade():
-        """a mirror of an earlier release goes on without a snapshot"""
+        """a mirror of an earlier release and its sink go on without a snapshot"""
         source("GRANT RELOAD ON *.* TO cdc@localhost")
         with server.earlier_release():
             source("CREATE TABLE kept (id int, a int, b int); INSERT INTO kept VALUES (1, 2, 3)")
             server.execute("CREATE MIRROR kept FROM shop.kept")
+            server.run("CREATE TABLE kept_copy (id int PRIMARY KEY, b int);\n"
+                       "CREATE SINK kept_sink AS SELECT id, b FROM kept INTO TABLE kept_copy")
         source("REVOKE RELOAD ON *.* FROM cdc@localhost; INSERT INTO kept VALUES (4, 5, 6)")
         server.restart()
         same("kept")
+        source("ALTER TABLE kept DROP a; UPDATE kept SET b = 7 WHERE id = 1")
+        server.expect("TABLE kept_copy ORDER BY 1", [(1, 7), (4, 6)])
         server.execute("VERIFY MIRROR kept")
         equal(server.reloads("kept"), 0)
 

@@ -260,7 +260,8 @@ with running:
         server.run("VERIFY MIRROR levels;\nCREATE MATERIALIZED VIEW top AS SELECT max(n) FROM levels")
         equal(server.rows("TABLE top"), [("extreme",)])
         source.execute("ALTER TYPE level ADD VALUE 'beyond'")
-        server.reports("mirror", "levels", "STOPPED", "has other labels")
+        source.execute("INSERT INTO levels VALUES (4, 'beyond')")
+        server.expect("TABLE top", [("beyond",)])
 
     @checked
     def policies():

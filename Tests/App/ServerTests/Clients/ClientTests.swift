@@ -123,7 +123,7 @@ import Testing
     /// Each starts a server of its own, and the systems that it connects to.
     @Test(arguments: [
         "kafka", "postgres", "mysql", "lake", "websocket", "operations", "live", "history", "sharded", "following",
-        "migrations",
+        "migrations", "definitions",
     ])
     func connectors(name: String) throws {
         let folder = TemporaryFolder("connectors")
