@@ -188,11 +188,40 @@ let rooms: [Room] = [
     Room(4, "Query/QueryChecks", uses: ["Platform", "Columnar", "Caching", "DuckDBKit"]),
     Room(4, "Query/QueryRouter", uses: ["Base", "Platform", "Columnar", "Caching", "Doorway", "DuckDBKit", "Acceleration", "QueryChecks"]),
     Room(4, "Query/QueryExecution", uses: ["Doorway", "Base", "Platform", "Columnar", "Caching", "SQLSyntax", "DuckDBKit", "QueryChecks", "QueryRouter"]),
+    Room(4, "SQL/SessionBasics", uses: [
+        "Acceleration", "Analyzer", "Base", "Caching", "Catalog", "Columnar", "ControlStore", "DatasetEngine",
+        "Doorway", "DuckDBKit", "Platform", "PostgresInput", "QueryExecution", "QueryRouter", "SQLPlanning",
+        "SQLSyntax", "StreamHost", "TableEngine",
+    ]),
+    Room(4, "SQL/SessionCore", uses: [
+        "Acceleration", "Analyzer", "Audit", "Base", "Caching", "Catalog", "Columnar", "ControlStore", "Coordination",
+        "DatasetEngine", "DuckDBKit", "Platform", "PostgresCatalog", "PostgresInput", "QueryChecks", "QueryExecution",
+        "Reactor", "SQLPlanning", "SQLSyntax", "SessionBasics", "StreamEngine", "StreamHost", "TableEngine", "Tracing",
+    ]),
+    Room(4, "SQL/SessionProcedures", uses: [
+        "Analyzer", "Base", "Catalog", "Columnar", "DuckDBKit", "Platform", "SQLSyntax", "SessionCore",
+    ]),
+    Room(4, "SQL/SessionChanges", uses: [
+        "Analyzer", "Base", "Catalog", "Columnar", "ControlStore", "DuckDBKit", "Platform", "PostgresInput",
+        "SQLPlanning", "SQLSyntax", "SessionCore", "SessionProcedures", "StreamHost", "TableEngine",
+    ]),
+    Room(4, "SQL/SessionDefinitions", uses: [
+        "Analyzer", "Base", "Catalog", "Columnar", "ControlStore", "Doorway", "DuckDBKit", "Platform", "SQLSyntax",
+        "SessionChanges", "SessionCore", "StreamHost", "TableEngine",
+    ]),
+    Room(4, "SQL/SessionAdministration", uses: [
+        "Acceleration", "Analyzer", "Base", "Catalog", "Columnar", "ControlStore", "DatasetEngine", "DuckDBKit",
+        "Platform", "QueryExecution", "Reactor", "SQLSyntax", "SessionChanges", "SessionCore", "SessionDefinitions",
+        "StreamEngine", "StreamHost", "TableEngine",
+    ]),
+    Room(4, "SQL/SessionInspection", uses: [
+        "Analyzer", "Base", "Catalog", "Columnar", "DuckDBKit", "Platform", "SQLPlanning", "SQLSyntax",
+        "SessionAdministration", "SessionChanges", "SessionCore", "StreamEngine", "StreamHost", "TableEngine",
+    ]),
     Room(4, "SQL/Session", uses: [
-        "Tracing",
-        "Acceleration", "QueryChecks", "QueryRouter", "QueryExecution", "Audit", "Caching", "Coordination",
-        "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "Catalog", "ControlStore", "DatasetEngine", "TableEngine",
-        "PostgresCatalog", "SQLPlanning", "StreamEngine", "StreamHost", "PostgresInput", "Analyzer",
+        "Analyzer", "Audit", "Base", "Catalog", "Columnar", "ControlStore", "Coordination", "Doorway", "DuckDBKit",
+        "Platform", "QueryExecution", "SQLSyntax", "SessionAdministration", "SessionChanges", "SessionCore",
+        "SessionDefinitions", "SessionInspection", "SessionProcedures", "StreamHost", "TableEngine",
     ]),
     Room(4, "Cluster/ClusterStore", uses: ["Backoff", "Base", "Platform", "Reactor", "Catalog", "EtcdClient", "Coordination", "ControlStore"]),
     Room(4, "Cluster/Shards", uses: ["Acceleration", "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "DuckDBKit", "Catalog", "Coordination", "DatasetEngine", "ClusterStore"]),
@@ -308,7 +337,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Streams/StreamHostTests", [
         "CAllocations", "StreamHost", "StreamEngine", "TableEngine", "WriteAheadLog", "DuckDBKit", "ControlStore", "Catalog", "Columnar", "Base", "Platform",
     ]),
-    ("SQL/SessionTests", ["Session", "TableEngine", "SQLSyntax", "DuckDBKit", "Catalog", "ControlStore", "Columnar", "Base", "Platform"]),
+    ("SQL/SessionTests", ["SessionBasics", "SessionCore", "Session", "TableEngine", "SQLSyntax", "DuckDBKit", "Catalog", "ControlStore", "Columnar", "Base", "Platform"]),
     ("Protocols/ValueFormatsTests", [
         "ValueFormats", "Reactor", "PostgresInput", "Doorway", "Catalog", "DuckDBKit", "Columnar", "Base", "Platform",
     ]),
@@ -428,8 +457,8 @@ let coldTargets: [String: String] = [
 func releaseOptimization(_ name: String) -> [SwiftSetting] {
     coldTargets[name].map { [.unsafeFlags([$0, "-assert-config", "Release"], .when(configuration: .release))] } ?? []
 }
-/// Session takes an eighth of a release build, on one core, and the last targets wait for it. With this variable, which
-/// scripts/build sets, the protocol servers wait for Session's inputs too, and so fill another core while it compiles.
+/// The session targets, an eighth of a release build, compile in a row, and the last ones wait. With this variable, which
+/// scripts/build sets, the protocol servers wait for their inputs too, and so fill another core meanwhile.
 func orderingDependencies(_ name: String) -> [String] {
     guard Context.environment["LEIBRIX_RELEASE_ORDER"] != nil, name == "ValueFormats" else { return [] }
     return ["DatasetEngine", "StreamHost", "PostgresCatalog", "QueryExecution"]

@@ -26,6 +26,11 @@ import Testing
     }
     @Test func fileLength() { expectNone(tree.code.flatMap(Rules.length)) }
     @Test func functionLength() { expectNone(tree.code.flatMap(Rules.functions)) }
+    @Test func sessionTargetsStaySmall() {
+        let files = tree.swift.filter { $0.path.hasPrefix("Sources/SQL/Session") }
+        let lines = Dictionary(files.map { ($0.room ?? "", $0.lineCount) }, uniquingKeysWith: +)
+        #expect(!lines.isEmpty && lines.filter { $0.value > 10_000 }.isEmpty, "split by family of statements: \(lines)")
+    }
     @Test func typeSize() { expectNone(Rules.types(tree.swift)) }
     @Test func oneWayToQuote() { expectNone(tree.swift.flatMap(Rules.ownQuoting)) }
     @Test func controlFlowReadsNoErrorText() {

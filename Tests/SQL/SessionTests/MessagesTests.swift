@@ -4,6 +4,7 @@ import Synchronization
 import Testing
 
 @testable import Session
+@testable import SessionBasics
 
 /// Who was woken, in their order, and with what.
 private final class Woken: Sendable {

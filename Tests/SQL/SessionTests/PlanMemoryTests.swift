@@ -3,6 +3,8 @@ import Columnar
 import Testing
 
 @testable import Session
+@testable import SessionBasics
+@testable import SessionCore
 
 /// A plan is kept for its text, and not what its last run gathered.
 @Suite struct PlanMemoryTests {

@@ -3,6 +3,8 @@ import Columnar
 import Testing
 
 @testable import Session
+@testable import SessionBasics
+@testable import SessionCore
 
 @Suite struct PlanningTimeTests {
     @Test func planningCountsForTheFirstExecutionOnly() async throws {

@@ -2,7 +2,7 @@ public import Base
 internal import Catalog
 internal import ControlStore
 
-extension SQLServer {
+extension SQLServer: DoorService {
     private static let iterations = 4_096
 
     /// Loopback trusts the administrator `admin` until a password is set; everybody else proves a password by SCRAM.
@@ -36,8 +36,8 @@ extension SQLServer {
             for byte in bytes { state = (state ^ UInt64(byte)) &* 0x100_0000_01B3 }
             return (0..<8).map { UInt8(truncatingIfNeeded: state >> (UInt64($0) * 8)) }
         }
-        let seed = challengeSecret + Array(user.utf8)
-        let salt = next(seed) + next(challengeSecret)
+        let seed = Self.challengeSecret + Array(user.utf8)
+        let salt = next(seed) + next(Self.challengeSecret)
         let keys = (0..<8).flatMap { next(seed + [$0]) }
         return ScramVerifier(
             iterations: Self.iterations, salt: salt, storedKey: Array(keys[..<32]), serverKey: Array(keys[32...]))

@@ -6,8 +6,6 @@ internal import DuckDBKit
 internal import Platform
 
 extension SQLServer {
-    var engineVersion: String { Database.version }
-
     /// What the SQL layer knows, as relations of the schema leibrix: queries, sessions, settings, metrics.
     public var systemTables: [SystemTable] { [queriesTable, sessionsTable, settingsTable, metricsTable, locksTable] }
 

@@ -1,6 +1,7 @@
 internal import Analyzer
 internal import DuckDBKit
 internal import SQLSyntax
+internal import SessionAdministration
 internal import StreamHost
 internal import TableEngine
 

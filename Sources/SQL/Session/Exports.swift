@@ -1,0 +1,3 @@
+// Programs import Session alone.
+@_exported public import SessionAdministration
+@_exported public import SessionCore

@@ -1,0 +1,221 @@
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import ControlStore
+internal import Platform
+internal import Reactor
+internal import SQLSyntax
+internal import SessionCore
+internal import SessionDefinitions
+internal import Synchronization
+internal import TableEngine
+
+/// Statements on catalogs, datasets, tenants and users.
+struct AdministrationHandler: StatementWork {
+    let context: StatementContext
+
+    /// Administrators only. No transaction takes back what the control store has, so only changes of users, which wait for the commit, stand in a block.
+    func administer(_ statement: AdministrationStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
+        try authorize(statement)
+        return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in
+            let notice = try await apply(statement)
+            let options: [StatementOption] =
+                switch statement {
+                case .createDataset(let create): create.options
+                case .alterDataset(_, let options): options
+                default: []
+                }
+            return (notice.map { [$0] } ?? []) + context.wanted(options.compactMap(\.retentionWarning))
+        }
+    }
+
+    func authorize(_ statement: AdministrationStatement) throws(LeibrixError) {
+        let isAllowed = context.users.user(context.user.name)?.mayRun(statement) == true
+        try context.privileges.authorize(tag: statement.tag, isAllowed: isAllowed, changesUsers: statement.changesUsers)
+    }
+
+    private func apply(_ statement: AdministrationStatement) async throws(LeibrixError) -> LeibrixError? {
+        switch statement {
+        case .createTenant, .alterTenant, .dropTenant, .createUser, .alterUser, .alterUserSetting, .dropUser, .grant, .revoke:
+            return try await applyPrincipals(statement)
+        case .createDatabase(let name, let options):
+            try await DatabaseHandler(context).createDatabase(name, options)
+            return nil
+        case .dropDatabase(let name, let ifExists, let isForced): return try await DatabaseHandler(context).dropDatabase(name, ifExists, isForced)
+        default: break
+        }
+        guard let datasets = context.server.datasets else {
+            throw LeibrixError(.notSupported, "this database has no datasets", hint: "Connect to database \(SQLServerConfiguration.firstDatabase).")
+        }
+        switch statement {
+        case .createCatalog(let name, let ifNotExists, let options):
+            if ifNotExists, datasets.catalogNames.contains(name.name) { return exists("catalog", name) }
+            try await context.stoppable { (check) async throws(LeibrixError) in
+                try await datasets.stoppable(by: check).createCatalog(name.name, options: options.map(\.spec))
+            }
+        case .rollup(let rollup): return try await RollupHandler(context).run(rollup, datasets)
+        case .dropCatalog(let name, let ifExists):
+            if ifExists, !datasets.catalogNames.contains(name.name) { return missing("catalog", name) }
+            let notice = try await context.server.mirrors.withLock({ $0 })?.release(catalog: name.name)
+            try await located(name) { () async throws(LeibrixError) in try await datasets.dropCatalog(name.name) }
+            return notice
+        case .createDataset(let create):
+            let name = Identifier(try context.names.createdDataset(create.name).key, position: create.name.position)
+            if create.ifNotExists, datasets.datasetNames.contains(name.name) { return exists("dataset", name) }
+            try context.names.requireTail(create.options)
+            let options = try DatasetKeyHandler(context: context).options(of: create)
+            try await located(create.source.parts[0]) { () async throws(LeibrixError) in
+                try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
+                    try await datasets.stoppable(by: check).createDataset(
+                        name.name, source: create.source.parts.map(\.name), options: options,
+                        tenant: context.user.tenant)
+                }
+            }
+            return context.planner.dialectNotice(forNew: name.name)
+        case .alterDataset(let name, let options):
+            try context.names.requireTail(options)
+            try await datasets.alterDataset(context.names.requireDataset(name).key, options: options.map(\.spec))
+        case .dropDataset(let name, let ifExists):
+            if ifExists, try context.names.dataset(name) == nil { return missing("dataset", name.last) }
+            let dataset = try context.names.requireDataset(name)
+            try PolicyGuard(context).refuse(dropOf: dataset)
+            try await datasets.dropDataset(dataset.key)
+            return DatasetReaders(context: context, dataset: dataset).dropWarning
+        case .refreshDataset(let name):
+            try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
+                try await datasets.stoppable(by: check).refreshDataset(context.names.requireDataset(name).key)
+            }
+            return try (datasets as? any DatasetDefinitions)?.fileNotice(of: context.names.requireDataset(name).key)
+        default: break
+        }
+        return nil
+    }
+
+    /// An error without a position gets that of the name it is about.
+    private func located(_ name: Identifier, _ body: () async throws(LeibrixError) -> Void) async throws(LeibrixError) {
+        do throws(LeibrixError) { try await body() } catch {
+            var error = error
+            error.position = error.position ?? name.position
+            throw error
+        }
+    }
+
+    func exists(_ kind: String, _ name: Identifier) -> LeibrixError {
+        LeibrixError(.duplicateObject, "\(kind) \"\(name.name)\" already exists, skipping")
+    }
+
+    private func missing(_ kind: String, _ name: Identifier) -> LeibrixError {
+        LeibrixError(.undefinedObject, "\(kind) \"\(name.name)\" does not exist, skipping")
+    }
+
+    private func applyPrincipals(_ statement: AdministrationStatement) async throws(LeibrixError) -> LeibrixError? {
+        try refuseSelfServiceByToken(statement)
+        if case .alterUserSetting(let name, let setting, let value, _) = statement {
+            try await DatabaseHandler(context).alterSetting(of: name, setting, value)
+            return nil
+        }
+        try requireOwnTenant(statement)
+        let principals = context.server.principals
+        let keeper = context.server.tenantKeeper
+        switch statement {
+        case .createTenant(let name, let ifNotExists, let options):
+            if ifNotExists, principals.tenant(name.name) != nil { return exists("tenant", name) }
+            let tenant = try TenantRecord.make(name: name.name, options: options.map(\.spec))
+            try await blocking { () throws(LeibrixError) in
+                try keeper?.check(tenant)
+                try principals.createTenant(tenant)
+            }
+        case .alterTenant(let name, let options):
+            let options = options.map(\.spec)
+            try await blocking { () throws(LeibrixError) in
+                if name.name == TenantRecord.defaultName { try TenantRecord.checkDefault(options) }
+                if let altered = try principals.tenant(name.name)?.altered(by: options) { try keeper?.check(altered) }
+                try principals.alterTenant(name.name, options: options)
+                if let tenant = principals.tenant(name.name) { try keeper?.tenantAltered(tenant) }
+            }
+        case .dropTenant(let name, let ifExists):
+            if ifExists, principals.tenant(name.name) == nil { return missing("tenant", name) }
+            try await blocking { () throws(LeibrixError) in
+                try keeper?.tenantWillDrop(name.name)
+                try principals.dropTenant(name.name)
+                keeper?.tenantDropped(name.name)
+            }
+        case .createUser(let name, let ifNotExists, let attributes, _): return try await createUser(name, ifNotExists, attributes)
+        case .alterUser(let name, let attributes, _): try await alterUser(name, attributes)
+        case .dropUser(let names, let ifExists, _): return try await dropUsers(names, ifExists)
+        case .grant(let grant): try await change(grant, isMember: true)
+        case .revoke(let grant): try await change(grant, isMember: false)
+        default: break
+        }
+        return nil
+    }
+
+    private func dropUsers(_ names: [Identifier], _ ifExists: Bool) async throws(LeibrixError) -> LeibrixError? {
+        var notice: LeibrixError?
+        for name in names {
+            guard let record = context.users.user(name.name) else {
+                guard ifExists else {
+                    throw LeibrixError(.undefinedObject, "role \"\(name.name)\" does not exist", hint: "SHOW USERS lists them.", position: name.position)
+                }
+                notice = missing("role", name)
+                continue
+            }
+            guard name.name != context.user.name else {
+                throw LeibrixError(.objectInUse, "current user cannot be dropped", hint: "Connect as another administrator.", position: name.position)
+            }
+            try await TablePolicyHandler(context).reconcileHostViews()
+            var object = context.tableCatalog.object(of: name.name)
+            // What the transaction has dropped is still there for others.
+            let gone = object == nil ? context.server.tables?.catalog.object(of: name.name) : nil
+            if object == nil, let keeper = context.server.tenantKeeper {
+                object = try await context.server.engine.pool.run { () throws(LeibrixError) in try keeper.object(naming: record) }
+            }
+            if let object, object != gone {
+                throw LeibrixError(
+                    .objectInUse, "role \"\(name.name)\" cannot be dropped because some objects depend on it", detail: object,
+                    hint: "ALTER … OWNER TO another, and REVOKE what was granted.", position: name.position, sqlState: "2BP01")
+            }
+            try await make(.drop(name.name))
+        }
+        return notice
+    }
+
+    func make(_ change: UserChange) async throws(LeibrixError) { try await context.users.make(change, isInBlock: context.transaction.isBlock) }
+
+    func checkRoles(_ roles: [Identifier], of name: Identifier) throws(LeibrixError) {
+        for role in roles {
+            _ = try context.privileges.existingUser(role)
+            guard role.name != name.name, !context.users.roles(of: role.name).contains(name.name) else {
+                throw LeibrixError(
+                    .syntax, "role \"\(role.name)\" is a member of role \"\(name.name)\"", hint: "Memberships have no circles.", position: role.position,
+                    sqlState: "0LP01")
+            }
+        }
+    }
+
+    /// The role `admin` makes administrators; every other role gives its privileges.
+    private func change(_ grant: GrantStatement, isMember: Bool) async throws(LeibrixError) {
+        guard case .role(let role) = grant.privilege else { throw LeibrixError(.internal, "privileges are granted elsewhere") }
+        let isAdmin = role.name == UserRecord.adminName
+        for name in grant.users {
+            _ = try context.privileges.existingUser(name)
+            if isMember, !isAdmin { try checkRoles([role], of: name) }
+            if !isMember { _ = try context.privileges.existingUser(role) }
+            try await make(
+                .alter(name.name) { user in
+                    if isAdmin {
+                        user.isAdministrator = isMember
+                    } else if isMember {
+                        user.memberOf.insert(role.name)
+                    } else {
+                        user.memberOf.remove(role.name)
+                    }
+                })
+        }
+    }
+
+    /// The control store writes to disk, and hashing a password takes milliseconds: not on an event loop.
+    func blocking(_ body: @escaping @Sendable () throws(LeibrixError) -> Void) async throws(LeibrixError) {
+        try await context.server.engine.pool.run(body)
+    }
+}

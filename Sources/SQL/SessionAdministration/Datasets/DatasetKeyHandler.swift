@@ -1,0 +1,123 @@
+internal import Base
+internal import Catalog
+internal import SQLSyntax
+internal import SessionCore
+internal import SessionDefinitions
+
+/// Primary and foreign keys in CREATE DATASET and ALTER DATASET: their names, and what they reference.
+struct DatasetKeyHandler: StatementWork {
+    let context: StatementContext
+
+    private var specs: [DatasetSpec] { context.datasetDirectory.all.map(\.spec) }
+
+    /// The options of a definition, with its keys as one of them.
+    func options(of create: CreateDataset) throws(LeibrixError) -> [SpecOption] {
+        guard !create.keys.isEmpty else { return create.options.map(\.spec) }
+        let dataset = try context.names.createdDataset(create.name)
+        // The primary key comes first, since a foreign key may reference it.
+        let isPrimary = { (key: ConstraintSyntax) in if case .primaryKey = key.kind { true } else { false } }
+        var keys: [DatasetConstraint] = []
+        for key in create.keys.filter(isPrimary) + create.keys.filter({ !isPrimary($0) }) {
+            keys.append(try resolve(key, of: dataset, beside: keys))
+        }
+        return create.options.map(\.spec) + [DatasetConstraint.option(keys)]
+    }
+
+    /// Returns notices.
+    func alter(_ name: SQLSyntax.ObjectName, _ change: DatasetStatement.KeyChange, _ datasets: any DatasetDefinitions)
+        async throws(LeibrixError) -> [LeibrixError]
+    {
+        let dataset = try context.names.requireDataset(name)
+        let keys = datasets.definition(of: dataset.key)?.allConstraints ?? []
+        switch change {
+        case .add(let syntax):
+            let key = try resolve(syntax, of: dataset, beside: keys)
+            try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
+                try await datasets.stoppable(by: check).addConstraint(key, to: dataset.key)
+            }
+        case .drop(let written, let ifExists):
+            guard let key = keys.first(where: { written == nil ? $0.isPrimary : $0.name == written?.name }) else {
+                let what = written.map { "constraint \"\($0.name)\"" } ?? "the primary key"
+                let message = "\(what) of dataset \"\(dataset)\" does not exist"
+                if ifExists { return [LeibrixError(.undefinedObject, message + ", skipping", sqlState: "00000")] }
+                let hint = keys.isEmpty ? "It has no keys." : "It has: \(keys.map(\.name).joined(separator: ", "))."
+                throw LeibrixError(.undefinedObject, message, hint: hint, position: written?.position)
+            }
+            try await datasets.dropConstraint(key.name, of: dataset.key)
+        }
+        return []
+    }
+
+    /// `siblings` are the dataset's other keys.
+    private func resolve(_ syntax: ConstraintSyntax, of dataset: DatasetName, beside siblings: [DatasetConstraint])
+        throws(LeibrixError) -> DatasetConstraint
+    {
+        switch syntax.kind {
+        case .primaryKey(let columns):
+            // It is shown with an index of its name, which is unique in the schema.
+            let neighbours = specs.filter { $0.qualifiedName.schema == dataset.schema && $0.name != dataset.key }
+            let isTaken = { (name: String) in
+                context.names.isTaken(name, in: dataset.schema) || neighbours.contains { $0.primaryKey?.name == name }
+            }
+            if let name = syntax.name, isTaken(name.name) {
+                throw LeibrixError(
+                    .duplicateRelation, "relation \"\(name.name)\" already exists", hint: "Choose another name.",
+                    position: name.position)
+            }
+            let name = syntax.name?.name ?? Self.freeName(MadeName([], "pkey"), for: dataset, isTaken)
+            return DatasetConstraint(name: name, columns: columns.map(\.name))
+        case .foreignKey(let columns, let target):
+            let made = MadeName(columns.map(\.name), "fkey")
+            let name = syntax.name?.name ?? Self.freeName(made, for: dataset, siblings.map(\.name).contains)
+            let (table, referenced) = try referencedKey(target, from: dataset, siblings.first(where: \.isPrimary))
+            return DatasetConstraint(
+                name: name, columns: columns.map(\.name), referencedTable: table, referencedColumns: referenced)
+        default: throw LeibrixError(.internal, "a dataset has only primary and foreign keys")
+        }
+    }
+
+    private static func freeName(_ wanted: MadeName, for dataset: DatasetName, _ isTaken: (String) -> Bool) -> String {
+        var (name, number) = (wanted.spelled(for: dataset.name), 0)
+        while isTaken(name) {
+            number += 1
+            name = wanted.spelled(for: dataset.name, number: number)
+        }
+        return name
+    }
+
+    /// The schema and name of a dataset or table, and the columns of one of its keys.
+    private func referencedKey(_ target: ForeignKeySyntax, from dataset: DatasetName, _ ownKey: DatasetConstraint?)
+        throws(LeibrixError) -> (table: [String], columns: [String])
+    {
+        let written = target.columns.map(\.name)
+        let (schema, last) = try context.names.split(target.table)
+        let isSelf = DatasetName(schema: schema ?? TableCatalog.publicSchema, name: last.name) == dataset
+        let parent = try context.names.unshadowedDataset(target.table)
+        let path: [String]
+        let found: [String]?
+        if parent == nil, case .table(let id)? = try context.names.lookup(target.table),
+            let table = context.tableCatalog.table(id), !table.isTemporary
+        {
+            path = [table.schema, table.name]
+            found =
+                written.isEmpty
+                ? table.primaryKey.map { table.columnNames($0.columns) } : table.key(on: written).map { _ in written }
+        } else if let parent = parent ?? (isSelf ? dataset : nil) {
+            path = [parent.schema, parent.name]
+            let key = parent == dataset ? ownKey : specs.first { $0.name == parent.key }?.primaryKey
+            let folded = { (names: [String]) in names.map(ColumnDefinition.folded).sorted() }
+            found = written.isEmpty ? key?.columns : folded(key?.columns ?? []) == folded(written) ? written : nil
+        } else {
+            throw LeibrixError(
+                .undefinedRelation, "there is no dataset or permanent table \"\(target.table.text)\"",
+                hint: "A foreign key references a dataset, a table or a mirror.", position: target.table.position)
+        }
+        guard let columns = found else {
+            let what = written.isEmpty ? "primary key" : "unique constraint matching given keys"
+            throw LeibrixError(
+                .invalidOption, "there is no \(what) for referenced table \"\(target.table.text)\"",
+                hint: "Give it a primary key first.", position: target.table.position, sqlState: "42830")
+        }
+        return (path, columns)
+    }
+}

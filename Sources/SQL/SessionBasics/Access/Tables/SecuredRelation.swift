@@ -1,0 +1,79 @@
+package import Base
+package import Catalog
+internal import SQLSyntax
+package import StreamHost
+internal import TableEngine
+
+/// A table or materialized view, as row security sees it. Mirrors are tables.
+package struct SecuredRelation: Sendable {
+    /// nil for a materialized view of the stream host, which is known by its name.
+    package let id: TableID?
+    package let name: DatasetName
+    package let isTable: Bool
+    package let owner: String
+    package var security: RowSecurity
+
+    package init(_ table: TableDefinition) {
+        (id, name, isTable) = (table.id, DatasetName(schema: table.schema, name: table.name), true)
+        (owner, security) = (table.owner, table.rowSecurity)
+    }
+
+    package init(_ view: ViewDefinition) {
+        (id, name, isTable) = (view.id, DatasetName(schema: view.schema, name: view.name), false)
+        (owner, security) = (view.owner, view.rowSecurity)
+    }
+
+    /// Without its `view`, which is being replaced or was dropped, the relation has no owner.
+    package init(hostView name: String, _ view: StreamObject?, _ catalog: TableCatalog) {
+        (id, self.name, isTable) = (nil, DatasetName(schema: TableCatalog.publicSchema, name: name), false)
+        (owner, security) = (view?.owner ?? "", catalog.hostViewSecurity[name] ?? RowSecurity())
+    }
+
+    package init?(_ id: TableID, _ catalog: TableCatalog) {
+        if let table = catalog.table(id) {
+            self.init(table)
+        } else if let view = catalog.view(id) {
+            self.init(view)
+        } else {
+            return nil
+        }
+    }
+
+    /// All that have policies or a setting of row security. `object` finds the stream host's objects.
+    package static func all(_ catalog: TableCatalog, _ object: (String) -> StreamObject?) -> [SecuredRelation] {
+        let names = catalog.hostViewSecurity.keys.filter {
+            catalog.lookup(schema: TableCatalog.publicSchema, exactly: $0) == nil
+        }
+        return catalog.securedRelations.compactMap { SecuredRelation($0, catalog) }
+            + names.sorted().map { SecuredRelation(hostView: $0, object($0), catalog) }
+    }
+
+    package var kind: String { isTable ? "table" : "materialized view" }
+    /// As an error names it.
+    package var title: String { "\(kind) \(name)" }
+
+    /// Whether the view's own query names it, or one of its partitions.
+    package func isRead(by view: ViewDefinition, _ catalog: TableCatalog) -> Bool {
+        guard let id else { return view.reads(stream: name.name) }
+        return view.reads.contains { $0 == id || catalog.view($0)?.partition?.table == id }
+    }
+
+    /// The error for a reader that cannot apply policies, such as a stream.
+    package func refusal(of reader: String, to role: String) -> LeibrixError {
+        LeibrixError(
+            .permissionDenied, "permission denied for \(title)", detail: "Its row policies restrict \(role).",
+            hint: "Only a user whom they do not restrict can use \(reader).")
+    }
+}
+
+extension TableCatalog {
+    /// The view and all views that it reads, directly or not.
+    package func views(from first: ViewDefinition) -> [ViewDefinition] {
+        var (found, open, seen) = ([ViewDefinition](), [first], Set([first.id]))
+        while let next = open.popLast() {
+            found.append(next)
+            open += next.reads.filter { seen.insert($0).inserted }.compactMap(view)
+        }
+        return found
+    }
+}

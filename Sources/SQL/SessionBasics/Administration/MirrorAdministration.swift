@@ -1,0 +1,38 @@
+package import Base
+package import Catalog
+
+/// The engine that keeps a tenant's mirrors. `check` throws once the statement is cancelled.
+package protocol MirrorAdministration: Sendable {
+    /// Returns notices.
+    func create(
+        schema: String, name: String, owner: String, source: [String], options: [SpecOption],
+        check: @escaping @Sendable () throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) -> [LeibrixError]
+    /// Throws where the source is not set up for mirrors, with what to change there.
+    func importableTables(
+        of catalog: String, options: [SpecOption], check: @escaping @Sendable () throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) -> [(path: [String], isImplied: Bool, isView: Bool, mirror: DatasetName?)]
+    /// From one snapshot. Returns, for each, why it could not be created.
+    func create(
+        _ mirrors: [(table: [String], dataset: DatasetName)], from catalog: String, owner: String,
+        options: [SpecOption], check: @escaping @Sendable () throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) -> [LeibrixError?]
+    func checkImport(_ options: [SpecOption], isLimited: Bool) throws(LeibrixError)
+    /// After an import: begins or ends following its schema, if its options say so.
+    func follow(
+        _ source: [String], into schema: String?, except: [[String]], owner: String, options: [SpecOption],
+        check: @escaping @Sendable () throws(LeibrixError) -> Void
+    ) async throws(LeibrixError)
+    func refresh(_ table: TableDefinition, check: @escaping @Sendable () throws(LeibrixError) -> Void)
+        async throws(LeibrixError)
+    /// Returns a notice with the result. Throws where the rows differ and are not repaired.
+    func verify(_ table: TableDefinition, repairs: Bool, check: @escaping @Sendable () throws(LeibrixError) -> Void)
+        async throws(LeibrixError) -> LeibrixError
+    func set(
+        _ options: [SpecOption], of table: TableDefinition, check: @escaping @Sendable () throws(LeibrixError) -> Void)
+        async throws(LeibrixError)
+    /// Returns notices.
+    func setPaused(_ isPaused: Bool, _ table: TableDefinition) async throws(LeibrixError) -> [LeibrixError]
+    /// Before a catalog is dropped. Throws while it has mirrors. Returns a notice if a slot is left.
+    func release(catalog: String) async throws(LeibrixError) -> LeibrixError?
+}

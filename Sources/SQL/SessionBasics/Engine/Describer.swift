@@ -1,0 +1,354 @@
+// What a statement's parameters and columns are, without running it.
+//
+// The engine tells how values are held. Where it takes a parameter for something else than the client or the analyzer says, the text gets a cast. Where
+// nobody can tell its type (SELECT $1), it is cast to the first of a few with which the statement can be planned, text first, as PostgreSQL takes
+// unknown parameters for text.
+internal import Analyzer
+package import Base
+internal import Catalog
+package import Columnar
+internal import DuckDBKit
+package import SQLSyntax
+
+package struct Describer {
+    package let rewritten: RewrittenSQL
+    package let parsed: ParsedQuery
+    package let prefix: String
+    package let suffix: String
+    package let clientTypes: [DataType?]
+    /// What the analyzer has found for those that the client gives none.
+    package let wantedTypes: [Int: DataType]
+    package let session: @Sendable (SessionReference) -> String
+    package let volatileNames: Set<String>
+    package let datasetNames: Set<String>
+    package let tableNames: Set<String>
+    package let output: OutputQuestion?
+    /// Of parameters that stand in ANY(…) and have no type of the client's.
+    private(set) var arrays: [Int: DataType] = [:]
+    /// By the engine's numbers: parameters of long lists, and the one of each that is described for all.
+    private(set) var leaders: [Int: Int] = [:]
+
+    package init(
+        rewritten: RewrittenSQL, parsed: ParsedQuery, prefix: String, suffix: String, clientTypes: [DataType?],
+        wantedTypes: [Int: DataType], session: @escaping @Sendable (SessionReference) -> String,
+        volatileNames: Set<String>, datasetNames: Set<String>, tableNames: Set<String>, output: OutputQuestion?,
+        arrays: [Int: DataType] = [:], leaders: [Int: Int] = [:]
+    ) {
+        (
+            self.rewritten, self.parsed, self.prefix, self.suffix, self.clientTypes, self.wantedTypes, self.session,
+            self.volatileNames, self.datasetNames, self.tableNames, self.output, self.arrays, self.leaders
+        ) = (
+            rewritten, parsed, prefix, suffix, clientTypes, wantedTypes, session, volatileNames, datasetNames,
+            tableNames, output, arrays, leaders
+        )
+    }
+
+    private static let guesses: [DataType] = [.varchar, .bigInt, .double, .timestamp, .date]
+    private static let attemptsMax = 64
+
+    /// On a pool thread, with the session's settings applied.
+    package func describe(_ executor: Executor) throws(LeibrixError) -> Description {
+        var whole = self
+        whole.arrays = arrayTypes(executor)
+        whole.leaders = AbridgedText(text([:]).sql)?.leaders ?? [:]
+        var names = AskedNames()
+        let (described, facts) = try executor.connection.namesAsked(into: &names) { () throws(LeibrixError) in
+            try whole.described(executor)
+        }
+        var description = described
+        // A plan that was put together from known parts has asked for nothing.
+        names.formUnion(description.named)
+        description.named = names
+        if let facts, facts.readsDatasets {
+            whole.add(facts, to: &description, executor)
+            return description
+        }
+        whole.addRelations(to: &description, executor)
+        if let facts, facts.volatility != .immutable { description.isCacheable = false }
+        if let facts, facts.aggregatesTables, facts.volatility != .volatile, names.functions.isEmpty, !hasEffects {
+            (description.tableFacts, description.executor) = (facts.shared, executor.number)
+        }
+        // The list of relations may be that of the text alone, without what its functions read.
+        if !names.functions.isEmpty || names.relations.contains(where: { tableNames.contains($0.name.lowercased()) }) {
+            (description.readsTables, description.isCacheable) = (!tableNames.isEmpty, false)
+        }
+        return description
+    }
+
+    private func described(_ executor: Executor) throws(LeibrixError) -> (Description, QueryFacts?) {
+        let numbers = rewritten.parameters
+        var casts: [Int: DataType] = [:]
+        var plan = try planned(executor, casts)
+        var types = self.types(of: plan)
+        let documents = numbers.filter { (givenType($0) ?? types[$0].flatMap(\.self))?.isJSONB == true }
+        var columns = plan.columns
+        let isOpen = plan.columns == nil || types.values.contains { $0 == nil }
+        if isOpen && !numbers.isEmpty {
+            let known = Dictionary(uniqueKeysWithValues: numbers.compactMap { number in types[number].flatMap { $0 }.map { (number, $0) } })
+            (plan, casts, columns) = try guess(executor, open: numbers.filter { known[$0] == nil || clientType($0) != nil })
+            types = self.types(of: plan)
+        } else {
+            (plan, casts) = try preferClient(executor, plan, types)
+            types = self.types(of: plan)
+            columns = plan.columns
+        }
+        let bindTypes = Dictionary(
+            uniqueKeysWithValues: numbers.compactMap { number in (types[number].flatMap { $0 } ?? casts[number]).map { (number, $0) } })
+        let description = Description(
+            parameterTypes: parameterTypes(bindTypes.merging(documents.map { ($0, .jsonb) }) { $1 }), bindTypes: bindTypes, columns: columns ?? [],
+            casts: arrays.merging(casts) { $1 }, relations: [], named: plan.named, isCacheable: false,
+            readsTables: false)
+        return (description, plan.facts)
+    }
+
+    /// The first bind tells all about a query over datasets.
+    private func add(_ facts: QueryFacts, to description: inout Description, _ executor: Executor) {
+        (description.datasetFacts, description.executor) = (facts.shared, executor.number)
+        description.relations = facts.relations.map { relation in
+            (relation.schema == "public" ? [relation.name] : [relation.schema, relation.name]).map(
+                sqlIdentifierIfNeeded
+            ).joined(separator: ".")
+        }
+        description.isCacheable = facts.volatility != .volatile && description.named.functions.isEmpty && !hasEffects
+        // A volatile function may read tables through its session.
+        description.readsTables = !tableNames.isEmpty && !(facts.readsOnlyDatasets && description.isCacheable)
+        description.output = output?.ask(executor.connection, engineText: text(description.casts).sql)
+    }
+
+    private var hasEffects: Bool {
+        rewritten.references.contains {
+            switch $0 {
+            case .setConfig, .sequence: true
+            default: false
+            }
+        }
+    }
+
+    private func addRelations(to description: inout Description, _ executor: Executor) {
+        let (sql, asked) = (text(description.casts).sql, Set(description.named.relations.map(\.name)))
+        // Asking the engine binds the statement once more.
+        let isOfTables = !asked.isEmpty && asked.allSatisfy { tableNames.contains($0) && !datasetNames.contains($0) && Self.lastName($0) == $0 }
+        let known = isOfTables ? asked.sorted() : relations(sql, description.bindTypes, executor)
+        description.relations = known ?? []
+        description.isCacheable = known.map(isCacheable) ?? false
+        description.readsTables = known.map(readsTables) ?? !tableNames.isEmpty
+        description.output = output?.ask(executor.connection, engineText: sql)
+    }
+
+    /// The relations that the text names; nil where nobody can tell, so that it must be taken for one that reads tables. The engine
+    /// tells none of a text with parameters: they are NULLs for this question.
+    private func relations(_ sql: String, _ bindTypes: [Int: DataType], _ executor: Executor) -> [String]? {
+        var question = sql
+        if !rewritten.parameters.isEmpty {
+            let assembled = rewritten.assemble(session: session) { number, _ in "CAST(NULL AS \(bindTypes[number] ?? .varchar))" }
+            question = prefix + assembled.sql + suffix
+        }
+        question = AbridgedText(question)?.sql ?? question
+        if let names = try? executor.connection.tableNames(of: question) { return names }
+        let query = prefix.isEmpty ? sql : String(sql.dropFirst(prefix.count))
+        return executor.connection.syntaxTree(of: AbridgedText(query)?.sql ?? query).flatMap(ViewText.references)?.map(\.sqlName)
+    }
+
+    private func givenType(_ number: Int) -> DataType? { (number <= clientTypes.count ? clientTypes[number - 1] : nil) ?? wantedTypes[number] }
+
+    /// jsonb comes as a text, which the engine's cast makes canonical.
+    private func clientType(_ number: Int) -> DataType? { givenType(number).map { $0.isJSONB ? .varchar : $0 } }
+
+    private func text(_ casts: [Int: DataType]) -> EngineText {
+        let assembled = rewritten.assemble(session: session) { number, name in
+            (casts[number] ?? arrays[number]).map { "CAST(\(name) AS \($0))" } ?? name
+        }
+        return EngineText(assembled, source: parsed.text, prefix: prefix, suffix: suffix)
+    }
+
+    /// x = ANY($1): the engine cannot tell the type of an array's parameter. It is one of what it is compared with, as x = $1 tells.
+    private func arrayTypes(_ executor: Executor) -> [Int: DataType] {
+        let open = rewritten.parameters.filter { clientType($0) == nil }
+        guard !open.isEmpty, let text = try? SQLText(text([:]).sql) else { return [:] }
+        let places = text.tokens.indices.dropFirst(2).filter { place in
+            text.tokens[place].kind == .parameter && text.token(at: place - 1).kind == .leftParen && text.token(at: place + 1).kind == .rightParen
+                && ["any", "all", "some"].contains { text.isWord(text.token(at: place - 2), $0) }
+        }
+        guard !places.isEmpty else { return [:] }
+        var question = ""
+        var copied = 0
+        for place in places {
+            question += text.string(copied..<text.token(at: place - 2).start) + text.string(text.tokens[place])
+            copied = text.token(at: place + 1).end
+        }
+        question += text.string(copied..<text.bytes.count)
+        let types = (try? executor.plan(question, isAnew: true).plan.parameterTypes) ?? [:]
+        let numbers = Set(places.compactMap { text.parameterNumber(text.tokens[$0]) })
+        return Dictionary(
+            uniqueKeysWithValues: open.filter { numbers.contains(rewritten.engineNumber($0)) }.map { number in
+                (number, .list(types[rewritten.engineNumber(number)].flatMap { $0 } ?? .varchar))
+            })
+    }
+
+    /// Type by the client's number.
+    private func types(of plan: any QueryPlan) -> [Int: DataType?] {
+        let types = plan.parameterTypes
+        return Dictionary(uniqueKeysWithValues: rewritten.parameters.compactMap { number in
+                let own = rewritten.engineNumber(number)
+                return (types[own] ?? leaders[own].flatMap { types[$0] }).map { (number, $0) }
+            })
+    }
+
+    private func planned(_ executor: Executor, _ casts: [Int: DataType]) throws(LeibrixError) -> any QueryPlan {
+        let text = text(casts)
+        // What is wrong with it is told of the whole text.
+        if let short = AbridgedText(text.sql), let plan = try? executor.plan(short.sql, isAnew: true).plan { return plan }
+        let parameters: QueryParameters? =
+            rewritten.parameters.isEmpty && executor.profile?.accelerates == true ? [:] : nil
+        do throws(LeibrixError) { return try executor.plan(text.sql, isAnew: true, parameters: parameters).plan } catch
+        {
+            throw text.located(error)
+        }
+    }
+
+    /// Where the client's type and the engine's differ, the client's is cast, if the statement can be planned so.
+    private func preferClient(
+        _ executor: Executor, _ plan: any QueryPlan, _ types: [Int: DataType?]
+    ) throws(LeibrixError) -> (any QueryPlan, [Int: DataType]) {
+        var casts: [Int: DataType] = [:]
+        for number in rewritten.parameters {
+            if let wanted = clientType(number), let type = types[number], type != wanted, !(wanted.isDecimal && type?.isDecimal == true) { casts[number] = wanted }
+            if types[number]??.isJSONB == true { casts[number] = .varchar }
+        }
+        if casts.isEmpty { return (plan, [:]) }
+        guard let cast = try? planned(executor, casts), cast.columns != nil else { return (plan, [:]) }
+        return (cast, casts)
+    }
+
+    /// Tries casts of the open parameters, in the order of the guesses, the last parameter varying first.
+    private func guess(
+        _ executor: Executor, open: [Int]
+    ) throws(LeibrixError) -> (any QueryPlan, [Int: DataType], [DataType.Field]?) {
+        let places = Dictionary(grouping: parsed.text.tokens.indices) { parsed.text.parameterNumber(parsed.text.tokens[$0]) }
+        var written: [String: DataType?] = [:]
+        let choices = open.map { number in
+            clientType(number).map { [$0] } ?? (writtenType(at: places[number]?.first, executor, &written).map { [$0] } ?? []) + guesses(at: places[number] ?? [])
+        }
+        var indexes = [Int](repeating: 0, count: open.count)
+        var first: LeibrixError?
+        for _ in 0..<Self.attemptsMax {
+            let casts = Dictionary(uniqueKeysWithValues: zip(open, zip(choices, indexes).map { $0[$1] }))
+            do throws(LeibrixError) {
+                let plan = try planned(executor, casts)
+                if let columns = plan.columns ?? sampledColumns(executor, casts) { return (plan, casts, columns) }
+            } catch {
+                first = first ?? error
+            }
+            guard advance(&indexes, choices.map(\.count)) else { break }
+        }
+        throw first ?? LeibrixError(
+            .syntax, "the types of the parameters cannot be determined", hint: "Cast them: $1::integer.", sqlState: "42P18")
+    }
+
+    /// Beside an operator of ranges a parameter is rather a range than one of its elements.
+    private func guesses(at places: [Int]) -> [DataType] {
+        let text = parsed.text
+        let isBeside = places.contains { place in
+            [max(place - 1, 0), place + 1].contains { ["&&", "@>", "<@", "-|-", "<<", ">>", "&<", "&>"].contains(text.string(text.tokens[$0])) }
+        }
+        let ranges = isBeside ? DataType.rangeElements.keys.filter { !$0.contains("multi") }.sorted().map { DataType.alias($0, .varchar) } : []
+        return Self.guesses.prefix(1) + ranges + Self.guesses.dropFirst()
+    }
+
+    /// What the text casts a parameter to, `$1::integer`: the engine forgets it where the result is cast again.
+    private func writtenType(at place: Int?, _ executor: Executor, _ known: inout [String: DataType?]) -> DataType? {
+        guard let name = place.flatMap(parsed.text.castType) else { return nil }
+        if let type = known[name] { return type }
+        let cast = try? SQLText("SELECT NULL::\(name)").forEngine()
+        let type = cast.flatMap { try? executor.connection.prepare($0.assemble { _ in "NULL" }.sql).columns?.first?.type }
+        known[name] = .some(type)
+        return type
+    }
+
+    /// A table function's arguments (range($1)) are wanted with values to be planned at all: the columns are then those
+    /// of the statement with a small constant of each type. The engine plans again with the real values.
+    private func sampledColumns(_ executor: Executor, _ casts: [Int: DataType]) -> [DataType.Field]? {
+        let assembled = rewritten.assemble(session: session) { number, _ in
+            guard let type = casts[number] else { return "NULL" }
+            switch type {
+            case .varchar: return "'1'"
+            case .date, .timestamp, .timestampTZ: return "CAST('2000-01-01' AS \(type))"
+            case .interval: return "INTERVAL '1 day'"
+            default: return "CAST(\(type.isNumber ? "1" : "NULL") AS \(type))"
+            }
+        }
+        return try? executor.connection.prepare(prefix + assembled.sql + suffix).columns
+    }
+
+    private func advance(_ indexes: inout [Int], _ counts: [Int]) -> Bool {
+        for place in indexes.indices.reversed() {
+            indexes[place] += 1
+            if indexes[place] < counts[place] { return true }
+            indexes[place] = 0
+        }
+        return false
+    }
+
+    /// One type for each of $1 to the highest that the client or the text names.
+    private func parameterTypes(_ bindTypes: [Int: DataType]) -> [DataType] {
+        var count = max(rewritten.parameters.last ?? 0, clientTypes.count)
+        var flags: Set<Int> = []
+        for reference in rewritten.references {
+            for (number, isFlag) in reference.parameters {
+                count = max(count, number)
+                if isFlag { flags.insert(number) }
+            }
+        }
+        guard count > 0 else { return [] }
+        return (1...count).map { number in
+            let (wanted, bound) = (clientType(number), bindTypes[number])
+            // numeric says nothing of digits behind the point: those of the column count.
+            if wanted?.isDecimal == true, let bound, bound.isDecimal { return bound }
+            return (bound?.isJSONB == true ? bound : wanted) ?? bound ?? (flags.contains(number) ? .boolean : .varchar)
+        }
+    }
+
+    private func readsTables(_ relations: [String]) -> Bool {
+        !tableNames.isEmpty && relations.contains { tableNames.contains(Self.lastName($0).lowercased()) }
+    }
+
+    private func isCacheable(_ relations: [String]) -> Bool {
+        guard !readsTables(relations), !hasEffects else { return false }
+        guard relations.allSatisfy({ datasetNames.contains(Self.lastName($0)) }) else { return false }
+        for token in parsed.text.tokens where token.kind == .word || token.kind == .quotedWord {
+            guard let name = parsed.text.name(token) else { continue }
+            if volatileNames.contains(name) || name.hasPrefix("pg_") || name.hasPrefix("has_") || name.hasPrefix("duckdb_") { return false }
+        }
+        return true
+    }
+
+    /// The last part of a qualified name as the engine prints it.
+    package static func lastName(_ name: String) -> String {
+        guard name.unicodeScalars.last == "\"" else { return name.parts(between: ".").last?.lowercased() ?? name }
+        return (try? SQLText(name)).flatMap { text in text.tokens.last(where: \.isName).flatMap { text.name($0) } } ?? name
+    }
+}
+
+extension SessionReference {
+    /// Numbers of the parameters in the arguments, and whether a flag is wanted there.
+    var parameters: [(number: Int, isFlag: Bool)] {
+        func number(_ argument: Argument, _ isFlag: Bool) -> [(Int, Bool)] {
+            if case .parameter(let number) = argument { [(number, isFlag)] } else { [] }
+        }
+        switch self {
+        case .currentSetting(let name, _): return number(name, false)
+        case .setConfig(let name, let value, let isLocal): return number(name, false) + number(value, false) + number(isLocal, true)
+        default: return []
+        }
+    }
+}
+
+extension DataType {
+    fileprivate var isNumber: Bool {
+        switch base {
+        case .tinyInt, .smallInt, .integer, .bigInt, .hugeInt, .real, .double, .decimal: true
+        case .unsignedTinyInt, .unsignedSmallInt, .unsignedInteger, .unsignedBigInt, .unsignedHugeInt: true
+        default: false
+        }
+    }
+}

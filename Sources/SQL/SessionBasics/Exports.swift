@@ -1,0 +1,4 @@
+// Nearly every file of the session targets uses these.
+@_exported public import Doorway
+@_exported public import QueryExecution
+@_exported public import QueryRouter

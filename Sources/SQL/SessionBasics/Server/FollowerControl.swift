@@ -1,0 +1,9 @@
+package import Base
+
+/// What sessions ask of a follower.
+package protocol FollowerControl: Sendable {
+    /// When the last commit that the database has was made.
+    var lastCommitMicros: Int64? { get }
+    /// Fences the primary, and has the server restart in its place. Blocks.
+    func promote() throws(LeibrixError)
+}

@@ -1,0 +1,40 @@
+package import Catalog
+package import Columnar
+package import ControlStore
+package import DuckDBKit
+package import StreamHost
+
+/// What statements leave for the end of their transaction, beside rows and definitions of tables. One statement runs at a time, so it needs no lock.
+package final class TransactionWork: @unchecked Sendable {
+    /// Rows for sources, pushed when the transaction commits.
+    package var pendingRows: [PendingRows] = []
+    /// Materialized views that it has created, dropped or refreshed.
+    package var views = ViewChanges()
+    /// Not 0 once the transaction has changed definitions: plans made since are its own.
+    package var definitions: UInt64 = 0
+    /// What a statement that defines something was made of has changed: it is made again.
+    package var definesAnew: DefinesAnew?
+    /// What the engine knows of the functions and types that the transaction has changed.
+    package var drafts: Drafts?
+    /// While rows go into or out of a partition as a whole.
+    package var movesRows = false
+    /// What the current row of a `RowByRowChange` is computed from.
+    package var rowInput = Value.null
+    /// Once the session has made a temporary relation.
+    package var hasTemporary = false
+    /// What a commit does to temporary tables.
+    package var onCommit: [TableID: OnCommit] = [:]
+    /// Foreign keys that are checked when the transaction ends.
+    package var deferred = DeferredKeys()
+    /// What becomes of users and roles when the transaction is committed.
+    package var userChanges: [UserChange] = []
+    /// The same of grants and policies on datasets.
+    package var accessChanges: [AccessChange] = []
+    /// What the transaction says with NOTIFY and LISTEN.
+    package var notifications = PendingNotifications()
+
+    package init() {}
+
+    /// Deferred constraints or ON COMMIT actions.
+    package var needsLastSteps: Bool { !deferred.values.isEmpty || !onCommit.isEmpty }
+}

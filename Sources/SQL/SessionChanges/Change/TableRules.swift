@@ -1,0 +1,93 @@
+internal import Base
+package import Catalog
+internal import SQLSyntax
+package import SessionCore
+
+/// What domains and partitions ask of the rows that a change writes.
+package struct TableRules: StatementWork {
+    let context: StatementContext
+
+    package init(context: StatementContext) { self.context = context }
+
+    /// The table that a change names, with what is asked of its rows besides its own constraints. Of a partition it is the table that has its rows.
+    func writtenTable(_ name: SQLSyntax.ObjectName, _ command: String) throws(LeibrixError) -> TableDefinition {
+        guard let (view, partition) = try context.names.partition(name),
+            let whole = context.tableCatalog.table(partition.table)
+        else {
+            return withRules(try context.names.changedTable(name, command))
+        }
+        guard command != "MERGE" else {
+            throw LeibrixError(
+                .notSupported, "MERGE INTO a partition is not supported", hint: "Name its table, \"\(whole.name)\".",
+                position: name.position)
+        }
+        var table = withOwnRules(whole)
+        let text = PartitionText(catalog: context.tableCatalog, table: whole)
+        let inner = partition.partitioning == nil ? nil : text.membership(of: view.id)
+        table.checks.append(.partition(view.name, text.rows(of: partition) + (inner.map { " AND (\($0))" } ?? "")))
+        return table
+    }
+
+    /// What domains and partitions ask of rows.
+    func withRules(_ table: TableDefinition) -> TableDefinition {
+        var ruled = withOwnRules(table)
+        if table.partitioning != nil,
+            let condition = PartitionText(catalog: context.tableCatalog, table: table).membership(of: table.id)
+        {
+            ruled.checks.append(.partition(table.name, condition))
+        }
+        return ruled
+    }
+
+    private func withOwnRules(_ table: TableDefinition) -> TableDefinition {
+        let catalog = context.tableCatalog
+        var ruled = withDomains(table)
+        ruled.spellSequences(catalog) { $0.spelled(in: nil) }
+        for (place, check) in ruled.checks.enumerated() {
+            guard let partition = check.partition.flatMap(catalog.view)?.partition else { continue }
+            ruled.checks[place].sql =
+                "CASE WHEN \(PartitionText(catalog: catalog, table: table).rows(of: partition)) THEN (\(check.sql)) END"
+        }
+        return ruled
+    }
+
+    /// Which rows of its table a change of a partition is about.
+    func narrowing(_ name: SQLSyntax.ObjectName) -> String? {
+        guard let partition = try? context.names.partition(name)?.partition,
+            let table = context.tableCatalog.table(partition.table)
+        else { return nil }
+        return PartitionText(catalog: context.tableCatalog, table: table).rows(of: partition)
+    }
+
+    /// A table with what the domains of its columns ask of rows, for whoever writes some.
+    package func withDomains(_ table: TableDefinition) -> TableDefinition {
+        guard table.columns.contains(where: { $0.namedType != nil }) else { return table }
+        let catalog = context.tableCatalog
+        var table = table
+        for place in table.columns.indices {
+            guard let type = table.columns[place].namedType.flatMap(catalog.type).map(catalog.withInherited),
+                let domain = type.domain
+            else { continue }
+            if table.columns[place].elementType != nil {
+                // The macro raises the domain's own error.
+                let name = sqlIdentifier(table.columns[place].name)
+                if let macro = type.elementsMacro {
+                    table.checks.append(
+                        CheckConstraint(id: type.id, name: type.name, sql: "len(\(macro)(\(name))) >= 0"))
+                }
+                continue
+            }
+            if domain.isNotNull { table.columns[place].isNotNull = true }
+            if table.columns[place].defaultSQL == nil, table.columns[place].generatedSQL == nil {
+                table.columns[place].defaultSQL = domain.defaultSQL
+            }
+            for check in domain.checks {
+                table.checks.append(
+                    CheckConstraint(
+                        id: check.id, name: check.name,
+                        sql: StoredExpression.renaming(column: "value", to: table.columns[place].name, in: check.sql)))
+            }
+        }
+        return table
+    }
+}

@@ -1,0 +1,97 @@
+internal import Analyzer
+package import Base
+package import Catalog
+internal import DuckDBKit
+package import SQLSyntax
+
+/// What a user's grants and row policies make of datasets and tables. The session's values stand in the conditions
+/// as constants, so users who see the same rows and columns share plans and cached results.
+package struct AccessProfile: Sendable {
+    var policies: [RowPolicy] = []
+    /// Empty for a user who reads everything.
+    var key = ""
+    /// A condition calls now() or the like.
+    var isVolatile = false
+    var tables = TablePolicies.unrestricted
+
+    init() {}
+
+    package init(_ context: StatementContext) {
+        tables = TablePolicies.of(context)
+        if tables !== TablePolicies.unrestricted {
+            (policies, isVolatile) = (tables.entries(context), tables.isVolatile)
+            // Plans of changes also hold the policies for INSERT, UPDATE and DELETE.
+            key = (policies.map(\.key) + tables.own.map(\.signature)).joined()
+        }
+        let restricted = context.user.isAdministrator ? [] : context.datasetDirectory.restricted
+        guard !restricted.isEmpty else { return }
+        let (roles, loginRoles) = (context.privileges.roles, context.privileges.loginRoles)
+        for spec in restricted {
+            if let names = spec.access.columns(for: roles, loginRoles: loginRoles).names {
+                key += JSON(names: ["columns", spec.name] + names).text()
+            }
+            guard let condition = Self.condition(on: spec, context) else { continue }
+            // It was read when it was stored. Should it be unreadable now, no row is shown.
+            do throws(LeibrixError) { try add(condition, on: spec, context) } catch {
+                try? add("false", on: spec, context)
+            }
+        }
+    }
+
+    /// What the user's rows of a dataset must meet; nil for all rows.
+    static func condition(on spec: DatasetSpec, _ context: StatementContext) -> String? {
+        spec.access.condition(for: context.privileges.roles) { name, policy in
+            PolicyText(policy, on: spec.qualifiedName, context.tableCatalog).enforced(
+                named: name, context.datasetDirectory)
+        }
+    }
+
+    package mutating func add(_ condition: String, on spec: DatasetSpec, _ context: StatementContext)
+        throws(LeibrixError)
+    {
+        let sql = try Self.rewritten(condition, context).assemble { Self.sql($0, context) ?? "NULL" }.sql
+        policies.append(RowPolicy(schema: spec.relationPath.schema, name: spec.relationPath.name, condition: sql))
+        key += JSON(names: ["rows", spec.name, sql]).text()
+        isVolatile = isVolatile || Self.isVolatile(sql, context)
+    }
+
+    package static func rewritten(_ condition: String, _ context: StatementContext) throws(LeibrixError) -> RewrittenSQL
+    {
+        let rewritten = try SQLText(condition).forEngine(database: context.server.configuration.database)
+        guard rewritten.parameters.isEmpty, rewritten.references.allSatisfy({ sql($0, context) != nil }) else {
+            throw LeibrixError(
+                .notSupported, "a policy cannot use parameters or this state of a session",
+                hint: "Use current_user, session_user and current_setting('name').")
+        }
+        return rewritten
+    }
+
+    /// Catalog functions such as pg_has_role answer by the roles of the moment.
+    static func isVolatile(_ sql: String, _ context: StatementContext) -> Bool {
+        let names = (try? SQLText(sql)).map { engine in engine.tokens.compactMap { engine.name($0) } } ?? []
+        return names.contains {
+            context.server.volatileNames.contains($0) || $0.hasPrefix("pg_") || $0.hasPrefix("local")
+        }
+    }
+
+    /// A setting that is not set is NULL, which hides rows.
+    static func sql(_ reference: SessionReference, _ context: StatementContext) -> String? {
+        switch reference {
+        case .currentUser: sqlString(context.currentUserName)
+        case .sessionUser: sqlString(context.login.name)
+        case .currentDatabase: sqlString(context.server.configuration.database)
+        case .currentSetting(.text(let name), _):
+            context.settings.value(name.lowercased()).map(sqlString) ?? "CAST(NULL AS VARCHAR)"
+        default: nil
+        }
+    }
+}
+
+extension ExecutionProfile {
+    package func restricted(by access: AccessProfile) -> ExecutionProfile {
+        var profile = self
+        profile.rowPolicies = access.policies
+        profile.key += access.key
+        return profile
+    }
+}

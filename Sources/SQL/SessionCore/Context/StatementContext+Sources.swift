@@ -1,0 +1,56 @@
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import DuckDBKit
+internal import Platform
+internal import QueryExecution
+internal import StreamHost
+
+extension StatementContext {
+    /// Pushes what a transaction that has committed has for sources; returns when it is durable. Rows of one source are one record.
+    func pushPending() async throws(LeibrixError) {
+        guard !work.pendingRows.isEmpty else { return }
+        let pending = work.pendingRows
+        work.pendingRows = []
+        let host = try requireStreams()
+        try await host.pushPool.run { () throws(LeibrixError) in
+            var index = 0
+            while index < pending.count {
+                var batches = pending[index].batches
+                let source = pending[index].source
+                index += 1
+                while index < pending.count, pending[index].source == source {
+                    batches += pending[index].batches
+                    index += 1
+                }
+                try host.push(source, batches)
+            }
+        }
+    }
+}
+
+extension StatementContext {
+    /// Keeps answers from going back in time when a client comes from a worker with newer data.
+    func awaitCurrentDatasets(_ plan: EnginePlan, _ cluster: any ClusterCoordinator) async throws(LeibrixError) {
+        for dataset in cluster.staleDatasets where mayRead(Describer.lastName(dataset).lowercased(), plan) {
+            try await tracked { (control) async throws(LeibrixError) in
+                try await cluster.catchUp(dataset) { () throws(LeibrixError) in try control.check() }
+            }
+        }
+    }
+
+    /// Errs towards true for views and functions.
+    private func mayRead(_ dataset: String, _ plan: EnginePlan) -> Bool {
+        let (catalog, named) = (tableCatalog, plan.description.named)
+        let relations = plan.description.relations.map(Describer.lastName) + named.relations.map(\.name)
+        let names = Set(relations.map { $0.lowercased() })
+        if names.contains(dataset) || !named.functions.isEmpty { return true }
+        var views = catalog.views.filter { names.contains($0.name.lowercased()) }
+        var visited: Set<TableID> = []
+        while let view = views.popLast() {
+            if view.sql.lowercased().contains(dataset) { return true }
+            views += view.reads.filter { visited.insert($0).inserted }.compactMap(catalog.view)
+        }
+        return false
+    }
+}

@@ -1,0 +1,2 @@
+// The targets above import this one alone.
+@_exported public import SessionBasics

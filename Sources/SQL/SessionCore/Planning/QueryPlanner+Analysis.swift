@@ -1,0 +1,89 @@
+// A statement goes to the engine with what the analyzer has found: constants have their casts, and parameters their types (docs/internals/SQL/Analyzer.md).
+package import Analyzer
+package import Base
+internal import Catalog
+package import Columnar
+internal import DuckDBKit
+internal import SQLSyntax
+
+extension QueryPlanner {
+    /// Plans the statement in `range` with PostgreSQL's types written out. Programs rely on what the engine takes beyond PostgreSQL's rules, as in
+    /// `now() - '1 day'`: what cannot be planned by these rules is planned as it was written.
+    package func analyzing<T>(
+        _ parsed: ParsedQuery, _ range: Range<Int>? = nil, _ types: [DataType?], _ plan: (ParsedQuery) async throws(LeibrixError) -> T
+    ) async throws(LeibrixError) -> T {
+        let analysis = analysis(parsed, range, types)
+        if case .change = parsed.statement, range == nil { try refuseNumericCondition(parsed, analysis) }
+        guard let analysis else { return try await plan(ParsedQuery(parsed, parsed.text, analysis: nil)) }
+        func text(_ meanings: [Int: TokenMeaning]) -> SQLText {
+            var text = parsed.text
+            text.notes.meanings = Dictionary(uniqueKeysWithValues: meanings.map { ($0 + (range?.lowerBound ?? 0), $1) })
+            text.notes.labelsItems = meanings.count == analysis.meanings.count
+            return text
+        }
+        do throws(LeibrixError) {
+            return try await plan(ParsedQuery(parsed, text(analysis.meanings), analysis: analysis))
+        } catch {
+            guard error.isOfMeaning, analysis.meanings.count > analysis.required.count || !analysis.wantedTypes.isEmpty else { throw error }
+            return try await plan(
+                ParsedQuery(parsed, text(analysis.meanings.filter { analysis.required.contains($0.key) }), analysis: Analysis(columns: analysis.columns)))
+        }
+    }
+
+    /// The engine takes a number for a condition, so `WHERE id = 1 OR 2` would change every row, in either dialect.
+    private func refuseNumericCondition(_ parsed: ParsedQuery, _ known: Analysis?) throws(LeibrixError) {
+        let analysis = known ?? StatementSyntax(parsed.sql).map { QueryAnalyzer.analyze($0, in: namespace) }
+        guard let (type, position) = analysis?.numericCondition else { return }
+        throw LeibrixError(
+            .typeMismatch, "a condition must be type boolean, not type \(type)",
+            hint: "Compare the number, as in id IN (1, 2). Assignments are separated by commas, not by AND.",
+            position: position < 0 ? nil : parsed.text.characters(before: position) + 1, sqlState: "42804")
+    }
+
+    /// nil where PostgreSQL's grammar does not read it, and where it may have DuckDB's meaning.
+    package func analysis(_ parsed: ParsedQuery, _ range: Range<Int>?, _ types: [DataType?]) -> Analysis? {
+        guard !namesTwins(parsed) else { return nil }
+        let sql = range.map { parsed.text.string($0) } ?? parsed.sql
+        return context.server.analyses.analysis(sql.utf8.count <= SessionLimits.parsedBytesMax ? analysisKey(sql, types) : nil) {
+            guard !mayBeDuckDB(parsed.text), let syntax = StatementSyntax(sql) else { return nil }
+            let given = types.enumerated().compactMap { place, type in type.map { (place + 1, SQLType($0)) } }
+            return QueryAnalyzer.analyze(syntax, in: namespace, parameters: Dictionary(uniqueKeysWithValues: given))
+        }
+    }
+
+    func outputQuestion(_ parsed: ParsedQuery, _ range: Range<Int>?) -> OutputQuestion? {
+        guard parsed.analysis == nil, !namesTwins(parsed) else { return nil }
+        var key = range == nil && !parsed.text.namesLength ? analysisKey(parsed.fingerprint.text, []) : nil
+        key?.isShape = true
+        return OutputQuestion(
+            text: range.map { parsed.text.string($0) } ?? parsed.sql, namespace: namespace,
+            cache: context.server.analyses, key: key, isPostgres: !mayBeDuckDB(parsed.text))
+    }
+
+    /// nil in a transaction that has its own definitions.
+    private func analysisKey(_ sql: String, _ types: [DataType?]) -> AnalysisCache.Key? {
+        context.work.definitions == 0
+            ? AnalysisCache.Key(sql: sql, profile: context.derived.profile, version: context.server.relationVersion, tables: context.planVersion, clientTypes: types)
+            : nil
+    }
+
+    package var namespace: Namespace { namespace(context.searchSchemas) }
+
+    package func namespace(_ searchPath: [String]) -> Namespace {
+        Namespace(context.tableCatalog, searchPath: searchPath) { [numbers = context.server.relationNumbers] schema, name in
+            numbers(schema, name).map { relation in
+                relation.columns.enumerated().map { place, column in
+                    AnalyzedColumn(column.name, SQLType(column.type.oid, modifier: column.type.modifier), of: relation.oid, at: place, isDeclared: column.isDeclared)
+                }
+            }
+        }
+    }
+
+    /// Whether the text has names that only the engine knows relations and columns by.
+    private func namesTwins(_ parsed: ParsedQuery) -> Bool { !context.tableCatalog.twins.isEmpty && TwinNames.shown(parsed.sql) != parsed.sql }
+}
+
+extension LeibrixError {
+    /// A wrong value or type, or something that is not supported: another text for the engine may do without it.
+    var isOfMeaning: Bool { ["22", "42", "0A", "XX"].contains { sqlState.hasPrefix($0) } }
+}

@@ -1,0 +1,77 @@
+// Grants on datasets, checked against the columns that the binder has found. Behind a view its owner's grants count.
+// Row policies are the reader's everywhere (AccessProfile).
+package import Base
+package import Catalog
+internal import DuckDBKit
+internal import SQLSyntax
+
+extension Privileges {
+    /// Those of who logged in. An administrator who takes a role is that role alone.
+    var loginRoles: Set<String> { context.login.isAdministrator ? [] : context.users.roles(of: context.login.name) }
+
+    func requireReadableDatasets(_ named: AskedNames) throws(LeibrixError) {
+        // The function runs its query on a connection of its own, where nothing is checked.
+        let isUnseen = named.functions.contains("json_execute_serialized_sql") && context.server.audit != nil
+        if isUnseen
+            || named.relations.contains(where: {
+                $0.schema == "leibrix" && ["audit", "cluster_audit"].contains($0.name)
+            })
+        {
+            let what = isUnseen ? "function json_execute_serialized_sql" : "view audit"
+            throw LeibrixError(.permissionDenied, "permission denied for \(what)", hint: "Ask an administrator.")
+        }
+        let directory = context.datasetDirectory
+        guard !directory.all.isEmpty else { return }
+        if let function = named.functions.first {
+            for record in directory.all { try requireWhole(record.spec, for: "\(function)()") }
+        }
+        for (schema, name) in named.relations.map({ ($0.schema, $0.name) })
+            + named.scans.filter({ !$0.isBehindView && $0.column.isEmpty }).map({ ($0.schema, $0.dataset) })
+        {
+            guard let spec = directory.dataset(schema: schema, name: name)?.spec else { continue }
+            try requireUsage(of: spec.relationPath.schema)
+        }
+        guard !directory.restricted.isEmpty else { return }
+        let (roles, loginRoles) = (roles, loginRoles)
+        let scanned = named.scans.filter { !$0.isBehindView }.map { ($0.schema, $0.dataset, $0.column) }.sorted(by: <)
+        for (schema, name, column) in named.relations.map({ ($0.schema, $0.name, "") }) + scanned {
+            guard let spec = directory.dataset(schema: schema, name: name)?.spec else { continue }
+            guard spec.access.columns(for: roles, loginRoles: loginRoles).allows(column) else {
+                throw Self.denied(spec, column, to: context.user.name)
+            }
+        }
+    }
+
+    /// The owner of a view needs the columns that the statement reads, behind views, of the datasets that it names.
+    func requireOwnersDatasets(behind view: ViewDefinition, _ named: AskedNames) throws(LeibrixError) {
+        let (directory, roles) = (context.datasetDirectory, context.users.roles(of: view.owner))
+        for scan in named.scans where scan.isBehindView {
+            guard let spec = directory.dataset(schema: scan.schema, name: scan.dataset)?.spec,
+                !spec.access.columns(for: roles).allows(scan.column)
+            else { continue }
+            // Any mention counts, so that no spelling of a name gets by.
+            let (text, name) = (try SQLText(view.sql), scan.dataset.lowercased())
+            if text.tokens.contains(where: {
+                (text.name($0) ?? ($0.isString ? text.stringValue($0) : nil))?.lowercased() == name
+            }) {
+                throw Self.denied(spec, scan.column, to: view.owner)
+            }
+        }
+    }
+
+    /// For a reader that applies neither column grants nor policies.
+    package func requireWhole(_ spec: DatasetSpec, for reader: String) throws(LeibrixError) {
+        try requireUsage(of: spec.relationPath.schema)
+        guard spec.access.filtersRows || spec.access.columns(for: roles, loginRoles: loginRoles) != .all else { return }
+        throw LeibrixError(
+            .permissionDenied, "permission denied for dataset \(spec.qualifiedName)",
+            hint: "All its rows and columns must be readable to use \(reader).")
+    }
+
+    private static func denied(_ spec: DatasetSpec, _ column: String, to role: String) -> LeibrixError {
+        let (part, list) = column.isEmpty ? ("", "") : ("column \(column) of ", " (\(column))")
+        return LeibrixError(
+            .permissionDenied, "permission denied for \(part)dataset \(spec.qualifiedName)",
+            hint: "Ask an administrator: GRANT SELECT\(list) ON \(spec.qualifiedName) TO \(role).")
+    }
+}

@@ -1,0 +1,94 @@
+// Every query that the engine runs for a user comes by here, also those that are part of a change or a definition.
+package import Base
+package import Catalog
+internal import ControlStore
+internal import DuckDBKit
+internal import SQLSyntax
+internal import StreamHost
+internal import TableEngine
+
+extension Privileges {
+    /// DuckDB's functions that read whatever a text names. The text may be another each time, so they need the right to read everything.
+    static let readersByText = ["query", "query_table", "json_execute_serialized_sql", "json_serialize_plan"]
+    /// Those that change the engine for all its users, or show their statements.
+    static let ofAdministrators = ["enable_logging", "disable_logging", "enable_profiling", "disable_profiling", "duckdb_logs", "truncate_duckdb_logs"]
+
+    /// SELECT on all that a query names, itself or in the functions that it calls. `exempt` are relations that the server has put into it.
+    package func requireReadable(_ plan: EnginePlan, except exempt: [TableID] = []) throws(LeibrixError) {
+        try requireUsage(ofRoutinesIn: plan.parsed.text)
+        if !context.user.isAdministrator { try requireReadable(plan.description.named, exempt) }
+    }
+
+    /// For the moment when a plan is run: another session may have replaced a function since the query was described.
+    func lateCheck(_ plan: EnginePlan, except exempt: [TableID] = []) -> (@Sendable (AskedNames) throws(LeibrixError) -> Void)? {
+        guard !context.user.isAdministrator else { return nil }
+        return { (names) throws(LeibrixError) in
+            try requireKnown(names)
+            if !plan.description.named.covers(names) { try requireReadable(names, exempt) }
+        }
+    }
+
+    private func requireReadable(_ named: AskedNames, _ exempt: [TableID]) throws(LeibrixError) {
+        let (catalog, functions) = (context.tableCatalog, named.functions)
+        if let name = functions.first(where: Self.ofAdministrators.contains) {
+            throw LeibrixError(.permissionDenied, "permission denied for function \(name)", hint: "Only administrators call it.")
+        }
+        try requireReadableDatasets(named)
+        if let name = functions.first, let rules = context.derived.tablePolicies.own.first {
+            throw rules.relation.refusal(of: "\(name)()", to: context.user.name)
+        }
+        for id in relations(named) where !exempt.contains(id) || !functions.isEmpty {
+            if let table = catalog.table(id) { try require(.select, on: table) }
+            if let sequence = catalog.sequence(id) { try require(oneOf: [.select], on: sequence) }
+            guard let view = catalog.view(id) else { continue }
+            try require(.select, on: view)
+            try requireOwnersRights(behind: view, named)
+        }
+        guard let host = context.server.streams else { return }
+        let names = named.relations.filter { ["public", "main"].contains($0.schema) }.map(\.name)
+        for object in functions.isEmpty ? names.compactMap({ host.object($0) }) : host.namedObjects {
+            try require(.select, on: object)
+        }
+    }
+
+    private func relations(_ named: AskedNames) -> [TableID] {
+        let catalog = context.tableCatalog
+        guard named.functions.isEmpty else { return catalog.tables.map(\.id) + catalog.views.map(\.id) + catalog.sequences.map(\.id) }
+        return named.relations.compactMap { catalog.lookup(schema: $0.schema == "main" ? "public" : $0.schema, engineName: $0.name)?.id }
+    }
+
+    /// A view shows what its owner may read now, not what they might when they made it.
+    func requireOwnersRights(behind first: ViewDefinition, _ named: AskedNames) throws(LeibrixError) {
+        let catalog = context.tableCatalog
+        var (open, seen) = ([first], Set([first.id]))
+        while let view = open.popLast() {
+            open += view.reads.filter { seen.insert($0).inserted }.compactMap(catalog.view)
+            guard view.partition == nil, context.users.user(view.owner)?.isAdministrator == false else { continue }
+            try requireOwnersDatasets(behind: view, named)
+            let roles = context.users.roles(of: view.owner)
+            for stream in context.server.streams?.namedObjects ?? []
+            where stream.kind != .sink && !roles.contains(stream.owner) && !stream.privileges.allows(.select, to: roles)
+                && view.reads(stream: stream.name)
+            {
+                throw LeibrixError(
+                    .permissionDenied, "permission denied for \(stream.kind.rawValue.lowercased()) \(stream.name)",
+                    hint: "View \(view.name) reads it as its owner: GRANT SELECT ON \(stream.name) TO \(view.owner).")
+            }
+            for read in view.reads.compactMap(catalog.asTable) where !roles.contains(read.owner) && !read.privileges.allows(.select, to: roles) {
+                throw LeibrixError(
+                    .permissionDenied, "permission denied for table \(read.name)",
+                    hint: "View \(view.name) reads it as its owner: GRANT SELECT ON \(read.name) TO \(view.owner).")
+            }
+        }
+    }
+
+    /// SERIALIZABLE: the tables behind a query count as read also where the engine knows by their bounds that no row can match, and looks at none.
+    func noteReads(_ plan: EnginePlan, _ tables: TableTransaction) {
+        guard tables.isolation == .serializable else { return }
+        var open = relations(plan.description.named)
+        var seen = Set(open)
+        while let id = open.popLast() {
+            if let view = context.tableCatalog.view(id) { open += view.reads.filter { seen.insert($0).inserted } } else { tables.noteScan(of: id) }
+        }
+    }
+}

@@ -1,0 +1,106 @@
+// What a user may do with tables. Owners (and members of the owning role) and administrators may do everything, others what they,
+// a role of theirs, or PUBLIC were granted.
+package import Base
+package import Catalog
+internal import Columnar
+internal import ControlStore
+internal import Platform
+internal import Reactor
+internal import SQLPlanning
+package import SQLSyntax
+internal import StreamHost
+internal import Synchronization
+internal import TableEngine
+
+package struct Privileges: StatementWork {
+    package let context: StatementContext
+
+    package init(context: StatementContext) { self.context = context }
+
+    /// The user and all its roles.
+    package var roles: Set<String> { context.users.roles(of: context.user.name) }
+
+    package func owns(_ owner: String) -> Bool {
+        context.user.isAdministrator || owner == context.user.name || roles.contains(owner)
+    }
+
+    package func mayUse(_ privilege: TablePrivilege, _ privileges: [PrivilegeGrant], owner: String) -> Bool {
+        owns(owner) || privileges.allows(privilege, to: roles)
+    }
+
+    package func denied(_ kind: String, _ name: String, _ privilege: TablePrivilege, _ owner: String) -> LeibrixError {
+        LeibrixError(
+            .permissionDenied, "permission denied for \(kind) \(name)",
+            hint:
+                "Ask its owner, \(owner): GRANT \(privilege.rawValue.uppercased()) ON \(["schema", "function", "procedure"].contains(kind) ? kind.uppercased() + " " : "")\(name) TO \(context.user.name)."
+        )
+    }
+
+    package func require(_ privilege: TablePrivilege, on table: TableDefinition) throws(LeibrixError) {
+        guard !context.user.isAdministrator, table.owner != context.user.name else { return }
+        if table.isSource, let object = context.server.streams?.object(table.name) { return try require(privilege, on: object) }
+        try requireUsage(of: table.schema)
+        guard !mayUse(privilege, table.privileges, owner: table.owner) else { return }
+        throw denied("table", table.name, privilege, table.owner)
+    }
+
+    func require(_ privilege: TablePrivilege, on view: ViewDefinition) throws(LeibrixError) {
+        guard !context.user.isAdministrator, view.owner != context.user.name else { return }
+        try requireUsage(of: view.schema)
+        guard !mayUse(privilege, view.privileges, owner: view.owner) else { return }
+        throw denied("view", view.name, privilege, view.owner)
+    }
+
+    /// One of several privileges is enough.
+    package func require(oneOf privileges: [TablePrivilege], on sequence: SequenceDefinition) throws(LeibrixError) {
+        guard !context.user.isAdministrator, sequence.owner != context.user.name else { return }
+        guard !privileges.contains(where: { mayUse($0, sequence.privileges, owner: sequence.owner) }) else { return }
+        throw denied("sequence", sequence.name, privileges[0], sequence.owner)
+    }
+
+    /// USAGE on a schema, which is everybody's of `public` until somebody grants or revokes there.
+    func requireUsage(of schema: String) throws(LeibrixError) { try require(.usage, onSchema: schema) }
+
+    package func require(_ privilege: TablePrivilege, onSchema name: String) throws(LeibrixError) {
+        guard !context.user.isAdministrator, let schema = context.tableCatalog.schema(name) else { return }
+        guard !mayUse(privilege, schema.shownPrivileges, owner: schema.owner) else { return }
+        throw denied("schema", schema.name, privilege, schema.owner)
+    }
+
+    package func requireOwner(_ owner: String, _ kind: String, _ name: String) throws(LeibrixError) {
+        guard !owns(owner) else { return }
+        throw LeibrixError(.permissionDenied, "must be owner of \(kind) \(name)", hint: "Its owner is \(owner).")
+    }
+
+    /// Views and functions act with their owner's rights, so nobody gives one to a role that is not theirs.
+    package func newOwner(_ name: Identifier) throws(LeibrixError) -> String {
+        let owner = try existingUser(name)
+        guard owns(owner) else { throw LeibrixError(.permissionDenied, "must be member of role \"\(owner)\"", hint: "Ask an administrator.", position: name.position) }
+        return owner
+    }
+
+    package func existingUser(_ name: Identifier) throws(LeibrixError) -> String {
+        if ["current_user", "session_user", "current_role"].contains(name.name) { return context.user.name }
+        guard context.users.user(name.name) != nil else {
+            throw LeibrixError(.undefinedObject, "role \"\(name.name)\" does not exist", hint: "SHOW USERS lists them.", position: name.position)
+        }
+        return name.name
+    }
+}
+
+extension Privileges {
+    /// `isAllowed`: the user may run the statement without being an administrator.
+    package func authorize(tag: String, isAllowed: Bool = false, changesUsers: Bool = false) throws(LeibrixError) {
+        guard isAllowed || context.users.user(context.user.name)?.isAdministrator == true else {
+            throw LeibrixError(
+                .permissionDenied, "permission denied for \(tag)", hint: "Ask an administrator: SHOW USERS lists them.")
+        }
+        if tag == "SHOW" { return }
+        guard !context.transaction.isBlock || changesUsers else {
+            throw LeibrixError(
+                .failedTransaction, "\(tag) cannot run inside a transaction block",
+                hint: "It cannot be rolled back: COMMIT first, or connect with autocommit.", sqlState: "25001")
+        }
+        try context.refuseReadOnly(tag)
+    }
+}

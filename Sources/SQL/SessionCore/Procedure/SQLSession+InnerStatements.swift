@@ -1,0 +1,93 @@
+public import Base
+package import Columnar
+internal import DuckDBKit
+internal import Platform
+internal import SQLSyntax
+
+extension SQLSession {
+    /// What functions have raised since this was last asked.
+    public func takeFunctionNotices() -> [LeibrixError] {
+        calls.withLock { calls in
+            defer { calls.notices = [] }
+            return calls.notices
+        }
+    }
+
+    /// Runs a statement within this one, and takes all its rows.
+    package func answer(to sql: String) async throws(LeibrixError) -> ProcedureAnswer {
+        if case .transaction = try server.parsed.parse(sql).statement {
+            throw LeibrixError(
+                .notSupported, "invalid transaction termination",
+                hint: "A block is one transaction: EXCEPTION undoes parts of it.", sqlState: "2D000")
+        }
+        let statement = try await prepare(StatementText(sql: sql), parameterTypes: [])
+        switch statement.outcome {
+        case .copyIn, .copyOut:
+            throw LeibrixError(
+                .notSupported, "cannot COPY to/from client in PL/pgSQL", hint: "INSERT … SELECT moves rows.")
+        default: break
+        }
+        let execution = try await execute(statement, parameters: []).finished()
+        var answer = ProcedureAnswer(columns: execution.columns)
+        while let batch = try await execution.next() {
+            guard answer.rows.count + batch.rowCount <= ProcedureAnswer.rowsMax else {
+                await execution.close().finished()
+                throw ProcedureAnswer.tooMany
+            }
+            for row in 0..<batch.rowCount { answer.rows.append(batch.row(row)) }
+        }
+        // Variables hold a character(n) as tables do, without the blanks that clients get.
+        for place in answer.columns.indices where answer.columns[place].declared?.oid == 1_042 {
+            for row in answer.rows.indices {
+                guard var text = answer.rows[row][place].asText else { continue }
+                while text.last == " " { text.removeLast() }
+                answer.rows[row][place] = .string(text)
+            }
+        }
+        let tag = execution.commandTag(rows: answer.rows.count).split(separator: " ")
+        (answer.command, answer.count) = (String(tag.first ?? ""), tag.last.flatMap { Int($0) } ?? 0)
+        let notices = execution.takeNotices()
+        calls.withLock { $0.notices += notices }
+        await execution.close().finished()
+        return answer
+    }
+}
+
+/// How far a session is inside functions.
+package struct RoutineNesting {
+    package var depth = 0
+    /// How many of them triggers have called.
+    package var triggers = 0
+    /// The block that runs was reached by DO and CALL alone, outside a transaction block: it may COMMIT.
+    package var ownsTransaction = false
+    /// One of them has SECURITY DEFINER.
+    package var isLent = false
+    /// Who reads the cursor whose query is being started with its declarer's rights.
+    var cursorReader: String?
+
+    package init(
+        depth: Int = 0, triggers: Int = 0, ownsTransaction: Bool = false, isLent: Bool = false,
+        cursorReader: String? = nil
+    ) {
+        (self.depth, self.triggers, self.ownsTransaction, self.isLent, self.cursorReader) = (
+            depth, triggers, ownsTransaction, isLent, cursorReader
+        )
+    }
+}
+
+/// Rows of one statement of a block.
+package struct ProcedureAnswer {
+    package static let rowsMax = 1_000_000
+    package static var tooMany: LeibrixError {
+        LeibrixError(.limitExceeded, "a query of a block gives more than \(rowsMax) rows", hint: "Aggregate, or LIMIT.")
+    }
+
+    package var columns: [ResultColumn]
+    package var rows: [[Value]] = []
+    /// Rows that it gave or changed.
+    package var count = 0
+    /// The first word of its tag.
+    package var command = ""
+
+    package var fields: [DataType.Field] { columns.map { DataType.Field($0.name, $0.type) } }
+}

@@ -1,0 +1,280 @@
+public import Base
+internal import Caching
+internal import Catalog
+public import Columnar
+internal import ControlStore
+internal import DuckDBKit
+internal import Platform
+internal import PostgresInput
+internal import SQLSyntax
+internal import TableEngine
+
+extension SQLSession {
+    public func execute(_ statement: PreparedStatement, parameters: [Value]) throws(LeibrixError) -> Step<SQLExecution> {
+        try execute(statement, parameters: parameters, replanning: nil)
+    }
+
+    /// Done at once: what never waits, and what waits for other transactions only, as long as none is in the way.
+    public func execute(
+        _ statement: PreparedStatement, parameters: [Value], replanning: Replanning?
+    ) throws(LeibrixError) -> Step<SQLExecution> {
+        let first: Step<SQLExecution>
+        do throws(LeibrixError) { first = try attempt(statement, parameters) } catch {
+            auditIfDenied(error, statement.text.sql)
+            failed()
+            throw error
+        }
+        if case .done = first { return first }
+        status.withLock { $0.isBusy = true }
+        return .goesOn { [self] () async throws(LeibrixError) in
+            try await guarded(statement.text.sql) { () async throws(LeibrixError) in
+                var runner = StatementRunner(self, statement, parameters, replanning)
+                return try await runner.run(first)
+            }
+        }
+    }
+
+    /// One attempt at a statement.
+    func attempt(_ statement: PreparedStatement, _ parameters: [Value]) throws(LeibrixError) -> Step<SQLExecution> {
+        try requireValues(statement, parameters)
+        // What others have committed meanwhile may be a new view in the place of the one that a change goes through.
+        tables?.renewDefinitions()
+        if let replica {
+            return .goesOn { [self] () async throws(LeibrixError) in
+                try await replica.run(statement, parameters, in: self)
+            }
+        }
+        guard let plan = try validPlan(statement) else {
+            return .goesOn { [self] () async throws(LeibrixError) in
+                try await run(try await renewedPlan(statement), parameters)
+            }
+        }
+        switch plan {
+        case .point(let point): return try step(point, parameters, shown: nil)
+        case .lifted(let point, let values, let sql): return try step(point, values, shown: sql)
+        case .local(let parsed):
+            guard case .transaction(.begin(let modes, let isStart)) = parsed.statement else { break }
+            try refuseInFailedBlock(parsed.statement)
+            return .done(begin(modes, tag: isStart ? "START TRANSACTION" : "BEGIN"))
+        default: break
+        }
+        plannedNanos = statement.takePlanningNanos()
+        return .goesOn { [self] () async throws(LeibrixError) in try await run(plan, parameters) }
+    }
+
+    private func step(_ point: PointStatement, _ parameters: [Value], shown: String?) throws(LeibrixError) -> Step<SQLExecution> {
+        try enterTransaction(point.parsed)
+        let tried = try attempt(point, parameters, shown: shown)
+        if case .answered(let execution) = tried { return .done(execution) }
+        return .goesOn { [self] () async throws(LeibrixError) in
+            if case .declined = tried { return try await self.point(point, parameters, shown: shown) }
+            return try await goOn(from: tried, point, parameters, shown)
+        }
+    }
+
+    private func requireValues(_ statement: PreparedStatement, _ parameters: [Value]) throws(LeibrixError) {
+        guard parameters.count == statement.parameterTypes.count else {
+            throw LeibrixError(
+                .protocolViolation,
+                "the statement has \(statement.parameterTypes.count) parameters but \(parameters.count) values were bound",
+                hint: "Bind one value a parameter.")
+        }
+    }
+
+    func run(_ plan: StatementPlan, _ parameters: [Value]) async throws(LeibrixError) -> SQLExecution {
+        switch plan {
+        case .empty: return SQLExecution(tag: .fixed(""))
+        case .local(let parsed):
+            try refuseInFailedBlock(parsed.statement)
+            return try await performAudited(parsed)
+        case .engine(let plan):
+            try enterTransaction(plan.parsed)
+            if case .cursor(.declare(let name, _, let scroll, let hold, _)) = plan.parsed.statement {
+                return try await declare(plan, parameters, name, isScroll: scroll, isHold: hold)
+            }
+            return try await query(plan, parameters, tag: .rows(plan.tag))
+        case .point(let statement):
+            try enterTransaction(statement.parsed)
+            return try await point(statement, parameters)
+        case .lifted(let statement, let values, let sql):
+            try enterTransaction(statement.parsed)
+            return try await point(statement, values, shown: sql)
+        case .gathered(let plan, let lists): return try await run(plan, lists.values(parameters))
+        case .family(let plan):
+            try enterTransaction(plan.parsed)
+            return try await plan.run(self, parameters)
+        case .named(let statement, let arguments):
+            return try await runNamed(statement, arguments)
+        }
+    }
+
+    /// Every statement but transaction control begins an implicit transaction when there is none.
+    func enterTransaction(_ parsed: ParsedQuery) throws(LeibrixError) {
+        try refuseInFailedBlock(parsed.statement)
+        if transaction.enter() { settings.beginTransaction() }
+    }
+
+    private func runNamed(_ statement: PreparedStatement, _ arguments: [EnginePlan]) async throws(LeibrixError) -> SQLExecution {
+        var values: [Value] = []
+        for argument in arguments {
+            let execution = try await query(argument, [], tag: .rows("SELECT"), isInner: true)
+            guard let batch = try await execution.next() else {
+                throw LeibrixError(.internal, "an argument of EXECUTE has no value")
+            }
+            values.append(batch.value(row: 0, column: 0))
+            await execution.close().finished()
+        }
+        return try await run(try await renewedPlan(statement), values)
+    }
+
+    /// Runs a query: from the cache of exact results, or in one hop to the engine.
+    package func query(
+        _ plan: EnginePlan, _ parameters: [Value], tag: SQLExecution.Tag, isInner: Bool = false, isCursor: Bool = false
+    ) async throws(LeibrixError) -> SQLExecution {
+        if let cluster = server.configuration.cluster { try await context.awaitCurrentDatasets(plan, cluster) }
+        let token = try beginReading(plan)
+        let resolved = try resolve(plan.rewritten.references, parameters)
+        let text = plan.text { resolved[$0] ?? "NULL" }
+        let record = isInner ? nil : begin(plan.parsed)
+        let routed = routed(plan, text, parameters) { $0.waitsForWholeResult = !isCursor }
+        defer { if routed.caching != nil { server.results.count(isHit: routed.cached != nil) } }
+        routed.findByText()
+        if case .serve(let result) = routed.nextStep {
+            record?.note(routed)
+            return SQLExecution(columns: plan.columns, batches: result.batches, tag: tag, onEnd: ending(record))
+        }
+        let request = request(plan, text, parameters, token, routed)
+        let control = StatementControl(isLong: plan.isLong, measuresCPU: request.routed != nil)
+        let deadline = arm(control)
+        let finish: @Sendable (SQLExecution.End) -> Void = { [end = ending(record, deadline, control)] in
+            if !$0.isPartial { record?.note(routed) }
+            end($0)
+        }
+        do throws(LeibrixError) {
+            defer { record?.note(routed) }
+            let first = try await joinEqualQuery(routed, control)
+            defer { if let first { server.results.running.end(first, with: ()) } }
+            if case .serve(let result) = routed.nextStep {
+                return SQLExecution(columns: plan.columns, batches: result.batches, tag: tag, onEnd: finish)
+            }
+            let isCounted = try await enterTenant(control)
+            defer { if isCounted { server.tenants.leave(user.tenant) } }
+            // What a view has asked of this session is no answer for others.
+            var hasAsked = false
+            let started = try await QueryResumer(session: self).run(control) { () async throws(LeibrixError) in
+                defer { hasAsked = calls.withLock { $0.isUsed } }
+                return try await startOnRoute(plan, request, control, routed) { record?.note(routed) }
+            }
+            if !started.isOfSource { lastExecutor = started.stream.executorNumber }
+            // A cursor's time is that of each FETCH, not of its life.
+            if isCursor { deadline.map(server.deadlines.disarm) }
+            let notices = takeFunctionNotices() + (routed.notice.map { [$0] } ?? [])
+            let isHit = started.stream.isPlanHit
+            record?.update { $0.isPlanCached = isHit }
+            if started.isFinished, !started.isOfSource, !hasAsked { routed.store(plan.columns, started.batches) }
+            let execution = SQLExecution(
+                columns: plan.columns, started, tag: tag, engine: server.engine, control: control,
+                rowsMax: tenant?.maxResultRows.map { Int($0) }, notices: notices,
+                onEnd: finish)
+            if held != nil && !started.isFinished { openOnHeld = execution }
+            return execution
+        } catch {
+            let error = context.planner.explained(error)
+            finish(SQLExecution.End(rows: 0, bytes: 0, error: error, isPartial: true))
+            throw error
+        }
+    }
+
+    /// A new snapshot of the tables for a query that names some, and the right to read them.
+    func beginReading(_ plan: EnginePlan) throws(LeibrixError) -> UInt64 {
+        try context.privileges.requireReadable(plan)
+        let usesSequences = plan.rewritten.references.contains { if case .sequence = $0 { true } else { false } }
+        guard plan.description.readsTables || usesSequences || pinsTails, server.tables != nil else {
+            // What describes definitions shows a transaction its own.
+            return work.definitions == 0 ? 0 : try tableTransaction().scanToken
+        }
+        let tables = try tableTransaction()
+        tables.beginStatement()
+        context.privileges.noteReads(plan, tables)
+        return tables.scanToken
+    }
+
+    func start(_ request: EngineRequest, _ control: StatementControl) async throws(LeibrixError) -> Engine.Started {
+        if transaction.holdsSnapshot, held == nil { held = HeldExecutor() }
+        transaction.hasRead = true
+        if let open = openOnHeld {
+            // One query at a time on a connection: what an open cursor has left goes to memory.
+            try await open.materialize(bytesMax: server.configuration.heldRowsBytesMax)
+            openOnHeld = nil
+        }
+        expose(control)
+        var request = request
+        request.momentMicros = transaction.moment(server.clock.wallMicros())
+        (request.session, request.replay) = (cancelKey.processID, calls.withLock { $0.replay })
+        request.calls = RunningCalls(session: self)
+        return try await server.engine.start(
+            request, held: transaction.holdsSnapshot ? held : nil, preferring: lastExecutor, control)
+    }
+
+    /// By the engine's numbers.
+    func bound(_ plan: EnginePlan, _ parameters: [Value]) -> [Int: (value: Value, type: DataType)] {
+        var bound: [Int: (value: Value, type: DataType)] = [:]
+        for number in plan.rewritten.parameters where number <= parameters.count {
+            let type = plan.description.bindTypes[number] ?? plan.description.parameterTypes[number - 1]
+            bound[plan.rewritten.engineNumber(number)] = Self.unrounded(parameters[number - 1], type)
+        }
+        return bound
+    }
+
+    /// A client's numeric is held as a text, which the engine would round to the decimal beside it before it compares.
+    private static func unrounded(_ value: Value, _ type: DataType) -> (value: Value, type: DataType) {
+        guard case .decimal = type, case .string(let text) = value else { return (value, type) }
+        if let decimal = try? DecimalInput.value(text) { return (decimal, type) }
+        return (try? NumericInput.text(text)).map { (.string($0), .numeric) } ?? (value, type)
+    }
+
+    /// Arms statement_timeout.
+    package func arm(_ control: StatementControl, waitsForLoad: Bool = false) -> UInt64? {
+        if let limit = tenant?.maxCPUTimeMS, limit > 0 { control.limitCPU(milliseconds: Int(limit)) }
+        // The tenant's limit is meant for queries: a load may take much longer.
+        let milliseconds = waitsForLoad ? derived.statementTimeoutMS : timeoutMS
+        guard milliseconds > 0 else { return nil }
+        return server.deadlines.arm(milliseconds: milliseconds) { control.stop(.timeout(milliseconds: milliseconds)) }
+    }
+
+    /// The session's statement_timeout, or the tenant's if that is shorter.
+    var timeoutMS: Int {
+        let own = derived.statementTimeoutMS
+        guard let tenant = tenant?.statementTimeoutMS, tenant > 0 else { return own }
+        return own > 0 ? min(own, Int(tenant)) : Int(tenant)
+    }
+
+    /// Waits for a place among the tenant's statements, where CREATE TENANT bounds them. True if one was taken.
+    func enterTenant(_ control: StatementControl) async throws(LeibrixError) -> Bool {
+        guard let tenant, let concurrency = tenant.concurrency else { return false }
+        expose(control)
+        try await server.tenants.enter(
+            tenant.name, runningMax: Int(concurrency), queueMax: tenant.queue.map { Int($0) } ?? server.configuration.queueMax, control)
+        return true
+    }
+
+    /// Runs `body` with a control that cancel requests and statement_timeout reach.
+    package func tracked<T: Sendable>(
+        waitsForLoad: Bool = false, _ body: (StatementControl) async throws(LeibrixError) -> T
+    ) async throws(LeibrixError) -> T {
+        let control = StatementControl(measuresCPU: planning != nil)
+        planning?.pause()
+        defer { planning?.resume(addingNanos: control.cpuNanos ?? 0) }
+        let deadline = arm(control, waitsForLoad: waitsForLoad)
+        // A plan may be made in the middle of a statement: whoever ends the session's work means that afterwards.
+        let outer = expose(control)
+        defer {
+            deadline.map(server.deadlines.disarm)
+            status.withLock { $0.control = outer }
+        }
+        let value = try await body(control)
+        // A cancel request that came too late for this is for what follows.
+        if control.isCancelled { if let outer { outer.stop(.cancelled) } else { status.withLock { $0.isCancelPending = true } } }
+        return value
+    }
+}

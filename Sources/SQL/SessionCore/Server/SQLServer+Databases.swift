@@ -1,0 +1,11 @@
+package import Catalog
+
+extension SQLServer {
+    /// Names that a connection may give to the first database.
+    static let reservedDatabases: Set<String> = ["postgres", "template0", "template1"]
+
+    package func isDatabase(_ name: String, _ tenant: TenantRecord?) -> Bool {
+        name == SQLServerConfiguration.firstDatabase || SQLServer.reservedDatabases.contains(name)
+            || tenant?.database(name) != nil
+    }
+}

@@ -1,0 +1,270 @@
+// The SQL layer as doors see it: who may enter, the sessions there are, and what they share (the engine, parsed
+// statements, descriptions, cached results, the record of queries).
+internal import Acceleration
+package import Audit
+public import Base
+package import ControlStore
+package import DuckDBKit
+package import StreamHost
+package import TableEngine
+internal import Catalog
+internal import Columnar
+package import Platform
+internal import Synchronization
+
+public final class SQLServer: Sendable {
+    public let configuration: SQLServerConfiguration
+    public let metrics: MetricsRegistry
+    let families: [any StatementFamily]
+    package let engine: Engine
+    package let clock: Platform.Clock
+    package let principals: PrincipalDirectory
+    package let datasets: (any DatasetAdministration)?
+    package let tables: TableEngine?
+    package let streams: StreamHost?
+    package let mirrors = Lock<(any MirrorAdministration)?>(nil)
+    package let parsed: ParsedQueries
+    let descriptions = DescriptionCache()
+    let tablePolicies = TablePolicies.makeCache()
+    let analyses = AnalysisCache()
+    /// Numbers of relations and columns for result columns.
+    package let relationNumbers: RelationLookup
+    let statements = StatementCache()
+    let results: ResultCache
+    package let queries: QueryLog
+    let tenants: TenantGates
+    let notifications = NotificationHub()
+    package let advisoryLocks = AdvisoryLocks()
+    package let audit: AuditLog?
+    let deadlines: Deadlines
+    package let defaults: SettingsDefaults
+    let volatileNames: Set<String>
+    /// Names, in lower case, that CREATE FUNCTION has made known to the engine, of functions that are gone, too.
+    package let ownFunctions: Lock<Set<String>>
+    let counters: ServerCounters
+    package let registry: SessionRegistry
+    let startedMicros: Int64
+    /// Makes the challenges of users that do not exist.
+    package static let challengeSecret: [UInt8] = Random.bytes(32)
+    /// The tenant that this server serves; system tables show its own. nil: all.
+    package let tenant: String?
+    /// The default tenant's server, which the others share sessions and records with; nil for itself.
+    private let home: SQLServer?
+    /// Who hears of tenants that come, change and go.
+    let keeper = Lock<(any TenantKeeper)?>(nil)
+    /// Whose engine the gauges tell of: this one's, or on a worker that of the default tenant's current server.
+    private let measured: Measured
+    private let isShutDown = Atomic<Bool>(false)
+    private let transactions = Atomic<UInt64>(1_000)
+
+    /// The public initializer, in the target Session, names the families.
+    package init(
+        _ configuration: SQLServerConfiguration, families: [any StatementFamily], engine database: Database,
+        principals: PrincipalDirectory, datasets: (any DatasetAdministration)?, tables: TableEngine?,
+        streams: StreamHost?,
+        metrics: MetricsRegistry, relationNumbers: @escaping RelationLookup, home: SQLServer?, tenant: String?
+    ) throws(LeibrixError) {
+        self.families = families
+        self.configuration = configuration
+        self.metrics = metrics
+        self.principals = principals
+        self.datasets = datasets
+        self.relationNumbers = relationNumbers
+        self.tables = tables
+        self.streams = streams
+        self.home = home
+        // The default tenant's users see what all do.
+        self.tenant = home == nil ? nil : tenant
+        parsed = home?.parsed ?? ParsedQueries()
+        queries = home?.queries ?? QueryLog()
+        tenants = home?.tenants ?? TenantGates()
+        clock = .system
+        audit =
+            if let home { home.audit } else {
+                try configuration.auditDirectory.map { (path) throws(LeibrixError) in try AuditLog(directory: path) }
+            }
+        startedMicros = Platform.Clock.system.wallMicros()
+        let registry = home?.registry ?? SessionRegistry(sessionsMax: configuration.connectionsMax)
+        self.registry = registry
+        try MessageCalls({ registry.session(number: $0) }, away: { registry.away($0) }).install(into: database.connect())
+        try FunctionCalls.install(into: database.connect()) { registry.session(number: $0) }
+        for family in families { try family.install(into: database.connect()) { registry.session(number: $0) } }
+        if tables != nil {
+            try TableFunctions.install(into: database.connect(), SequenceCalls { registry.session(number: $0) })
+        }
+        try FollowerFunctions.install(into: database.connect(), configuration.follower) { registry.session(number: $0) }
+        try database.connect().sealSessionFunctions()
+        try database.connect().installDialect()
+        let connection = try database.connect()
+        try connection.installFacts()
+        if let catalog = tables?.catalog { for type in catalog.types { try catalog.withInherited(type).announce(to: connection) } }
+        var names: Set<String> = []
+        for (name, functions) in Dictionary(grouping: tables?.catalog.functions ?? [], by: { $0.name.lowercased() }) {
+            for macro in FunctionMacros(name, functions).statements(replacing: &names) { try connection.makeDialectMacro(macro) }
+        }
+        ownFunctions = Lock(names)
+        let facts = try EngineFacts(database)
+        volatileNames = facts.volatileNames
+        defaults = SettingsDefaults(configuration, zones: facts.zones)
+        results = ResultCache(
+            bytesMax: configuration.resultCacheBytesMax, entryBytesMax: configuration.resultCacheEntryBytesMax
+        ) { connection.reserveMemory($0) }
+        let reruns = Reruns.Options(
+            cpuNanosPerSecond: configuration.rerunNanosPerSecond, choosesPlans: configuration.choosesPlansByCost
+        ) { datasets?.relationVersion ?? 0 }
+        engine = Engine(
+            database: database, limits: (configuration.concurrency, configuration.queueMax, configuration.executorsMax),
+            results: results,
+            aggregates: datasets?.accelerator?.makeAdmission()
+                ?? AggregateAdmission { _ in "this server has no accelerator" }, reruns: reruns, metrics)
+        deadlines = home?.deadlines ?? Deadlines()
+        counters = home?.counters ?? ServerCounters(metrics)
+        measured = home?.measured ?? Measured(engine, results)
+        var parts = (engine, results)
+        if self.tenant == nil { measured.parts.withLock { swap(&$0, &parts) } }
+        if home == nil {
+            publishGauges()
+            metrics.beforeReading { [queries, counters] in queries.takeTally().flush(into: counters) }
+        }
+        let authority = StreamAuthority(principals: principals, datasets: datasets, tables: tables, host: streams)
+        streams?.checkOwners { authority.missingPrivilege(of: $0, inputs: $1) }
+    }
+
+    /// Number of the next transaction block.
+    package func nextTransaction() -> UInt64 { transactions.wrappingAdd(1, ordering: .relaxed).newValue }
+
+    package var relationVersion: UInt64 { datasets?.relationVersion ?? 0 }
+
+    /// Tells who makes tenants' servers of changes from now on.
+    public func setKeeper(_ keeper: any TenantKeeper) { self.keeper.withLock { $0 = keeper } }
+
+    package var tenantKeeper: (any TenantKeeper)? { (home ?? self).keeper.withLock { $0 } }
+
+    public func resizeResultCache(to bytes: Int) { results.resize(to: bytes) }
+
+    package func limitReruns(cpuNanosPerSecond: Int) { engine.reruns.setBudget(cpuNanosPerSecond: cpuNanosPerSecond) }
+    /// Blocks until no statement runs again in the background.
+    package func stopReruns() { engine.reruns.close() }
+
+    /// New sessions are refused from now on.
+    public func stopAccepting() { isShutDown.store(true, ordering: .sequentiallyConsistent) }
+    public func acceptAgain() { isShutDown.store(false, ordering: .sequentiallyConsistent) }
+    package var isStopping: Bool { isShutDown.load(ordering: .sequentiallyConsistent) }
+
+    /// Clients' sessions in this server's database. Those of sinks end when their streams are closed.
+    private var own: [SQLSession] { registry.all.filter { $0.server === self && !$0.isOfSink } }
+    public var ownSessionCount: Int { own.count }
+    /// Tells each of them to go.
+    public func terminateOwnSessions() { for session in own { session.terminate() } }
+    /// Ends a user's sessions in every database and process.
+    public func terminateSessions(of user: String) { registry.terminateSessions(of: user) }
+
+    /// Tells those between two transactions to go. Nothing that runs is cancelled.
+    public func dismissIdleSessions() {
+        for session in own where session.status.withLock({ !$0.isBusy && $0.state == "idle" }) {
+            session.status.withLock { $0.isTerminated = true }
+            session.inbox.wakeUp()
+        }
+    }
+
+    /// Ends every statement of a client, also one that is about to begin. Sinks go on: the last checkpoint needs their
+    /// rows written.
+    public func cancelAll() {
+        for session in registry.all where !session.isOfSink {
+            session.cancelRunning()
+            session.abandon()
+        }
+    }
+
+    /// Sessions there are.
+    public var sessionCount: Int { registry.count }
+
+    public func openSession(_ opening: SessionOpening) throws(LeibrixError) -> SQLSession {
+        guard !isStopping, !(home?.isStopping ?? false) else { throw Self.stopping }
+        // Clients that make databases, or ask which there are, connect to this one first; libpq names the user's own when it is given none.
+        guard [configuration.database, "", "postgres", "template1", opening.user].contains(opening.database) else {
+            throw LeibrixError(
+                .undefinedDatabase, "database \"\(opening.database)\" does not exist",
+                hint: "The first database is called \"\(configuration.database)\"; CREATE DATABASE makes others.")
+        }
+        guard let user = principals.user(opening.user) else { throw Self.unknownUser(opening.user) }
+        func make(_ key: CancelKey) throws(LeibrixError) -> SQLSession { try SQLSession(server: self, opening: opening, user: user, key: key) }
+        let session = if let key = opening.key { try registry.open(key, make) } else { try registry.open(place(of: user), make) }
+        // Who closes this server counts its sessions after it has said so.
+        guard !isStopping else {
+            registry.close(session.cancelKey.processID)
+            throw Self.stopping
+        }
+        session.audit(.login)
+        counters.opened.add()
+        return session
+    }
+
+    private func place(of user: UserRecord) -> SessionRegistry.Place {
+        SessionRegistry.Place(
+            tenant: user.tenant, tenantMax: principals.connectionsMax(of: user.tenant, in: configuration.connectionsMax),
+            isKept: user.isAdministrator && user.tenant == TenantRecord.defaultName)
+    }
+
+    /// A number among this server's sessions for one that another process serves, until `release`. Throws as `openSession`.
+    public func reserve(_ name: String, end: @escaping @Sendable (CancelKey, AwaySession.End) -> Void) throws(LeibrixError) -> CancelKey {
+        guard !isStopping else { throw Self.stopping }
+        guard let user = principals.user(name) else { throw Self.unknownUser(name) }
+        let key = try registry.reserve(place(of: user)) { key in AwaySession(key: key, user: user.name, tenant: user.tenant) { end(key, $0) } }
+        counters.opened.add()
+        return key
+    }
+
+    public func release(_ key: CancelKey) { registry.close(key.processID) }
+
+    /// As pg_terminate_backend and pg_cancel_backend, for who has asked whether that may be.
+    public func end(_ number: Int32, _ what: AwaySession.End) {
+        guard let session = registry.session(number: number) else { return }
+        if what == .session { session.terminate() } else { session.cancelRunning() }
+    }
+
+    public func cancel(_ key: CancelKey) {
+        if let away = registry.away(key.processID), away.key == key { return away.end(.statement) }
+        registry.session(key)?.cancelRunning()
+    }
+
+    public func abandon(_ key: CancelKey) {
+        registry.session(key)?.abandon()
+    }
+
+    private static let stopping = LeibrixError(.shuttingDown, "the server is shutting down", hint: "Connect again later.")
+
+    package static func unknownUser(_ name: String) -> LeibrixError {
+        LeibrixError(.authenticationFailed, "password authentication failed for user \"\(name)\"", hint: "Check the name and the password.")
+    }
+
+    private func publishGauges() {
+        let (measured, registry) = (measured, registry)
+        metrics.computed("leibrix_sessions", "Sessions open now.") { registry.count }
+        metrics.computed("leibrix_statements_running", "Pieces of work in the engine now.") { measured.engine.admission.counts.running }
+        metrics.computed("leibrix_statements_waiting", "Statements waiting for the engine now.") { measured.engine.admission.counts.waiting }
+        metrics.computed("leibrix_executors", "Connections to the engine.") { measured.engine.executors.counts.made }
+        metrics.computed("leibrix_result_cache_entries", "Answers kept.") { measured.results.counts.entries }
+        metrics.computed("leibrix_result_cache_bytes", "Bytes of answers kept.") { measured.results.counts.bytes }
+        let hits = metrics.counter("leibrix_result_cache_hits_total", "Statements answered from the result cache.")
+        let misses = metrics.counter("leibrix_result_cache_misses_total", "Statements whose answer was not kept.")
+        // The cache counts by itself. One reader at a time: a counter never goes back.
+        let reading = Lock(())
+        metrics.beforeReading {
+            let counts = measured.results.counts
+            reading.withLock { _ in
+                hits.add(max(0, Int(clamping: counts.hits) - hits.value))
+                misses.add(max(0, Int(clamping: counts.misses) - misses.value))
+            }
+        }
+    }
+}
+
+private final class Measured: Sendable {
+    let parts: Lock<(Engine, ResultCache)>
+
+    init(_ engine: Engine, _ results: ResultCache) { parts = Lock((engine, results)) }
+
+    var engine: Engine { parts.withLock { $0.0 } }
+    var results: ResultCache { parts.withLock { $0.1 } }
+}

@@ -1,0 +1,23 @@
+internal import Base
+internal import Catalog
+package import Columnar
+internal import SQLSyntax
+
+/// What a `PreparedStatement` holds for the session that runs it.
+package enum StatementPlan: Sendable {
+    case empty
+    /// Rows of the engine's.
+    case engine(EnginePlan)
+    /// EXECUTE: the named statement, and the expressions of its arguments.
+    case named(PreparedStatement, arguments: [EnginePlan])
+    /// What the session does itself.
+    case local(ParsedQuery)
+    /// What an index answers.
+    case point(PointStatement)
+    /// What an index answers, of a text whose constants are the values of its parameters.
+    case lifted(PointStatement, [Value], sql: String)
+    /// The plan of a text whose long lists are one parameter each.
+    indirect case gathered(StatementPlan, GatheredLists)
+    /// What a `StatementFamily` has planned.
+    case family(FamilyPlan)
+}

@@ -1,0 +1,88 @@
+internal import Base
+internal import Catalog
+internal import Columnar
+internal import DuckDBKit
+internal import SQLSyntax
+internal import SessionCore
+
+/// EXPLAIN of queries and changes.
+struct ExplainHandler: StatementWork {
+    let context: StatementContext
+
+    func explain(_ plan: EnginePlan, _ parameters: [Value], _ options: ExplainStatement) async throws(LeibrixError)
+        -> SQLExecution
+    {
+        var paths: FastPaths?
+        if plan.description.datasetFacts != nil || plan.description.tableFacts != nil {
+            // The EXPLAIN that follows reuses this plan.
+            paths = RouteReport(try await context.dryRun(plan, parameters, isPoint: false)).fastPaths
+        }
+        var report = try await self.report(plan, parameters, options)
+        report.fastPaths = paths
+        return report.execution()
+    }
+
+    /// The engine's plan; ANALYZE runs it.
+    func report(
+        _ plan: EnginePlan, _ parameters: [Value], _ options: ExplainStatement, isInner: Bool = false
+    ) async throws(LeibrixError) -> ExplainReport {
+        let text = try await planText(plan, parameters, isInner: isInner)
+        let hidesValues = !context.profile.rowPolicies.isEmpty
+        guard let json = try? JSON.parse(text) else {
+            guard !hidesValues || !text.contains("Dynamic Filters") else {
+                throw LeibrixError(
+                    .notSupported, "this plan is too deep for EXPLAIN ANALYZE under row policies",
+                    hint: "Leave out ANALYZE, or explain a part of the query.")
+            }
+            // Deeper than is read: as the engine has it.
+            return ExplainReport(
+                roots: [PlanNode(name: "Engine Plan", details: [.init("Plan", text)])], options: options)
+        }
+        let reader = EnginePlanReader(isVerbose: options.verbose, hidesValues: hidesValues)
+        var report = ExplainReport(roots: reader.nodes(json), options: options)
+        report.executionMS = json["latency"]?.double.map { $0 * 1_000 }
+        report.memory = (
+            json["system_peak_buffer_memory"]?.integer ?? 0, json["system_peak_temp_dir_size"]?.integer ?? 0
+        )
+        return report
+    }
+
+    /// What each stage does at the shards and why it ends there, or what a source's engine is asked; those that feed others first.
+    func stages(_ plan: EnginePlan, _ parameters: [Value]) async throws(LeibrixError) -> [String] {
+        var description = plan.description
+        description.columns = Self.routeFields
+        let explained = EnginePlan(
+            parsed: plan.parsed, rewritten: plan.rewritten, prefix: "EXPLAIN (FORMAT json) ", suffix: "",
+            description: description, tag: plan.tag,
+            sourceNames: plan.sourceNames)
+        func stages(_ node: JSON) -> [String] {
+            (node.array ?? node["children"]?.array ?? []).flatMap(stages)
+                + [node["extra_info"]?["Stage"]?.string].compactMap { $0 }
+        }
+        return stages(try JSON.parse(try await planText(explained, parameters, isInner: true)))
+    }
+
+    private func planText(_ plan: EnginePlan, _ parameters: [Value], isInner: Bool) async throws(LeibrixError) -> String
+    {
+        let execution = try await context.query(plan, parameters, tag: .fixed("EXPLAIN"), isInner: isInner)
+        var text = ""
+        while let batch = try await execution.next() {
+            for row in 0..<batch.rowCount { text += batch.columns.last?.value(at: row).text ?? "" }
+        }
+        return text
+    }
+
+    /// Rows of texts. Where there is no such relation (a server without a dataset engine) there are none.
+    func texts(_ sql: String) async throws(LeibrixError) -> [[String]] {
+        guard let plan = try? await context.planner.enginePlan(try context.server.parsed.parse(sql), [], tag: "SELECT")
+        else { return [] }
+        let execution = try await context.query(plan, [], tag: .rows("SELECT"), isInner: true)
+        var rows: [[String]] = []
+        while let batch = try await execution.next() {
+            for row in 0..<batch.rowCount {
+                rows.append(batch.columns.indices.map { batch.value(row: row, column: $0).text ?? "" })
+            }
+        }
+        return rows
+    }
+}
