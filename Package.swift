@@ -445,6 +445,8 @@ let coldTargets: [String: String] = [
     // Definitions, refreshes and start-up. The engines below them read and write the rows.
     "DatasetEngine": "-Osize", "ControlStore": "-Osize", "PostgresCatalog": "-Osize", "Workspace": "-Osize",
     "LakeFormats": "-Osize", "LakeConnector": "-Osize", "Leibrix": "-Osize", "leibrix-cli": "-Osize",
+    // DDL, EXPLAIN and SHOW.
+    "SessionDefinitions": "-Osize", "SessionInspection": "-Osize",
     // Requests to an object store. Records are copied whole, and the table engine applies them.
     "Archive": "-Osize",
     // The metadata of a commit to a lake. DuckDB writes the rows.
