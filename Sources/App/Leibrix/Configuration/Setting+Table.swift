@@ -4,7 +4,7 @@ internal import TokenAuth
 
 extension Setting {
     public static let table: [Setting] = [
-        Setting("data", \.dataDirectory, .path, "Directory of everything that lasts. Needed by serve; one server at a time."),
+        Setting("data", \.dataDirectory, .path, "Directory of all stored data. Needed by serve; one server at a time."),
         Setting("pg", \.postgres, .address, "Where the PostgreSQL protocol is served. Port 0 takes a free one."),
         Setting("http", \.http, .address, "Where REST (POST /query), /status, /health, /ready and /metrics are served. Port 0 takes a free one."),
         Setting("flight", \.flight, .optionalAddress, "Where Arrow Flight is served, by serve, workers and gateways. Without it, nowhere."),

@@ -106,7 +106,13 @@ extension SettingKind where Value == Int {
     static var bytes: SettingKind {
         SettingKind(
             placeholder: "BYTES", expected: "Give a size such as 512MB, 8GB or 1.5GiB.", parse: Quantity.bytes,
-            show: Quantity.text(bytes:))
+            show: { sizeText($0) })
+    }
+
+    /// In a binary unit where only that is exact: 64MiB, not 67.1MB.
+    private static func sizeText(_ bytes: Int) -> String {
+        guard bytes % 1_000_000 != 0, bytes % (1 << 20) == 0 else { return Quantity.text(bytes: bytes) }
+        return bytes % (1 << 30) == 0 ? "\(bytes >> 30)GiB" : "\(bytes >> 20)MiB"
     }
 
     static var duration: SettingKind {
