@@ -117,5 +117,8 @@ private struct Placer {
         #expect(WorkerReport(json: report.json) == report)
         report.hostsParts = false
         #expect(WorkerReport(json: report.json)?.hostsParts == false)
+        #expect(WorkerReport(json: report.json)?.readsPackedSegments == true)
+        let earlier = JSON.object(report.json.members?.filter { $0.name != "packed_segments" } ?? [])
+        #expect(WorkerReport(json: earlier)?.readsPackedSegments == false)
     }
 }

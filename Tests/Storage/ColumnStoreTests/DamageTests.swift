@@ -13,9 +13,11 @@ import Testing
         let bytes: [UInt8]
         let segment: MappedSegment
 
-        init(rows: Int = 300) throws {
+        init(rows: Int = 300) throws { try self.init(query: EveryType.query(rows: rows, seed: 7), packs: false) }
+
+        init(query: String, packs: Bool) throws {
             bench = try Bench(threads: 1)
-            let summary = try bench.write(EveryType.query(rows: rows, seed: 7), name: "whole")[0]
+            let summary = try bench.write(query, name: "whole", options: .init(packs: packs))[0]
             bytes = try Files.read(summary.path)
             segment = try SegmentFile.map(summary.path)
         }

@@ -46,7 +46,7 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-lake"), ["\(Self.folder)/\(script)", try port(), folder.path], seconds: 900)
     }
 
-    @Test(arguments: ["dataset_dialect", "dataset_access", "access_changes", "planning_races"])
+    @Test(arguments: ["dataset_dialect", "dataset_access", "access_changes", "planning_races", "packed_segments"])
     func datasets(script: String) throws {
         let folder = TemporaryFolder("datasets")
         let arguments = ["\(Self.folder)/datasets/\(script).py", BuiltExecutable.leibrix, folder.path]
