@@ -16,7 +16,9 @@ import Testing
             try FileManager.default.createDirectory(atPath: folder.path + "/lake", withIntermediateDirectories: true)
             try Self.write(folder.path + "/lake", days: 40)
             // Less than one epoch of big, which would otherwise be held in part.
-            server = try ServerProcess(dataDirectory: folder.path + "/data", arguments: ["--dataset-memory", "100KB"])
+            server = try ServerProcess(
+                dataDirectory: folder.path + "/data",
+                arguments: ["--dataset-memory", "100KB", "--packed-segments=false"])
             let connection = try server.connect()
             try Datasets.createCatalog(connection, name: "lake", folder: folder.path + "/lake", type: "parquet")
             _ = try connection.query(
