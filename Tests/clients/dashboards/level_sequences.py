@@ -97,7 +97,8 @@ def take_fast_paths(server):
 def skip_epochs(server):
     session, sql = server.connect(), HOURS.replace("count(qty)", "count(qty) AS in_hour")
     session.execute(sql)
-    assert 0 < visits.last_query(session, "in_hour", "scanned_rows")[0] <= levels.DAY_ROWS + 500
+    scanned = visits.last_query(session, "in_hour", "scanned_rows")[0]
+    assert 0 < scanned <= levels.DAY_ROWS + 500, scanned
 
 
 def cache_nothing_derived(server):

@@ -89,10 +89,7 @@ private:
 		if (key.IsScalar() || ColumnOf(key)) {
 			return !key.IsScalar();
 		}
-		LogicalProjection simplified(0, {});
-		simplified.expressions.push_back(key.Copy());
-		search.optimizer.rewriter.VisitOperator(simplified);
-		return !simplified.expressions[0]->IsScalar();
+		return !Simplified(key.Copy())->IsScalar();
 	}
 
 	bool IsOfInput(const Expression &inlined) const {
@@ -293,7 +290,15 @@ private:
 				dimension->conditions.push_back(tree->Inline(*part.inlined));
 			}
 		}
+		// They are evaluated for each of its rows, so constants are computed beforehand.
+		dimension->EachExpression([&](Bound &expression) { expression = Simplified(std::move(expression)); });
 		return dimension;
+	}
+
+	Bound Simplified(Bound expression) const {
+		LogicalProjection projection(0, Arguments(std::move(expression)));
+		search.optimizer.rewriter.VisitOperator(projection);
+		return std::move(projection.expressions[0]);
 	}
 
 	bool Try(const Choice &choice) {
