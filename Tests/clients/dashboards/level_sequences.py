@@ -29,7 +29,9 @@ def set_up(admin):
         visits.write(f"{lake}/hits/{day}.parquet", levels.hit_rows(day))
     admin.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{lake}')")
     visits.create(admin, "hits", "hits", "time_column = 't', granularity = 'day', dialect = 'postgres'")
-    admin.execute("CREATE TABLE hosts AS SELECT i AS id, 'zone ' || i % 3 AS zone, i AS weight FROM generate_series(0, 35) r(i)")
+    admin.execute(
+        "CREATE TABLE hosts AS SELECT i AS id, 'zone ' || i % 3 AS zone, i AS weight FROM generate_series(0, 35) r(i)"
+    )
     admin.execute(
         "CREATE TABLE live AS SELECT id + 10000000 * n AS id, t, visitor, visit || n AS visit, host, path, qty, amount,"
         " ratio, edge FROM hits, generate_series(0, 3) r(n) WHERE n < 3 OR id > 1010000"
@@ -95,7 +97,7 @@ def take_fast_paths(server):
 
 
 def skip_epochs(server):
-    session, sql = server.connect(), HOURS.replace("count(qty)", "count(qty) AS in_hour")
+    session, sql = server.connect(), HOURS.replace("count(qty)", "max(qty) AS in_hour")
     session.execute(sql)
     scanned = visits.last_query(session, "in_hour", "scanned_rows")[0]
     assert 0 < scanned <= levels.DAY_ROWS + 500, scanned
@@ -109,7 +111,9 @@ def cache_nothing_derived(server):
     for host in 2, 4:
         found += [visits.value(session, sql) for _ in range(3)]
         session.execute(f"UPDATE chosen SET host = {host}")
-    equal(found, [visits.value(session, f"SELECT count(*) FROM hits WHERE host = {host}") for host in (1, 1, 1, 2, 2, 2)])
+    equal(
+        found, [visits.value(session, f"SELECT count(*) FROM hits WHERE host = {host}") for host in (1, 1, 1, 2, 2, 2)]
+    )
 
 
 def hide_rows_from_errors(server):

@@ -196,7 +196,13 @@ def calendar(hits):
         f"{time} < g.slot",
         f"{time} > g.slot",
     )
-    measure = pick("count(*), count(h.qty)", "sum(h.amount), max(h.t)", "count(DISTINCT h.host)", "count(DISTINCT visit)")
+    measure = pick(
+        "count(*), count(h.qty)",
+        "sum(h.amount), max(h.t)",
+        "count(DISTINCT h.host)",
+        "count(DISTINCT visit)",
+        "count(DISTINCT visitor)",
+    )
     source = pick(
         f"{series} LEFT JOIN {hits} h ON {span} AND {condition()}",
         f"{series} JOIN {hits} h ON {span} WHERE {condition()}",

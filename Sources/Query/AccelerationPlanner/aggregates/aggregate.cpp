@@ -98,7 +98,7 @@ Term EpochAggregate::MakeTerm(lbx_role role, Bound expression) const {
 	if (term.IsMeasure() && !term.signature.empty()) {
 		term.signature.insert(0, std::to_string(role));
 	}
-	if (role == LBX_BITMAP && term.expression->return_type.InternalType() == PhysicalType::VARCHAR) {
+	if (role == LBX_BITMAP && !term.expression->return_type.IsIntegral()) {
 		term.ids = StringIds::Of(dataset, term.signature);
 		term.signature += term.signature.empty() ? "" : std::to_string(term.ids->serial);
 	}

@@ -49,7 +49,7 @@ void ColumnNumbering::Number(Vector &values, idx_t count, uint32_t *numbers, Str
 		return each([&](idx_t index) { return integers.Of(Load<uint64_t>(data + 8 * index)); });
 	default:
 		return each(
-			[&](idx_t index) { return strings.Of(string_t(const_char_ptr_cast(data + width * index), width)); });
+			[&](idx_t index) { return texts.Of(string_t(const_char_ptr_cast(data + width * index), width)); });
 	}
 }
 

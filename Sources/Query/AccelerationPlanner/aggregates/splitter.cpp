@@ -299,9 +299,10 @@ bool TermSplitter::FitsBitmap(const Expression &argument) const {
 		auto encoding = group.columns[column].encoding;
 		encoded_rows += encoding == LBX_STRINGS || encoding == LBX_PACKED ? 0 : group.rows;
 	}
-	if (type.id() == LogicalTypeId::VARCHAR && !type.HasAlias()) {
+	if ((type.id() == LogicalTypeId::VARCHAR || type.id() == LogicalTypeId::UUID) && !type.HasAlias()) {
 		// Below a join the kernels cannot count them instead.
-		return (aggregate.has_joins || encoded_rows * 2 > dataset->RowCount() - absent_rows) &&
+		bool repeats = type.id() == LogicalTypeId::VARCHAR && encoded_rows * 2 > dataset->RowCount() - absent_rows;
+		return (aggregate.has_joins || repeats) &&
 		       dataset->ColumnStatistics(column)->GetDistinctCount() <= StringIds::COUNT_MAX;
 	}
 	auto zone = PlannedZone(*dataset, column);
