@@ -1,4 +1,5 @@
 #include "scan.hpp"
+#include "rerun.hpp"
 #include "index_lookup.hpp"
 #include "lbx_facts.h"
 #include "named.hpp"
@@ -141,6 +142,7 @@ static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, T
 	if (auto replay = state->groups.size() > 1 ? Replay::Of(context) : nullptr) {
 		state->is_serial = !replay->AllowsThreads();
 	}
+	state->is_serial |= IsRerun(context);
 	return std::move(state);
 }
 

@@ -24,13 +24,13 @@ package final class Engine: Sendable {
         database: Database, limits: (running: Int, queued: Int, executors: Int), results: ResultCache,
         aggregates: AggregateAdmission, reruns options: Reruns.Options, _ metrics: MetricsRegistry
     ) {
-        reruns = Reruns(database: database, results: results, options, metrics)
         self.results = results
         pool = BlockingPool(name: "engine", threads: limits.running, priority: .queries)
         let binds = metrics.counter("leibrix_binds_total", "Statements that DuckDB has bound on executors.")
         executors = ExecutorPool(
             database: database, executorsMax: limits.executors, admission: aggregates, binds: binds)
         admission = Admission(runningMax: limits.running, queueMax: limits.queued, pool: pool)
+        reruns = Reruns(database: database, results: results, admission: admission, options, metrics)
         planHits = metrics.counter("leibrix_plan_cache_hits_total", "Statements whose plan an executor had.")
         replans = metrics.counter(
             "leibrix_replans_total", "Statements planned again because a relation was published while they began.")

@@ -1,4 +1,4 @@
-// One statement run again without acceleration, on the calling thread and a connection of its own. It passes no gate
+// One statement run again without acceleration, on a connection of its own. It passes no gate
 // and no log of the client's. It holds no dataset while it waits: if one was replaced meanwhile, there is no verdict.
 internal import Base
 internal import Columnar

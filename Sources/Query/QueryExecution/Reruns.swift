@@ -41,18 +41,23 @@ package final class Reruns: Sendable {
     private static let watchMS: Int = 10
     /// Making a connection and applying settings, which a client's run does not pay for.
     private static let setupNanos: Int = 5_000_000
+    /// A busy tenant is checked too.
+    private static let idleWaitMS: Int = 500
     private static let stopWaitMS: Int = 2_000
     private static let timer = Deadlines()
 
     private let database: Database
     private let results: ResultCache
+    private let admission: Admission
     private let publications: @Sendable () -> UInt64
     private let counters: RerunCounters
     private let shapes: Lock<ShapeTable>
     private let state = Lock(State())
     private let pool = BlockingPool(name: "reruns", threads: 1, priority: .rollups)
 
-    init(database: Database, results: ResultCache, _ options: Options, _ metrics: MetricsRegistry) {
+    init(database: Database, results: ResultCache, admission: Admission, _ options: Options, _ metrics: MetricsRegistry)
+    {
+        self.admission = admission
         (self.database, self.results, publications) = (database, results, options.publications)
         counters = RerunCounters(metrics)
         let budget = RerunBudget(nanosPerSecond: options.cpuNanosPerSecond, now: Self.now)
@@ -126,8 +131,13 @@ package final class Reruns: Sendable {
     private func performNext() {
         guard let rerun = state.withLock({ $0.waiting.isEmpty ? nil : $0.waiting.removeFirst() }) else { return }
         let began = CPUClock.threadNanos()
+        awaitIdleEngine()
         var outcome = perform(rerun)
-        outcome.spentNanos = CPUClock.threadNanos() - began
+        outcome.spentNanos += CPUClock.threadNanos() - began
+        Log.debug(
+            "rerun.ended", .text("fingerprint", rerun.run.origin.fingerprint),
+            .number("accelerated_us", (rerun.order.acceleratedNanos ?? 0) / 1_000),
+            .number("plain_us", (outcome.plainNanos ?? 0) / 1_000))
         shapes.withLock { [outcome] in $0.rerunEnded(rerun.order, outcome, at: Self.now) }
         if outcome.verdict == .mismatch {
             // Other shapes with the same bound plan share its entries.
@@ -142,11 +152,21 @@ package final class Reruns: Sendable {
         rerun.run.verdict = outcome.verdict
     }
 
+    /// A worker of DuckDB's that takes a rerun's task is lost to clients until that ends.
+    private func awaitIdleEngine() {
+        for _ in 0..<Self.idleWaitMS / Self.watchMS {
+            guard admission.counts.running > 0 else { return }
+            Pause.milliseconds(Self.watchMS)
+        }
+    }
+
+    /// The outcome's `spentNanos` are those of DuckDB's workers alone.
     private func perform(_ rerun: Rerun) -> RerunOutcome {
         guard Self.now < rerun.deadlineNanos, rerun.input.facts.dependencies.hold, balanceNanos > 0,
             let connection = try? database.connect(), !connection.isMemoryShort
         else { return RerunOutcome() }
         connection.beginRerun(over: rerun.input.tables)
+        let began = CPUClock.threadNanos()
         defer { connection.endRerun() }
         let published = publications()
         let number = state.withLock { state -> Int? in
@@ -167,8 +187,10 @@ package final class Reruns: Sendable {
         let ended = state.withLock { $0.running.take() }
         let hasOverdrawn = ended?.hasOverdrawn == true
         let spent = connection.rerunCPUNanos
-        return finished
-            ?? RerunOutcome(plainNanos: spent > (enoughNanos ?? .max) ? spent : nil, hasOverdrawn: hasOverdrawn)
+        let isEnough = spent > (enoughNanos ?? .max)
+        var outcome = finished ?? RerunOutcome(plainNanos: isEnough ? spent : nil, hasOverdrawn: hasOverdrawn)
+        outcome.spentNanos = max(spent - (CPUClock.threadNanos() - began), 0)
+        return outcome
     }
 
     private var balanceNanos: Int { shapes.withLock { $0.budget.balance(at: Self.now) } }

@@ -1,14 +1,11 @@
 // The C interface of lbx_reruns.h.
 #include "reruns.hpp"
+#include "Query/DuckDBScan/rerun.hpp"
 
-#include "duckdb/execution/executor.hpp"
-#include "duckdb/execution/operator/projection/physical_projection.hpp"
-#include "duckdb/execution/physical_plan_generator.hpp"
-#include "duckdb/parallel/pipeline.hpp"
-#include "duckdb/parallel/task_scheduler.hpp"
 #include "duckdb/storage/buffer_manager.hpp"
 
 #include <pthread.h>
+#include <thread>
 #include <time.h>
 
 struct lbx_table_rows {
@@ -48,22 +45,59 @@ struct TaskTimer final : ClientContextState {
 	std::atomic<int64_t> nanos{0};
 };
 
-struct RerunState final : ClientContextState {
-	static constexpr const char *KEY = "lbx_rerun";
-	static shared_ptr<RerunState> Of(ClientContext &context) { return context.registered_state->Get<RerunState>(KEY); }
-
-	explicit RerunState(DatabaseInstance &instance) : scheduler(instance) {
+struct ThreadTimer {
+	ThreadTimer() {
 		pthread_getcpuclockid(pthread_self(), &clock);
 		start = ReadClock(clock);
 	}
 
+	// Any thread.
 	int64_t Spent() const { return ReadClock(clock) - start; }
 
-	// It has no threads.
-	TaskScheduler scheduler;
 	clockid_t clock = CLOCK_THREAD_CPUTIME_ID;
 	int64_t start;
+	// The tasks that have started on it and not stopped.
+	int depth = 0;
+};
+
+// DuckDB's workers may take its tasks, and no queue can be kept from them: they spin while any task waits that they
+// cannot get. So its scans are serial, which leaves the other workers to clients, and its time is read from each
+// thread's clock while the task is running.
+struct RerunState final : ClientContextState {
+	static constexpr const char *KEY = RERUN_STATE_KEY;
+	static shared_ptr<RerunState> Of(ClientContext &context) { return context.registered_state->Get<RerunState>(KEY); }
+
+	// Its own thread is timed throughout.
+	RerunState() { threads[std::this_thread::get_id()].depth = 1; }
+
+	void OnTaskStart(ClientContext &) override {
+		std::lock_guard<std::mutex> guard(lock);
+		threads[std::this_thread::get_id()].depth++;
+	}
+
+	void OnTaskStop(ClientContext &) override {
+		std::lock_guard<std::mutex> guard(lock);
+		if (auto own = threads.find(std::this_thread::get_id()); own != threads.end() && --own->second.depth == 0) {
+			ended_nanos += own->second.Spent();
+			threads.erase(own);
+		}
+	}
+
+	int64_t Spent() const {
+		std::lock_guard<std::mutex> guard(lock);
+		auto nanos = ended_nanos;
+		for (auto &[thread, timer] : threads) {
+			nanos += timer.Spent();
+		}
+		return nanos;
+	}
+
 	Certainty certainty;
+
+private:
+	mutable std::mutex lock;
+	std::map<std::thread::id, ThreadTimer> threads;
+	int64_t ended_nanos = 0;
 };
 
 struct AllReruns {
@@ -78,50 +112,9 @@ struct AllReruns {
 	int64_t ended_nanos = 0;
 };
 
-// Passes its input on. DuckDB's workers have the priority of clients' queries and finish every task that they take, so
-// they must not see those of a rerun. A task goes into the queue that made the executor's token, and the statement's
-// own thread takes tasks by that token. Building pipelines is the only step between making the token and using it.
-class PhysicalOnOwnThread final : public PhysicalProjection {
-public:
-	using PhysicalProjection::PhysicalProjection;
-
-	void BuildPipelines(Pipeline &current, MetaPipeline &meta_pipeline) override {
-		auto &executor = current.executor;
-		executor.GetToken().token.swap(RerunState::Of(executor.context)->scheduler.CreateProducer()->token);
-		PhysicalProjection::BuildPipelines(current, meta_pipeline);
-	}
-};
-
-class LogicalOnOwnThread final : public LogicalExtensionOperator {
-public:
-	vector<ColumnBinding> GetColumnBindings() override { return children[0]->GetColumnBindings(); }
-
-	PhysicalOperator &CreatePlan(ClientContext &, PhysicalPlanGenerator &planner) override {
-		auto &input = planner.CreatePlan(*children[0]);
-		vector<Bound> columns;
-		for (auto &type : input.types) {
-			columns.push_back(make_uniq<BoundReferenceExpression>(type, columns.size()));
-		}
-		auto &own = planner.Make<PhysicalOnOwnThread>(input.types, std::move(columns), input.estimated_cardinality);
-		own.children.push_back(input);
-		return own;
-	}
-
-private:
-	void ResolveTypes() override { types = children[0]->types; }
-};
-
 void NoteCertainty(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
 	if (auto state = RerunState::Of(input.context)) {
 		state->certainty = CertaintyOf(*plan);
-	}
-}
-
-void KeepOnOwnThread(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
-	if (RerunState::Of(input.context)) {
-		auto top = make_uniq<LogicalOnOwnThread>();
-		top->AddChild(std::move(plan));
-		plan = std::move(top);
 	}
 }
 
@@ -130,7 +123,6 @@ void KeepOnOwnThread(OptimizerExtensionInput &input, unique_ptr<LogicalOperator>
 void RegisterRerunPasses(ClientContext &context) {
 	OptimizerExtension optimizer;
 	optimizer.pre_optimize_function = NoteCertainty;
-	optimizer.optimize_function = KeepOnOwnThread;
 	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(optimizer));
 }
 
@@ -174,7 +166,7 @@ void lbx_table_rows_release(lbx_table_rows *rows) {
 void lbx_rerun_begin(duckdb_connection connection, const lbx_table_rows *rows) {
 	auto &context = ContextOf(connection);
 	ScanContext::Of(context)->Pin(rows->snapshots);
-	auto state = context.registered_state->GetOrCreate<RerunState>(RerunState::KEY, *context.db);
+	auto state = context.registered_state->GetOrCreate<RerunState>(RerunState::KEY);
 	std::lock_guard<std::mutex> guard(AllReruns::Get().lock);
 	AllReruns::Get().running.insert(state.get());
 }
