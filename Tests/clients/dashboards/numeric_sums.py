@@ -60,7 +60,7 @@ def random_query(relation):
 def agree(sql, is_accelerated=True):
     told = visits.judge(session, sql)
     equal(visits.answer(session, sql)[1], visits.answer(postgres, sql)[1])
-    assert not is_accelerated or "not partials" not in told, f"{sql}: {told}"
+    assert not is_accelerated or "providers" in told, f"{sql}: {told}"
     return told
 
 
@@ -72,7 +72,7 @@ with source_servers.postgres() as (postgres, options), Server(program, folder, "
     session = server.connect()
     postgres.execute(f"{ROWS}; {SHOPS}")
     session.execute(f"CREATE CATALOG lake WITH ({options}, dialect = 'postgres')")
-    visits.create(session, "sales", "public.sales", "time_column = 'day', granularity = 'month'")
+    visits.create(session, "sales", "public.sales", "time_column = 'day', granularity = 'day'")
     visits.create(session, "shops", "public.shops", "dialect = 'postgres'")
 
     @checked
@@ -124,7 +124,7 @@ with source_servers.postgres() as (postgres, options), Server(program, folder, "
         for _ in range(QUERIES // 4):
             visits.judge(session, random_query("copies"))
         total = "SELECT sum(gap)::text FROM copies WHERE id <> 51000"
-        assert "not partials" not in visits.judge(session, total)
+        assert "providers" in visits.judge(session, total)
         equal(visits.value(session, total), "240006." + "0" * 25)
         session.execute("DELETE FROM copies WHERE id = 51001")
         equal(visits.value(session, total), "239996")
