@@ -50,7 +50,7 @@ CREATE SCHEMA sales;
 CREATE TABLE sales.orders AS SELECT x AS id, DATEADD(DAY, x, DATE '2023-12-31') AS placed FROM SYSTEM_RANGE(1, 60);
 CREATE VIEW sales.nothing AS SELECT * FROM sales.orders WHERE id < 0;
 ALTER TABLE staff ALTER id SET NOT NULL;
-ALTER TABLE staff ADD CONSTRAINT staff_key PRIMARY KEY (id);
+ALTER TABLE staff ADD PRIMARY KEY (id);
 ALTER TABLE sales.orders ADD seller INT;
 ALTER TABLE sales.orders ADD CONSTRAINT sold_by FOREIGN KEY (seller) REFERENCES public.staff;
 '''
@@ -164,7 +164,7 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
               [(1, -128, "0.2500000000", "2024-01-01 00:00:00.123456789", "2024-01-01 00:00:00+00", "long", b"\0\xff",
                 [1, 2], "12151fd2-7586-11e9-8f9e-2a86e4085a59", "Ann")])
         equal(keys("staff") + keys("sales.orders"),
-              [("staff_key", "PRIMARY KEY (id)"), ("sold_by", "FOREIGN KEY (seller) REFERENCES staff(id)")])
+              [("staff_pkey", "PRIMARY KEY (id)"), ("sold_by", "FOREIGN KEY (seller) REFERENCES staff(id)")])
         assert_in("It has: sales.nothing", refusal(server, "CREATE DATASET lost FROM h2.sales.lost"))
 
     @checked
@@ -202,6 +202,7 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
             ("ports_pkey", "PRIMARY KEY (land, code)"),
             ("trips_b_a_fkey", "FOREIGN KEY (b, a) REFERENCES ports(land, code)"),
             ("trips_c_d_fkey", "FOREIGN KEY (c, d) REFERENCES ports(land, code)")])
+        server.execute("DROP DATASET trips; DROP DATASET ports")
         load("reals", "lite.r")
         equal(rows("SELECT x FROM reals"), [(16777217.25,)])
         server.execute(f"CREATE CATALOG rounded WITH ({H2_OPTIONS.replace('shop', 'ends')}, allow_rounding = true)")
