@@ -108,6 +108,8 @@ final class SimulatedServer {
         if isLast { stop() }
         uploader?.round(closing: isLast ? false : nil)
         control.round(isLast: true)
+        // Sessions ask for the fence themselves. The engine learns of it in its own next round.
+        if ownership.fence != nil { uploader?.round() }
         return statuses.all.allSatisfy { $0.figures.failures == 0 } && ownership.fence == nil
     }
 

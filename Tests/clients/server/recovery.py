@@ -435,7 +435,7 @@ def follower_views():
 @checked
 def other_machine():
     """a promoted follower keeps the archive's retention, and times that its slow clock repeats are refused"""
-    server = primary("main", "--archive-retain", "30 days")
+    server = primary("main", "--archive-retain", "720h")
     server.execute("CREATE TABLE t AS SELECT 1 AS n")
     moment = now()
     server.execute("INSERT INTO t VALUES (2)")

@@ -32,7 +32,7 @@ enum ServeCommand: Command {
         // The threads of Swift's pool block signals, and the new program would inherit that.
         var none = sigset_t()
         unsafe pthread_sigmask(SIG_SETMASK, &none, nil)
-        let words = unsafe CommandLine.arguments.map { unsafe strdup($0) } + [nil]
+        let words = unsafe Invocation.words.map { unsafe strdup($0) } + [nil]
         unsafe execv(OwnProgram.path ?? "/proc/self/exe", words)
         throw LeibrixError(
             .io, "the server could not restart itself (errno \(errno))", hint: "Start it again with the same flags.")
