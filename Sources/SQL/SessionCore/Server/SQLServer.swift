@@ -61,8 +61,8 @@ public final class SQLServer: Sendable {
     package init(
         _ configuration: SQLServerConfiguration, families: [any StatementFamily], engine database: Database,
         principals: PrincipalDirectory, datasets: (any DatasetAdministration)?, tables: TableEngine?,
-        streams: StreamHost?,
-        metrics: MetricsRegistry, relationNumbers: @escaping RelationLookup, home: SQLServer?, tenant: String?
+        streams: StreamHost?, metrics: MetricsRegistry, relationNumbers: @escaping RelationLookup, home: SQLServer?,
+        tenant: String?
     ) throws(LeibrixError) {
         self.families = families
         self.configuration = configuration
@@ -70,9 +70,7 @@ public final class SQLServer: Sendable {
         self.principals = principals
         self.datasets = datasets
         self.relationNumbers = relationNumbers
-        self.tables = tables
-        self.streams = streams
-        self.home = home
+        (self.tables, self.streams, self.home) = (tables, streams, home)
         // The default tenant's users see what all do.
         self.tenant = home == nil ? nil : tenant
         parsed = home?.parsed ?? ParsedQueries()
