@@ -93,9 +93,10 @@ with source_servers.postgres() as (postgres, options), Server(program, folder, "
             "SELECT kind, sum(price), avg(gap) FROM (TABLE sales UNION ALL TABLE sales) u GROUP BY 1",
             "SELECT id / 2, sum(price), avg(gap) FROM sales WHERE id BETWEEN 50900 AND 51100 GROUP BY 1",
             "SELECT shop, sum(gap) FROM sales GROUP BY 1 ORDER BY 2 DESC LIMIT 2",
-            "SELECT shop, sum(DISTINCT round(price, shop)), sum(DISTINCT qty) FROM sales GROUP BY 1",
+            "SELECT shop, sum(DISTINCT qty) FROM sales GROUP BY 1",
         ]:
             agree(sql)
+        agree("SELECT shop, sum(DISTINCT round(price, shop)) FROM sales GROUP BY 1", is_accelerated=False)
         equal(reruns(), 0)
 
     @checked

@@ -340,6 +340,9 @@ void TermSplitter::SplitCall(Bound &expression) {
 		expression = SplitSum(call, sums.count(name) ? MergeOptions::SUM : MergeOptions::AVERAGE);
 	} else if (is_plain && (sums.count(name) || averages.count(name)) && IsOpen(type)) {
 		SplitNumericSum(expression, argument(), sums.count(name) ? MergeOptions::SUM : MergeOptions::AVERAGE);
+	} else if (sums.count(name) && IsOpen(type)) {
+		// As in a symmetric aggregate. Each term would compute the hashes anew, which the plain plan does once.
+		declined = "a distinct sum of numerics has about as many values as rows";
 	} else if (is_single && IsExtreme(call)) {
 		call.children[0] =
 			Reference(aggregate.Add(name == "min" || name == "bool_and" ? LBX_MIN : LBX_MAX, argument()));
