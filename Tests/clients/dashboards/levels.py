@@ -100,8 +100,8 @@ def join_back(hits):
     rest = pick("", "", " AND g.n > 1", " AND h.t = g.first", " AND h.qty < g.n")
     shown = pick("g.n", "g.page", "g.first::date, h.t::date - g.first::date", "h.path")
     measure = pick("count(*)", "count(DISTINCT h.visitor)", "sum(h.amount), max(g.total)", "sum(g.n)")
-    return f"""SELECT {shown}, {measure} FROM {hits} h {pick("", "LEFT ")}JOIN ({grouped(hits, by)}) g ON {equality}{rest}
-        WHERE {condition()} GROUP BY {shown}"""
+    return f"""SELECT {shown}, {measure} FROM {hits} h {pick("", "LEFT ")}JOIN ({grouped(hits, by)}) g
+        ON {equality}{rest} WHERE {condition()} GROUP BY {shown}"""
 
 
 def fan_out(hits):
