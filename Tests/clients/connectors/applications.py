@@ -163,7 +163,7 @@ def history(source, folder):
                    - {row[0] for row in server.rows(refused) if "replica identity" in row[1]}, set(), 180, 2)
         for there, *here in server.rows(following):
             columns = final[path := tuple(there.split("."))]
-            eventually(lambda: texts(server, quoted(*here), columns),  # noqa: B023
+            eventually(lambda here=here, columns=columns: texts(server, quoted(*here), columns),
                        texts(connection, quoted(*path), columns), pause=1)
 
         def lake_rows():
@@ -174,7 +174,8 @@ def history(source, folder):
         eventually(lake_rows, wanted := texts(connection, quoted(*table), final[table]), pause=3)
         equal(server.rows("SELECT error FROM leibrix.streams UNION SELECT error FROM leibrix.sinks"), [(None,)])
         print(f"     {name}: {len(paths)} migrations ({emptied} after a TRUNCATE), {writer.count} rows written, "
-              f"{len(server.rows(following))} of {len(final)} tables equal, {len(wanted)} rows of {table[1]} in Iceberg")
+              f"{len(server.rows(following))} of {len(final)} tables equal, "
+              f"{len(wanted)} rows of {table[1]} in Iceberg")
     finally:
         events = [json.loads(line) for line in open(f"{server.folder}/log") if '"mirrors.stopped"' in line]
         for line in sorted({f"stopped meanwhile: {event['error']}" for event in events}
@@ -202,7 +203,8 @@ with running:
         mysql, server = MySQL(), Leibrix()
         source = mysql.session()
         script = b"".join(path.read_bytes() for path in sorted(Path(os.environ["TEST_SAKILA"]).glob("*.sql")))
-        subprocess.run(["mariadb", "--no-defaults", "-h127.0.0.1", f"-P{mysql.port}", "-uroot"], input=script, check=True)
+        client = ["mariadb", "--no-defaults", "-h127.0.0.1", f"-P{mysql.port}", "-uroot"]
+        subprocess.run(client, input=script, check=True)
         source(f"{USER}; USE sakila")
         server.execute(CATALOG.format("my", mysql.port))
         columns = dict(source("""SELECT table_name, group_concat(column_name ORDER BY ordinal_position)
@@ -214,9 +216,11 @@ with running:
             if "of type geometry" in reason:
                 server.execute(f"CREATE MIRROR {name} ({columns[name]}) FROM my.sakila.{name}")
         equal([row for row in server.rows("IMPORT MIRRORS FROM my.sakila") if row[2] == "FAILED"], [])
-        source("""UPDATE country SET country_id = 200 WHERE country_id = 44; UPDATE city SET city_id = 700 WHERE city_id = 1;
+        source("""UPDATE country SET country_id = 200 WHERE country_id = 44;
+            UPDATE city SET city_id = 700 WHERE city_id = 1;
             UPDATE address SET address_id = 700 WHERE address_id = 5; UPDATE store SET store_id = 9 WHERE store_id = 2;
-            UPDATE customer SET customer_id = 700 WHERE customer_id = 1; UPDATE film SET film_id = 2000 WHERE film_id = 1;
+            UPDATE customer SET customer_id = 700 WHERE customer_id = 1;
+            UPDATE film SET film_id = 2000 WHERE film_id = 1;
             DELETE FROM rental WHERE rental_id < 100""")
         for name in columns:
             server.execute(f"VERIFY MIRROR {name}")
@@ -237,13 +241,15 @@ with running:
         server.expect("SELECT count(*) FROM leibrix.mirrors WHERE state = 'STREAMING'", [(IDLE_TABLES,)])
         source.execute("SELECT pg_stat_statements_reset()")
         time.sleep(seconds := 30)
-        rate = source.rows("SELECT sum(calls) FROM pg_stat_statements WHERE query !~ 'pg_stat_statements'")[0][0] / seconds
+        calls = "SELECT sum(calls) FROM pg_stat_statements WHERE query !~ 'pg_stat_statements'"
+        rate = source.rows(calls)[0][0] / seconds
         delays = []
         for number in range(20):
             time.sleep(0.37)
             source.execute(f"INSERT INTO t7 VALUES ({number})")
             start = time.monotonic()
-            eventually(lambda: server.rows(f"SELECT id FROM t7 WHERE id = {number}"), [(number,)], pause=0.02)  # noqa: B023
+            eventually(lambda number=number: server.rows(f"SELECT id FROM t7 WHERE id = {number}"), [(number,)],
+                       pause=0.02)
             delays.append(time.monotonic() - start)
         print(f"     {rate:.1f} queries a second; commits took {sorted(delays)[10]:.2f} s, at most {max(delays):.2f} s")
         assert rate <= 5 and max(delays) < 1

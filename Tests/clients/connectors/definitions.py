@@ -44,15 +44,16 @@ with running:
             CREATE TABLE visits (id int PRIMARY KEY, s size, p percent, ip inet, stay tstzrange, n int4range,
                 words tsvector, paid money, mail citext, spot point);
             CREATE TABLE hosts (ip inet, mail citext, PRIMARY KEY (ip, mail))""")
-        insert = """INSERT INTO visits VALUES ({0}1, 'large', 9, '10.0.0.1', '[2026-01-01 01:00+02,2026-02-01)', '[1,5]',
-                to_tsvector('english', 'sailing ships'), 1234.5, 'Ana@x', '(1,2)'),
+        insert = """INSERT INTO visits VALUES ({0}1, 'large', 9, '10.0.0.1', '[2026-01-01 01:00+02,2026-02-01)',
+                '[1,5]', to_tsvector('english', 'sailing ships'), 1234.5, 'Ana@x', '(1,2)'),
             ({0}2, 'small', 10, '::1', 'empty', '(,3)', '', -0.07, 'ana@X', NULL);
             INSERT INTO hosts VALUES ('10.0.0.{0}', 'A'), ('9.0.0.{0}', 'b')""".format
         source.execute(insert(1))
         server.run(f"CREATE MIRROR visits FROM shop.visits {KEPT};\nCREATE MIRROR hosts FROM shop.hosts {KEPT}")
         source.execute(insert(2) + "; DELETE FROM hosts WHERE ip = '10.0.0.1'")
         reports = ("SELECT id, s, p, ip, stay, n, words, paid::numeric, mail FROM visits ORDER BY s, id",
-                   "SELECT min(s), max(p), sum(paid)::numeric, count(DISTINCT mail) FROM visits WHERE s >= 'small'::size",
+                   """SELECT min(s), max(p), sum(paid)::numeric, count(DISTINCT mail) FROM visits
+                      WHERE s >= 'small'::size""",
                    """SELECT id, ip << '10.0.0.0/8', n @> 4, stay @> '2026-01-05'::timestamptz, p = 9::percent,
                           words @@ to_tsquery('english', 'ship'), ts_rank(words, to_tsquery('english', 'ship')) > 0
                       FROM visits ORDER BY 1""",
@@ -148,8 +149,8 @@ with running:
 
         def follows(*names, connection=None):
             for name in names:
-                eventually(lambda name=name: attempt(f"TABLE copy.{name}", connection), source.rows(f"TABLE app.{name}"),
-                           pause=0.3)
+                eventually(lambda name=name: attempt(f"TABLE copy.{name}", connection),
+                           source.rows(f"TABLE app.{name}"), pause=0.3)
 
         follows("closed", "all_hours", "stored")
         server.refuses("TABLE copy.closed", "permission denied", ana)
@@ -163,14 +164,16 @@ with running:
             follows("closed", connection=ana)
             follows("all_hours")
         server.restart()
-        source.execute("""CREATE OR REPLACE VIEW app.closed AS SELECT id, time AS hours FROM app.jobs JOIN app.rates USING (id);
+        source.execute("""CREATE OR REPLACE VIEW app.closed AS SELECT id, time AS hours
+                FROM app.jobs JOIN app.rates USING (id);
             CREATE VIEW app.fresh AS SELECT max(state) FROM app.jobs; DROP VIEW app.all_hours""")
         follows("closed", "fresh")
-        server.refuses("TABLE copy.closed", "permission denied", ana)
+        server.refuses("TABLE copy.closed", "permission denied", server.connect("ana"))
         source.execute("""CREATE OR REPLACE VIEW app.fresh AS SELECT max(state) FROM app.jobs
             HAVING app.group_concat('') = 'x'""")
         eventually(lambda: "does not follow its source: it uses" in attempt("SELECT count(*) FROM copy.fresh"))
-        equal(server.rows("SELECT viewname FROM pg_views WHERE schemaname = 'copy' ORDER BY 1"), [("closed",), ("fresh",)])
+        equal(server.rows("SELECT viewname FROM pg_views WHERE schemaname = 'copy' ORDER BY 1"),
+              [("closed",), ("fresh",)])
         equal((left_out("app.stored"), left_out("app.all_hours")), ([(None, "its mirror was dropped")], []))
         equal(stops(), [])
 

@@ -219,11 +219,13 @@ class Leibrix(own_server.Server):
     @contextlib.contextmanager
     def earlier_release(self):
         """Runs TEST_EARLIER on this server's directory for a while."""
-        self.command[0] = EARLIER
+        current = self.command
+        # It would refuse a setting that it does not know.
+        self.command = ["env", "-u", "LEIBRIX_PLAN_BY_COST", EARLIER, *current[1:]]
         self.restart()
         yield
         self.__exit__()
-        self.command[0] = PROGRAM
+        self.command = current
 
     def sink_identity(self):
         """The name of the only sink at its target."""

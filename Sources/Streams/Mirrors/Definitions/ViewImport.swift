@@ -77,7 +77,7 @@ extension Replication {
 /// One pass over a catalog's views, while `shared.viewImport` is held.
 final class ViewImport {
     private let replication: Replication
-    private let earlier: [[String]: ViewProgress.Failure]
+    private var earlier: [[String]: ViewProgress.Failure]
     private var failures: [[String]: ViewProgress.Failure] = [:]
     /// Those that are yet to be imported.
     private var wanted: [[String]: WantedView] = [:]
@@ -103,7 +103,7 @@ final class ViewImport {
                 failures[path] = .init(reason: "the catalog has \(MirrorLimits.followedViewsMax) views")
             }
         }
-        for view in new { wanted[view.path] = view }
+        for view in new { (wanted[view.path], earlier[view.path]) = (view, nil) }
         for view in imported where present.contains(view.path) {
             wanted[view.path] = WantedView(path: view.path, name: view.name, owner: view.definition.owner)
         }
@@ -147,7 +147,7 @@ final class ViewImport {
             guard error.isOfStatement else { throw error }
             failures[path] = ViewProgress.Failure(reason: error.message, signature: signature)
             // Until the mirrors have followed a migration, the old query is the one that fits them.
-            if let old, !replication.isSettling { try suspend(old, because: error.message) }
+            if let old, described.refusal != nil || !replication.isSettling { try suspend(old, because: error.message) }
         }
     }
 
