@@ -31,6 +31,8 @@ extension StreamHost {
     /// Streams over tables that have had no row take their tables' rows as if they were made now. One that has had some and follows no more, or
     /// was interrupted here, stays stopped until it is refreshed.
     func followMissing() {
+        // Resting streams know nothing of their feed, and a new one under its name would discard their position.
+        guard (try? checkRunning()) != nil else { return }
         let begun = state.withLock { $0.following.begun.union($0.following.members) }
         for object in objects where !object.tables.isEmpty && !begun.contains(object.number) {
             do throws(LeibrixError) { try followAgain(object) } catch {
