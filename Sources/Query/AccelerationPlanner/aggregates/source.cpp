@@ -5,6 +5,7 @@
 #include "duckdb/common/serializer/deserializer.hpp"
 #include "duckdb/common/serializer/serializer.hpp"
 #include "duckdb/parallel/task_executor.hpp"
+#include "duckdb/parallel/task_notifier.hpp"
 #include "duckdb/parallel/task_scheduler.hpp"
 
 namespace lbx {
@@ -115,6 +116,8 @@ unique_ptr<SourceState> StartSteps(ClientContext &context, const shared_ptr<Epoc
 }
 
 unique_ptr<GlobalTableFunctionState> StartSource(ClientContext &context, TableFunctionInitInput &input) {
+	// The kernels run here, before any task does, and a statement's cost is that of its tasks.
+	TaskNotifier timed(&context);
 	return StartSteps(context, input.bind_data->Cast<SourceData>().aggregate);
 }
 

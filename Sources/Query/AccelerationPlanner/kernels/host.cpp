@@ -318,7 +318,7 @@ private:
 				}
 			}
 		};
-		TaskExecutor executor(TaskScheduler::GetScheduler(context));
+		TaskExecutor executor(context);
 		for (size_t worker = 1; worker < MinValue(wanted, count); worker++) {
 			executor.ScheduleTask(make_uniq<WorkerTask>(executor, std::bind(work, worker)));
 		}
