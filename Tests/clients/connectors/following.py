@@ -105,7 +105,7 @@ with running:
                 CREATE MATERIALIZED VIEW stored_count AS SELECT count(hues) FROM stored;
                 CREATE SINK stored_copy AS SELECT id, n FROM stored
                     INTO POSTGRES (uri = '{source.uri}', table = 'stored_copy', key = 'id');\nCHECKPOINT""")
-        for sql, count in [("INSERT INTO stored VALUES (3, 0, 3, '{red}')", 2),
+        for sql, count in [("INSERT INTO stored VALUES (3, 0, 3, '{red}'), (5, 0, 5, NULL)", 2),
                            ("ALTER TABLE stored DROP gone; DELETE FROM stored WHERE id = 1", 1),
                            ("INSERT INTO stored VALUES (4, 4, '{red}')", 2)]:
             source.execute(sql)
@@ -268,7 +268,7 @@ with running:
         for number, change in enumerate(steps, 2):
             source.execute("UPDATE wide SET n = n + 1")
             source.execute(f"ALTER TABLE wide {change}; INSERT INTO wide (id, n) VALUES ({number}, 10)")
-            same("wide")
+            same("wide", "id, at, n")
             if number % 2:
                 server.restart()
             server.expect("TABLE total", source.rows("SELECT count(*), sum(n) FROM wide"))
