@@ -55,7 +55,8 @@ def tables(connection):
 class Writer:
     """Inserts, updates and deletes rows of whatever tables there are. Constraints reject some."""
 
-    def __init__(self, uri):
+    def __init__(self, uri, favourite):
+        self.favourite = favourite
         self.connection = psycopg.connect(uri, autocommit=True, prepare_threshold=None)
         self.random, self.numbers, self.count = random.Random(1), itertools.count(1), 0
         self.lock, self.stop = threading.Lock(), threading.Event()
@@ -80,8 +81,9 @@ class Writer:
                 self.write()
 
     def write(self):
-        path, columns = self.random.choice(list(tables(self.connection).items()))
-        table, columns = quoted(*path), [column for column in columns if not column[3]]
+        known = tables(self.connection)
+        path = self.favourite if self.random.random() < 0.25 else self.random.choice(list(known))
+        table, columns = quoted(*path), [column for column in known[path] if not column[3]]
         one = f"ctid = (SELECT ctid FROM {table} ORDER BY random() LIMIT 1)"
         changed, names = self.random.choice(columns), ", ".join(quoted(column[0]) for column in columns)
         statements = [f"INSERT INTO {table} ({names}) VALUES ({', '.join(map(self.value, columns))})" for _ in range(2)]
@@ -135,7 +137,7 @@ def history(source, folder):
         source.execute(f"CREATE DATABASE {database}")
     uri = source.uri.removesuffix("postgres") + name
     table, key = most_altered(f"{uri}_trial", paths)
-    connection, writer = psycopg.connect(uri, autocommit=True, prepare_threshold=None), Writer(uri)
+    connection, writer = psycopg.connect(uri, autocommit=True, prepare_threshold=None), Writer(uri, table)
     connection.execute(paths[0].read_text())
     os.makedirs(lake := f"{FOLDER}/{name}/lake")
     server = Leibrix(folder=f"{FOLDER}/{name}")
@@ -172,6 +174,7 @@ def history(source, folder):
             return texts(server, "loaded", final[table])
 
         eventually(lake_rows, wanted := texts(connection, quoted(*table), final[table]), pause=3)
+        assert wanted, "no row could be generated for the sink's table"
         equal(server.rows("SELECT error FROM leibrix.streams UNION SELECT error FROM leibrix.sinks"), [(None,)])
         print(f"     {name}: {len(paths)} migrations ({emptied} after a TRUNCATE), {writer.count} rows written, "
               f"{len(server.rows(following))} of {len(final)} tables equal, "
