@@ -47,6 +47,7 @@ package struct ArchiveCheck {
                 continue
             }
             let mark = try series.bases().last { $0.number <= last.number }
+            if let mark { _ = try series.entry(marked: mark) }
             for number in min(mark?.firstEntry ?? 1, mark?.number ?? 1)...last.number {
                 let entry = try series.required(number)
                 _ = try series.records(of: entry)

@@ -70,7 +70,7 @@ struct DatabaseRestore {
     private func firstEntry(before last: Entry) throws(LeibrixError) -> Entry {
         let marks = try series.bases().filter { $0.number <= last.number }
         if let mark = marks.last(where: { $0.micros <= limit }) {
-            let entry = try series.required(mark.number)
+            let entry = try series.entry(marked: mark)
             if marks.contains(where: { $0.number < entry.timeline && $0.micros <= limit }) {
                 try requireOneTimeline(at: entry)
             }

@@ -69,6 +69,20 @@ struct Series: Sendable {
         return entry
     }
 
+    /// Throws unless it has its base: the number of a lost entry may have been given to another.
+    func entry(marked mark: BaseMark) throws(LeibrixError) -> Entry {
+        let entry = try required(mark.number)
+        guard entry.base != nil else { throw bucket.damaged(name(ofEntry: mark.number)) }
+        return entry
+    }
+
+    /// Whether an entry of that number was written. The head knows of one that has been lost since.
+    func hasUsed(_ number: Int) throws(LeibrixError) -> Bool {
+        if try bucket.read(name(ofEntry: number)) != nil { return true }
+        let head = try unlessDamaged { () throws(LeibrixError) in try self.head() }
+        return head?.next ?? 0 > number
+    }
+
     /// False where its number is taken.
     func append(_ entry: Entry) throws(LeibrixError) -> Bool {
         let chunks = entry.chunks

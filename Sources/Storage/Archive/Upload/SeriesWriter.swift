@@ -79,7 +79,7 @@ struct SeriesWriter: Sendable {
         if isHeartbeatDue {
             _ = try confirm()
             // An idle writer creates no entry, and would overwrite another's head for good.
-            if try series.bucket.read(series.name(ofEntry: entry.number)) != nil { entry = try resume() }
+            if try series.hasUsed(entry.number) { entry = try resume() }
         }
         let moment = try source.moment()
         try upload(to: moment, &entry)
