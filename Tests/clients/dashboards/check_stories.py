@@ -122,7 +122,7 @@ with Server(program, f"{folder}/server", *OPTIONS) as server:
 # A sound file with wrong numbers.
 shutil.copy(segment("greatest"), segment("least"))
 
-with Server(program, f"{folder}/server", *OPTIONS) as server:
+with Server(program, f"{folder}/server", *OPTIONS, "--plan-by-cost=true") as server:
     admin = server.connect()
 
     @checked
@@ -140,6 +140,24 @@ with Server(program, f"{folder}/server", *OPTIONS) as server:
         told = visits.judge(admin, sql.format(1), "local")
         assert "differed" in told["no acceleration"] and "fast paths" not in told, told
         assert "fast paths" in explain(admin, "SELECT device, min(visitor) FROM visits GROUP BY 1")
+
+    @checked
+    def cheaper():
+        """a shape whose join index is built anew for a few rows gets the plain plan, and tries acceleration again"""
+        admin.execute(
+            "CREATE TABLE pages AS SELECT i::int AS id, '/page/number/' || i AS page, 0 AS n FROM range(190000) r(i)"
+        )
+        sql = "SELECT n, median(qty) FROM visits JOIN pages USING (page) WHERE pages.id = 20 AND ts < '2025-10-23' GROUP BY 1"
+
+        def is_plain():
+            admin.execute("UPDATE pages SET n = n + 1 WHERE id = 20")
+            equal([row[0] for row in admin.execute(sql)], [value(admin, "SELECT max(n) FROM pages")])
+            return last_query(admin, "JOIN pages", "fast_paths") == (None,)
+
+        wait_until(is_plain, "the plain plan")
+        assert "plain plan of its shape" in explain(admin, sql)["no acceleration"]
+        equal([is_plain() for _ in range(8)], [True] * 7 + [False])
+        equal(metric(admin, "plain_plans_total"), 8)
 
 
 done()
