@@ -25,6 +25,8 @@ import psycopg
 
 PROGRAM, ROOT, ONLY = os.path.abspath(sys.argv[1]), sys.argv[2], sys.argv[3:]
 EARLIER = os.environ.get("TEST_EARLIER")
+if EARLIER:
+    os.environ.pop("LEIBRIX_PLAN_BY_COST", None)  # It refuses a setting that it does not know.
 SMALL = ["--threads", "2", "--reactors", "1", "--table-memory", "128MB"]
 
 
