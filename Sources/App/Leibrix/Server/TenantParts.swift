@@ -63,14 +63,8 @@ final class TenantParts: Sendable {
         let (storage, folder) = try Self.storage(tenant, name, directory, cluster, isReplica: isReplica)
         (homeID, self.folder) = (tenant.home(of: name), folder)
         let isHome = tenant.name == TenantRecord.defaultName && name == nil
-        let memory = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.tableMemory, database: name)
-        var tableOptions = try Self.tables(
-            folder, storage.disk, allocatesLogLate: !isHome || configuration.gateways != nil, memory)
+        var tableOptions = try Self.tables(tenant, name, configuration, folder, storage.disk, isHome: isHome, cluster)
         tableOptions.borrowDiskSpace = { DiskReserve(directory).borrow() }
-        tableOptions.packsSegments = {
-            [isWanted = configuration.features.packsSegments, weak cluster, isAlone = cluster == nil] in
-            isWanted && (isAlone || cluster?.view.readsPackedSegments == true)
-        }
         archive = try DatabaseArchiving(tenant, name, configuration, tableOptions, home: storage.home)
         tables = archive.tables
         coordinator = cluster.flatMap { [tables] homes in
@@ -220,14 +214,20 @@ final class TenantParts: Sendable {
         name.utf8.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
     }
 
-    private static func tables(_ directory: String, _ disk: any Disk, allocatesLogLate: Bool, _ memory: Int) throws(LeibrixError) -> TableEngineConfiguration {
+    private static func tables(
+        _ tenant: TenantRecord, _ database: String?, _ configuration: Configuration, _ directory: String,
+        _ disk: any Disk, isHome: Bool, _ cluster: HomeKeeper?
+    ) throws(LeibrixError) -> TableEngineConfiguration {
         try disk.createDirectory(directory)
         var tables = TableEngineConfiguration()
         tables.directory = directory
-        tables.memoryMax = memory
+        let memory = tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.tableMemory
+        tables.memoryMax = tenant.share(of: memory, database: database)
         tables.hasFreeMemory = { FreeMemory.allows($0) }
         tables.loadsIndexesBehind = true
-        tables.allocatesLogLate = allocatesLogLate
+        tables.allocatesLogLate = !isHome || configuration.gateways != nil
+        let (isWanted, isAlone) = (configuration.features.packsSegments, cluster == nil)
+        tables.packsSegments = { [weak cluster] in isWanted && (isAlone || cluster?.view.readsPackedSegments == true) }
         tables.disk = disk
         tables.fault = Environment.variables["LEIBRIX_FAULT"]
         return tables

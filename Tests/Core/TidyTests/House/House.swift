@@ -84,8 +84,9 @@ extension House {
         return found
     }
 
-    /// System calls, not a library: Platform wraps most of them, Reactor its loops' own.
-    static let shared: Set<String> = ["CLinux"]
+    /// System calls, not a library: Platform wraps most of them, Reactor its loops' own. CPacking is no library
+    /// either, but our one decoder of packed columns, which C++ calls too.
+    static let shared: Set<String> = ["CLinux", "CPacking"]
 
     private func violation(_ room: Room, _ message: String) -> Violation {
         Violation(path: "Package.swift", line: room.line, message: message)

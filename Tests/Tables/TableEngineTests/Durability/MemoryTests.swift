@@ -17,6 +17,8 @@ private enum Threads {
     private func bounded(_ disk: SimulatedDisk, _ bytes: Int) async throws -> TableEngine {
         var configuration = DurableBench.configuration(disk)
         configuration.memoryMax = bytes
+        // Packed, these rows would stay below the bound.
+        configuration.packsSegments = { false }
         let made = configuration
         return try await Threads.pool.run { () throws(LeibrixError) in try TableEngine(made) }
     }
