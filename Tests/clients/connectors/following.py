@@ -96,7 +96,7 @@ with running:
         source.execute("""CREATE DOMAIN whole AS int; CREATE DOMAIN level AS whole; CREATE TYPE hue AS ENUM ('red');
             CREATE TABLE stored_copy (id int PRIMARY KEY, n text)""")
         with server.earlier_release():
-            mirror("elder")
+            mirror("elder", rows="SELECT generate_series(1, 5)")
             mirror("stored", """id int PRIMARY KEY REFERENCES elder, gone int, n level, hues hue[],
                 twice int GENERATED ALWAYS AS (id * 2) STORED""", "VALUES (1, 0, 1, '{red}'), (2, 0, 2, NULL)")
             server.run(f"""{iceberg("stored_lake", "SELECT id, n FROM stored")};
