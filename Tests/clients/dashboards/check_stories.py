@@ -20,7 +20,8 @@ TOP = "SELECT page, count(*) AS n FROM visits GROUP BY 1 ORDER BY 2 DESC"
 VERDICTS = {
     "equal": [
         "SELECT country, count(*), sum(amount), avg(qty), count(DISTINCT visitor) FROM visits GROUP BY 1",
-        "SELECT device, sum(weight - 71), avg(weight), stddev(weight), median(weight) FROM visits GROUP BY 1 ORDER BY 2",
+        "SELECT device, sum(weight - 71), avg(weight), stddev(weight), median(weight) "
+        "FROM visits GROUP BY 1 ORDER BY 2",
         "SELECT kind, sum(qty) FROM visits JOIN products USING (product) GROUP BY 1 ORDER BY 2 DESC",
         "SELECT d, sum(qty) - lag(sum(qty)) OVER (ORDER BY d) FROM visits GROUP BY d",
         "SELECT count(*) FROM visits WHERE qty > (SELECT max(qty) - 2 FROM visits WHERE paid)",
@@ -32,8 +33,10 @@ VERDICTS = {
         f"{TOP} LIMIT 100 OFFSET 50",
         "SELECT page, max(qty) FROM visits GROUP BY 1 LIMIT 5",
         "SELECT DISTINCT ON (device) device, d, id FROM visits ORDER BY device, d DESC",
-        "SELECT id, d FROM (SELECT *, row_number() OVER (PARTITION BY device ORDER BY d) AS n FROM visits) v WHERE n = 1",
-        "SELECT string_agg(page, ''), any_value(page), sum(n) FROM (SELECT page, count(*) AS n FROM visits GROUP BY 1) v",
+        "SELECT id, d FROM (SELECT *, row_number() OVER (PARTITION BY device ORDER BY d) AS n FROM visits) v "
+        "WHERE n = 1",
+        "SELECT string_agg(page, ''), any_value(page), sum(n) "
+        "FROM (SELECT page, count(*) AS n FROM visits GROUP BY 1) v",
         "SELECT page, row_number() OVER (ORDER BY max(qty)) FROM visits GROUP BY 1",
         "SELECT device, sum(weight)::text, round(sum(weight) * 1e12) FROM visits GROUP BY 1",
         "SELECT id, ts FROM visits ORDER BY ts DESC LIMIT 50000",
@@ -147,7 +150,10 @@ with Server(program, f"{folder}/server", *OPTIONS, "--plan-by-cost=true") as ser
         admin.execute(
             "CREATE TABLE pages AS SELECT i::int AS id, '/page/number/' || i AS page, 0 AS n FROM range(190000) r(i)"
         )
-        sql = "SELECT n, median(qty) FROM visits JOIN pages USING (page) WHERE pages.id = 20 AND ts < '2025-10-23' GROUP BY 1"
+        sql = (
+            "SELECT n, median(qty) FROM visits JOIN pages USING (page) "
+            "WHERE pages.id = 20 AND ts < '2025-10-23' GROUP BY 1"
+        )
 
         def is_plain():
             admin.execute("UPDATE pages SET n = n + 1 WHERE id = 20")
