@@ -145,7 +145,7 @@ private struct SeriesWalk {
     private var start: Int64?
     private var completeMicros: Int64 = 0
     private var lastLost = 0
-    /// The end of the times that this timeline shares with the one before.
+    /// The end of the times that this timeline shares with earlier ones.
     private var overlapEnd: Int64 = 0
     /// Of `closed`: those before it are of earlier timelines.
     private var firstOfTimeline = 0
@@ -181,7 +181,7 @@ private struct SeriesWalk {
     }
 
     private mutating func beginTimeline(at begun: Int64, after ended: Int64) {
-        (firstOfTimeline, overlapEnd) = (closed.count, ended)
+        (firstOfTimeline, overlapEnd) = (closed.count, max(overlapEnd, ended))
         guard begun < ended else { return }
         for index in closed.indices { closed[index].end = min(closed[index].end, begun - 1) }
     }

@@ -71,8 +71,11 @@ struct DatabaseRestore {
         let marks = try series.bases().filter { $0.number <= last.number }
         if let mark = marks.last(where: { $0.micros <= limit }) {
             let entry = try series.entry(marked: mark)
-            if marks.contains(where: { $0.number < entry.timeline && $0.micros <= limit }) {
-                try requireOneTimeline(at: entry)
+            let setBack = zip(marks, marks.dropFirst()).filter { $0.1.micros < $0.0.micros }.map { $0.1.number }
+            for number in Set(setBack + [entry.timeline]) where number <= entry.number {
+                if marks.contains(where: { $0.number < number && $0.micros <= limit }) {
+                    try requireOneTimeline(from: number)
+                }
             }
             return entry
         }
@@ -82,12 +85,10 @@ struct DatabaseRestore {
     }
 
     /// A writer whose clock is behind its predecessor's gives the same times to other commits.
-    private func requireOneTimeline(at entry: Entry) throws(LeibrixError) {
+    private func requireOneTimeline(from number: Int) throws(LeibrixError) {
         guard let until else { return }
         let series = series
-        let first = try unlessDamaged { () throws(LeibrixError) -> Entry? in
-            entry.beginsTimeline ? entry : try series.entry(entry.timeline)
-        }
+        let first = try unlessDamaged { () throws(LeibrixError) in try series.entry(number) }
         guard let begun = first?.base?.micros, let ended = first?.sinceMicros, begun < ended, until < ended else {
             return
         }
