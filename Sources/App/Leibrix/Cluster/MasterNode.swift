@@ -63,27 +63,7 @@ public final class MasterNode: Sendable {
         let state = RoleState(
             reasons: { (watched.view.leader == nil ? ["no master leads"] : []) + (health?.reasons ?? []) },
             status: { ClusterReport(watched.view, members: []).status(on: configuration.http) },
-            metrics: [
-                ("leibrix_master_leads", "Whether this master leads.", { master.isLeading ? 1 : 0 }),
-                ("leibrix_workers", "Workers that are registered.", { watched.view.workers.count }),
-                ("leibrix_copies_missing", "Assigned copies that lack the READY set.", { watched.view.missingCopies }),
-                (
-                    "leibrix_homes_without_standby", "Tenants whose tables and streams are on one worker alone.",
-                    { watched.view.homes.count { $0.record.workers.count == 1 } }
-                ),
-                (
-                    "leibrix_homes_unconfirmed", "Homes that wait for their workers after the store was restored.",
-                    { HomeStatus.all(in: watched.view).count { $0.state == "unconfirmed" } }
-                ),
-                (
-                    "leibrix_homes_not_served", "Homes whose worker is away, has lost its copy, or does not open it.",
-                    { HomeStatus.all(in: watched.view).count(where: \.isOut) }
-                ),
-                (
-                    "leibrix_home_copies_kept", "Copies of homes that may have commits which the served one lacks.",
-                    { watched.view.keptCopies.count }
-                ),
-            ])
+            metrics: Self.metrics(master, watched))
         http = try HTTPServer(host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state)
         gateway = if configuration.rpc == nil { nil } else { try Gateway(GatewayConfiguration(port: 0, workers: try cluster.tls()), client, group: group) }
         rpc =
@@ -100,6 +80,30 @@ public final class MasterNode: Sendable {
         addresses += RPCListener.member("rpc", rpc, configuration.rpc)
         try ReadyFile.write(configuration, .object(addresses))
         Log.info("master.ready", .text("name", cluster.name ?? ""), .text("version", Version.current))
+    }
+
+    private static func metrics(_ master: Master, _ watched: ViewBox) -> [(String, String, @Sendable () -> Int)] {
+        [
+            ("leibrix_master_leads", "Whether this master leads.", { master.isLeading ? 1 : 0 }),
+            ("leibrix_workers", "Workers that are registered.", { watched.view.workers.count }),
+            ("leibrix_copies_missing", "Assigned copies that lack the READY set.", { watched.view.missingCopies }),
+            (
+                "leibrix_homes_without_standby", "Tenants whose tables and streams are on one worker alone.",
+                { watched.view.homes.count { $0.record.workers.count == 1 } }
+            ),
+            (
+                "leibrix_homes_unconfirmed", "Homes that wait for their workers after the store was restored.",
+                { HomeStatus.all(in: watched.view).count { $0.state == "unconfirmed" } }
+            ),
+            (
+                "leibrix_homes_not_served", "Homes whose worker is away, has lost its copy, or does not open it.",
+                { HomeStatus.all(in: watched.view).count(where: \.isOut) }
+            ),
+            (
+                "leibrix_home_copies_kept", "Copies of homes that may have commits which the served one lacks.",
+                { watched.view.keptCopies.count }
+            ),
+        ]
     }
 
     /// etcd reads its certificate for each connection, so it gets a copy that is never bad.
