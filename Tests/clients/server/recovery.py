@@ -464,6 +464,18 @@ def other_machine():
     equal(one(restored(url, "copy"), "SELECT sum(n) FROM t"), 11)
 
 
+@checked
+def lost_database():
+    """a database whose folder the archive has lost is not taken for an empty one"""
+    server = primary("main")
+    execute(server, "CREATE TABLE t AS SELECT 1 AS n")
+    settle(server)
+    stop(server)
+    shutil.rmtree(f"{folder}/archive/databases")
+    refused("missing or damaged: 1", "verify", url)
+    refused("first is missing", "restore", url, "--data", "copy/data")
+
+
 class UnsteadyStore(cloud.Service):
     """S3 that turns every fourth request away, and hangs up on every third conditional write that it has done."""
 

@@ -211,6 +211,7 @@ package struct ControlSeries: Sendable {
             let series = Series(bucket, database)
             // It was closed a little later, or one of its name has just been made: the next call tells.
             guard try series.head()?.micros ?? 0 <= cutoff else { return }
+            try bucket.delete(series.markerName)
             let names = try bucket.names(in: series.folder).sorted { $0 == "head" && $1 != "head" }
             for name in names { try bucket.delete("\(series.folder)/\(name)") }
         }

@@ -105,7 +105,7 @@ package final class DatabaseFollower: Sendable {
     /// To the end of the archive, so that readers never go back in time.
     private func load(_ state: inout State) throws(LeibrixError) {
         guard let last = try series.last() else {
-            guard try series.head() == nil else { throw series.notUploaded }
+            try series.requireNeverBegun()
             state.next = 1
             return status.update { $0.isIdle = true }
         }

@@ -41,9 +41,10 @@ package struct ArchiveCheck {
         guard let latest = try control.latest() else { throw control.empty }
         for name in latest.databases {
             let (series, folder) = (Series(bucket, name), cache.map { "\($0)/\(name.folder)/" })
-            let head = try series.head()
+            // A restore fails for a damaged one.
+            _ = try series.head()
             guard let last = try series.last() else {
-                if head != nil { throw series.notUploaded }
+                try series.requireNeverBegun()
                 continue
             }
             let mark = try series.bases().last { $0.number <= last.number }
@@ -106,6 +107,7 @@ package struct ArchiveCheck {
         var (head, last) = (Head?.none, Entry?.none)
         let isReadable = try report.attempt { () throws(LeibrixError) in
             (head, last) = (try series.head(), try series.last())
+            if head == nil, last == nil { try series.requireNeverBegun() }
         }
         guard isReadable, let last else {
             if isReadable, head != nil { report.problems.append(series.notUploaded.message) }

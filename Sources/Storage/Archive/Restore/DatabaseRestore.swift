@@ -38,7 +38,7 @@ struct DatabaseRestore {
     mutating func run() throws(LeibrixError) -> Bool {
         let head = try series.head()
         guard let last = try series.last() else {
-            if head != nil { throw series.notUploaded }
+            try series.requireNeverBegun()
             return false
         }
         let first = try firstEntry(before: last)

@@ -126,6 +126,17 @@ struct Series: Sendable {
         }
     }
 
+    /// Outside the series' folder, whose loss would otherwise look like a database that never held anything.
+    var markerName: String { "\(ControlSeries.folder)/series/\(Self.name(of: Array(folder.utf8)).prefix(32))" }
+
+    /// For a series without an entry. Throws unless nothing was ever uploaded to it.
+    func requireNeverBegun() throws(LeibrixError) {
+        // In this order: a writer makes the head first.
+        let isMarked = try bucket.read(markerName) != nil
+        if try head() != nil { throw notUploaded }
+        if isMarked { throw bucket.damaged(folder) }
+    }
+
     var notUploaded: LeibrixError {
         LeibrixError(
             .notReady, "the first upload to \(bucket.location)/\(folder) has not finished",

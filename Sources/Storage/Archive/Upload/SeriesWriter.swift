@@ -138,6 +138,7 @@ struct SeriesWriter: Sendable {
         predecessor = last?.process
         // Readers then know that there is something to wait for.
         if last == nil { try Head(next: 1, micros: 0).write(series.folder, series.bucket) }
+        try series.bucket.write(series.markerName, [])
         let (series, mark) = (series, try series.bases().last)
         var head = try unlessDamaged { () throws(LeibrixError) in try series.head() }
         if head?.isClosed == true {
