@@ -476,6 +476,27 @@ def lost_database():
     refused("first is missing", "restore", url, "--data", "copy/data")
 
 
+@checked
+def other_archive():
+    """another archive at the same location is not applied by a follower, nor taken over"""
+    server = primary("main")
+    server.execute("CREATE TABLE t AS SELECT 1 AS n")
+    settle(server)
+    follower = serve("follower", "--follow", url, "--archive-interval", "100ms")
+    stop(server)
+    run("restore", url, "--data", "copy/data")
+    os.rename(f"{folder}/archive", f"{folder}/away")
+    other = primary("other")
+    other.execute("CREATE TABLE t AS SELECT 2 AS n")
+    settle(other)
+    noticed = "SELECT bool_and(coalesce(error LIKE '%another archive%', false)) FROM leibrix.archive"
+    until(lambda: one(follower, noticed))
+    equal(one(follower, "SELECT sum(n) FROM t"), 1)
+    assert "is not the archive" in str(refusal(follower, "SELECT pg_promote()"))
+    refused("is not the archive", "resume", "--data", "copy/data", "--take-over", "--archive-url", url)
+    equal(os.listdir(f"{folder}/archive/owners"), ["1"])
+
+
 class UnsteadyStore(cloud.Service):
     """S3 that turns every fourth request away, and hangs up on every third conditional write that it has done."""
 

@@ -125,7 +125,9 @@ final class Archiving: Sendable {
 
     private func follow(_ bucket: any Bucket, _ local: SQLiteControlStore) throws(LeibrixError) -> FollowerStore {
         let status = statuses.add(nil, isFollower: true)
-        return try awaitingFirstUpload { () throws(LeibrixError) in try FollowerStore(local, bucket, status) }
+        let store = try awaitingFirstUpload { () throws(LeibrixError) in try FollowerStore(local, bucket, status) }
+        try DirectoryOrigin.note(bucket, in: directory)
+        return store
     }
 
     /// For a follower that is started together with its primary.
@@ -164,6 +166,7 @@ final class Archiving: Sendable {
         guard case .follow(let bucket) = mode else { return }
         try isPromoted.withLock { (isPromoted) throws(LeibrixError) in
             if isPromoted { return }
+            try DirectoryOrigin.require(bucket, of: directory)
             do throws(LeibrixError) { try ArchiveCheck(bucket).requireNewest(cache: cache) } catch {
                 throw LeibrixError(
                     error.code, "the follower was not promoted: " + error.message,

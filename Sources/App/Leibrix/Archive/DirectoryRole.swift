@@ -1,4 +1,5 @@
 // What a data directory is to an archive, in small files of their own, since this is needed before the control store.
+internal import Archive
 internal import Base
 internal import Columnar
 internal import Platform
@@ -58,5 +59,29 @@ enum OwnerName {
     static func renew(in directory: String) throws(LeibrixError) -> String {
         try Files.remove(directory + "/archive-owner")
         return try of(directory)
+    }
+}
+
+/// The file `archive-origin`: the `ArchiveOrigin` of the archive that a directory was restored from, or follows.
+enum DirectoryOrigin {
+    /// Blocks.
+    static func note(_ bucket: any Bucket, in directory: String) throws(LeibrixError) {
+        guard let name = try ArchiveOrigin(bucket).name else { return }
+        try Files.replace(directory + "/archive-origin", with: Array(name.utf8))
+    }
+
+    /// Before a take-over: a wrong URL would fence another system's primary, and replace its newest state. A restored
+    /// backup has neither file, and may take any archive over. Blocks.
+    static func require(_ bucket: any Bucket, of directory: String) throws(LeibrixError) {
+        let paths = [directory + "/archive-origin", directory + "/archive-owner"].filter { Files.exists($0) }
+        guard !paths.isEmpty, try ArchiveOrigin(bucket).name != nil else { return }
+        for path in paths {
+            let name = String(decoding: try Files.read(path), as: UTF8.self)
+            if try Ownership(bucket, name: name).isAmongOwners() { return }
+        }
+        let names = paths.joined(separator: " and ")
+        throw LeibrixError(
+            .objectInUse, "\(bucket.location) is not the archive that \(directory) comes from",
+            hint: "Check the URL. To replace that archive's newest state all the same, delete \(names).")
     }
 }

@@ -22,6 +22,7 @@ package enum RestoredDirectory {
             let restored = try ArchiveRestore(bucket).run(until: micros, isPartial: isPartial, into: store) {
                 TenantParts.folder(of: $0.tenant, database: $0.database, directory)
             }
+            try DirectoryOrigin.note(bucket, in: directory)
             try DirectoryRole.finishRestore(of: directory, resumes: resumes)
             return restored.map { outcome in
                 if let refusal = outcome.refusal { return "\(outcome.name.description): left out: \(refusal.message)" }
@@ -79,6 +80,9 @@ package enum RestoredDirectory {
                     .configuration, "--take-over needs archive.url", hint: "Give the archive's settings, as for serve.")
             }
             let bucket = try settings.bucket(at: url)
+            try DirectoryOrigin.require(bucket, of: directory)
+            // For another attempt, since the name that proved it is replaced.
+            try DirectoryOrigin.note(bucket, in: directory)
             try ArchiveRestore(bucket).takeOver(as: Ownership(bucket, name: try OwnerName.renew(in: directory)))
         }
         if role == .paused { try DirectoryRole.remove(from: directory) }

@@ -19,6 +19,7 @@ package final class FollowerStore: ControlStore {
 
     private let local: SQLiteControlStore
     private let series: ControlSeries
+    private let origin: ArchiveOrigin
     private let status: ArchiveStatus
     private let position = Lock(Position())
     /// Held over every commit, so that loads and the archive do not undo each other's part of a dataset's record.
@@ -28,6 +29,7 @@ package final class FollowerStore: ControlStore {
     package init(_ local: SQLiteControlStore, _ bucket: any Bucket, _ status: ArchiveStatus) throws(LeibrixError) {
         (self.local, series, self.status) = (local, ControlSeries(bucket), status)
         guard let latest = try series.latest() else { throw series.empty }
+        origin = try ArchiveOrigin(bucket)
         try local.commit(withEpochs: latest.writes(to: try local.load()))
         wanted.withLock { $0 = latest }
         position.withLock { $0.number = latest.number }
@@ -67,6 +69,9 @@ package final class FollowerStore: ControlStore {
         try? status.attempt { () throws(LeibrixError) in
             guard let head = try series.head() else { return }
             var known = position.withLock { $0 }
+            if head.next > known.number + 1 || head.micros > status.figures.completeMicros ?? 0 {
+                try origin.requireUnchanged()
+            }
             if head.next > known.number + 1, let latest = try series.latest() {
                 change.writes = try adopt(latest)
                 known.number = latest.number

@@ -11,6 +11,8 @@ package final class DatabaseFollower: Sendable {
         let replica: TableReplica
         /// The entry to read; nil where a base must be loaded first.
         var next: Int?
+        /// Of the timeline that is applied.
+        var writer: String?
         var baseBytes = 0
         /// Of the files that commits have brought since.
         var loadedBytes = 0
@@ -19,6 +21,7 @@ package final class DatabaseFollower: Sendable {
     }
 
     private let series: Series
+    private let origin: ArchiveOrigin
     private let directory: String
     private let options: ArchiveOptions
     private let status: ArchiveStatus
@@ -31,6 +34,7 @@ package final class DatabaseFollower: Sendable {
         _ name: DatabaseName, _ engine: TableEngine, _ bucket: any Bucket, directory: String, _ options: ArchiveOptions,
         _ status: ArchiveStatus
     ) throws(LeibrixError) {
+        origin = try ArchiveOrigin(bucket)
         (series, self.directory, self.options, self.status) = (Series(bucket, name), directory, options, status)
         state = Lock(State(replica: TableReplica(engine, directory: directory + "/tables")))
         try state.withLock { (state) throws(LeibrixError) in
@@ -67,6 +71,11 @@ package final class DatabaseFollower: Sendable {
                 return
             }
             guard let entry = try series.entry(number) else { return try readHead(&state, before: number) }
+            if entry.timeline > 0, !entry.beginsTimeline, entry.writer != state.writer {
+                Log.warning("archive.reload", status.subject, .text("reason", "entry \(number) is of another history"))
+                state.next = nil
+                continue
+            }
             if entry.base != nil,
                 entry.beginsTimeline
                     || state.replica.growthBytes + state.loadedBytes > max(options.reloadBytes, state.baseBytes)
@@ -92,6 +101,7 @@ package final class DatabaseFollower: Sendable {
         }
         state.headMicros = now
         guard let head = try series.head() else { return status.update { $0.isIdle = number == 1 } }
+        if head.micros > status.figures.completeMicros ?? 0 { try origin.requireUnchanged() }
         if head.next == number, head.micros > 0 {
             status.update { ($0.completeMicros, $0.isIdle) = (max($0.completeMicros ?? 0, head.micros), head.isEmpty) }
         } else if head.next == 1 {
@@ -115,6 +125,7 @@ package final class DatabaseFollower: Sendable {
     }
 
     private func replay(from first: Entry, through last: Entry, _ state: inout State) throws(LeibrixError) {
+        try origin.requireUnchanged()
         state.next = nil
         if let base = first.base { try begin(base, &state) }
         for number in min(first.base?.firstEntry ?? first.number, first.number)...last.number {
@@ -163,6 +174,7 @@ package final class DatabaseFollower: Sendable {
 
     private func reached(_ entry: Entry, _ state: inout State) {
         state.next = entry.number + 1
+        if entry.timeline > 0 { state.writer = entry.writer }
         status.update { figures in
             (figures.entry, figures.isIdle) = (entry.number, false)
             figures.completeMicros = max(figures.completeMicros ?? 0, entry.completeMicros)

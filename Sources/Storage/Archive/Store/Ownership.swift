@@ -139,6 +139,9 @@ package final class Ownership: Sendable {
 
     // MARK: Changing hands
 
+    /// Whether it owns the archive or has owned it. Blocks.
+    package func isAmongOwners() throws(LeibrixError) -> Bool { try owners().contains(name) }
+
     /// Becomes the owner, unless it is. Returns the epoch. Blocks.
     func takeOver() throws(LeibrixError) -> Int {
         let owners = try owners()
@@ -189,5 +192,5 @@ package final class Ownership: Sendable {
         return owners
     }
 
-    private static func object(_ epoch: Int) -> String { "owners/\(epoch)" }
+    static func object(_ epoch: Int) -> String { "owners/\(epoch)" }
 }
