@@ -497,6 +497,26 @@ def other_archive():
     equal(os.listdir(f"{folder}/archive/owners"), ["1"])
 
 
+@checked
+def idle_tenant():
+    """after a take-over from a time at which a tenant had no tables, the archive has none of its later ones"""
+    server = primary("main")
+    execute(server, "CREATE TENANT acme", "CREATE USER acme PASSWORD 'p' TENANT acme", "GRANT admin TO acme")
+    settle(server)
+    moment = now()
+    acme = server.connect("acme")
+    acme.execute("CREATE TABLE t AS SELECT 1 AS n")
+    settle(acme)
+    stop(server)
+    run("restore", url, "--data", "new/data", "--to", moment)
+    run("resume", "--data", "new/data", "--take-over", "--archive-url", url)
+    bases = f"{folder}/archive/databases/{b'acme'.hex()}/first/bases"
+    before = len(os.listdir(bases))
+    settle(primary("new"))
+    until(lambda: sum(not name.endswith(".new") for name in os.listdir(bases)) > before)
+    equal(refusal(restored(url, "copy").connect("acme"), "TABLE t").sqlstate, "42P01")
+
+
 class UnsteadyStore(cloud.Service):
     """S3 that turns every fourth request away, and hangs up on every third conditional write that it has done."""
 

@@ -84,6 +84,12 @@ package enum RestoredDirectory {
             // For another attempt, since the name that proved it is replaced.
             try DirectoryOrigin.note(bucket, in: directory)
             try ArchiveRestore(bucket).takeOver(as: Ownership(bucket, name: try OwnerName.renew(in: directory)))
+            // A tenant without a folder is not opened, so the archive would keep the rows that it got later.
+            for tenant in try ArchiveRestore(bucket).uploadedTenants() {
+                let folder = TenantParts.folder(of: tenant, database: nil, directory)
+                try Files.createDirectory(folder)
+                try Files.syncDirectory(of: folder)
+            }
         }
         if role == .paused { try DirectoryRole.remove(from: directory) }
     }

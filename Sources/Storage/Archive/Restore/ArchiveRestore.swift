@@ -103,6 +103,15 @@ package struct ArchiveRestore {
         for name in try control.fence(epoch: epoch)?.databases ?? [] { try Series(bucket, name).fence(epoch: epoch) }
     }
 
+    /// The tenants of the newest definitions whose first database has been uploaded. Blocks.
+    package func uploadedTenants() throws(LeibrixError) -> [String] {
+        var tenants: [String] = []
+        for name in try control.latest()?.databases ?? [] where name.database == nil {
+            if try Series(bucket, name).head() != nil { tenants.append(name.tenant) }
+        }
+        return tenants
+    }
+
     /// A primary that finds another owner takes no more writes, uploads the rest, and closes its heads.
     private func awaitHandover(_ pace: ArchiveOptions) throws(LeibrixError) -> Bool {
         guard try awaitClosing([ControlSeries.folder], milliseconds: pace.handoverMS, pace) else { return false }
