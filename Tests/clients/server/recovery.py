@@ -517,6 +517,22 @@ def idle_tenant():
     equal(refusal(restored(url, "copy").connect("acme"), "TABLE t").sqlstate, "42P01")
 
 
+@checked
+def mistakes():
+    """a backup is not served in place, nor restored over another server's files or to a time that is misread"""
+    server = serve("main")
+    run("backup", "backup", "--data", "main/data")
+    server.__exit__()
+    refused("is a backup", "serve", "--data", "backup", "--pg", "127.0.0.1:0", "--http", "127.0.0.1:0")
+    for text in "2026-11-31T00:00:00Z", "2026-11-21 14:00:00 MEZ":
+        refused("no time", "restore", "backup", "--data", "copy/data", "--to", text)
+    os.remove(f"{folder}/main/data/control.db")
+    for part in "tables", "wal":
+        shutil.rmtree(f"{folder}/main/data/{part}")
+    refused("already", "restore", "backup", "--data", "main/data")
+    run("verify", "backup")
+
+
 class UnsteadyStore(cloud.Service):
     """S3 that turns every fourth request away, and hangs up on every third conditional write that it has done."""
 

@@ -18,7 +18,13 @@ enum DirectoryRole: String {
 
     private static func path(_ directory: String) -> String { directory + "/archive-role" }
 
+    /// Throws for a backup, which a server would change, and whose sinks it would not pause.
     static func of(_ directory: String) throws(LeibrixError) -> DirectoryRole? {
+        // One that an earlier release has served is a data directory by now.
+        if Files.exists(directory + "/" + BackupContents.name), !Files.exists(directory + "/lock") {
+            throw LeibrixError(
+                .configuration, "\(directory) is a backup", hint: "Make a data directory of it with leibrix restore.")
+        }
         guard Files.exists(path(directory)) else { return nil }
         guard let role = DirectoryRole(rawValue: String(decoding: try Files.read(path(directory)), as: UTF8.self))
         else {

@@ -150,7 +150,13 @@ public enum ServerBackup {
 
     /// No server starts on the directory until the restore has finished.
     private static func beginRestore(into data: String) throws(LeibrixError) {
-        if let found = [ControlStoreCopy.fileName, "tables/CHECKPOINT"].first(where: { Files.exists(join(data, $0)) }) {
+        let files = ["", "-wal", "-revision"].map { ControlStoreCopy.fileName + $0 } + ["archive-owner"]
+        // An empty one may be a mount point.
+        let folders = ["tables", "wal", "streams", "databases", "tenants", "homes", "parts", uploads]
+        let used = folders.filter { folder in
+            ((try? Files.list(join(data, folder))) ?? []).contains { $0.name != "lost+found" }
+        }
+        if let found = (files + used).first(where: { Files.exists(join(data, $0)) }) {
             throw LeibrixError(
                 .duplicateObject, "\(data) holds \(found) already", hint: "Restore into a new directory.")
         }

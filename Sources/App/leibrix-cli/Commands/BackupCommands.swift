@@ -152,6 +152,8 @@ enum BackupText {
     /// YYYY-MM-DD, then T or a blank, HH:MM:SS, perhaps a fraction; in UTC, unless an offset such as +02 follows.
     static func micros(_ text: String) -> Int64? {
         if text.hasSuffix(" UTC") { return micros(String(text.dropLast(4))) }
+        // A zone's name, such as MEZ, must not pass for Z.
+        guard text.allSatisfy({ !$0.isLetter || "TtZ".contains($0) }) else { return nil }
         if let colon = text.firstIndex(of: ":"), let sign = text[colon...].firstIndex(where: { "+-".contains($0) }) {
             let fields = text[sign...].dropFirst().split(separator: ":", omittingEmptySubsequences: false)
             let numbers = fields.compactMap { $0.count == 2 && $0.allSatisfy(\.isNumber) ? Int64($0) : nil } + [0]
@@ -173,6 +175,7 @@ enum BackupText {
             parts[0] <= 9_999, parts[3] < 24, parts[4] < 60, parts[5] < 60
         else { return nil }
         let days = CivilDate(year: parts[0], month: parts[1], day: parts[2]).daysSinceEpoch
+        guard CivilDate(daysSinceEpoch: days).day == parts[2] else { return nil }
         return (Int64(days) * 86_400 + Int64(parts[3] * 3_600 + parts[4] * 60 + parts[5])) * 1_000_000
     }
 }
