@@ -130,7 +130,7 @@ final class TenantService: TenantKeeper {
 
     /// Of the databases that are open in this process.
     var damagedTableCount: Int {
-        let others = slots.withLock { Array($0.values) }.compactMap(\.parts).filter { $0 !== home }
+        let others = slots.withLock { Array($0.values) }.compactMap(\.readyParts).filter { $0 !== home }
         return (others + [home]).reduce(0) { $0 + $1.tables.damagedTableCount }
     }
 

@@ -13,6 +13,8 @@ final class TenantSlot: Sendable {
 
     /// Held while the parts are made, changed or closed: who wants them meanwhile waits.
     private let state = Lock(State())
+    /// A copy of `state.parts`, behind a lock that is never held for long.
+    private let ready = Lock<TenantParts?>(nil)
 
     /// The parts there are; nil for a slot that was dropped. Blocks while they are made.
     func open(_ make: () throws(LeibrixError) -> TenantParts) throws(LeibrixError) -> TenantParts? {
@@ -23,6 +25,7 @@ final class TenantSlot: Sendable {
             do throws(LeibrixError) {
                 let made = try make()
                 state.parts = made
+                ready.withLock { $0 = made }
                 return .success(made)
             } catch { return .failure(error) }
         }
@@ -32,6 +35,9 @@ final class TenantSlot: Sendable {
     /// nil where nobody has asked for it, or it was given up. Blocks while it is made.
     var parts: TenantParts? { state.withLock { $0.parts } }
 
+    /// As `parts`, but nil while they are made. For statements, whose connection's lock must not be held while waiting.
+    var readyParts: TenantParts? { ready.withLock { $0 } }
+
     /// Takes the parts out when `body` agrees, which closes them. `isForGood`: nobody gets others afterwards.
     func close(isForGood: Bool = false, idleNanos: UInt64 = 0, _ body: (TenantParts) -> Bool) {
         let gone = state.withLock { state -> TenantParts? in
@@ -39,6 +45,7 @@ final class TenantSlot: Sendable {
             if isForGood { state.isGone = true }
             guard let parts = state.parts, body(parts) else { return nil }
             state.parts = nil
+            ready.withLock { $0 = nil }
             return parts
         }
         // The engine ends where nobody waits for the lock.
