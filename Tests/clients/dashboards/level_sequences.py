@@ -103,6 +103,25 @@ def skip_epochs(server):
     assert 0 < scanned <= levels.DAY_ROWS + 500, scanned
 
 
+def join_calendar_on_expression(server):
+    # A day's first rows, from which the planner estimates, lie a minute apart.
+    visits.write(
+        f"{lake}/quiet/0.parquet",
+        "SELECT TIMESTAMP '2025-01-01' + to_days(d::INT) + to_seconds(if(i < 200, i * 60, 12000 + i * 3)) AS ts,"
+        " (i % 100)::INT AS x, (i // 100 % 100)::INT AS y FROM range(2) a(d), range(20000) b(i) ORDER BY 1",
+    )
+    session = server.connect()
+    visits.create(session, "quiet", "quiet", "time_column = 'ts', granularity = 'day', dialect = 'postgres'")
+    days = "generate_series(timestamp '2025-01-01', timestamp '2025-01-02', interval '1 day')"
+    for series, time, width in [
+        (days, "date_trunc('minute', ts)", "interval '1 day'"),
+        ("generate_series(0, 9999, 5000)", "y * 100 + x", "5000"),
+    ]:
+        for join in "JOIN", "LEFT JOIN":
+            sql = f"SELECT count(x) FROM {series} g(d) {join} quiet ON {time} >= d AND {time} < d + {width} GROUP BY d"
+            equal(session.execute(sql).fetchall(), [(20000,), (20000,)])
+
+
 def cache_nothing_derived(server):
     session = server.connect()
     session.execute("CREATE TABLE chosen (host int); INSERT INTO chosen VALUES (1), (1)")
@@ -128,6 +147,7 @@ with Server(program, f"{folder}/server") as running:
     set_up(running.connect())
     check("each level has its fast path", lambda: take_fast_paths(running))
     check("a calendar skips the epochs outside its periods", lambda: skip_epochs(running))
+    check("a calendar joins on an expression of the time", lambda: join_calendar_on_expression(running))
     check("nothing is kept of a statement's own results", lambda: cache_nothing_derived(running))
     check("an expression sees no row that a policy hides", lambda: hide_rows_from_errors(running))
     check(f"{count} statements agree", lambda: run(running))

@@ -1,4 +1,5 @@
 #include "splitter.hpp"
+#include "../derived/derived.hpp"
 #include "../joins/passing_keys.hpp"
 #include "SQL/DuckDBPostgres/functions/numeric/open_type.hpp"
 #include "column_values.hpp"
@@ -155,12 +156,13 @@ bool TermSplitter::IsOpaque(const Expression &expression, bool is_filter) const 
 	});
 }
 
-// A lookup cannot stand above the partials. And DuckDB's own aggregate, which a shard or a branch runs, would merge
-// values that are equal but not identical before the expression reads them.
+// A lookup or a calendar's step gets its rows only below the partials. And DuckDB's own aggregate, which a shard or a
+// branch runs, would merge values that are equal but not identical before the expression reads them.
 bool TermSplitter::StaysWhole(const Expression &expression) const {
 	bool is_exact = true;
 	EachColumn(expression, [&](auto &column) { is_exact &= EqualsByBytes(column.return_type); });
-	return HasLookup(expression) || (aggregate.is_computed_elsewhere && !is_exact) || IsOpaque(expression, false);
+	return HasLookup(expression) || ReadsDerived(expression) || (aggregate.is_computed_elsewhere && !is_exact) ||
+	       IsOpaque(expression, false);
 }
 
 // Groups by the columns and time buckets of an expression, which is then computed once for each group.
