@@ -177,4 +177,19 @@ with running:
         equal((left_out("app.stored"), left_out("app.all_hours")), ([(None, "its mirror was dropped")], []))
         equal(stops(), [])
 
+    @checked
+    def nested():
+        """a view loses its grants when one below it reads another table"""
+        source.execute("""CREATE SCHEMA nest; CREATE TABLE nest.open (id int PRIMARY KEY);
+            CREATE TABLE nest.private (id int PRIMARY KEY); INSERT INTO nest.private VALUES (7);
+            CREATE VIEW nest.low AS TABLE nest.open; CREATE VIEW nest.mid AS TABLE nest.low;
+            CREATE VIEW nest.top AS TABLE nest.mid""")
+        server.run(f"""IMPORT MIRRORS FROM shop.nest INTO nest {KEPT};\nCREATE USER bo PASSWORD 'p';
+            GRANT USAGE ON SCHEMA nest TO bo;\nGRANT SELECT ON nest.top TO bo""")
+        bo = server.connect("bo")
+        equal(attempt("TABLE nest.top", bo), [])
+        source.execute("CREATE OR REPLACE VIEW nest.low AS TABLE nest.private")
+        same("TABLE nest.top")
+        server.refuses("TABLE nest.top", "permission denied", bo)
+
 done()

@@ -12,7 +12,7 @@ struct ImportedView: Sendable {
     /// Of its query and of the columns that it was bound to. Empty while it is suspended.
     private(set) var signature: String
     /// What it read when it was last created.
-    private let reads: [TableID]
+    let reads: [TableID]
 
     init?(_ view: ViewDefinition) {
         guard let origin = view.mirror, let json = try? JSON.parse(origin.layout), let path = json["path"]?.names else {

@@ -140,6 +140,9 @@ final class ViewImport {
                 if let failure = earlier[path], isFree, failure.signature == current {
                     throw LeibrixError(.notSupported, failure.reason)
                 }
+                if let old, !Set(ids(of: described.relations)).isSubset(of: old.reads) {
+                    try revokeGrants(above: old.definition.id)
+                }
                 try create(view, columns: described.columns, query: query, signature: current, replacing: old)
             }
             readable[path] = view.name
@@ -151,10 +154,35 @@ final class ViewImport {
         }
     }
 
+    private func ids(of relations: [[String]]) -> [TableID] {
+        relations.compactMap { readable[$0] }.compactMap { catalog.lookup(schema: $0.schema, exactly: $0.name)?.id }
+    }
+
+    /// Before a view reads something new: the imported views above it would pass that on to their users.
+    private func revokeGrants(above id: TableID) throws(LeibrixError) {
+        let all = replication.importedViews
+        var reached: Set<TableID> = [id]
+        while let reader = all.first(where: {
+            !reached.contains($0.definition.id) && !reached.isDisjoint(with: $0.reads)
+        }) {
+            reached.insert(reader.definition.id)
+        }
+        let granted = all.map(\.definition).filter { $0.id != id && reached.contains($0.id) && !$0.privileges.isEmpty }
+        if granted.isEmpty { return }
+        let transaction = try MirrorTransaction(replication.engine)
+        for view in granted {
+            try transaction.statement { (base) throws(LeibrixError) in
+                guard var stored = base.catalog.view(view.id) else { return .done }
+                stored.privileges = []
+                return try base.put(stored)
+            }
+        }
+        try transaction.commit()
+    }
+
     private func signature(of query: String, _ view: SourceView) -> String {
         var shapes = [query] + view.columns
-        for name in view.relations.compactMap({ readable[$0] }) {
-            guard let id = catalog.lookup(schema: name.schema, exactly: name.name)?.id else { continue }
+        for id in ids(of: view.relations) {
             shapes += [String(id.rawValue)] + (catalog.columns(of: id) ?? []).map { "\($0.name) \($0.type)" }
             shapes += (catalog.table(id)?.columns ?? []).map { String($0.userType?.rawValue ?? 0) }
         }
