@@ -192,4 +192,16 @@ with running:
         same("TABLE nest.top")
         server.refuses("TABLE nest.top", "permission denied", bo)
 
+    @checked
+    def partial():
+        """no view is imported over a mirror that lacks rows or the source's types"""
+        source.execute("""CREATE SCHEMA part; CREATE TABLE part.few (id int PRIMARY KEY);
+            CREATE TABLE part.ips (ip inet PRIMARY KEY); CREATE VIEW part.total AS SELECT count(*) FROM part.few;
+            CREATE VIEW part.highest AS SELECT max(ip) FROM part.ips""")
+        server.run(f"CREATE MIRROR few FROM shop.part.few WHERE id > 1 {KEPT};\nCREATE MIRROR ips FROM shop.part.ips")
+        report = server.rows(f"IMPORT MIRRORS FROM shop.part INTO part {KEPT}")
+        equal(sorted(row[3] for row in report if row[2] == "SKIPPED"),
+              ["it reads part.few, whose mirror has a WHERE clause",
+               "it reads part.ips, whose mirror was created without keep_definitions"])
+
 done()

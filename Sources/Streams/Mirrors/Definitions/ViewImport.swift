@@ -83,6 +83,8 @@ final class ViewImport {
     private var wanted: [[String]: WantedView] = [:]
     /// What a view can read.
     private var readable: [[String]: DatasetName] = [:]
+    /// Why a view over a mirror would answer differently than at the source.
+    private var obstacles: [[String]: String] = [:]
     private var catalog: TableCatalog { replication.engine.catalog }
 
     init(_ replication: Replication) {
@@ -109,6 +111,12 @@ final class ViewImport {
         }
         for mirror in replication.mirrors where !mirror.isDroppedAtSource {
             readable[mirror.source.path] = DatasetName(schema: mirror.table.schema, name: mirror.table.name)
+            let subject = "it reads \(mirror.source.text), whose mirror"
+            if mirror.state.filter != nil {
+                obstacles[mirror.source.path] = "\(subject) has a WHERE clause"
+            } else if !mirror.source.keepsDefinitions {
+                obstacles[mirror.source.path] = "\(subject) was created without keep_definitions"
+            }
         }
         // First, since a new view may take the name.
         try drop(imported.filter { !present.contains($0.path) })
@@ -131,6 +139,9 @@ final class ViewImport {
         do throws(LeibrixError) {
             let query = try described.localQuery(relations: readable) {
                 catalog.importedType($0, of: replication.catalog)
+            }
+            if let obstacle = described.relations.compactMap({ obstacles[$0] }).first {
+                throw LeibrixError(.notSupported, obstacle)
             }
             let current = self.signature(of: query, described)
             if old?.signature != current {
