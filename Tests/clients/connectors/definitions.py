@@ -119,6 +119,19 @@ with running:
         server.run("VERIFY MIRROR lines;\nDROP MIRROR lines;\nDROP MIRROR bag")
 
     @checked
+    def unsampled():
+        """generated columns of an empty table are rounded as at the source, or left out"""
+        source.execute("""CREATE TABLE blank (id int PRIMARY KEY, at timestamp, bits bit(4), fee money,
+            whole timestamp(0) GENERATED ALWAYS AS (at) STORED,
+            third numeric(40, 2) GENERATED ALWAYS AS (id / 3.0) STORED,
+            number int GENERATED ALWAYS AS (bits::int) STORED, share money GENERATED ALWAYS AS (fee / 3) STORED)""")
+        server.execute(f"CREATE MIRROR blank FROM shop.blank {KEPT}")
+        source.execute("INSERT INTO blank VALUES (1, '2026-01-01 00:00:00.7', B'0101', 2)")
+        same("SELECT whole, third FROM blank")
+        equal([row[0] for row in left_out("public.blank")], ["bits", "number", "share"])
+        server.execute("DROP MIRROR blank")
+
+    @checked
     def views():
         """views are imported without grants, follow migrations without a stop, and are never answered differently"""
         source.execute("""CREATE SCHEMA app; SET search_path = app; CREATE TYPE "State" AS ENUM ('open', 'done');

@@ -118,6 +118,11 @@ extension Replication {
         if text.tokens.contains(where: { $0.kind == .dot }) || sample.columns.contains(where: { $0.labels != nil }) {
             return "its expression uses a function or type that is not built in"
         }
+        // An empty table has no sample that would show these.
+        for input in table.inputs(of: column) {
+            if let type = input.lostType { return "its expression reads the type \(type), which is text here" }
+            if input.isMoney, expression.contains("/") { return "its expression divides money, which is numeric here" }
+        }
         do throws(LeibrixError) {
             let rows = try source.sampleRows(of: sample)
             let nulls = sample.columns.map { _ in Value.null }

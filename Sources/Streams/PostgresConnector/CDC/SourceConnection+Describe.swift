@@ -61,8 +61,15 @@ extension SourceConnection {
     }
 
     func generationExpressions(of table: SourceTable) throws(LeibrixError) -> [Int: String] {
+        // pg_get_expr omits the implicit cast that rounds a value to its column's precision or length.
         let found = try rows(
-            "SELECT adnum, pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = \(table.oid)", width: 2)
+            """
+            SELECT adnum, CASE WHEN greatest(atttypmod, typtypmod) < 0 THEN pg_get_expr(adbin, adrelid)
+              ELSE '(' || pg_get_expr(adbin, adrelid) || ')::'
+                || format_type(CASE typtype WHEN 'd' THEN typbasetype ELSE atttypid END, greatest(atttypmod, typtypmod)) END
+            FROM pg_attrdef JOIN pg_attribute ON attrelid = adrelid AND attnum = adnum JOIN pg_type t ON t.oid = atttypid
+            WHERE adrelid = \(table.oid)
+            """, width: 2)
         return Dictionary(found.filter { !$0[1].isEmpty }.map { (Int($0[0]) ?? 0, $0[1]) }) { $1 }
     }
 
