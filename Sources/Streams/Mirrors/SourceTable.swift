@@ -133,6 +133,12 @@ package struct SourceTable: Sendable, Equatable {
             }
     }
 
+    /// Whether the source may have changed rows since, without a trace in the log.
+    func mayHaveOtherRows(than later: SourceTable) -> Bool {
+        let marks = Array(zip(rewriteMarks, later.rewriteMarks))
+        return !marks.isEmpty && marks.allSatisfy { $0.0 != $0.1 }
+    }
+
     func isDescribed(by later: SourceTable) -> Bool {
         isContinued(by: later) && capture == later.capture && rewriteMarks == later.rewriteMarks
             && path == later.path && foreignKeys == later.foreignKeys

@@ -148,6 +148,19 @@ with running:
         drop("a", "b")
 
     @checked
+    def reattached():
+        """rows that change while their partition is detached arrive"""
+        source.execute("""CREATE TABLE ranged (id int PRIMARY KEY, n int) PARTITION BY RANGE (id);
+            CREATE TABLE rest PARTITION OF ranged DEFAULT; INSERT INTO ranged VALUES (1, 1), (2, 2)""")
+        server.execute("CREATE MIRROR ranged FROM shop.ranged")
+        for number, afterwards in enumerate(["", "UPDATE ranged SET n = 0"], 1):
+            source.execute(f"""ALTER TABLE ranged DETACH PARTITION rest; UPDATE rest SET id = -id WHERE id = {number};
+                ALTER TABLE ranged ATTACH PARTITION rest DEFAULT; {afterwards}""")
+            same("ranged")
+            server.is_sound("ranged")
+        drop("ranged")
+
+    @checked
     def namesakes():
         """a column that takes another's name never shows in a row that the source did not have"""
         mirror("swapped", "id int PRIMARY KEY, a int, b int", "VALUES (1, 10, 20)")

@@ -210,7 +210,9 @@ struct Replication {
                 try migrate(try stored(id), alteration)
             } catch MirrorInterruption.rejected(let id, let error) {
                 let mirror = try stored(id)
-                if mirror.source.isContinued(by: try blaming(id, { try describe(mirror) })) {
+                let current = try blaming(id) { try describe(mirror) }
+                let mayLackRows = error.code == .constraint && mirror.source.mayHaveOtherRows(than: current)
+                if mirror.source.isContinued(by: current), !mayLackRows {
                     throw MirrorInterruption.failed(id, error)
                 }
                 throw MirrorInterruption.needsSnapshot(id, reason: "\(mirror.source.text) was altered")

@@ -128,8 +128,7 @@ struct Migration {
 
     /// Whether the stored rows, and the rest of the log, can still be trusted.
     private mutating func judgeRows(_ alteration: Alteration?) {
-        let marks = Array(zip(old.rewriteMarks, table.rewriteMarks))
-        if alteration?.mayChangeValues == true || !marks.isEmpty && marks.allSatisfy({ $0.0 != $0.1 }) {
+        if alteration?.mayChangeValues == true || old.mayHaveOtherRows(than: table) {
             doubt = "\(old.text) was altered in a way that may have converted values"
         }
         let reusesName = table.columns.contains { column in

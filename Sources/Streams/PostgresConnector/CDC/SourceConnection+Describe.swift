@@ -49,6 +49,8 @@ extension SourceConnection {
         )
         // TRUNCATE and VACUUM FULL change only the file; ALTER COLUMN … USING also a column's row in the catalog.
         table.rewriteMarks = [first[3], found.map { $0[12] }.joined(separator: " ")]
+        // A partitioned table has no file. A partition that was detached and attached again has changes that were not sent.
+        if first[1] == "pp" { table.rewriteMarks = [family.attachments] }
         table.generatedColumns = Dictionary(generated.map { (Int($0[4]) ?? 0, $0[5]) }) { $1 }
         if keepsDefinitions { table.computable = generated.map(makeColumn) }
         if first[16] == "t" { table.foreignKeys = try foreignKeys(of: oid) }
@@ -139,6 +141,8 @@ extension SourceConnection {
 
     private struct Family {
         var files = ""
+        /// Changes whenever a partition is attached.
+        var attachments = ""
         var ancestors: [[String]] = []
         var partitions: [[String]] = []
         /// Numbers of the columns that were added to a partition with a default.
@@ -165,11 +169,12 @@ extension SourceConnection {
                 AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> '' AND NOT attisdropped),
               (SELECT string_agg(r.attnum::text, ' ') FROM pg_attribute a JOIN pg_attribute r USING (attname)
                WHERE a.attrelid = c.oid AND a.atthasmissing AND r.attrelid = \(oid)),
-              (SELECT md5(string_agg(pg_relation_filenode(oid)::text, ',' ORDER BY oid)) FROM below WHERE level > 0)
+              (SELECT md5(string_agg(pg_relation_filenode(oid)::text, ',' ORDER BY oid)) FROM below WHERE level > 0),
+              (SELECT md5(string_agg(h.xmin::text, ',' ORDER BY inhrelid)) FROM pg_inherits h JOIN below b ON inhparent = b.oid)
             FROM (TABLE below UNION TABLE above) m JOIN pg_class c ON c.oid = m.oid
             JOIN pg_namespace n ON n.oid = c.relnamespace ORDER BY m.level, c.oid
-            """, width: 10)
-        var family = Family(files: members.first?[9] ?? "")
+            """, width: 11)
+        var family = Family(files: members.first?[9] ?? "", attachments: members.first?[10] ?? "")
         for member in members {
             let (level, path, kind) = (member[0], [member[1], member[2]], member[3])
             if level == "-1" {
