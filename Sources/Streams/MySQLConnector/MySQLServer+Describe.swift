@@ -42,13 +42,19 @@ extension MySQLServer {
         // MariaDB hides information_schema's foreign keys from a user who may only SELECT.
         guard let created = try ask("SHOW CREATE TABLE \(described.quotedName)", width: 2, unless: [MySQLError.noTable])
         else { return nil }
-        let collated = Set(rows.filter { !$0[3].isEmpty && !$0[3].hasSuffix("_bin") }.map { $0[0] })
+        let collated = Set(rows.filter { !Self.comparesBytes(declared: $0[1], collation: $0[3]) }.map { $0[0] })
         described.foreignKeys = SourceForeignKey.all(in: created.first?[1] ?? "", schema: found[0]).map { key in
             var key = key
             key.comparesBytes = collated.isDisjoint(with: key.columns)
             return key
         }
         return described
+    }
+
+    /// Most binary collations ignore trailing spaces, which a CHAR does not store and a VARCHAR does.
+    private static func comparesBytes(declared: String, collation: String) -> Bool {
+        if collation.isEmpty || collation.hasSuffix("_nopad_bin") || collation.hasSuffix("_0900_bin") { return true }
+        return collation.hasSuffix("_bin") && MySQLType(declared).name != "varchar"
     }
 
     private static func column(_ row: [String]) -> SourceTable.Column {

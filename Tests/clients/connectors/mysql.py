@@ -348,6 +348,17 @@ with running:
         source("USE shop")
 
     @checked
+    def padded_keys():
+        """a cascade reaches rows whose key differs only in trailing spaces"""
+        source("""CREATE TABLE code (id varchar(9) COLLATE utf8mb4_bin PRIMARY KEY);
+            CREATE TABLE coded (id int PRIMARY KEY, code varchar(9) COLLATE utf8mb4_bin,
+                FOREIGN KEY (code) REFERENCES code (id) ON DELETE CASCADE);
+            INSERT INTO code VALUES ('a'); INSERT INTO coded VALUES (1, 'a'), (2, 'a ')""")
+        server.execute("IMPORT MIRRORS FROM shop LIMIT TO (code, coded)")
+        source("DELETE FROM code")
+        server.expect("TABLE coded", [])
+
+    @checked
     def passing_keys():
         """a cascading key that exists only between two checks, and a table that is renamed, are followed"""
         for name in "above", "below", "moving_on":
