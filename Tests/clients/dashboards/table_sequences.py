@@ -109,10 +109,14 @@ def reuse(server):
     latest = "route = 'partials' AND query LIKE '%+ -1%'"
     scanned = visits.value(session, f"SELECT max(scanned_rows) FROM leibrix.queries WHERE {latest}")
     assert scanned < visits.value(session, "SELECT count(*) FROM live") - 100_000, scanned
-    takes(session, "SELECT country, count(*) + ? FROM live WHERE paid GROUP BY 1", "rollup")
-    assert visits.value(session, "SELECT count(*) FROM leibrix.rollups WHERE dataset = 'live'")
     where = "tz >= '2025-10-25' AND amount > 1"
     takes(session, f"SELECT country, avg(amount) + ? FROM {BOTH} WHERE {where} GROUP BY 1", "partials")
+
+
+def rollups(server):
+    session = server.connect()
+    takes(session, "SELECT country, count(*) + ? FROM live WHERE paid GROUP BY 1", "rollup")
+    assert visits.value(session, "SELECT count(*) FROM leibrix.rollups WHERE dataset = 'live'")
 
 
 def indexes(server):
@@ -158,11 +162,14 @@ def write_skew(server):
 
 
 print(f"seed {seed}")
-with Server(program, f"{folder}/server") as running:
+# A rollup would take the partials' place whenever it is ready.
+with Server(program, f"{folder}/server", "--auto-rollups=false") as running:
     tiles.create_lake(running.connect(), f"{folder}/lake")
     running.execute("CREATE TABLE live AS SELECT * FROM events ORDER BY tz")
     columns = ", ".join(column.name for column in running.execute("SELECT * FROM live LIMIT 0").description)
-    check("results, partials and rollups serve a table, also under UNION ALL", lambda: reuse(running))
+    check("results and partials serve a table, also under UNION ALL", lambda: reuse(running))
+with Server(program, f"{folder}/server") as running:
+    check("a rollup serves a table", lambda: rollups(running))
     check("a selective filter gets an index, which skips deleted rows", lambda: indexes(running))
     check("a table is accelerated once it has grown", lambda: growth(running))
     check("SERIALIZABLE sees the reads of cached answers", lambda: write_skew(running))
