@@ -23,11 +23,15 @@ duckdb.sql(f"""COPY (SELECT i * 3 AS id, md5(i::text) AS key, (i % 7)::int AS ki
 SITE = "md5('3')::uuid"
 VISITS = duckdb.sql("SELECT (hash(5::bigint) >> 1)::bigint, (hash(13000::bigint) >> 1)::bigint").fetchone()
 QUERIES = [
-    "SELECT md5(string_agg(concat_ws('|', id, key, ts, site, visit, stars, amount, note), '' ORDER BY id)) FROM {} WHERE kind = 3",
-    "SELECT kind, count(visit), sum(amount), sum(stars::float8), max(stars), min(ts), max(id) FROM {} GROUP BY 1 ORDER BY 1",
+    "SELECT md5(string_agg(concat_ws('|', id, key, ts, site, visit, stars, amount, note), '' ORDER BY id))"
+    " FROM {} WHERE kind = 3",
+    "SELECT kind, count(visit), sum(amount), sum(stars::float8), max(stars), min(ts), max(id)"
+    " FROM {} GROUP BY 1 ORDER BY 1",
     "SELECT kind, min(note), max(note), max(key) FROM {} GROUP BY 1 ORDER BY 1",
-    f"SELECT date_trunc('day', ts), count(DISTINCT visit), count(DISTINCT buyer) FROM {{}} WHERE site = {SITE} GROUP BY 1 ORDER BY 1",
-    f"SELECT site, count(*) FROM {{}} WHERE site <> {SITE} AND ts BETWEEN '2026-01-03 10:11:12' AND '2026-01-09' GROUP BY 1 ORDER BY 1",
+    f"SELECT date_trunc('day', ts), count(DISTINCT visit), count(DISTINCT buyer) FROM {{}} WHERE site = {SITE}"
+    " GROUP BY 1 ORDER BY 1",
+    f"SELECT site, count(*) FROM {{}} WHERE site <> {SITE} AND ts BETWEEN '2026-01-03 10:11:12' AND '2026-01-09'"
+    " GROUP BY 1 ORDER BY 1",
     f"SELECT count(*), sum(id) FROM {{}} WHERE visit IN {VISITS} OR id IN (3, 300000, 4) OR amount > 999000.25",
     f"SELECT count(*) FROM {{}} WHERE visit <> {VISITS[0]} AND id NOT BETWEEN 7000 AND 9000 AND stars < 1",
     "SELECT note, count(*) FROM {} WHERE note LIKE '%gate 7' GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 5",
@@ -37,7 +41,8 @@ QUERIES = [
 ]
 SETUP = f"""CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{folder}/lake', dialect = 'postgres');
     CREATE DATASET facts FROM lake.facts WITH (time_column = 'ts', granularity = 'month'); REFRESH DATASET facts;
-    CREATE DATASET buyers FROM lake.buyers; REFRESH DATASET buyers; CREATE TABLE copied AS SELECT * FROM facts ORDER BY id;
+    CREATE DATASET buyers FROM lake.buyers; REFRESH DATASET buyers;
+    CREATE TABLE copied AS SELECT * FROM facts ORDER BY id;
     CHECKPOINT; ALTER TABLE copied ADD PRIMARY KEY (key); UPDATE copied SET kind = 9 WHERE key = md5('99');
     UPDATE copied SET amount = 1 WHERE id % 3000 = 0; DELETE FROM copied WHERE key = md5('65536')"""
 OPTIONS = ("--result-cache", "0", "--auto-rollups=false")
@@ -60,7 +65,8 @@ def compare(server, relation):
 def segment_bytes(name, part):
     """Of the files of datasets, or of tables."""
     found = [f"{root}/{file}" for root, _, files in os.walk(f"{folder}/{name}/data") for file in files]
-    return sum(os.path.getsize(path) for path in found if path.endswith(".segment") and f"/{part}/" in path[len(folder):])
+    segments = [path for path in found if path.endswith(".segment") and f"/{part}/" in path[len(folder) :]]
+    return sum(map(os.path.getsize, segments))
 
 
 with Server(program, f"{folder}/plain", *OPTIONS, "--packed-segments=false") as plain:

@@ -48,8 +48,7 @@ void ColumnNumbering::Number(Vector &values, idx_t count, uint32_t *numbers, Str
 	case 8:
 		return each([&](idx_t index) { return integers.Of(Load<uint64_t>(data + 8 * index)); });
 	default:
-		return each(
-			[&](idx_t index) { return texts.Of(string_t(const_char_ptr_cast(data + width * index), width)); });
+		return each([&](idx_t index) { return texts.Of(string_t(const_char_ptr_cast(data + width * index), width)); });
 	}
 }
 

@@ -59,17 +59,20 @@ struct ExplainReport {
     // MARK: JSON
 
     var json: JSON {
-        .array(roots.enumerated().map { index, root in
-            var members: [JSON.Member] = [.init("Plan", json(root))]
-            if index == roots.count - 1 { members += fastPathMembers }
-            if index == roots.count - 1 {
-                if showsBuffers, let memory {
-                    members += [.init("Peak Memory Bytes", .integer(memory.peak)), .init("Temporary Bytes", .integer(memory.temporary))]
-                }
-                if showsSummary, let executionMS { members.append(.init("Execution Time", .number(executionMS))) }
-            }
-            return .object(members)
-        })
+        .array(
+            roots.enumerated().map { index, root in
+                .object([JSON.Member("Plan", json(root))] + (index == roots.count - 1 ? summaryMembers : []))
+            })
+    }
+
+    private var summaryMembers: [JSON.Member] {
+        var members: [JSON.Member] = fastPathMembers
+        if showsBuffers, let memory {
+            members.append(.init("Peak Memory Bytes", .integer(memory.peak)))
+            members.append(.init("Temporary Bytes", .integer(memory.temporary)))
+        }
+        if showsSummary, let executionMS { members.append(.init("Execution Time", .number(executionMS))) }
+        return members
     }
 
     private var fastPathMembers: [JSON.Member] {
@@ -77,7 +80,8 @@ struct ExplainReport {
         let declined: [JSON] = fastPaths.declined.map {
             .object([.init("Fast Path", .string($0.name)), .init("Obstacle", .string($0.obstacle))])
         }
-        return [.init("Fast Paths", .array(fastPaths.taken.map { .string($0) })), .init("Declined", .array(declined))]
+        let taken: [JSON] = fastPaths.taken.map { .string($0) }
+        return [.init("Fast Paths", .array(taken)), .init("Declined", .array(declined))]
     }
 
     private func json(_ node: PlanNode) -> JSON {
