@@ -104,7 +104,7 @@ public final class Leibrix: Sendable {
     func beginShutdown() -> Bool {
         guard !isClosed.exchange(true, ordering: .sequentiallyConsistent) else { return false }
         parts.sql.stopAccepting()
-        parts.sql.cancelAll()
+        parts.sql.abandonAll()
         parts.datasets.shutdown()
         return true
     }

@@ -114,7 +114,7 @@ public final class TenantHost: Sendable {
         try Self.wait { [worker] () async throws(LeibrixError) in await worker.stop(deadlineMS: deadlineMS) }
         now.parts.sql.stopAccepting()
         try Self.wait { () async throws(LeibrixError) in await now.postgres.shutdown(deadlineMS: deadlineMS) }
-        now.parts.sql.cancelAll()
+        now.parts.sql.abandonAll()
         now.parts.datasets.shutdown()
         now.parts.close()
     }

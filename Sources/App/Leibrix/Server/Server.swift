@@ -125,7 +125,7 @@ public final class Server: Sendable {
         await mysqlClients
         _ = await others
         flight?.stop()
-        parts.sql.cancelAll()
+        parts.sql.abandonAll()
         parts.datasets.shutdown()
         // The log's last writes take time: not on this pool.
         try? await BlockingPool(name: "stop", threads: 1).run { () throws(LeibrixError) in parts.close() }

@@ -165,13 +165,13 @@ public final class SQLServer: Sendable {
         }
     }
 
-    /// Ends every statement of a client, also one that is about to begin. Sinks go on: the last checkpoint needs their
-    /// rows written.
-    public func cancelAll() {
-        for session in registry.all where !session.isOfSink {
-            session.cancelRunning()
-            session.abandon()
-        }
+    /// Ends every running statement of a client. Sinks go on: the last checkpoint needs their rows written.
+    public func cancelAll() { for session in registry.all where !session.isOfSink { session.cancelRunning() } }
+
+    /// For a shutdown: as `cancelAll`, and the sessions' later statements end too, since one may be about to begin.
+    public func abandonAll() {
+        cancelAll()
+        for session in registry.all where !session.isOfSink { session.abandon() }
     }
 
     /// Sessions there are.
