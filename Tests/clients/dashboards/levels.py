@@ -136,6 +136,9 @@ def first_rows(hits):
     by, first = key(), order()
     is_total = dice.random() < 0.6
     ordering = first + direction() + (f", {pick('id', 'id DESC', 'visit, id')}" if is_total else "")
+    if first == "ratio" and not is_total:
+        # With one sort key, DuckDB's own plan for the first n rows misplaces NaN, and is no oracle.
+        ordering += ", ratio + 0"
     # Among ties only the sort key is certain, and of the two zeros not even that.
     value = "id" if is_total else f"({first} + 0)" if first == "ratio" else first
     count = pick(1, 1, 2, 5, 200)
