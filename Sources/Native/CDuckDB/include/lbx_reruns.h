@@ -19,11 +19,11 @@ typedef struct lbx_table_rows lbx_table_rows;
 lbx_table_rows *lbx_table_rows_pin(duckdb_connection connection, const lbx_facts *facts);
 void lbx_table_rows_release(lbx_table_rows *rows);
 
-// From now on the connection reads tables from `rows`, and runs all tasks on the calling thread. That thread must also
+// From now on the connection reads tables from `rows`, and scans serially. The same thread must
 // call lbx_rerun_end.
 void lbx_rerun_begin(duckdb_connection connection, const lbx_table_rows *rows);
 void lbx_rerun_end(duckdb_connection connection);
-// The CPU time of that thread since lbx_rerun_begin. Any thread.
+// The CPU time of that thread and the rerun's tasks, since lbx_rerun_begin. Any thread.
 int64_t lbx_rerun_cpu_nanos(duckdb_connection connection);
 // The same for all reruns of the process, also those that have ended.
 int64_t lbx_all_reruns_cpu_nanos(void);

@@ -55,7 +55,7 @@ extension Connection {
         return unsafe PinnedTables(taking: pinned)
     }
 
-    /// From now on it reads these rows of tables, and runs all tasks on the calling thread, which must call `endRerun`.
+    /// From now on it reads these rows of tables, and scans serially. The calling thread must call `endRerun` later on.
     package func beginRerun(over tables: PinnedTables) {
         withExtendedLifetime(tables) { unsafe lbx_rerun_begin(handle, tables.handle) }
     }
