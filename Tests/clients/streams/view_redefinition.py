@@ -17,6 +17,14 @@ def unrelated(name):
             session.execute(f"CREATE OR REPLACE VIEW {name} AS SELECT 1 AS one")
 
 
+def short_lived():
+    with server.connect() as session:
+        while not stop.is_set():
+            session.execute("CREATE TABLE brief (i int)")
+            session.execute("CREATE MATERIALIZED VIEW over_brief AS SELECT count(*) FROM brief")
+            session.execute("DROP TABLE brief CASCADE")
+
+
 with Server(program, folder) as server, ThreadPoolExecutor() as pool:
 
     @checked
@@ -34,6 +42,22 @@ with Server(program, folder) as server, ThreadPoolExecutor() as pool:
             stop.set()
         for other in others:
             other.result()
+
+    @checked
+    def beside_drops():
+        """a materialized view is created while another one is dropped with its table"""
+        server.execute("CREATE TABLE lasting AS SELECT i FROM generate_series(1, 1000) i")
+        stop.clear()
+        other = pool.submit(short_lived)
+        try:
+            for _ in range(3 * int(rounds)):
+                server.execute("CREATE MATERIALIZED VIEW over_lasting AS SELECT count(*) FROM lasting")
+                server.execute("UPDATE lasting SET i = i WHERE i = 1")
+                equal(server.execute("TABLE over_lasting").fetchone(), (1000,))
+                server.execute("DROP MATERIALIZED VIEW over_lasting")
+        finally:
+            stop.set()
+        other.result()
 
 
 done()

@@ -55,10 +55,15 @@ extension StreamHost {
     /// Steps 2 to 4.
     private func load(_ object: StreamObject) throws(LeibrixError) {
         guard let tables else { throw LeibrixError(.notSupported, "this host has no tables", hint: "Read sources and streams.") }
-        let (others, isAlone) = living
-        let all = Set(others.flatMap { $0.tables.map(\.id) } + object.tables.map(\.id)).sorted()
         let reader = readerPrefix + String(object.number)
-        let feed = try tables.changes(of: all.map { TableID($0) }, reader: reader)
+        // A DROP takes its view's tables out of the registered readers only. One that came in between would leave them
+        // in this reader, which would be lost when they are dropped.
+        let (feed, isAlone) = try defining { () throws(LeibrixError) -> (ChangeFeed, Bool) in
+            let (others, isAlone) = living
+            let wanted = Set((others + [object]).flatMap { $0.tables.map(\.tableID) })
+            return (try tables.changes(of: wanted.sorted(), reader: reader), isAlone)
+        }
+        let all = feed.tables.map(\.rawValue)
         do throws(LeibrixError) {
             let begun = feed.snapshot?.snapshot ?? 0
             if let snapshot = feed.snapshot {
@@ -74,8 +79,6 @@ extension StreamHost {
                 do throws(LeibrixError) { return .success(try join(feed, object, all, commit, isAlone: isAlone)) } catch { return .failure(error) }
             }
             try result.get()
-            // Views may have gone while this feed began, with their tables among its own.
-            try leaveTables()
             wakeFollower()
         } catch {
             try? tables.dropReader(reader)
