@@ -61,7 +61,11 @@ package struct MirrorSession: Sendable {
 
     private func drop(_ view: TableID, _ session: SQLSession) async throws(LeibrixError) {
         try await session.context.defining(StatementControl()) { (tables) async throws(LeibrixError) in
-            try tables.drop(view)
+            // Or its replacement would undo a user's DROP.
+            guard tables.catalog.view(view) != nil else {
+                throw LeibrixError(.undefinedRelation, "the view was dropped while it was imported")
+            }
+            return try tables.drop(view)
         }
         session.context.noteDefinitions()
     }

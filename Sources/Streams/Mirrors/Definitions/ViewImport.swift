@@ -81,6 +81,8 @@ final class ViewImport {
     private var failures: [[String]: ViewProgress.Failure] = [:]
     /// Those that are yet to be imported.
     private var wanted: [[String]: WantedView] = [:]
+    /// Those that were here when the pass began.
+    private var existing: [[String]: TableID] = [:]
     /// What a view can read.
     private var readable: [[String]: DatasetName] = [:]
     /// Why a view over a mirror would answer differently than at the source.
@@ -108,6 +110,7 @@ final class ViewImport {
         for view in new { (wanted[view.path], earlier[view.path]) = (view, nil) }
         for view in imported where present.contains(view.path) {
             wanted[view.path] = WantedView(path: view.path, name: view.name, owner: view.definition.owner)
+            existing[view.path] = view.definition.id
         }
         for mirror in replication.mirrors where !mirror.isDroppedAtSource {
             readable[mirror.source.path] = DatasetName(schema: mirror.table.schema, name: mirror.table.name)
@@ -135,6 +138,11 @@ final class ViewImport {
             .flatMap { ImportedView($0) }.flatMap {
                 $0.path == path && $0.origin.catalog == replication.catalog ? $0 : nil
             }
+        // A user has dropped or renamed it during this pass, which must not bring it back.
+        if old == nil, let id = existing[path] {
+            readable[path] = catalog.view(id).map { DatasetName(schema: $0.schema, name: $0.name) }
+            return
+        }
         var signature: String?
         do throws(LeibrixError) {
             let query = try described.localQuery(relations: readable) {
