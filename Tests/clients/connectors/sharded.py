@@ -40,12 +40,17 @@ def produce(numbers, people):
     produced.extend(rows)
 
 
+def difference(view):
+    wanted, got = (client.rows(f"SELECT * FROM {source}_{view}") for source in ["plain", "clicks"])
+    return None if wanted and isinstance(wanted, list) and got == wanted else (view, wanted, got)
+
+
 def agree():
     client.expect("SELECT rows FROM leibrix.sources WHERE source IN ('clicks', 'plain')", [(len(produced),)] * 2)
+    # A source counts its rows before its views have them.
+    client.expect("SELECT sum(n) FROM plain_running", [(len(produced),)])
     for name in VIEWS:
-        wanted = client.rows(f"SELECT * FROM plain_{name}")
-        assert wanted and isinstance(wanted, list), name
-        client.expect(f"SELECT * FROM clicks_{name}", wanted)
+        eventually(lambda name=name: difference(name), None, seconds=90, pause=0.25)
     copies = sorted((row["who"], row["ts"]) for row in produced)
     eventually(lambda: topics.committed("copied"), copies)
 
