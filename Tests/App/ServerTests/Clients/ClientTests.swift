@@ -72,10 +72,11 @@ import Testing
         try expectAll(BuiltExecutable.python("venv-lake"), ["\(Self.folder)/\(script)", BuiltExecutable.leibrix, folder.path], seconds: 1_800)
     }
 
-    @Test(arguments: [
-        "stream_restarts", "stream_limits", "stream_files", "stream_upgrade", "shell_output", "view_redefinition",
-        "stream_checkpoints",
-    ])
+    @Test(
+        arguments: scriptCases([
+            "stream_restarts", "stream_limits", "stream_files", "stream_upgrade", "shell_output", "view_redefinition",
+            "stream_checkpoints",
+        ]))
     func streams(script: String) throws {
         let folder = TemporaryFolder("streams")
         let arguments = ["\(Self.folder)/streams/\(script).py", BuiltExecutable.leibrix, folder.path]
@@ -121,10 +122,11 @@ import Testing
     }
 
     /// Each starts a server of its own, and the systems that it connects to.
-    @Test(arguments: [
-        "kafka", "postgres", "mysql", "lake", "websocket", "operations", "live", "history", "sharded", "following",
-        "migrations", "definitions",
-    ])
+    @Test(
+        arguments: scriptCases([
+            "kafka", "postgres", "mysql", "lake", "websocket", "operations", "live", "history", "sharded", "following",
+            "migrations", "definitions",
+        ]))
     func connectors(name: String) throws {
         let folder = TemporaryFolder("connectors")
         let arguments = ["\(Self.folder)/connectors/\(name).py", BuiltExecutable.leibrix, folder.path]

@@ -2,10 +2,11 @@
 import Testing
 
 @Suite struct LakeClientTests {
-    @Test(arguments: [
-        "lake_formats", "text_files", "file_faults", "dataset_ddl", "quick_start", "clouds", "engines", "jdbc_source",
-        "spreadsheets", "dataset_keys",
-    ])
+    @Test(
+        arguments: scriptCases([
+            "lake_formats", "text_files", "file_faults", "dataset_ddl", "quick_start", "clouds", "engines",
+            "jdbc_source", "spreadsheets", "dataset_keys",
+        ]))
     func script(name: String) throws {
         let folder = TemporaryFolder(name)
         let result = try CommandResult.run(

@@ -2,10 +2,11 @@
 import Testing
 
 @Suite(.serialized) struct ClusterScriptTests {
-    @Test(arguments: [
-        "tenant_quotas", "cluster_tenants", "cluster_failures", "cluster_databases", "cluster_replicas",
-        "cluster_spread", "cluster_hangs", "cluster_manual",
-    ])
+    @Test(
+        arguments: scriptCases([
+            "tenant_quotas", "cluster_tenants", "cluster_failures", "cluster_databases", "cluster_replicas",
+            "cluster_spread", "cluster_hangs", "cluster_manual",
+        ]))
     func allChecksHold(script: String) throws {
         let folder = TemporaryFolder("cluster")
         let arguments = ["-B", "\(ClientTests.folder)/cluster/\(script).py", BuiltExecutable.leibrix, folder.path]

@@ -4,11 +4,12 @@ import PostgresClient
 import Testing
 
 @Suite struct AccelerationTests {
-    @Test(arguments: [
-        "cache_stories.py", "rollup_stories.py", "bounded_stories.py", "worker_stories.py", "random_sequences.py",
-        "eviction_stories.py", "tutorial.py", "kernel_sequences.py", "index_stories.py", "check_stories.py",
-        "table_sequences.py", "plan_reuse.py", "join_sequences.py", "level_sequences.py",
-    ])
+    @Test(
+        arguments: scriptCases([
+            "cache_stories.py", "rollup_stories.py", "bounded_stories.py", "worker_stories.py", "random_sequences.py",
+            "eviction_stories.py", "tutorial.py", "kernel_sequences.py", "index_stories.py", "check_stories.py",
+            "table_sequences.py", "plan_reuse.py", "join_sequences.py", "level_sequences.py",
+        ]))
     func script(_ name: String) throws {
         let folder = TemporaryFolder("dashboards")
         let arguments = ["-B", "\(ClientTests.folder)/dashboards/\(name)", BuiltExecutable.leibrix, folder.path]
