@@ -65,7 +65,9 @@ final class TableRelation: AcceleratedRelation {
         let isStuck =
             seen !== store && transaction.isolation != .readCommitted
             && seen.locked({ $0.bounds.version }) > store.locked({ $0.bounds.version })
-        guard seen.locked({ $0.bounds.lineage }) == store.locked({ $0.bounds.lineage }), !isStuck else {
+        guard seen.locked({ $0.bounds.lineage }) == store.locked({ $0.bounds.lineage }), !isStuck,
+            !transaction.wasRewrittenBehindScan(store.id)
+        else {
             throw LeibrixError(
                 .serializationFailure, "could not serialize access due to concurrent update", detail: "Table \"\(table.name)\" was altered.")
         }

@@ -1,5 +1,6 @@
 // A statement that calls functions is run again when they have answered. Their statements move the transaction on; it must still see what it saw first.
 package import Base
+internal import Catalog
 
 extension TableTransaction {
     /// What a statement saw. Until its end nothing of that is collected. Sights end in the opposite order of their making.
@@ -26,7 +27,7 @@ extension TableTransaction {
     }
 
     package func keepSight() -> Sight {
-        sights.append((scannedView, false))
+        sights.append((scannedView, scannedVersion, false))
         return Sight(transaction: self)
     }
 
@@ -34,24 +35,31 @@ extension TableTransaction {
     package final class KeptView {
         private let transaction: TableTransaction
         private let view: ReadView
+        private let version: CatalogVersion
 
         package init(_ transaction: TableTransaction) {
-            (self.transaction, view) = (transaction, transaction.scannedView)
+            (self.transaction, view, version) = (transaction, transaction.scannedView, transaction.scannedVersion)
             // Below all sights, where it only holds the snapshot back.
-            transaction.sights.insert((view, false), at: 0)
+            transaction.sights.insert((view, version, false), at: 0)
         }
 
         deinit { transaction.sights.removeFirst() }
 
         /// Scans that start in `body` read with this view.
         package func scanning<T>(_ body: () async throws(LeibrixError) -> T) async throws(LeibrixError) -> T {
-            transaction.sights.append((view, true))
+            transaction.sights.append((view, version, true))
             defer { transaction.sights.removeLast() }
             return try await body()
         }
     }
 
     var scannedView: ReadView { sights.last.flatMap { $0.isScanned ? $0.view : nil } ?? view }
+
+    private var scannedVersion: CatalogVersion { sights.last.flatMap { $0.isScanned ? $0.version : nil } ?? version }
+
+    /// Whether another transaction has rewritten a table since the view that is scanned. All rows of its new store are
+    /// too young for that view, so it would read as empty.
+    func wasRewrittenBehindScan(_ table: TableID) -> Bool { scannedVersion.stores[table] !== version.stores[table] }
 
     /// The statement found a row that a function or trigger of it has changed since: neither change may get lost.
     static var changedByCall: LeibrixError {

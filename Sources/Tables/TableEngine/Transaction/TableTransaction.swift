@@ -18,7 +18,7 @@ public final class TableTransaction: @unchecked Sendable {
     private var slot: Int
     var view: ReadView
     /// Of the statements that wait for the functions they have called, the outermost first.
-    var sights: [(view: ReadView, isScanned: Bool)] = []
+    var sights: [(view: ReadView, version: CatalogVersion, isScanned: Bool)] = []
     /// The statements of the functions that were called last.
     var calledCommands: Range<UInt64> = 0..<0
     /// While `readingLatest` runs: the transaction's own snapshot.
