@@ -230,10 +230,14 @@ package final class Engine: Sendable {
         throw .columnsChanged(of: "A relation")
     }
 
-    /// Whether clients were told these columns: numeric is one type, whatever its digits.
-    private static func describes(_ expected: [DataType.Field], _ columns: [DataType.Field]) -> Bool {
+    /// Whether clients were told these columns: numeric is one type, whatever its digits. A column may have been
+    /// renamed, but not moved: its values would stand under another's name.
+    package static func describes(_ expected: [DataType.Field], _ columns: [DataType.Field]) -> Bool {
         expected.count == columns.count
-            && zip(expected, columns).allSatisfy { $0.type == $1.type || ($0.type.isDecimal && $1.type.isDecimal) }
+            && zip(expected, columns).allSatisfy { told, now in
+                (told.type == now.type || (told.type.isDecimal && now.type.isDecimal))
+                    && (told.name == now.name || !columns.contains { $0.name == told.name })
+            }
     }
 
     /// Runs something on an executor of nobody's, for the server's own questions.

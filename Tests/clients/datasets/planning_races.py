@@ -4,6 +4,7 @@ import contextlib
 import json
 import sys
 import threading
+import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -11,9 +12,21 @@ from pathlib import Path
 from check import checked, done, equal, sized
 from own_server import Server
 
+# isort: split
+import psycopg
+
 program, folder = sys.argv[1:]
 READERS_PER_PROTOCOL = 2
 ROUNDS = sized(4, 15)
+CALLS = "SELECT last_value, is_called FROM calls"
+
+
+def outcome(connection, sql, **options):
+    """The rows by their columns' names, or the SQLSTATE."""
+    try:
+        return connection.cursor(row_factory=psycopg.rows.dict_row).execute(sql, **options).fetchall()
+    except psycopg.Error as error:
+        return error.sqlstate
 
 
 def simple_query(connection, sql):
@@ -80,6 +93,54 @@ with Server(program, f"{folder}/server") as server:
             server.execute(f"CREATE DATASET orders_{number} FROM lake.orders")
             with reading(f"SELECT count(*) FROM orders_{number}"):
                 server.execute(f"REFRESH DATASET orders_{number}")
+
+    @checked
+    def _():
+        """a prepared query gets no cached result of other columns"""
+        Path(folder, "lake/pairs.csv").write_text("a,b\n7,1\n")
+        sql = "SELECT * FROM pairs WHERE a = 7"
+        for columns, row in ("a", {"a": 7}), ("b, a", {"a": 7, "b": 1}):
+            server.execute("CREATE OR REPLACE DATASET pairs FROM lake.pairs")
+            server.execute("REFRESH DATASET pairs")
+            with server.connect() as stale:
+                equal(stale.execute(sql, prepare=True).fetchall(), [(7, 1)])
+                server.execute(f"CREATE OR REPLACE DATASET pairs ({columns}) FROM lake.pairs")
+                server.execute("REFRESH DATASET pairs")
+                server.execute(sql)
+                equal(outcome(stale, sql, prepare=True), [row])
+
+    @checked
+    def _():
+        """a prepared query does not show values under the name of a column that has moved"""
+        for sql in "SELECT * FROM moved", "SELECT * FROM moved WHERE id = 1":
+            server.execute("DROP TABLE IF EXISTS moved; CREATE TABLE moved (id int PRIMARY KEY, a int, b int)")
+            server.execute("INSERT INTO moved VALUES (1, 10, 20)")
+            with server.connect() as stale:
+                equal(stale.execute(sql, prepare=True).fetchall(), [(1, 10, 20)])
+                server.execute("ALTER TABLE moved DROP a; ALTER TABLE moved ADD a int")
+                equal(outcome(stale, sql, prepare=True), [{"id": 1, "b": 20, "a": None}])
+
+    @checked
+    def _():
+        """a table that is rewritten while a function of the statement runs does not read as empty"""
+        server.execute("CREATE TABLE kept AS SELECT i FROM generate_series(1, 2) i; CREATE TABLE copies AS TABLE kept")
+        server.execute("""CREATE SEQUENCE calls; CREATE FUNCTION gated() RETURNS int LANGUAGE plpgsql AS $$ BEGIN
+            PERFORM nextval('calls'); PERFORM pg_advisory_xact_lock(1); PERFORM count(*) FROM copies; RETURN 1; END $$""")
+        statements = {
+            "SELECT gated(), count(*) FROM kept": [{"gated": 1, "count": 2}],
+            "DELETE FROM copies WHERE i * gated() NOT IN (SELECT i FROM kept) RETURNING i": "40001",
+        }
+        for number, (sql, wanted) in enumerate(statements.items()):
+            with server.connect() as gate, server.connect() as caller, ThreadPoolExecutor() as pool:
+                gate.execute("SELECT pg_advisory_lock(1)")
+                before = gate.execute(CALLS).fetchall()
+                running = pool.submit(outcome, caller, sql)
+                while not running.done() and gate.execute(CALLS).fetchall() == before:
+                    time.sleep(0.01)
+                gate.execute(f"ALTER TABLE kept ADD extra_{number} int")
+                gate.execute("SELECT pg_advisory_unlock(1)")
+                equal(running.result(), wanted)
+        equal(server.execute("SELECT count(*) FROM copies").fetchone(), (2,))
 
 
 done()

@@ -6,6 +6,7 @@
 //   columnsChanged    any statement whose client lacks the columns yet  the same, and a new plan
 internal import Base
 internal import Columnar
+internal import Platform
 internal import TableEngine
 
 /// One statement's attempts.
@@ -28,6 +29,7 @@ struct StatementRunner {
     /// `first` is the rest of the first attempt, which has changed nothing so far.
     mutating func run(_ first: Step<SQLExecution>) async throws(LeibrixError) -> SQLExecution {
         let mark = session.tables?.mark() ?? .start
+        let (notifications, began) = (session.work.notifications.mark, session.server.clock.monotonicNanos())
         var restarts = 0
         while true {
             do throws(LeibrixError) {
@@ -39,9 +41,17 @@ struct StatementRunner {
                 guard let cause = RestartCause(of: error), restarts < Self.restartsMax, !session.transaction.isFailed,
                     try await prepareRestart(cause, mark)
                 else { throw error }
+                session.work.notifications.rollBack(to: notifications)
+                try requireTime(since: began)
                 restarts += 1
             }
         }
+    }
+
+    /// Each attempt arms statement_timeout anew, so none may begin once that has passed for all of them together.
+    private func requireTime(since began: UInt64) throws(LeibrixError) {
+        let (limit, spent) = (session.timeoutMS, (session.server.clock.monotonicNanos() - began) / 1_000_000)
+        if limit > 0, spent >= limit { throw StatementControl.Stop.timeout(milliseconds: limit).error }
     }
 
     /// False if another attempt is not allowed, or would not help.

@@ -139,7 +139,7 @@ extension SQLSession {
         let routed = routed(plan, text, parameters) { $0.waitsForWholeResult = !isCursor }
         defer { if routed.caching != nil { server.results.count(isHit: routed.cached != nil) } }
         routed.findByText()
-        if case .serve(let result) = routed.nextStep {
+        if case .serve(let result) = routed.nextStep, plan.columns.areAlike(result.columns) {
             record?.note(routed)
             return SQLExecution(columns: plan.columns, batches: result.batches, tag: tag, onEnd: ending(record))
         }
@@ -155,6 +155,8 @@ extension SQLSession {
             let first = try await joinEqualQuery(routed, control)
             defer { if let first { server.results.running.end(first, with: ()) } }
             if case .serve(let result) = routed.nextStep {
+                // Another session may have cached the same text after the relation got other columns.
+                try plan.columns.requireAlike(result.columns)
                 return SQLExecution(columns: plan.columns, batches: result.batches, tag: tag, onEnd: finish)
             }
             let isCounted = try await enterTenant(control)

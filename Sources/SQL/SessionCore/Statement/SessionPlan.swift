@@ -65,8 +65,10 @@ extension PreparedStatement {
 }
 
 extension [ResultColumn] {
-    /// Throws unless a client that was told of these can read the others.
-    func requireAlike(_ others: [ResultColumn]) throws(LeibrixError) {
-        try Engine.check(map { DataType.Field($0.name, $0.type) }, others.map { DataType.Field($0.name, $0.type) })
-    }
+    /// Whether a client that was told of these can read the others.
+    func areAlike(_ others: [ResultColumn]) -> Bool { self == others || Engine.describes(fields, others.fields) }
+
+    func requireAlike(_ others: [ResultColumn]) throws(LeibrixError) { try Engine.check(fields, others.fields) }
+
+    private var fields: [DataType.Field] { map { DataType.Field($0.name, $0.type) } }
 }
