@@ -30,6 +30,10 @@ public final class HTTPSocket: @unchecked Sendable {
     private var input: [UInt8] = []
     private var position = 0
 
+    package enum ReadFailure { case closed, timedOut }
+    /// Why the last read failed, where a caller may well try again.
+    package private(set) var readFailure: ReadFailure?
+
     /// `timeoutMS` bounds connecting, and each wait for bytes; 0 waits for ever for bytes.
     public init(host name: String, port: Int, tls context: TLSClientContext?, timeoutMS: Int, readTimeoutMS: Int) throws(HTTPFailure) {
         host = name.contains(":") ? "[\(name)]:\(port)" : "\(name):\(port)"
@@ -213,15 +217,18 @@ public final class HTTPSocket: @unchecked Sendable {
         var space = [UInt8](repeating: 0, count: 64 << 10)
         while true {
             let count: Int
+            errno = 0
             if let tls {
                 let result = unsafe space.withUnsafeMutableBytes { all -> Result<Int, LeibrixError> in
                     do throws(LeibrixError) { return .success(try unsafe tls.read(into: all)) } catch { return .failure(error) }
                 }
+                if case .failure = result, errno == EAGAIN { readFailure = .timedOut }
                 count = try Self.secured(result)
             } else {
                 count = unsafe space.withUnsafeMutableBytes { unsafe Glibc.recv(descriptor, $0.baseAddress, $0.count, 0) }
             }
             if count < 0 && errno == EINTR { continue }
+            readFailure = count == 0 ? .closed : count < 0 && errno == EAGAIN ? .timedOut : nil
             guard count > 0 else { throw .lost(count == 0 ? "\(host) closed the connection" : "\(host): \(Self.lastError())") }
             input += space[..<count]
             return

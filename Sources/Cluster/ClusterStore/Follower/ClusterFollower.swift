@@ -90,7 +90,7 @@ public final class ClusterFollower: Sendable {
                 } catch {
                     if error.kind == .compacted { seen = nil }
                     // A watch that fell silent is asked again at once; news of an outage are for stores that do not answer that.
-                    guard !isStopped, !error.reason.contains("no answer in time") || silentSince != nil || seen == nil else { continue }
+                    guard !isStopped, !error.isSilentWatch || silentSince != nil || seen == nil else { continue }
                     let now = Int64(Clock.system.monotonicNanos() / 1_000_000)
                     if silentSince == nil { silentSince = now }
                     news(.silent(sinceMS: silentSince ?? now, reason: error.reason))

@@ -59,7 +59,7 @@ public final class EtcdClient: Sendable {
         // A connection that waited may have been closed meanwhile; one that is new was not.
         while let socket = state.withLock({ $0.idle[member]?.popLast() }) {
             do throws(HTTPFailure) { return try exchange(socket, member, path, body) } catch {
-                if case .lost(let reason) = error, !reason.hasSuffix("closed the connection") { throw error }
+                if case .lost = error, socket.readFailure != .closed { throw error }
             }
         }
         return try exchange(socket(to: members[member], readTimeoutMS: timeoutMS), member, path, body)

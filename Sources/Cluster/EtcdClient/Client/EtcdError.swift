@@ -19,8 +19,11 @@ public struct EtcdError: Error, Sendable, CustomStringConvertible {
 
     public let kind: Kind
     public let reason: String
+    /// A watch had nothing to tell for as long as it may be silent, which need not be an outage.
+    package private(set) var isSilentWatch: Bool = false
 
-    package init(_ kind: Kind, _ reason: String) {
+    package init(_ kind: Kind, _ reason: String, isSilentWatch: Bool = false) {
+        self.isSilentWatch = isSilentWatch
         self.kind = kind
         self.reason = reason
     }

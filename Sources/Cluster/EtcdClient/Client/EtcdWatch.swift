@@ -34,7 +34,7 @@ public final class EtcdWatch: Sendable {
             do throws(HTTPFailure) {
                 guard let chunk = try socket.chunk() else { throw .lost("the watch ended") }
                 rest.withLock { $0 += chunk }
-            } catch { throw EtcdError(.unavailable, error.reason) }
+            } catch { throw EtcdError(.unavailable, error.reason, isSilentWatch: socket.readFailure == .timedOut) }
         }
     }
 

@@ -9,7 +9,9 @@ extension Rules {
         "Sources/Streams/MySQLConnector/MySQLConnection.swift",
     ]
 
-    private static let errorTexts: [String] = ["message", "detail", "detail?", "hint", "hint?", "error.description"]
+    private static let errorTexts: [String] = [
+        "message", "detail", "detail?", "hint", "hint?", "error.description", "reason",
+    ]
     private static let tests: [String] = [
         ".contains(", ".hasPrefix(", ".hasSuffix(", ".firstRange(", ".firstMatch(", ".range", ".wholeMatch(",
         ".lowercased(", ".split(",
@@ -27,7 +29,8 @@ extension Rules {
     }
 
     private static func readsErrorText(_ line: String) -> Bool {
-        guard ["message", "detail", "hint", "description"].contains(where: { line.contains($0) }) else { return false }
+        let words = ["message", "detail", "hint", "description", "reason"]
+        guard words.contains(where: { line.contains($0) }) else { return false }
         if inspections.contains(where: { line.contains($0) }) { return true }
         guard let clause = line.range(of: "catch ") else { return false }
         return line[clause.upperBound...].prefix { $0 != "{" }.contains(".message")
