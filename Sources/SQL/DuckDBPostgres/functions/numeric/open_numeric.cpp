@@ -139,8 +139,8 @@ double OpenNumeric::Double() const {
 	if (digits.IsZero()) {
 		return 0;
 	}
-	// The exponent is told apart: a text of all the digits would be long.
-	auto shown = digits.Count() > 40 ? digits.Lowered(digits.Count() - 40, false) : digits;
+	// The exponent is told apart: a text of all the digits would be long. The middle of two doubles has at most 768.
+	auto shown = digits.Count() > 800 ? digits.Lowered(digits.Count() - 800, false) : digits;
 	auto text = (is_negative ? "-" : "") + shown.Text() + "e" + std::to_string(Exponent() + 1 - shown.Count());
 	return std::strtod(text.c_str(), nullptr);
 }
