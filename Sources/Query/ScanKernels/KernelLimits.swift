@@ -26,6 +26,8 @@ enum KernelLimits {
     static let directGroupsMax: Int = 1 << 24
     static let directGroupsPerRow: Int = 4
     static let directGroupsMin: Int = 4_096
+    /// An array by a key's id spares hashing if there are at most so many ids for each row, and rows for each id.
+    static let anchorRatio: Int = 16
     /// Distinct values are counted in bitmaps of at most so many bits: for one worker, and for each row.
     static let distinctBitsMax: Int = 1 << 28
     static let distinctBitsPerRow: Int = 128

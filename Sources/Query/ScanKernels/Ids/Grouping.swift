@@ -1,12 +1,18 @@
 // A number for each combination of the keys' ids, by which the measures index their arrays.
 //
 // While the combinations are few it is computed: the ids are the digits of a number with mixed radixes. Otherwise the
-// combinations that occur are interned beforehand, one key after the other, and each row's number is kept.
+// combinations that occur are numbered beforehand, and each row's number is kept.
 
 final class Grouping {
+    private enum Form {
+        case computed
+        case anchored(AnchoredGroups, key: Int)
+        /// Each level has pairs of the number so far and the next key's id.
+        case interned([ValueDictionary])
+    }
+
     private let keys: [Numbering]
-    /// Each has pairs of the number so far and the next key's id. Empty if numbers are computed.
-    private let levels: [ValueDictionary]
+    private let form: Form
     private let listed: Buffer<UInt32>
     let count: Int
 
@@ -19,12 +25,37 @@ final class Grouping {
         let possible = keys.reduce(1) { min($0 * $1.count, KernelLimits.directGroupsMax + 1) }
         let limit = max(KernelLimits.directGroupsMin, part.rowCount * KernelLimits.directGroupsPerRow)
         guard possible > min(limit, KernelLimits.directGroupsMax) else {
-            (levels, listed, count) = ([], Buffer(), possible)
+            (form, listed, count) = (.computed, Buffer(), possible)
             return
         }
+        listed = try part.arena.allocate(UInt32.self, count: part.rowCount)
+        if let anchor = AnchoredGroups.anchor(among: keys.map(\.count), rows: part.rowCount) {
+            let groups = try Self.number(keys, anchor: anchor, part, into: listed)
+            (form, count) = (.anchored(groups, key: anchor), groups.anchors.count)
+        } else {
+            let levels = try Self.intern(keys, part, into: listed)
+            (form, count) = (.interned(levels), levels[levels.count - 1].size.count)
+        }
+    }
+
+    private static func number(_ keys: [Numbering], anchor: Int, _ part: Part, into listed: Buffer<UInt32>)
+        throws(KernelError) -> AnchoredGroups
+    {
+        let others = try part.arena.allocate(UInt32.self, count: part.rowCount)
+        let otherKeys = keys.indices.filter { $0 != anchor }.map { keys[$0] }
+        try part.forEachBlock { (block, piece, worker, _) throws(KernelError) in
+            let start = piece.offset + block.position
+            _ = try keys[anchor].read(block, of: piece, worker, into: listed.slice(start, count: block.count))
+            _ = try compute(otherKeys, block, of: piece, worker, into: others.slice(start, count: block.count))
+        }
+        return try AnchoredGroups(rowAnchors: listed, rowOthers: others, anchorCount: keys[anchor].count, part)
+    }
+
+    private static func intern(_ keys: [Numbering], _ part: Part, into listed: Buffer<UInt32>) throws(KernelError)
+        -> [ValueDictionary]
+    {
         let levels = (0..<max(keys.count - 1, 1)).map { _ in ValueDictionary(.integer) }
-        let listed = try part.arena.allocate(UInt32.self, count: part.rowCount)
-        try part.forEachBlock { [keys] (block, piece, worker, _) throws(KernelError) in
+        try part.forEachBlock { (block, piece, worker, _) throws(KernelError) in
             let numbers = listed.slice(piece.offset + block.position, count: block.count)
             if keys.count == 1 {
                 numbers.fill(0)
@@ -38,25 +69,33 @@ final class Grouping {
                 try part.arena.charge(level.intern(worker.values, hashes: worker.hashes, into: numbers))
             }
         }
-        (self.levels, self.listed, count) = (levels, listed, levels[levels.count - 1].size.count)
+        return levels
     }
 
-    func read(_ block: Block, of piece: Piece, _ worker: Worker) throws(KernelError) -> Groups {
-        guard levels.isEmpty else {
-            return Groups(numbers: listed.slice(piece.offset + block.position, count: block.count), isConstant: false)
-        }
-        let (numbers, ids) = (worker.groups.prefix(block.count), worker.ids)
+    /// The keys' ids as digits. Returns whether all rows are known to have the same.
+    private static func compute(
+        _ keys: [Numbering], _ block: Block, of piece: Piece, _ worker: Worker, into numbers: Buffer<UInt32>
+    ) throws(KernelError) -> Bool {
         guard let first = keys.first else {
             numbers.fill(0)
-            return Groups(numbers: numbers, isConstant: true)
+            return true
         }
         var isConstant = try first.read(block, of: piece, worker, into: numbers)
+        let ids = worker.ids
         for key in keys.dropFirst() {
             isConstant = try key.read(block, of: piece, worker, into: ids) && isConstant
             let radix = UInt32(key.count)
             for index in numbers.indices { numbers[index] = numbers[index] &* radix &+ ids[index] }
         }
-        return Groups(numbers: numbers, isConstant: isConstant)
+        return isConstant
+    }
+
+    func read(_ block: Block, of piece: Piece, _ worker: Worker) throws(KernelError) -> Groups {
+        guard case .computed = form else {
+            return Groups(numbers: listed.slice(piece.offset + block.position, count: block.count), isConstant: false)
+        }
+        let numbers = worker.groups.prefix(block.count)
+        return Groups(numbers: numbers, isConstant: try Self.compute(keys, block, of: piece, worker, into: numbers))
     }
 
     /// The keys of some groups.
@@ -64,10 +103,14 @@ final class Grouping {
         let (rest, ids) = (
             try arena.allocate(UInt32.self, count: groups.count), try arena.allocate(UInt32.self, count: groups.count)
         )
+        var (columns, levels) = ([ResultColumn](), [ValueDictionary]())
         rest.copy(from: groups)
-        var (columns, levels) = ([ResultColumn](), levels)
-        for key in keys.reversed() {
-            if let level = levels.popLast() {
+        if case .interned(let own) = form { levels = own }
+        if case .anchored(let own, _) = form { Block(list: groups).gather(own.others, into: rest) { $0 } }
+        for (place, key) in keys.enumerated().reversed() {
+            if case .anchored(let own, place) = form {
+                Block(list: groups).gather(own.anchors, into: ids) { $0 }
+            } else if let level = levels.popLast() {
                 let pairs = try ResultColumn(count: groups.count, arena)
                 for index in rest.indices { pairs.values[index] = Int128(rest[index]) }
                 level.resolve(pairs)

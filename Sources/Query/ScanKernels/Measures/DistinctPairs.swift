@@ -25,7 +25,7 @@ final class DistinctPairs: Accumulator {
     }
 
     func endPass() throws(KernelError) -> Bool {
-        let partitions = try partition()
+        let partitions = try partition(try countFirstGroups())
         try part.team.forEach(partitions.count) { (index, slot) throws(KernelError) in
             try part.team.workers[slot].enter(part.pieces[0].scan)
             Self.count(partitions[index], into: states.slots[slot])
@@ -34,8 +34,27 @@ final class DistinctPairs: Accumulator {
         return false
     }
 
-    private func partition() throws(KernelError) -> [Buffer<UInt64>] {
-        let (pairs, count) = (pairs, min(pairs.count / KernelLimits.partitionRows, 1_024))
+    /// Counts each value for the first group that has it, and returns the pairs of its other groups. A visitor mostly
+    /// has one city, and an order one customer, so few are left to hash.
+    private func countFirstGroups() throws(KernelError) -> Buffer<UInt64> {
+        guard AnchoredGroups.anchor(among: [numbering.count], rows: pairs.count) != nil else { return pairs }
+        let first = try part.arena.allocate(UInt32.self, count: numbering.count, zeroed: true)
+        let (pairs, counts) = (pairs, states.slots[0])
+        var kept = 0
+        for index in pairs.indices where pairs[index] != Self.absent {
+            let pair = pairs[index]
+            let (id, group) = (UInt32(truncatingIfNeeded: pair), UInt32(truncatingIfNeeded: pair >> 32))
+            let isNew = first[id: id] == 0
+            let known = isNew ? group &+ 1 : first[id: id]
+            (first[id: id], pairs[kept]) = (known, pair)
+            counts[id: group] &+= isNew ? 1 : 0
+            kept &+= known == group &+ 1 ? 0 : 1
+        }
+        return pairs.prefix(kept)
+    }
+
+    private func partition(_ pairs: Buffer<UInt64>) throws(KernelError) -> [Buffer<UInt64>] {
+        let count = min(pairs.count / KernelLimits.partitionRows, 1_024)
         guard count > 2 else { return [pairs] }
         func number(_ pair: UInt64) -> Int { Int(truncatingIfNeeded: (mix(pair, 0) >> 32 &* UInt64(count)) >> 32) }
         let ends = try part.arena.allocate(Int.self, count: count + 1, zeroed: true)

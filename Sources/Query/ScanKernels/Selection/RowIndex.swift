@@ -63,8 +63,8 @@ final class RowIndex: @unchecked Sendable {
         buckets.reduce(0) { $0 + Int(starts.buffer[($1 + 1) * runs] - starts.buffer[$1 * runs]) }
     }
 
-    /// In ascending order.
-    func rows(in buckets: [Int], into result: Buffer<UInt32>) -> Buffer<UInt32> {
+    /// In ascending order. `result` needs room for 8 more. `bits` is scratch memory, with one for each row.
+    func rows(in buckets: [Int], into result: Buffer<UInt32>, bits: Bitmap) -> Buffer<UInt32> {
         let (starts, rows) = (starts.buffer, rows.buffer)
         var count = 0
         for bucket in buckets {
@@ -75,7 +75,11 @@ final class RowIndex: @unchecked Sendable {
                 }
             }
         }
-        if buckets.count > 1 {
+        if buckets.count > 1, count > bits.count / 32 {
+            bits.fill(0)
+            for index in 0..<count { bits.set(Int(result[index])) }
+            _ = bits.list(from: 0, into: result)
+        } else if buckets.count > 1 {
             var found = unsafe UnsafeMutableBufferPointer(start: result.base, count: count)
             unsafe found.sort()
         }
