@@ -113,10 +113,14 @@ static void DecodeStruct(const LogicalType &type, const lbx_column &column, cons
 static void DecodeDictionaryCopy(const lbx_column &column, const Slice &slice, Vector &result) {
 	auto target = FlatVector::GetData<string_t>(result);
 	auto heap = reinterpret_cast<const char *>(column.heap);
+	sel_t codes[STANDARD_VECTOR_SIZE];
 	for (idx_t i = 0; i < slice.count; i++) {
-		sel_t code;
-		sel_t row = sel_t(slice.rows ? slice.rows[i] : slice.start + i);
-		ReadCodes(column, Slice {row, nullptr, 1}, &code);
+		// The elements of lists can be more than a vector's rows.
+		if (i % STANDARD_VECTOR_SIZE == 0) {
+			auto count = MinValue<idx_t>(STANDARD_VECTOR_SIZE, slice.count - i);
+			ReadCodes(column, Slice{slice.start + i, slice.rows ? slice.rows + i : nullptr, count}, codes);
+		}
+		auto code = codes[i % STANDARD_VECTOR_SIZE];
 		if (code >= column.dictionary_count) {
 			target[i] = string_t(uint32_t(0)); // NULL
 			continue;

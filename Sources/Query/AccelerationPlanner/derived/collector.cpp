@@ -26,6 +26,8 @@ namespace {
 
 // A text's offset has 32 bits.
 constexpr idx_t HEAP_BYTES_FULL = 1 << 28;
+// From so many rows on, a column takes the memory of a full row group, up to a limit.
+constexpr idx_t FULL_GROUP_ROWS_MIN = 16384, FULL_GROUP_BYTES_MAX = 8 << 20;
 
 class CollectedColumn {
 public:
@@ -78,9 +80,18 @@ public:
 	}
 
 private:
+	// Doubling would copy each value once more, into pages that are touched for the first time.
+	void GrowBytes(idx_t size, idx_t new_rows) {
+		if (size > bytes.capacity() && new_rows >= FULL_GROUP_ROWS_MIN) {
+			auto expected = MinValue(size * LBX_ROW_GROUP_ROWS / new_rows, FULL_GROUP_BYTES_MAX);
+			bytes.reserve(MaxValue(expected + (is_text ? expected / 8 : 0), 2 * bytes.size()));
+		}
+		bytes.resize(size);
+	}
+
 	template <class T>
 	void AppendValues(const UnifiedVectorFormat &format, idx_t count) {
-		bytes.resize((rows + count) * sizeof(T));
+		GrowBytes((rows + count) * sizeof(T), rows + count);
 		auto target = reinterpret_cast<T *>(bytes.data()) + rows;
 		auto [low, high] = std::tuple(least, greatest);
 		for (idx_t row = 0; row < count; row++) {
@@ -106,7 +117,7 @@ private:
 		if (end > UINT32_MAX) {
 			throw OutOfMemoryException("the texts of an intermediate result are too long to be held together");
 		}
-		bytes.resize(end);
+		GrowBytes(end, rows + count);
 		for (idx_t row = 0; row < count; row++) {
 			if (auto start = offsets[rows + row], length = offsets[rows + row + 1] - start; length > 0) {
 				memcpy(bytes.data() + start, texts[format.sel->get_index(row)].GetData(), length);

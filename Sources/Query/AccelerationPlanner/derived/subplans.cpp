@@ -67,6 +67,15 @@ std::optional<std::set<column_t>> ColumnsRead(const EpochAggregate &aggregate, i
 	return columns;
 }
 
+// A derived relation's rows have no order, so the ORDER BY that DISTINCT ON needs would sort them for nothing.
+void DropSort(LogicalPlan &plan) {
+	if (plan->type == Op::LOGICAL_ORDER_BY && plan->Cast<LogicalOrder>().projection_map.empty()) {
+		plan = std::move(plan->children[0]);
+	} else if (plan->type == Op::LOGICAL_PROJECTION || plan->type == Op::LOGICAL_FILTER) {
+		DropSort(plan->children[0]);
+	}
+}
+
 struct EstimateData final : TableFunctionData {
 	explicit EstimateData(idx_t rows) : rows(rows) {}
 	unique_ptr<FunctionData> Copy() const override { return make_uniq<EstimateData>(rows); }
@@ -209,6 +218,7 @@ void DerivedInputs::Attach(JoinSearch &search, EpochAggregate &aggregate, Logica
 		}
 		if (wanted) {
 			aggregate.derived.push_back(number);
+			DropSort(plan);
 			inputs.push_back(MakeCollector(binder, number, std::move(plan), *wanted));
 		} else {
 			search.removed.push_back(std::move(plan));

@@ -14,36 +14,51 @@ constexpr idx_t DENSE_SLOTS_MIN = 1 << 18, DENSE_SLOTS_PER_ROW = 8;
 constexpr idx_t MEMORY_SHARE = 4;
 // The conditions of a dimension can have other constants in each statement, so those indexes share so many entries.
 constexpr idx_t FILTERED_INDEXES_MAX = 256;
+// An index is seldom in the processor's cache, so each step of a lookup is asked for so many rows ahead.
+constexpr idx_t PREFETCHED_ROWS = 8;
 
 // The keys of some rows, each as bytes that are equal exactly where the keys are.
 class EncodedKeys {
 public:
 	EncodedKeys(DataChunk &values, const vector<bool> &matches_null) {
 		vector<UnifiedVectorFormat> formats(matches_null.size());
+		vector<idx_t> widths;
+		idx_t room = 0;
 		for (idx_t i = 0; i < formats.size(); i++) {
 			values.data[i].ToUnifiedFormat(values.size(), formats[i]);
+			auto type = values.data[i].GetType().InternalType();
+			widths.push_back(type == PhysicalType::VARCHAR ? TEXT : GetTypeIdSize(type));
+			room += values.size() * (1 + MaxValue<idx_t>(widths[i], sizeof(uint32_t)));
+			for (idx_t row = 0; widths[i] == TEXT && row < values.size(); row++) {
+				auto index = formats[i].sel->get_index(row);
+				room += formats[i].validity.RowIsValid(index) ? TextAt(formats[i].data, index).GetSize() : 0;
+			}
 		}
+		bytes = make_unsafe_uniq_array_uninitialized<char>(room + 1);
+		auto end = bytes.get();
 		for (idx_t row = 0; row < values.size(); row++) {
 			can_match[row] = true;
 			for (idx_t i = 0; i < formats.size(); i++) {
 				auto index = formats[i].sel->get_index(row);
 				bool is_valid = formats[i].validity.RowIsValid(index);
 				if (matches_null[i]) {
-					bytes += char(is_valid);
+					*end++ = char(is_valid);
 				}
 				can_match[row] &= is_valid || matches_null[i];
 				if (is_valid) {
-					Append(values.data[i].GetType().InternalType(), formats[i].data, index, i + 1 == formats.size());
+					end = Append(end, widths[i], formats[i].data, index, i + 1 == formats.size());
 				}
 			}
-			ends[row] = bytes.size();
+			ends[row] = end - bytes.get();
+		}
+		for (idx_t row = 0; row < values.size(); row++) {
 			hashes[row] = HashOf((*this)[row]);
 		}
 	}
 
 	std::string_view operator[](idx_t row) const {
 		auto start = row == 0 ? 0 : ends[row - 1];
-		return {bytes.data() + start, ends[row] - start};
+		return {bytes.get() + start, ends[row] - start};
 	}
 
 	static uint64_t HashOf(std::string_view key) { return Hash(key.data(), key.size()); }
@@ -52,20 +67,41 @@ public:
 	uint64_t hashes[STANDARD_VECTOR_SIZE];
 
 private:
-	void Append(PhysicalType type, const_data_ptr_t data, idx_t index, bool is_last) {
-		if (type != PhysicalType::VARCHAR) {
-			bytes.append(const_char_ptr_cast(data) + index * GetTypeIdSize(type), GetTypeIdSize(type));
-			return;
-		}
-		auto &text = reinterpret_cast<const string_t *>(data)[index];
-		uint32_t length = text.GetSize();
-		bytes.append(const_char_ptr_cast(&length), is_last ? 0 : sizeof(length));
-		bytes.append(text.GetData(), length);
+	// In the place of a width.
+	static constexpr idx_t TEXT = 0;
+
+	static const string_t &TextAt(const_data_ptr_t data, idx_t index) {
+		return reinterpret_cast<const string_t *>(data)[index];
 	}
 
-	std::string bytes;
+	static char *Append(char *end, idx_t width, const_data_ptr_t data, idx_t index, bool is_last) {
+		if (width != TEXT) {
+			// With a constant size a uuid is copied without a call.
+			width == 16 ? memcpy(end, data + index * 16, 16) : memcpy(end, data + index * width, width);
+			return end + width;
+		}
+		auto &text = TextAt(data, index);
+		uint32_t length = text.GetSize();
+		if (!is_last) {
+			end = std::copy_n(const_char_ptr_cast(&length), sizeof(length), end);
+		}
+		return std::copy_n(text.GetData(), length, end);
+	}
+
+	unsafe_unique_array<char> bytes;
 	idx_t ends[STANDARD_VECTOR_SIZE];
 };
+
+// A slot's low bits hold a key's number plus one. Those that the table's size leaves over hold more of the hash, so a
+// probe seldom reads a key that does not match.
+uint32_t TagOf(uint64_t hash, idx_t slot_count) {
+	return uint32_t(hash >> 32) & ~uint32_t(slot_count - 1);
+}
+
+// NO_PLACE for an empty slot.
+uint32_t NumberIn(uint32_t slot, idx_t slot_count) {
+	return (slot & uint32_t(slot_count - 1)) - 1;
+}
 
 // The least or greatest point that the bound lets pass. Nothing if none does.
 std::optional<int64_t> PointOf(const ValidityBound &bound, const Integers &values, idx_t row, bool is_lower) {
@@ -183,28 +219,37 @@ bool JoinIndex::Add(const Dimension &dimension, DataChunk &values, const uint32_
 		if (!keys.can_match[row]) {
 			continue;
 		}
-		__builtin_prefetch(&slots[keys.hashes[MinValue(row + 8, values.size() - 1)] & (slots.size() - 1)]);
+		__builtin_prefetch(
+			&slots[keys.hashes[MinValue(row + PREFETCHED_ROWS, values.size() - 1)] & (slots.size() - 1)]);
 		auto &slot = slots[Probe(keys[row], keys.hashes[row])];
 		if (slot == 0) {
 			key_bytes += keys[row];
 			key_ends.push_back(key_bytes.size());
 			key_places.push_back(places[row]);
-			slot = ++key_count;
+			slot = TagOf(keys.hashes[row], slots.size()) | ++key_count;
 		} else if (!has_validity && !dimension.allows_duplicates) {
 			return false;
 		}
 		auto first = from ? PointOf(dimension.from, *from, row, true) : std::nullopt;
 		auto last = until ? PointOf(dimension.until, *until, row, false) : std::nullopt;
 		if (first && last && *first <= *last) {
-			periods.push_back({*first, *last, slot - 1, places[row]});
+			periods.push_back({*first, *last, NumberIn(slot, slots.size()), places[row]});
 		}
 	}
 	return true;
 }
 
 bool JoinIndex::SortPeriods(bool may_overlap) {
-	std::sort(periods.begin(), periods.end(),
-	          [](auto &a, auto &b) { return std::tie(a.key, a.first) < std::tie(b.key, b.first); });
+	FindPeriodStarts();
+	std::vector<Period> sorted(periods.size());
+	for (auto &period : periods) {
+		sorted[key_places[period.key]++] = period;
+	}
+	periods = std::move(sorted);
+	for (idx_t key = 0, start = 0; key < key_count; start = key_places[key++]) {
+		std::sort(periods.begin() + start, periods.begin() + key_places[key],
+		          [](auto &a, auto &b) { return a.first < b.first; });
+	}
 	auto overlap = [](auto &a, auto &b) { return a.key == b.key && a.last >= b.first; };
 	idx_t kept = 0;
 	for (auto &period : periods) {
@@ -217,12 +262,16 @@ bool JoinIndex::SortPeriods(bool may_overlap) {
 		}
 	}
 	periods.resize(kept);
+	FindPeriodStarts();
+	return true;
+}
+
+void JoinIndex::FindPeriodStarts() {
 	key_places.assign(key_count + 1, 0);
 	for (auto &period : periods) {
 		key_places[period.key + 1]++;
 	}
 	std::partial_sum(key_places.begin(), key_places.end(), key_places.begin());
-	return true;
 }
 
 std::string_view JoinIndex::KeyAt(uint32_t number) const {
@@ -232,7 +281,9 @@ std::string_view JoinIndex::KeyAt(uint32_t number) const {
 
 idx_t JoinIndex::Probe(std::string_view key, uint64_t hash) const {
 	auto slot = hash & (slots.size() - 1);
-	while (slots[slot] != 0 && KeyAt(slots[slot] - 1) != key) {
+	auto tag = TagOf(hash, slots.size());
+	while (slots[slot] != 0 &&
+	       ((slots[slot] ^ tag) >= slots.size() || KeyAt(NumberIn(slots[slot], slots.size())) != key)) {
 		slot = (slot + 1) & (slots.size() - 1);
 	}
 	return slot;
@@ -241,11 +292,12 @@ idx_t JoinIndex::Probe(std::string_view key, uint64_t hash) const {
 void JoinIndex::Grow() {
 	slots.assign(slots.size() * (slots.size() < 1 << 20 ? 4 : 2), 0);
 	for (uint32_t number = 0; number < key_count; number++) {
-		auto slot = EncodedKeys::HashOf(KeyAt(number)) & (slots.size() - 1);
+		auto hash = EncodedKeys::HashOf(KeyAt(number));
+		auto slot = hash & (slots.size() - 1);
 		while (slots[slot] != 0) {
 			slot = (slot + 1) & (slots.size() - 1);
 		}
-		slots[slot] = number + 1;
+		slots[slot] = TagOf(hash, slots.size()) | (number + 1);
 	}
 }
 
@@ -266,24 +318,43 @@ void JoinIndex::Find(DataChunk &arguments, uint32_t *places) const {
 		return;
 	}
 	Integers keys(arguments.data[0], count), points(arguments.data[1], count);
+	// Each row's periods are found first, in a loop whose reads do not wait for each other.
+	uint32_t ends[STANDARD_VECTOR_SIZE];
 	for (idx_t row = 0; row < count; row++) {
-		places[row] = NO_PLACE;
-		if (!keys.IsNull(row) && !points.IsNull(row) && idx_t(keys[row]) < key_count) {
-			auto point = points[row];
-			auto end = periods.begin() + key_places[keys[row] + 1];
-			auto period = std::partition_point(periods.begin() + key_places[keys[row]], end,
-			                                   [&](auto &own) { return own.last < point; });
-			places[row] = period != end && period->first <= point ? period->place : NO_PLACE;
-		}
+		bool is_known = !keys.IsNull(row) && !points.IsNull(row) && idx_t(keys[row]) < key_count;
+		places[row] = is_known ? key_places[keys[row]] : 0;
+		ends[row] = is_known ? key_places[keys[row] + 1] : 0;
+	}
+	for (idx_t row = 0; row < count; row++) {
+		auto ahead = MinValue(row + 2 * PREFETCHED_ROWS, count - 1);
+		__builtin_prefetch(periods.data() + places[ahead]);
+		__builtin_prefetch(reinterpret_cast<const char *>(periods.data() + ends[ahead]) - 1);
+		auto point = places[row] < ends[row] ? points[row] : 0;
+		auto end = periods.data() + ends[row];
+		auto period =
+			std::partition_point(periods.data() + places[row], end, [&](auto &own) { return own.last < point; });
+		places[row] = period != end && period->first <= point ? period->place : NO_PLACE;
 	}
 }
 
 void JoinIndex::FindKeys(DataChunk &given, uint32_t *numbers) const {
 	EncodedKeys keys(given, matches_null);
 	auto count = given.size();
+	auto home = [&](idx_t row) -> auto & {
+		return slots[keys.hashes[MinValue(row, count - 1)] & (slots.size() - 1)];
+	};
 	for (idx_t row = 0; row < count; row++) {
-		__builtin_prefetch(&slots[keys.hashes[MinValue(row + 8, count - 1)] & (slots.size() - 1)]);
-		numbers[row] = keys.can_match[row] ? slots[Probe(keys[row], keys.hashes[row])] - 1 : NO_PLACE;
+		__builtin_prefetch(&home(row + 3 * PREFETCHED_ROWS));
+		if (auto number = NumberIn(home(row + 2 * PREFETCHED_ROWS), slots.size()); number != NO_PLACE) {
+			__builtin_prefetch(&key_ends[number]);
+		}
+		if (auto number = NumberIn(home(row + PREFETCHED_ROWS), slots.size()); number != NO_PLACE) {
+			auto key = KeyAt(number);
+			__builtin_prefetch(key.data());
+			__builtin_prefetch(key.data() + key.size());
+		}
+		numbers[row] =
+			keys.can_match[row] ? NumberIn(slots[Probe(keys[row], keys.hashes[row])], slots.size()) : NO_PLACE;
 	}
 }
 

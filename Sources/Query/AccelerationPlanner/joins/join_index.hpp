@@ -38,6 +38,7 @@ private:
 	bool Add(const Dimension &dimension, DataChunk &values, const uint32_t *places);
 	bool AddDense(const Dimension &dimension, DataChunk &values, const uint32_t *places);
 	bool SortPeriods(bool may_overlap);
+	void FindPeriodStarts();
 	// The slot that has the key, or the empty one where it belongs.
 	idx_t Probe(std::string_view key, uint64_t hash) const;
 	std::string_view KeyAt(uint32_t number) const;
@@ -52,7 +53,7 @@ private:
 	std::vector<uint32_t> key_places;
 	int64_t first_key = 0;
 	idx_t key_count = 0;
-	// A hash table of the keys' numbers plus one, and the keys' bytes.
+	// A hash table of the keys' numbers, and the keys' bytes.
 	std::vector<uint32_t> slots;
 	std::vector<uint64_t> key_ends;
 	std::string key_bytes;

@@ -52,6 +52,15 @@ unique_ptr<FunctionLocalState> StartLookup(ExpressionState &state, const BoundFu
 	return std::move(local);
 }
 
+template <class T>
+void Scatter(Vector &values, const sel_t *targets, idx_t count, Vector &result) {
+	auto from = reinterpret_cast<const T *>(FlatVector::GetData(values));
+	auto to = reinterpret_cast<T *>(FlatVector::GetData(result));
+	for (idx_t i = 0; i < count; i++) {
+		to[targets[i]] = from[i];
+	}
+}
+
 bool AnyLookup(const Expression &expression, bool (*test)(const Lookup &)) {
 	bool is_found = LookupOf(expression) && test(*LookupOf(expression));
 	ExpressionIterator::EnumerateChildren(expression,
@@ -76,31 +85,35 @@ void FetchRows(const Snapshot &rows, column_t column, const uint32_t *places, id
 	}
 	auto &type = result.GetType();
 	auto width = GetTypeIdSize(type.InternalType());
-	auto data = FlatVector::GetData(result);
-	for (idx_t group = 0; group <= rows.GroupCount(); group++) {
+	auto scatter = width == 16  ? Scatter<hugeint_t>
+	               : width == 8 ? Scatter<int64_t>
+	               : width == 4 ? Scatter<int32_t>
+	               : width == 2 ? Scatter<int16_t>
+	                            : Scatter<int8_t>;
+	auto set_null = [&](sel_t target) {
+		memset(FlatVector::GetData(result) + target * width, 0, width);
+		FlatVector::Validity(result).SetInvalid(target);
+	};
+	for (idx_t group = 0; group < rows.GroupCount(); group++) {
 		idx_t first = starts[group], found = starts[group + 1] - first;
 		if (found == 0) {
 			continue;
 		}
 		Vector values(type, found);
-		if (group < rows.GroupCount()) {
-			rows.Verify(group, {column});
-			DecodeCopy(type, rows.Group(group).columns[column], {0, sources + first, found}, values);
-			rows.CheckMemory(group);
-			if (type.InternalType() == PhysicalType::VARCHAR) {
-				StringVector::AddHeapReference(result, values);
-			}
+		rows.Verify(group, {column});
+		DecodeCopy(type, rows.Group(group).columns[column], {0, sources + first, found}, values);
+		rows.CheckMemory(group);
+		if (type.InternalType() == PhysicalType::VARCHAR) {
+			StringVector::AddHeapReference(result, values);
 		}
-		for (idx_t i = 0; i < found; i++) {
-			auto target = targets[first + i];
-			if (group == rows.GroupCount() || FlatVector::IsNull(values, i)) {
-				memset(data + target * width, 0, width);
-				FlatVector::Validity(result).SetInvalid(target);
-			} else {
-				memcpy(data + target * width, FlatVector::GetData(values) + i * width, width);
+		scatter(values, targets + first, found, result);
+		for (idx_t i = 0; !FlatVector::Validity(values).AllValid() && i < found; i++) {
+			if (FlatVector::IsNull(values, i)) {
+				set_null(targets[first + i]);
 			}
 		}
 	}
+	std::for_each(targets + starts[rows.GroupCount()], targets + count, set_null);
 }
 
 // A snapshot's serial starts again with the process, as does everything that is cached under a signature with it.

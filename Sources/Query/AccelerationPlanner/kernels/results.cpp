@@ -5,25 +5,37 @@ namespace lbx {
 using namespace duckdb;
 
 // The bytes of an integer are little-endian.
-void WriteValues(const lbx_kernel_result &column, idx_t count, bool is_high, Vector &result) {
-	auto physical = result.GetType().InternalType();
-	auto width = GetTypeIdSize(physical);
-	auto data = FlatVector::GetData(result);
+template <class T>
+static void WriteTyped(const lbx_kernel_result &column, idx_t count, bool is_high, Vector &result) {
+	constexpr idx_t PREFETCHED_ROWS = 12;
+	auto data = reinterpret_cast<T *>(FlatVector::GetData(result));
 	for (idx_t row = 0; row < count; row++) {
 		auto &value = column.values[row];
 		auto bytes = const_data_ptr_cast(is_high ? &value.high : &value.low);
 		if (column.nulls[row]) {
-			memset(data + row * width, 0, width);
+			memset(static_cast<void *>(data + row), 0, sizeof(T));
 			FlatVector::Validity(result).SetInvalid(row);
-		} else if (physical == PhysicalType::VARCHAR) {
+		} else if constexpr (std::is_same_v<T, string_t>) {
+			__builtin_prefetch(reinterpret_cast<void *>(column.values[MinValue(row + PREFETCHED_ROWS, count - 1)].low));
 			string_t text(reinterpret_cast<const char *>(value.low), value.high);
-			Store(StringVector::AddStringOrBlob(result, text), data + row * width);
-		} else if (physical == PhysicalType::FLOAT) {
-			Store(float(Load<double>(bytes)), data + row * width);
+			data[row] = text.IsInlined() ? text : StringVector::AddStringOrBlob(result, text);
 		} else {
-			memcpy(data + row * width, bytes, width);
+			data[row] = T(Load<std::conditional_t<std::is_same_v<T, float>, double, T>>(bytes));
 		}
 	}
+}
+
+void WriteValues(const lbx_kernel_result &column, idx_t count, bool is_high, Vector &result) {
+	auto physical = result.GetType().InternalType();
+	auto width = GetTypeIdSize(physical);
+	auto write = physical == PhysicalType::VARCHAR ? WriteTyped<string_t>
+	             : physical == PhysicalType::FLOAT ? WriteTyped<float>
+	             : width == 16                     ? WriteTyped<hugeint_t>
+	             : width == 8                      ? WriteTyped<int64_t>
+	             : width == 4                      ? WriteTyped<int32_t>
+	             : width == 2                      ? WriteTyped<int16_t>
+	                                               : WriteTyped<int8_t>;
+	write(column, count, is_high, result);
 }
 
 static void WriteNumbered(const lbx_kernel_result &column, idx_t count, Vector &values, Vector &result) {
