@@ -223,6 +223,19 @@ def follow_definitions(server):
     equal(labels("a = k AND b = j"), ["o", "r"])
 
 
+def build_on_smaller_sides(server):
+    session = server.connect()
+    session.execute(
+        "CREATE TABLE trips AS SELECT i AS first, nullif(i * 700, 2100) AS last FROM generate_series(0, 39) r(i)"
+    )
+    joins = "FROM trips p LEFT JOIN sales a ON a.id = p.first LEFT JOIN sales b ON b.id = p.last"
+    # DuckDB turns a join by itself where the left rows are the narrower ones.
+    wide = "SELECT p.first, a.note, a.customer, a.code, a.device, a.amount, a.t, b.qty"
+    for sql in f"{wide} {joins}", f"{wide} {joins} AND b.qty > a.qty", f"{wide} {joins} WHERE b.qty IS NULL":
+        told = visits.judge(session, sql)
+        assert "join built on its smaller side" in told.get("fast paths", ""), f"{sql}: {told}"
+
+
 def keep_guards(server):
     admin = server.connect()
     guarded = "SELECT x, j FROM facts LEFT JOIN kinds ON id = k WHERE j * x > 0"
@@ -244,5 +257,6 @@ with Server(program, f"{folder}/server") as running:
     check("a shared plan keeps no user's policy", lambda: share_no_policy(running))
     check("a lookup follows a folded key and swapped columns", lambda: follow_definitions(running))
     check("a moved limit and an inlined WITH item keep their guards", lambda: keep_guards(running))
+    check("a few rows are the build side of each LEFT JOIN", lambda: build_on_smaller_sides(running))
     check(f"{count} statements agree", lambda: run(running))
 done()

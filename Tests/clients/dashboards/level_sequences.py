@@ -89,6 +89,10 @@ def take_fast_paths(server):
         (ORDERED, "SELECT DISTINCT ON (visit) visit, t FROM hits ORDER BY visit, t"),
         (ORDERED, "SELECT id, lag(path) OVER (PARTITION BY visitor ORDER BY t, id) FROM hits WHERE qty = 1"),
         (ORDERED, "SELECT o.id, t FROM hosts o, LATERAL (SELECT t FROM hits WHERE host = o.id ORDER BY t LIMIT 3) l"),
+        (ORDERED, "SELECT id, lag(path) OVER (ORDER BY t, id) FROM hits WHERE qty = 1"),
+        (ORDERED, "SELECT id, rank() OVER (ORDER BY t DESC), max(qty) OVER (ORDER BY t DESC) FROM hits WHERE host = 3"),
+        (SECOND, "SELECT count(*), sum(n) FROM (SELECT count(*) AS n FROM hits GROUP BY visit, visitor, path) v"),
+        ("scan kernels", "SELECT visitor, count(DISTINCT visit), count(DISTINCT id) FROM hits GROUP BY 1"),
         ("calendar", HOURS),
     ]:
         told = visits.judge(session, sql)

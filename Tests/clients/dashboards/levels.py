@@ -155,7 +155,7 @@ def first_rows(hits):
 
 
 def windows(hits):
-    by = pick(key(), key(), "host, path", "o.zone")
+    by = pick(key(), key(), "host, path", "o.zone").replace("id", "h.id")
     over = f"PARTITION BY {by} ORDER BY {order()}{direction()}"
     total = f"{over}, h.id"
     calls = pick(

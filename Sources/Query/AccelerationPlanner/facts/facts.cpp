@@ -226,8 +226,8 @@ static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement
 	}
 }
 
-// Every rewrite is called from here, and so none runs with acceleration off. That plan is the reference by which
-// answers are checked.
+// Every rewrite is called from here or from AfterOptimizer, and none runs with acceleration off. That plan is the
+// reference by which answers are checked.
 static void ApplyRewrites(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan, FactsState &state) {
 	auto &facts = *state.facts;
 	PlanLatestRows(input.context, *plan);
@@ -287,13 +287,16 @@ static void AfterOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOpe
 	if (!state || !state->facts) {
 		return;
 	}
-	if (state->facts->reads_datasets) {
-		NoteScans(input.context, *plan, false);
-	}
 	// Stages are cut from DuckDB's own operators.
 	auto &relations = state->facts->relations;
 	auto is_sharded = [](auto &relation) { return relation.numbers.kind == LBX_SHARDED_DATASET; };
 	bool has_stages = std::any_of(relations.begin(), relations.end(), is_sharded) && MayHaveStage(*plan);
+	if (state->admit && !has_stages && ReadsAccelerated(*plan) && BuildOnSmallerSides(input.optimizer, *plan)) {
+		state->facts->rewrites.push_back({"join built on its smaller side", ""});
+	}
+	if (state->facts->reads_datasets) {
+		NoteScans(input.context, *plan, false);
+	}
 	if (!state->facts->aggregates.empty() && !has_stages) {
 		small::UseSmallOperators(input.context, plan);
 		RunDerivedInputsFirst(input.optimizer.binder, plan);

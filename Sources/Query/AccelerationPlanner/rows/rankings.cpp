@@ -74,6 +74,18 @@ Ranking RankingOfWindow(ClientContext &context, LogicalWindow &window, const Imp
 	return ranking;
 }
 
+// Such rows are mostly stored in that order already. DuckDB sorts any others on all threads.
+bool OrdersByTime(JoinSearch &search, const Path &path, const Ranking &ranking) {
+	if (ranking.orders.empty() || ranking.rank_max > 0) {
+		return false;
+	}
+	auto scan = ScanOf(**path[0]);
+	search.Restart();
+	JoinTree tree(search, path, scan->Known());
+	auto key = tree.Inline(*ranking.orders[0]->expression);
+	return ColumnOf(*key) && tree.IsOfScan(*key) && scan->IsTimeColumn(ColumnOf(*key)->binding.column_index);
+}
+
 } // namespace
 
 bool HasRanking(LogicalOperator &op) {
@@ -89,7 +101,7 @@ void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan, const
 	           plan->Cast<LogicalDistinct>().distinct_type == DistinctType::DISTINCT_ON) {
 		ranking = RankingOfDistinct(plan->Cast<LogicalDistinct>());
 	}
-	if (ranking.partition.empty()) {
+	if (ranking.partition.empty() && ranking.orders.empty()) {
 		return;
 	}
 	auto attempt = [&](const char *name, const std::function<string()> &rewrite) {
@@ -114,6 +126,12 @@ void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan, const
 		return search.may_derive &&
 		       attempt(ORDERED_ROWS, [&] { return PlanOrderedRows(search, state, plan, ranking, above, is_derived); });
 	};
+	if (ranking.partition.empty()) {
+		if (has_scan && OrdersByTime(search, path, ranking)) {
+			order(false);
+		}
+		return;
+	}
 	if (join_best(JOINED_KEYS_MAX) || (has_scan && order(false)) ||
 	    (has_first && search.may_derive &&
 	     attempt(ORDERED_ROWS, [&] { return ScanFirstRows(search, state, path, ranking); })) ||

@@ -55,4 +55,7 @@ public:
 // limits.cpp. Returns whether it has changed the plan.
 bool LimitBeforeOuterJoins(ClientContext &context, FactsState &state, duckdb::LogicalOperator &plan);
 
+// join_sides.cpp, after the optimizer. Returns whether it has changed the plan.
+bool BuildOnSmallerSides(duckdb::Optimizer &optimizer, duckdb::LogicalOperator &plan);
+
 } // namespace lbx
