@@ -125,7 +125,8 @@ with Server(program, f"{folder}/server") as server:
         """a table that is rewritten while a function of the statement runs does not read as empty"""
         server.execute("CREATE TABLE kept AS SELECT i FROM generate_series(1, 2) i; CREATE TABLE copies AS TABLE kept")
         server.execute("""CREATE SEQUENCE calls; CREATE FUNCTION gated() RETURNS int LANGUAGE plpgsql AS $$ BEGIN
-            PERFORM nextval('calls'); PERFORM pg_advisory_xact_lock(1); PERFORM count(*) FROM copies; RETURN 1; END $$""")
+            PERFORM nextval('calls'); PERFORM pg_advisory_xact_lock(1); PERFORM count(*) FROM copies;
+            RETURN 1; END $$""")
         statements = {
             "SELECT gated(), count(*) FROM kept": [{"gated": 1, "count": 2}],
             "DELETE FROM copies WHERE i * gated() NOT IN (SELECT i FROM kept) RETURNING i": "40001",
