@@ -7,6 +7,7 @@
 
 #include "duckdb/parser/expression/list.hpp"
 #include "duckdb/parser/parsed_expression_iterator.hpp"
+#include "duckdb/parser/query_node/set_operation_node.hpp"
 #include "duckdb/parser/statement/select_statement.hpp"
 #include "duckdb/parser/tableref/list.hpp"
 
@@ -44,6 +45,78 @@ struct Qualifiers {
 		}
 		ParsedExpressionIterator::EnumerateChildren(expression, [&](ParsedExpression &child) { Visit(child); });
 	}
+};
+
+// Whether a relation reads one of `left`. Tools use an alias again inside a subquery, where it hides the outer one.
+class LateralSearch {
+public:
+	explicit LateralSearch(const TableRef &left) : left(left) {}
+
+	void Visit(TableRef &ref) {
+		if (ref.type == TableReferenceType::SUBQUERY) {
+			Visit(*ref.Cast<SubqueryRef>().subquery->node);
+		} else if (ref.type == TableReferenceType::JOIN) {
+			auto &join = ref.Cast<JoinRef>();
+			Visit(*join.left);
+			Visit(*join.right);
+			VisitInScope(ref, {join.condition.get()});
+		} else {
+			ParsedExpressionIterator::EnumerateTableRefChildren(ref, [&](Tree &child) { Visit(*child); });
+		}
+	}
+
+	bool is_found = false;
+
+private:
+	void Visit(QueryNode &node) {
+		if (node.type != QueryNodeType::SELECT_NODE && node.type != QueryNodeType::SET_OPERATION_NODE) {
+			return ParsedExpressionIterator::EnumerateQueryNodeChildren(node, [&](Tree &child) { Visit(*child); });
+		}
+		for (auto &item : node.cte_map.map) {
+			Visit(*item.second->query->node);
+		}
+		vector<ParsedExpression *> expressions;
+		auto add = [&](Tree &child) { expressions.push_back(child.get()); };
+		ParsedExpressionIterator::EnumerateQueryNodeModifiers(node, add);
+		if (node.type == QueryNodeType::SET_OPERATION_NODE) {
+			for (auto &branch : node.Cast<SetOperationNode>().children) {
+				Visit(*branch);
+			}
+			return VisitInScope(EmptyTableRef(), expressions);
+		}
+		auto &select = node.Cast<SelectNode>();
+		std::for_each(select.select_list.begin(), select.select_list.end(), add);
+		std::for_each(select.groups.group_expressions.begin(), select.groups.group_expressions.end(), add);
+		expressions.insert(expressions.end(), {select.where_clause.get(), select.having.get(), select.qualify.get()});
+		Visit(*select.from_table);
+		VisitInScope(*select.from_table, expressions);
+	}
+
+	void VisitInScope(const TableRef &from, const vector<ParsedExpression *> &expressions) {
+		scopes.push_back(&from);
+		for (auto expression : expressions) {
+			if (expression) {
+				Visit(*expression);
+			}
+		}
+		scopes.pop_back();
+	}
+
+	void Visit(ParsedExpression &expression) {
+		if (expression.GetExpressionClass() == ExpressionClass::SUBQUERY) {
+			Visit(*expression.Cast<SubqueryExpression>().subquery->node);
+		} else if (expression.GetExpressionClass() == ExpressionClass::COLUMN_REF) {
+			auto &names = expression.Cast<ColumnRefExpression>().column_names;
+			auto has_it = [&](const TableRef *from) { return HasRelation(*from, names.end()[-2]); };
+			// With a schema before it, the name may mean the outer relation all the same.
+			is_found |= names.size() > 1 && has_it(&left) &&
+			            (names.size() > 2 || std::none_of(scopes.begin(), scopes.end(), has_it));
+		}
+		ParsedExpressionIterator::EnumerateChildren(expression, [&](ParsedExpression &child) { Visit(child); });
+	}
+
+	const TableRef &left;
+	vector<const TableRef *> scopes;
 };
 
 } // namespace
@@ -97,8 +170,9 @@ void ShapeOuterJoin(TableRef &ref, optional_ptr<ClientContext> context) {
 	if (join.type != JoinType::LEFT || join.ref_type != JoinRefType::REGULAR || !join.condition || name.empty()) {
 		return;
 	}
-	bool is_lateral = false;
-	ParsedExpressionIterator::EnumerateTableRefChildren(*join.right, [&](Tree &child) { is_lateral = is_lateral || NamesSide(*child, *join.left, true); });
+	LateralSearch search(*join.left);
+	search.Visit(*join.right);
+	bool is_lateral = search.is_found;
 	if (!NamesSide(*join.condition, *join.left, is_lateral, context) && !ReadsOuterRow(join) && !HasUnplannedSubquery(*join.condition, join, is_lateral, context)) {
 		return;
 	}
