@@ -94,6 +94,11 @@ def take_fast_paths(server):
         (SECOND, "SELECT count(*), sum(n) FROM (SELECT count(*) AS n FROM hits GROUP BY visit, visitor, path) v"),
         ("scan kernels", "SELECT visitor, count(DISTINCT visit), count(DISTINCT id) FROM hits GROUP BY 1"),
         ("calendar", HOURS),
+        (
+            "scan kernels",
+            "SELECT h.zone, sum(n) FROM hosts h LEFT JOIN (SELECT h.host, count(*) AS n FROM hits h GROUP BY 1) c"
+            " ON c.host = h.id GROUP BY 1",
+        ),
     ]:
         told = visits.judge(session, sql)
         assert path in told.get("fast paths", ""), f"{sql}: {told}"
@@ -105,6 +110,25 @@ def skip_epochs(server):
     session.execute(sql)
     scanned = visits.last_query(session, "in_hour", "scanned_rows")[0]
     assert 0 < scanned <= levels.DAY_ROWS + 500, scanned
+
+
+def find_first_rows_in_every_epoch(server):
+    # Sensor 9 stops early, 8 starts with one row, one has no name, and `slot` ties between neighbouring days.
+    visits.write(
+        f"{lake}/readings/0.parquet",
+        """SELECT TIMESTAMP '2025-01-01' + to_days(d::INT) + to_seconds(i) AS ts, (d + i // 10000)::INT AS slot,
+            CASE WHEN d <> 2 OR i <> 77 THEN ts END AS checked, (i % 2)::INT AS side,
+            CASE WHEN d = 1 AND i < 5 THEN 9 WHEN (d, i) IN ((5, 0), (3, 0)) THEN 8 WHEN d <> 4 OR i <> 9 THEN i % 8
+                END::INT AS sensor, 'sensor ' || sensor AS name
+        FROM range(6) a(d), range(20000) b(i) ORDER BY 1""",
+    )
+    session = server.connect()
+    visits.create(session, "readings", "readings", "time_column = 'ts', granularity = 'day', dialect = 'postgres'")
+    for key in "sensor", "name", "side", "side, name":
+        for order in "ts", "ts DESC", "slot", "slot DESC", "checked DESC", "checked DESC NULLS LAST":
+            ranked = f"SELECT *, rank() OVER (PARTITION BY {key} ORDER BY {order}) AS n FROM readings"
+            told = visits.judge(session, levels.summary(f"SELECT * FROM ({ranked}) w WHERE n <= 3", "ts", "n"))
+            assert ORDERED in told["fast paths"], told
 
 
 def join_calendar_on_expression(server):
@@ -151,6 +175,7 @@ with Server(program, f"{folder}/server") as running:
     set_up(running.connect())
     check("each level has its fast path", lambda: take_fast_paths(running))
     check("a calendar skips the epochs outside its periods", lambda: skip_epochs(running))
+    check("the first rows of each key are found in every epoch", lambda: find_first_rows_in_every_epoch(running))
     check("a calendar joins on an expression of the time", lambda: join_calendar_on_expression(running))
     check("nothing is kept of a statement's own results", lambda: cache_nothing_derived(running))
     check("an expression sees no row that a policy hides", lambda: hide_rows_from_errors(running))

@@ -98,6 +98,16 @@ final class Grouping {
         return Groups(numbers: numbers, isConstant: try Self.compute(keys, block, of: piece, worker, into: numbers))
     }
 
+    /// Tests at least the groups that a piece's rows are in, and stops at the first that fails.
+    func allGroups(of piece: Piece, satisfy test: (UInt32) -> Bool) -> Bool {
+        guard case .computed = form else { return (0..<UInt32(count)).allSatisfy(test) }
+        func holds(forKeys rest: ArraySlice<Numbering>, after number: UInt32) -> Bool {
+            guard let key = rest.first else { return test(number) }
+            return key.allIds(of: piece) { holds(forKeys: rest.dropFirst(), after: number * UInt32(key.count) + $0) }
+        }
+        return holds(forKeys: keys[...], after: 0)
+    }
+
     /// The keys of some groups.
     func values(of groups: Buffer<UInt32>, _ arena: Arena) throws(KernelError) -> [ResultColumn] {
         let (rest, ids) = (

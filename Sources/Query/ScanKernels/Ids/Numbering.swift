@@ -131,6 +131,18 @@ final class Numbering {
             times: worker.tested.integers)
     }
 
+    /// Tests at least the ids that a piece's rows have, and stops at the first that fails.
+    func allIds(of piece: Piece, satisfy test: (UInt32) -> Bool) -> Bool {
+        var ids: Range<UInt32> = 0..<nullId
+        if case .offset(let column) = source, let bounds = piece.scan.chunks[column].bounds {
+            ids = UInt32(bounds.lowerBound - first)..<UInt32(bounds.upperBound - first) + 1
+        } else if case .stored(_, let column) = source, let range = piece.scan.ids[column]?.range {
+            ids = range.lowerBound - UInt32(first)..<range.upperBound - UInt32(first) + 1
+        }
+        let mayBeNull = !input.conditions.isEmpty || input.column.map { piece.scan.chunks[$0].hasNulls } != false
+        return (!mayBeNull || test(nullId)) && ids.allSatisfy(test)
+    }
+
     /// The values that ids stand for. For time buckets they are the host's numbers.
     func values(of ids: Buffer<UInt32>, _ arena: Arena) throws(KernelError) -> ResultColumn {
         let column = try ResultColumn(count: ids.count, arena)

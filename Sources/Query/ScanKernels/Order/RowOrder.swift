@@ -2,7 +2,7 @@
 //
 // Rows are listed with their groups' ids, and distributed by counting. That keeps the order of the scan, so the rows of
 // a time series need no further sorting. Where only the first few of each group are wanted, a row that as many others
-// precede is not listed at all.
+// precede is not listed at all, and a row group whose bounds allow only such rows is not read.
 internal import CScanKernels
 
 struct RowOrder {
@@ -58,6 +58,7 @@ struct RowOrder {
         try part.team.forEach(lists.count) { (turn, slot) throws(KernelError) in
             let index = isBackwards ? lists.count - 1 - turn : turn
             let (piece, worker) = (part.pieces[index], part.team.workers[slot])
+            if let best, isOutranked(piece, grouping, best: best.slots[slot]) { return }
             try worker.enter(piece.scan)
             try piece.rows.forEachBlock(worker) { (block) throws(KernelError) in
                 var own = all.slice(
@@ -73,6 +74,15 @@ struct RowOrder {
             }
         }
         return lists.flatMap(\.blocks)
+    }
+
+    /// Whether each group that the piece may have is known to have `rankMax` rows before all of the piece's.
+    private func isOutranked(_ piece: Piece, _ grouping: Grouping, best: Buffer<Int64>) -> Bool {
+        guard input.kind == .integer, input.conditions.isEmpty, let column = input.column,
+            let bounds = piece.scan.chunks[column].bounds, nullKey == .max || !piece.scan.chunks[column].hasNulls
+        else { return false }
+        let earliest = isDescending ? ~bounds.upperBound : bounds.lowerBound
+        return grouping.allGroups(of: piece) { best[(Int($0) + 1) * rankMax - 1] < earliest }
     }
 
     private final class EntryList {
