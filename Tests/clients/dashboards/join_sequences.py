@@ -138,6 +138,24 @@ def skip_epochs(server):
     equal(scanned_rows(session, "SELECT sum(qty) FROM sales JOIN days USING (d) WHERE number = 1"), related.DAY_ROWS)
 
 
+def filter_large_dimension_by_time(server):
+    # It has too many rows to be read whole for its keys. One of the second day's heads was booked on the third.
+    visits.write(
+        f"{lake}/heads/0.parquet",
+        """SELECT (d * 1000000 // 3 + i)::INT AS id, (i % 5)::INT AS clerk,
+            CASE WHEN i <> 9 THEN TIMESTAMP '2025-10-25' + to_days(if((d, i) = (1, 5), 2, d)::INT) + to_seconds(i)
+                END AS booked
+        FROM range(3) a(d), range(10000) b(i) WHERE i <> 9 OR d = 0""",
+    )
+    session = server.connect()
+    visits.create(session, "heads", "heads", "time_column = 'booked', granularity = 'day', dialect = 'postgres'")
+    sql = "SELECT clerk, count(*), sum(qty) FROM sales JOIN heads h ON h.id = head WHERE {} GROUP BY 1"
+    for condition in "booked < '2025-10-26'", "booked BETWEEN '2025-10-26' AND '2025-10-26 01:00' AND clerk <> 2":
+        equal(scanned_rows(session, sql.format(condition)), related.DAY_ROWS)
+    for condition in "'2025-10-27' <= booked", "booked < '2025-10-26' OR clerk = 1", "booked IS NULL", "h.id = 7":
+        visits.judge(session, sql.format(condition))
+
+
 def evaluate_selected_rows_only(server):
     session = server.connect()
     for key in "code::int", "6 / qty", "code::int + store":
@@ -252,6 +270,7 @@ with Server(program, f"{folder}/server") as running:
     check("every to-one join is a lookup", lambda: look_up_to_one_joins(running))
     check("a lookup reads its table at the statement's snapshot", lambda: follow_a_table(running))
     check("a filter on a dimension skips epochs", lambda: skip_epochs(running))
+    check("so does a range of a large dimension's time", lambda: filter_large_dimension_by_time(running))
     check("an expression sees selected rows only", lambda: evaluate_selected_rows_only(running))
     check("an expression sees no row that a policy hides", lambda: hide_rows_from_errors(running))
     check("a shared plan keeps no user's policy", lambda: share_no_policy(running))

@@ -1,4 +1,5 @@
 #include "dimension.hpp"
+#include "join_conditions.hpp"
 #include "lookups.hpp"
 
 #include "Query/DuckDBScan/decode_values.hpp"
@@ -130,6 +131,24 @@ private:
 	DataChunk input, output;
 };
 
+vector<idx_t> GroupsThatMayPass(const Snapshot &rows, const vector<const Expression *> &conditions) {
+	vector<Bound> parts;
+	for (auto condition : conditions) {
+		parts.push_back(condition->Copy());
+	}
+	Normalize(parts);
+	vector<idx_t> groups(rows.GroupCount());
+	std::iota(groups.begin(), groups.end(), 0);
+	for (auto &part : parts) {
+		lbx_time_range range;
+		if (auto column = RangeOf(*part, false, range); column.IsValid()) {
+			auto fails = [&](idx_t group) { return !ZoneOf(rows.Group(group), column.GetIndex()).Overlaps(range); };
+			groups.erase(std::remove_if(groups.begin(), groups.end(), fails), groups.end());
+		}
+	}
+	return groups;
+}
+
 } // namespace
 
 string VersionOf(const Snapshot &rows, const std::set<column_t> &columns) {
@@ -227,6 +246,15 @@ shared_ptr<Snapshot> Dimension::Rows() const {
 	throw BinderException("lbx:replan relation \"%s\" was replaced after the statement was planned", relation);
 }
 
+idx_t Dimension::ScannedRows(const vector<const Expression *> &more) const {
+	auto snapshot = Rows();
+	idx_t count = 0;
+	for (auto group : GroupsThatMayPass(*snapshot, more)) {
+		count += snapshot->Group(group).rows;
+	}
+	return MinValue<idx_t>(count, snapshot->RowCount());
+}
+
 void Dimension::Scan(ClientContext &context, const vector<const Expression *> &more,
                      const vector<const Expression *> &outputs, const Visitor &visit) const {
 	auto snapshot = Rows();
@@ -239,7 +267,7 @@ void Dimension::Scan(ClientContext &context, const vector<const Expression *> &m
 	}
 	RowEvaluator results(context, *snapshot, outputs);
 	sel_t selected[STANDARD_VECTOR_SIZE], places[STANDARD_VECTOR_SIZE];
-	for (idx_t group = 0; group < snapshot->GroupCount(); group++) {
+	for (auto group : GroupsThatMayPass(*snapshot, more)) {
 		auto &own = snapshot->Group(group);
 		for (idx_t start = 0; start < own.rows; start += STANDARD_VECTOR_SIZE) {
 			if (context.interrupted) {

@@ -52,6 +52,8 @@ struct Dimension {
 	using Visitor = std::function<bool(DataChunk &values, const uint32_t *places)>;
 	void Scan(ClientContext &context, const vector<const Expression *> &more, const vector<const Expression *> &outputs,
 	          const Visitor &visit) const;
+	// The rows that Scan reads: those of the row groups whose bounds do not rule out `more`.
+	idx_t ScannedRows(const vector<const Expression *> &more) const;
 
 	string relation;
 	bool is_table = false;

@@ -7,7 +7,7 @@ using namespace duckdb;
 
 namespace {
 
-// A dimension is scanned while a statement is planned, so it must be small, in itself and beside the fact.
+// A dimension is scanned while a statement is planned, so the rows read must be few, also beside the fact's.
 constexpr idx_t SCANNED_ROWS_MAX = 250'000, TINY_DIMENSION_ROWS = 16'384, FACT_ROWS_PER_SCANNED_ROW = 8;
 constexpr idx_t LISTED_KEYS_MAX = 64;
 
@@ -108,13 +108,13 @@ private:
 
 	// False if the keys are too many, or the condition fails on a row, which the fact may not refer to.
 	bool Find(const Expression &condition) {
-		auto rows = filter.dimension->Rows()->RowCount();
+		auto own = condition.Copy();
+		ReplaceLookups(own, true);
+		auto rows = filter.dimension->ScannedRows({own.get()});
 		if (rows > std::clamp(fact.RowCount() / FACT_ROWS_PER_SCANNED_ROW, TINY_DIMENSION_ROWS, SCANNED_ROWS_MAX)) {
 			NoteRewrite(context, "filter on the fact's key", filter.dimension->relation + " has too many rows");
 			return false;
 		}
-		auto own = condition.Copy();
-		ReplaceLookups(own, true);
 		try {
 			filter.dimension->Scan(context, {own.get()}, {filter.dimension->keys[0].get()},
 			                       [&](DataChunk &keys, const uint32_t *) { return Note(keys.data[0], keys.size()); });
