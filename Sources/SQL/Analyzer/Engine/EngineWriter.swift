@@ -14,6 +14,12 @@ final class EngineWriter {
     var named: [String] = []
     /// Names that stand before a dot.
     lazy var qualifiers = Set(text.tokens.indices.compactMap { text.token(at: $0 + 1).kind == .dot ? text.name(text.tokens[$0]) : nil })
+    /// How often each name, in lower case, stands without a dot behind it; and the star behind a dot.
+    lazy var finalNames: [String: Int] = text.tokens.indices.reduce(into: [:]) { counts, place in
+        let (token, next) = (text.tokens[place], text.token(at: place + 1))
+        if token.kind == .dot, !next.isName { counts["*", default: 0] += 1 }
+        if next.kind != .dot, let name = text.name(token) { counts[name.lowercased(), default: 0] += 1 }
+    }
     /// Functions of rows whose column the text asks for by the function's name.
     lazy var namedColumns = EngineWords.setFunctions.filter(text.namesColumn)
     private(set) var isDeclined = false
