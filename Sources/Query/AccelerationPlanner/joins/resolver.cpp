@@ -133,7 +133,9 @@ private:
 	// Takes the whole input for the dimension. Its rows are computed for each statement, as a hash join's would be.
 	bool OpenDerived() {
 		auto &plan = *input.plan;
-		bool is_worth = (IsSemi() || HoldsRows(search, *plan)) && RowsAtMost(search, *plan) <= DerivedRowsMax();
+		// The filters of EXISTS stand above its scan, whose rows would all be copied. A join tests them in the scan.
+		auto rows_max = ScanOf(*plan) ? CHEAP_DIMENSION_ROWS : DerivedRowsMax();
+		bool is_worth = (IsSemi() || HoldsRows(search, *plan)) && RowsAtMost(search, *plan) <= rows_max;
 		if (!fact.may_derive || !is_worth || !(derived = Derive(search, plan))) {
 			return false;
 		}
