@@ -116,7 +116,9 @@ extension EngineWriter {
             // A name that several have is that of USING.
             let given = keys.filter { key in (key.dropLast().last ?? known.first { $0.columns.all.contains(key[0]) }?.name) == relation }.compactMap(\.last)
             guard !columns.key.isEmpty, columns.key.allSatisfy(given.contains) else { return [] }
-            return columns.all.filter { !given.contains($0) && mayRead($0, of: relation, in: select) }.map { path([relation, $0]) }
+            return columns.all.filter { !given.contains($0) && mayRead($0, of: relation, in: select) }.map {
+                path([relation, $0])
+            }
         }
     }
 
@@ -124,8 +126,10 @@ extension EngineWriter {
     private func mayRead(_ column: String, of relation: String, in select: SelectSyntax) -> Bool {
         let hasStar = select.targets.contains { if case .star = $0.value.kind { true } else { false } }
         // Beyond its place in FROM, the relation's name stands for its whole row.
-        let hasWholeRow = finalNames[relation.lowercased(), default: 0] > 1 || finalNames["*"] != nil || finalNames["columns"] != nil
-        return hasStar || hasWholeRow || text.renames != nil || finalNames[column.lowercased()] != nil || qualifiers.contains(column)
+        let hasWholeRow =
+            finalNames[relation.lowercased(), default: 0] > 1 || finalNames["*"] != nil || finalNames["columns"] != nil
+        return hasStar || hasWholeRow || text.renames != nil || finalNames[column.lowercased()] != nil
+            || qualifiers.contains(column)
     }
 
     /// WITH TIES: the rows up to the rank of the last one. Where DISTINCT or a set operation makes them, they are ranked by a query around it.
