@@ -173,6 +173,31 @@ def evaluate_selected_rows_only(server):
     tiles.assert_no_hidden_failure(server)
 
 
+def compute_by_dimension_values(server):
+    session = server.connect()
+    conditions = [
+        "p.kind * 2 > 1 AND p.kind * 2 < 7",
+        "CASE WHEN p.kind > 0 THEN 60 / p.kind END > 14",
+        "coalesce(p.kind + 1, 0) < 2 OR p.kind IS NULL",
+        "upper(m.land) > 'LAND 1' AND upper(m.land) < 'LAND 4'",
+        "p.kind * 2 > p.maker",
+        "age(TIMESTAMPTZ '2025-03-31', DATE '2025-03-01' - p.kind * 9) BETWEEN '1 month' AND '2 months'",
+    ]
+    sums = ", ".join(f"sum(p.cost * qty) FILTER (WHERE {condition})" for condition in conditions)
+    for zone, suffix in ("UTC", ""), ("Europe/Berlin", ""), ("UTC", "_t"):
+        session.execute(f"SET TimeZone = '{zone}'")
+        joins = f"LEFT JOIN products{suffix} p ON p.id = product LEFT JOIN makers{suffix} m ON m.id = p.maker"
+        assert not has_join(session, f"SELECT median(amount), {sums} FROM sales {joins}")
+
+
+def join_large_exists(server):
+    session = server.connect()
+    visits.write(f"{lake}/scans/all.parquet", "SELECT i // 3 AS sale, i % 1000 AS gate FROM range(300000) r(i)")
+    visits.create(session, "scans", "scans", "dialect = 'postgres'")
+    sql = "SELECT median(amount) FROM sales s WHERE EXISTS (SELECT 1 FROM scans WHERE sale = s.id AND gate = 7)"
+    assert has_join(session, sql)
+
+
 def hide_rows_from_errors(server):
     viewer = server.connect("viewer")
     sql = "SELECT median(amount), count(*) FROM sales s JOIN products p ON p.id = s.product WHERE 10 / (p.kind - 2) > 0"
@@ -272,6 +297,8 @@ with Server(program, f"{folder}/server") as running:
     check("a filter on a dimension skips epochs", lambda: skip_epochs(running))
     check("so does a range of a large dimension's time", lambda: filter_large_dimension_by_time(running))
     check("an expression sees selected rows only", lambda: evaluate_selected_rows_only(running))
+    check("functions of a dimension's column agree", lambda: compute_by_dimension_values(running))
+    check("EXISTS does not copy a large relation", lambda: join_large_exists(running))
     check("an expression sees no row that a policy hides", lambda: hide_rows_from_errors(running))
     check("a shared plan keeps no user's policy", lambda: share_no_policy(running))
     check("a lookup follows a folded key and swapped columns", lambda: follow_definitions(running))

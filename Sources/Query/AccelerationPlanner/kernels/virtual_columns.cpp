@@ -33,6 +33,56 @@ bool Guards(const Expression &expression) {
 	       expression.GetExpressionType() == ExpressionType::OPERATOR_COALESCE;
 }
 
+// Whether the expression reads nothing but `lookup`, which is set to the first one that it meets.
+bool ReadsOnly(const Expression *&lookup, const Expression &expression) {
+	if (LookupOf(expression)) {
+		lookup = lookup ? lookup : &expression;
+		return lookup->Equals(expression);
+	}
+	bool is_alone = !ColumnOf(expression);
+	ExpressionIterator::EnumerateChildren(expression,
+	                                      [&](const Expression &child) { is_alone &= ReadsOnly(lookup, child); });
+	return is_alone;
+}
+
+// A function of one column of a dimension, such as an age group. That column has at most as many values as the key.
+bool IsOfOneLookup(const Expression &expression) {
+	const Expression *lookup = nullptr;
+	return !LookupOf(expression) && ReadsOnly(lookup, expression) && lookup && CannotFail(*lookup) &&
+	       KindOf(lookup->return_type) != LBX_VALUE_OPAQUE;
+}
+
+// Where only its truth counts, CASE WHEN c THEN true WHEN NOT c THEN false END (passes/guards.cpp) is c.
+void KeepTruthOnly(Bound &condition) {
+	if (condition->GetExpressionClass() != ExpressionClass::BOUND_CASE) {
+		return;
+	}
+	auto &choice = condition->Cast<BoundCaseExpression>();
+	auto &checks = choice.case_checks;
+	auto is = [](const Bound &value, const Value &wanted) {
+		return ConstantOf(*value) && Value::NotDistinctFrom(*ConstantOf(*value), wanted);
+	};
+	if (checks.size() == 2 && is(checks[0].then_expr, Value::BOOLEAN(true)) &&
+	    is(checks[1].then_expr, Value::BOOLEAN(false)) && is(choice.else_expr, Value(LogicalType::BOOLEAN))) {
+		condition = Bound(std::move(checks[0].when_expr));
+	}
+}
+
+// The dialect puts an aggregate's FILTER around its argument too. Behind the first test no memo could serve the second.
+void DropRepeatedTests(Bound &expression, const Expression *holding = nullptr) {
+	if (expression->GetExpressionClass() != ExpressionClass::BOUND_CASE) {
+		return ExpressionIterator::EnumerateChildren(*expression,
+		                                             [&](Bound &child) { DropRepeatedTests(child, holding); });
+	}
+	auto &first = expression->Cast<BoundCaseExpression>().case_checks[0];
+	KeepTruthOnly(first.when_expr);
+	DropRepeatedTests(first.when_expr, holding);
+	DropRepeatedTests(first.then_expr, first.when_expr.get());
+	if (holding && holding->Equals(*first.when_expr) && first.then_expr->return_type == expression->return_type) {
+		expression = Bound(std::move(first.then_expr));
+	}
+}
+
 } // namespace
 
 // An expression while its operands are cut out.
@@ -40,6 +90,8 @@ struct VirtualColumns::Cut {
 	KernelPlan::Computed computed;
 	std::set<column_t> columns;
 	bool keeps_whole;
+	// Its only operand is then that lookup, whose codes index the memo.
+	bool is_of_one_lookup;
 
 	Bound Reference(lbx_kernel_operand operand, const LogicalType &type) {
 		auto &operands = computed.operands;
@@ -108,7 +160,7 @@ bool VirtualColumns::IsOperand(const Expression &part, const Cut &cut) {
 		return true;
 	}
 	auto columns = ColumnsOf(part);
-	if (columns.size() != 1) {
+	if (cut.is_of_one_lookup || columns.size() != 1) {
 		return false;
 	}
 	// A condition has other constants next time. It is worth a memo only to spare a larger expression its column.
@@ -156,6 +208,11 @@ uint32_t VirtualColumns::Add(const Expression &expression, Use use, lbx_value_ki
 	bool is_kept = !computed.is_transient && (use == Use::KEY || (is_costly && !is_condition));
 	computed.signature = is_kept ? signature : "";
 	cut.keeps_whole = computed.time || (is_kept && cut.columns.size() == 1);
+	cut.is_of_one_lookup = IsOfOneLookup(expression);
+	if (computed.is_filter) {
+		KeepTruthOnly(computed.expression);
+	}
+	DropRepeatedTests(computed.expression);
 	CutOperands(computed.expression, cut, false);
 	plan.computed.push_back(std::move(computed));
 	return by_signature[name] = plan.computed.size() - 1;

@@ -3,6 +3,7 @@
 //
 //   attrs ->> 'tenant' = 't7'       =>   a = 't7'       with a: attrs ->> 'tenant', for each distinct attrs, kept
 //   amount * lookup(rate, day)      =>   amount * r     with r: lookup(rate, day), for each day, kept
+//   f(lookup(born, id)) > 18        =>   f(b) > 18      for each distinct b
 //
 // An operand is evaluated for every row that its expression is. So what stands behind a condition is cut out only if it
 // cannot fail.

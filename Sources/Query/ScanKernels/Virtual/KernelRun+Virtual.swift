@@ -42,7 +42,9 @@ extension KernelRun {
                 return (.byId(ids, try table(count: ids.count)), nil)
             }
         } else if let operands = try operands(of: expression, pieces) {
-            return (.byCombination(operands), nil)
+            // With more places than rows a table would mostly miss, after the cost of clearing it.
+            let bits = min(Int.bitWidth - rows.leadingZeroBitCount - 1, KernelLimits.combinedMemoBitsMax)
+            return (.byCombination(operands, bitsMax: operands.count == 1 ? KernelLimits.memoBitsMax : bits), nil)
         }
         guard let kept = cache.rowTables(of: expression, request.scans, pieces) else { return (.none, nil) }
         return (.byRow(kept.tables), kept.dictionary)

@@ -21,7 +21,7 @@ final class VirtualColumn {
         case none
         case byId(ColumnIds, Storage<UInt32>)
         /// The operands' ids are the bit fields of an index. Each worker has a table, since the fields can widen.
-        case byCombination([Operand])
+        case byCombination([Operand], bitsMax: Int)
         /// For each scan, if it has one.
         case byRow([Storage<UInt16>?])
     }
@@ -93,8 +93,8 @@ final class VirtualColumn {
         case .byId(let ids, let table):
             ids.read(block, of: scan, into: own.slots, scratch: own.values, worker)
             return try lookUp(block, in: table.buffer, of: scan, worker)
-        case .byCombination(let operands):
-            guard let table = try combine(operands, block, of: scan, worker) else { return nil }
+        case .byCombination(let operands, let bitsMax):
+            guard let table = try combine(operands, bitsMax, block, of: scan, worker) else { return nil }
             return try lookUp(block, in: table, of: scan, worker)
         case .byRow(let tables):
             guard let table = tables[scan.index], !isFull else { return nil }
@@ -153,12 +153,11 @@ final class VirtualColumn {
     }
 
     /// Sets the worker's `slots`, and returns the table that they index; nil once the combinations are too many.
-    private func combine(_ operands: [Operand], _ block: Block, of scan: Scan, _ worker: Worker) throws(KernelError)
-        -> Buffer<UInt32>?
+    private func combine(_ operands: [Operand], _ bitsMax: Int, _ block: Block, of scan: Scan, _ worker: Worker)
+        throws(KernelError) -> Buffer<UInt32>?
     {
         let own = scratch[worker.number]
         let slots = own.slots.prefix(block.count)
-        let bitsMax = operands.count == 1 ? KernelLimits.memoBitsMax : KernelLimits.combinedMemoBitsMax
         guard own.widths.reduce(0, +) <= bitsMax else { return nil }
         var widths: [Int] = []
         slots.fill(0)
