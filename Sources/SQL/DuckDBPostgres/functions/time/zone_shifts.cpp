@@ -1,6 +1,7 @@
 // DuckDB calls ICU for each row that it converts between an instant and a local time. Such a conversion shifts all
 // times of a day alike, unless the zone's offset changes on that day; no zone changes it twice. So DuckDB's own
-// conversion is asked for both ends of each day that occurs, and for the rows of days whose ends disagree.
+// conversion is asked for both ends of each day that occurs, and for the rows of days whose ends disagree. In UTC
+// nothing shifts.
 #include "zone_shifts.hpp"
 #include "../../passes/passes.hpp"
 #include "../rows.hpp"
@@ -19,9 +20,14 @@ namespace {
 
 class DailyShifts {
 public:
+	explicit DailyShifts(bool is_utc) : is_utc(is_utc) {}
+
 	// `convert(times, result, count)` is the conversion, and must be the same in every call.
 	template <class F>
 	void Run(Vector &times, Vector &result, idx_t count, const F &convert) {
+		if (is_utc && AreOrdinary(times, count)) {
+			return result.Reinterpret(times);
+		}
 		rows_seen += count;
 		if (times.GetVectorType() == VectorType::CONSTANT_VECTOR || rows_seen < ROWS_MIN) {
 			return convert(times, result, count);
@@ -81,6 +87,20 @@ private:
 		return day >= DAY_MIN && day <= DAY_MAX ? int32_t(day) : NO_DAY;
 	}
 
+	static bool AreOrdinary(Vector &times, idx_t count) {
+		UnifiedVectorFormat format;
+		times.ToUnifiedFormat(count, format);
+		auto values = UnifiedVectorFormat::GetData<int64_t>(format);
+		bool are_ordinary = true;
+		for (idx_t row = 0; row < count; row++) {
+			auto index = format.sel->get_index(row);
+			are_ordinary &= (values[index] >= DAY_MIN * Interval::MICROS_PER_DAY &&
+			                 values[index] <= DAY_MAX * Interval::MICROS_PER_DAY) ||
+			                !format.validity.RowIsValid(index);
+		}
+		return are_ordinary;
+	}
+
 	// A slot stays with its first day: days that took turns in it would cost two conversions a row.
 	template <class F>
 	void Survey(const UnifiedVectorFormat &format, idx_t count, const LogicalType &from, const LogicalType &to,
@@ -118,11 +138,13 @@ private:
 		}
 	}
 
+	const bool is_utc;
 	idx_t rows_seen = 0;
 	std::vector<Slot> slots;
 };
 
 struct ShiftState final : FunctionLocalState {
+	explicit ShiftState(bool is_utc = false) : shifts(is_utc) {}
 	DailyShifts shifts;
 };
 
@@ -208,10 +230,9 @@ public:
 	Bound VisitReplace(BoundFunctionExpression &call, Bound *) override {
 		auto &function = call.function;
 		auto is_interval = [](const Bound &side) { return side->return_type == LogicalType::INTERVAL; };
-		if (Value zone; (function.name == "+" || function.name == "-") && call.children.size() == 2 &&
-		                call.return_type == LogicalType::TIMESTAMP_TZ &&
-		                is_interval(call.children[0]) != is_interval(call.children[1]) &&
-		                context.TryGetCurrentSetting("TimeZone", zone) && zone.ToString() == "UTC") {
+		if ((function.name == "+" || function.name == "-") && call.children.size() == 2 &&
+		    call.return_type == LogicalType::TIMESTAMP_TZ &&
+		    is_interval(call.children[0]) != is_interval(call.children[1]) && IsUTC()) {
 			function.SetFunctionCallback([subtracts = function.name == "-", general = function.GetFunctionCallback()](
 											 DataChunk &input, ExpressionState &state, Vector &result) {
 				if (!TryAddInUTC(input, subtracts, result)) {
@@ -233,21 +254,30 @@ public:
 		GetCastFunctionInput lookup(context);
 		auto general = CastFunctionSet::Get(context).GetCastFunction(from == zoned ? zoned : local,
 		                                                             from == zoned ? local : zoned, lookup);
-		cast.bound_cast =
-			BoundCastInfo(CastByShifts, make_uniq<GeneralCast>(std::move(general)), [](CastLocalStateParameters &) {
-				return unique_ptr<FunctionLocalState>(make_uniq<ShiftState>());
-			});
+		cast.bound_cast = BoundCastInfo(CastByShifts, make_uniq<GeneralCast>(std::move(general)),
+		                                IsUTC() ? StartCast<true> : StartCast<false>);
 		return nullptr;
 	}
 
 private:
+	template <bool IS_UTC>
+	static unique_ptr<FunctionLocalState> StartCast(CastLocalStateParameters &) {
+		return make_uniq<ShiftState>(IS_UTC);
+	}
+
+	bool IsUTC() const {
+		Value zone;
+		return context.TryGetCurrentSetting("TimeZone", zone) && zone.ToString() == "UTC";
+	}
+
 	ClientContext &context;
 };
 
 // 3. age
 
 struct AgeState final : FunctionLocalState {
-	AgeState(ClientContext &context, const BoundZone &zone) : to_local(context, *zone.to_local) {}
+	AgeState(ClientContext &context, const BoundZone &zone)
+		: to_local(context, *zone.to_local), shifts(zone.name == "UTC") {}
 
 	void Localize(Vector &instants, Vector &result, idx_t count) {
 		shifts.Run(instants, result, count, [&](Vector &times, Vector &converted, idx_t size) {

@@ -127,6 +127,11 @@ bool TrimBesideChar(ClientContext &context, Bound &source, const LogicalType &ty
 
 // A month is 30 days, a day 24 hours; all parts get the sign of the whole.
 interval_t Levelled(interval_t value) {
+	// Most are so already, and dividing 128 bits is slow.
+	if (value.months >= 0 && uint32_t(value.days) < Interval::DAYS_PER_MONTH &&
+	    uint64_t(value.micros) < Interval::MICROS_PER_DAY) {
+		return value;
+	}
 	auto whole = SpanOf(value);
 	auto days = whole / Interval::MICROS_PER_DAY;
 	interval_t levelled;
