@@ -185,7 +185,7 @@ let rooms: [Room] = [
         "Base", "Platform", "Columnar", "Reactor", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine",
         "ObjectStore", "StreamHost",
     ]),
-    Room(4, "Query/QueryChecks", uses: ["Platform", "Columnar", "Caching", "DuckDBKit"]),
+    Room(4, "Query/QueryChecks", uses: ["Backoff", "Platform", "Columnar", "Caching", "DuckDBKit"]),
     Room(4, "Query/QueryRouter", uses: ["Base", "Platform", "Columnar", "Caching", "Doorway", "DuckDBKit", "Acceleration", "QueryChecks"]),
     Room(4, "Query/QueryExecution", uses: ["Doorway", "Base", "Platform", "Columnar", "Caching", "SQLSyntax", "DuckDBKit", "QueryChecks", "QueryRouter"]),
     Room(4, "SQL/SessionBasics", uses: [

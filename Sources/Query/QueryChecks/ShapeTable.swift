@@ -1,5 +1,6 @@
 // What is known of a database's shapes, and which statements run again. No I/O and no clock: the caller reports runs,
 // performs the orders, and reports their outcomes.
+internal import Backoff
 internal import Caching
 
 /// Run a statement again without acceleration.
@@ -56,6 +57,7 @@ package struct ShapeTable: Sendable {
         let warmNanos = choosesPlans ? record[statement.constants].ranAccelerated(nanos: nanos) : nil
         let ordered = isKept ? order(statement, route, record, acceleratedNanos: warmNanos, at: now) : nil
         record.runs += 1
+        if let warmNanos, ordered?.acceleratedNanos == nil { record.judgeByLastCheck(statement, warmNanos: warmNanos) }
         if ordered?.checks == true { record.isChecking = true }
         if ordered?.acceleratedNanos != nil { record.isMeasuring = true }
         records.insert(record, for: statement.shape)
@@ -109,6 +111,8 @@ private struct ShapeRecord: Sendable {
     var neededNanos: Int = 0
     /// The plain plan was chosen for some constants, and was wrong for others.
     var dependsOnConstants: Bool = false
+    /// What the plain plan cost in the last check that measured nothing.
+    private var lastCheck: (constants: Int, plainNanos: Int)?
     private var choice = PlanChoice()
     private var variants: [Int: PlanChoice] = [:]
 
@@ -126,8 +130,16 @@ private struct ShapeRecord: Sendable {
         }
     }
 
+    /// Where the budget allows no measurement. It allows none of the slowest statements, which need one most.
+    mutating func judgeByLastCheck(_ statement: ShapedStatement, warmNanos: Int) {
+        guard !isMeasuring, let check = lastCheck.take() else { return }
+        guard !dependsOnConstants || check.constants == statement.constants else { return }
+        self[statement.constants].measured(plainNanos: check.plainNanos, acceleratedNanos: warmNanos)
+    }
+
     mutating func rerunEnded(_ order: RerunOrder, _ outcome: RerunOutcome) {
         var hasFailed = false
+        lastCheck = outcome.plainNanos.flatMap { order.acceleratedNanos == nil ? (order.statement.constants, $0) : nil }
         if let acceleratedNanos = order.acceleratedNanos {
             (isMeasuring, hasFailed) = (false, outcome.plainNanos == nil)
             if let plainNanos = outcome.plainNanos {
@@ -142,7 +154,7 @@ private struct ShapeRecord: Sendable {
             if !checkedRoutes.contains(order.route) { checkedRoutes.append(order.route) }
             checkedRun = checkedRun == 1 ? CheckLimits.firstWarmRun : runs + CheckLimits.sampleInterval
         }
-        pauseRuns = hasFailed ? min(max(2 * pauseRuns, 1), CheckLimits.measureIntervalMax) : 0
+        pauseRuns = hasFailed ? Backoff(1...CheckLimits.measureIntervalMax).wait(after: pauseRuns) : 0
         pausedUntilRun = runs + pauseRuns
     }
 }

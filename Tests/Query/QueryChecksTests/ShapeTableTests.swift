@@ -60,6 +60,12 @@ private struct Driver {
         #expect(later == "AAAAAAAAAA")
     }
 
+    @Test func aStatementThatCostsMoreThanTheBudgetIsJudgedByItsCheck() {
+        var (slower, faster) = (Driver(), Driver())
+        let plans = [slower.run(5, accelerated: 20_000, plain: 900), faster.run(5, accelerated: 7_000, plain: 9_000)]
+        #expect(plans == ["AAApp", "AAAAA"])
+    }
+
     @Test func coldRunsSmallMarginsAndTheSettingKeepAcceleration() {
         var (cold, close, off) = (Driver(), Driver(), Driver(choosesPlans: false))
         let plans = [
