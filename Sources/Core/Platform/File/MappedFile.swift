@@ -100,11 +100,6 @@ public final class MappedFile: @unchecked Sendable {
         let failed = unsafe pages.withUnsafeMutableBufferPointer { unsafe mincore(base, count, $0.baseAddress) }
         return failed == 0 ? pages.reduce(0) { $0 + Int($1 & 1) } * 4_096 : 0
     }
-
-    /// Tells the kernel that the pages will be read soon.
-    public func willNeed() {
-        if let base = unsafe base { _ = unsafe madvise(base, count, MADV_WILLNEED) }
-    }
 }
 
 /// Whether a page of some memory could not be read, as a byte that those who read it can look at. Valid as long as the memory.
