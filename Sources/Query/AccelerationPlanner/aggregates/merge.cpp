@@ -31,19 +31,29 @@ struct __attribute__((packed, aligned(8))) MergeState {
 	int32_t shown_scale;
 	bool is_set, is_real;
 
-	void Add(const MergeState &other) {
+	void AddExact(Wide value) {
 		Wide sum;
-		if (__builtin_add_overflow(+exact, +other.exact, &sum)) {
+		if (__builtin_add_overflow(+exact, value, &sum)) {
 			throw OutOfRangeException("Overflow in HUGEINT addition");
 		}
-		*this = {sum,
-		         real + other.real,
-		         count + other.count,
-		         MaxValue<int32_t>(shown_scale, other.shown_scale),
-		         is_set || other.is_set,
-		         is_real || other.is_real};
+		exact = sum;
+	}
+
+	void Add(const MergeState &other) {
+		AddExact(other.exact);
+		real += other.real;
+		count += other.count;
+		shown_scale = MaxValue<int32_t>(shown_scale, other.shown_scale);
+		is_set |= other.is_set;
+		is_real |= other.is_real;
 	}
 };
+
+Wide Weighted(hugeint_t value, int64_t weight) {
+	bool is_narrow = value.upper == int64_t(value.lower) >> 63;
+	return is_narrow ? Wide(int64_t(value.lower)) * weight
+	                 : ToWide(weight == 1 ? value : Hugeint::Multiply(value, weight));
+}
 
 template <class STATE_OF>
 void MergeRows(Vector inputs[], AggregateInputData &input, idx_t count, STATE_OF state_of) {
@@ -58,22 +68,21 @@ void MergeRows(Vector inputs[], AggregateInputData &input, idx_t count, STATE_OF
 		if (!sums.validity.RowIsValid(index) || !scales.validity.RowIsValid(scale)) {
 			continue;
 		}
-		MergeState part{0,
-		                0,
-		                Load<int64_t>(counts.data + 8 * counts.sel->get_index(row)),
-		                Load<int32_t>(scales.data + 4 * scale),
-		                true,
-		                physical == PhysicalType::DOUBLE};
-		if (part.shown_scale == SUMMAND_UNFIT) {
+		auto rows = Load<int64_t>(counts.data + 8 * counts.sel->get_index(row));
+		auto shown_scale = Load<int32_t>(scales.data + 4 * scale);
+		if (shown_scale == SUMMAND_UNFIT) {
 			FailUnfitSummand();
 		}
-		if (part.is_real) {
-			part.real = Load<double>(sums.data + 8 * index) * double(is_weighted ? part.count : 1);
+		auto &state = state_of(row);
+		if (physical == PhysicalType::DOUBLE) {
+			state.real += Load<double>(sums.data + 8 * index) * double(is_weighted ? rows : 1);
+			state.is_real = true;
 		} else if (physical == PhysicalType::INT128) {
-			auto sum = Load<hugeint_t>(sums.data + 16 * index);
-			part.exact = ToWide(is_weighted ? Hugeint::Multiply(sum, hugeint_t(part.count)) : sum);
+			state.AddExact(Weighted(Load<hugeint_t>(sums.data + 16 * index), is_weighted ? rows : 1));
 		}
-		state_of(row).Add(part);
+		state.count += rows;
+		state.shown_scale = MaxValue<int32_t>(state.shown_scale, shown_scale);
+		state.is_set = true;
 	}
 }
 
