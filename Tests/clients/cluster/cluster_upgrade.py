@@ -7,10 +7,11 @@ import threading
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
-from check import checked, done, equal
+from check import allow_earlier_releases, checked, done, equal
 from own_cluster import Cluster, add_file, failure, get, one, until
 
 program, folder, earlier = sys.argv[1:4]
+allow_earlier_releases()
 stop, faults, written, newest = threading.Event(), [], [], {}
 
 

@@ -7,7 +7,7 @@ import pathlib
 import subprocess
 import sys
 
-from check import check, done
+from check import allow_earlier_releases, check, done
 
 LEAST = 0.97
 
@@ -29,6 +29,7 @@ def figures(executable, folder, name):
 
 def main():
     now, earlier, folder, turns, *names = sys.argv[1:]
+    allow_earlier_releases()
     for name in names:
         best = {now: {}, earlier: {}}
         for executable in [earlier, now] * int(turns):

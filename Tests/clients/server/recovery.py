@@ -16,7 +16,7 @@ import time
 
 import check
 import cloud
-from check import done, equal
+from check import allow_earlier_releases, done, equal
 from own_cluster import failure, get, one, until, with_clock
 from own_server import Server, refusal
 
@@ -26,7 +26,7 @@ import psycopg
 PROGRAM, ROOT, ONLY = os.path.abspath(sys.argv[1]), sys.argv[2], sys.argv[3:]
 EARLIER = os.environ.get("TEST_EARLIER")
 if EARLIER:
-    os.environ.pop("LEIBRIX_PLAN_BY_COST", None)  # It refuses a setting that it does not know.
+    allow_earlier_releases()
 SMALL = ["--threads", "2", "--reactors", "1", "--table-memory", "128MB"]
 
 

@@ -14,6 +14,11 @@ failures = 0
 passed = 0
 
 
+def allow_earlier_releases():
+    """They refuse to start with a variable that they do not know. Call it before the first server starts."""
+    os.environ.pop("LEIBRIX_PLAN_BY_COST", None)
+
+
 def sized(short, long):
     """The size of a run: `short` in CI, and `long` with LEIBRIX_SOAK."""
     return long if os.environ.get("LEIBRIX_SOAK") else short
