@@ -188,6 +188,10 @@ def compute_by_dimension_values(server):
         session.execute(f"SET TimeZone = '{zone}'")
         joins = f"LEFT JOIN products{suffix} p ON p.id = product LEFT JOIN makers{suffix} m ON m.id = p.maker"
         assert not has_join(session, f"SELECT median(amount), {sums} FROM sales {joins}")
+    # The two intervals compare as equal, but October has 31 days.
+    month, days = (f"(t + INTERVAL '{span}')::text LIKE '%-25 %'" for span in ("1 month", "30 days"))
+    nested = f"CASE WHEN {month} THEN CASE WHEN {days} THEN qty * 2 ELSE 99 END END"
+    visits.judge(session, f"SELECT median(amount), sum({nested}) FROM sales")
 
 
 def join_large_exists(server):
