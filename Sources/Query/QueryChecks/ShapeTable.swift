@@ -36,6 +36,8 @@ package struct ShapeTable: Sendable {
 
     package init(budget: RerunBudget, choosesPlans: Bool) { (self.budget, self.choosesPlans) = (budget, choosesPlans) }
 
+    package var distrustsAnyShape: Bool { distrusted.count > 0 }
+
     /// `constants` are nil before the parameters are known.
     package mutating func plan(of shape: Shape, constants: Int?) -> ShapePlan {
         if distrusted.count > 0, distrusted.value(for: shape) != nil { return .distrusted }

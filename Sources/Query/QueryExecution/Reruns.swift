@@ -70,6 +70,8 @@ package final class Reruns: Sendable {
         shapes.withLock { $0.budget.setRate(nanosPerSecond: cpuNanosPerSecond, at: Self.now) }
     }
 
+    package var distrustsAnyShape: Bool { shapes.withLock { $0.distrustsAnyShape } }
+
     /// `constants` are nil before the parameters are known.
     package func plan(of shape: Shape, constants: Int?) -> ShapePlan {
         shapes.withLock { $0.plan(of: shape, constants: constants) }

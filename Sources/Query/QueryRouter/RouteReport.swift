@@ -15,7 +15,7 @@ package struct RouteReport: Sendable {
         let decision = routed.decision
         (self.decision, estimatedRows, scannedRows) = (decision, routed.estimatedRows, routed.scannedRows)
         relations = decision.route == .source ? [] : routed.query?.relations ?? routed.cached?.relations ?? []
-        (rewrites, shape) = (routed.facts.fallback == nil ? routed.query?.rewrites ?? [] : [], routed.inputs.shape)
+        (rewrites, shape) = (routed.facts.fallback == nil ? routed.query?.rewrites ?? [] : [], routed.shape)
     }
 
     package var fastPaths: FastPaths { FastPaths(rewrites, planReason: decision.facts.planReason) }

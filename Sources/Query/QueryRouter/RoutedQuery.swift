@@ -48,8 +48,6 @@ package final class RoutedQuery: @unchecked Sendable {
         /// The error of a dataset that it names and that is not READY.
         package var notReady: LeibrixError?
         package var cache: CacheUse = .unusable("it is part of another statement")
-        /// nil unless the router decides on its bound plan, and the session accelerates.
-        package var shape: ShapeRun?
 
         package init() {}
     }
@@ -71,6 +69,8 @@ package final class RoutedQuery: @unchecked Sendable {
     }
 
     package let inputs: Inputs
+    /// nil unless the router decides on its bound plan, and the session accelerates. A cached result needs none.
+    package private(set) var shape: ShapeRun?
     package private(set) var facts = RouteFacts()
     package private(set) var caching: Caching?
     /// For the client.
@@ -96,9 +96,12 @@ package final class RoutedQuery: @unchecked Sendable {
         case .keyed(let caching): self.caching = caching
         case .unusable(let reason): facts.cache = .unusable(reason)
         }
-        facts.planReason = inputs.shape?.plan.reason
+    }
+
+    package func found(shape: ShapeRun) {
+        (self.shape, facts.planReason) = (shape, shape.plan.reason)
         // An accelerated run that is still on its way may yet cache a wrong answer.
-        if inputs.shape?.plan == .distrusted, let reason = facts.planReason {
+        if shape.plan == .distrusted, let reason = facts.planReason {
             facts.accelerates = false
             disableCache(reason)
         }
@@ -144,7 +147,7 @@ package final class RoutedQuery: @unchecked Sendable {
         finishAggregates()
         (self.query, facts.refusal) = (query, nil)
         (facts.isSharded, facts.declined) = (query.isSharded, abandoned ?? query.declined)
-        facts.planReason = inputs.shape?.plan.reason
+        facts.planReason = shape?.plan.reason
         byPlan = planKey(query)
         if cached == nil, let byPlan { find(byPlan) }
         guard cached == nil else { return }

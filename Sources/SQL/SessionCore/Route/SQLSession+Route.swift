@@ -24,11 +24,18 @@ extension SQLSession {
             ?? plan.sourceNames.contains { server.datasets?.isSharded($0) == true }
         inputs.notReady = plan.sourceNames.lazy.compactMap { self.server.datasets?.notReady($0) }.first
         inputs.cache = cacheUse(plan, plan.routedFacts(inputs), text, parameters, profile)
-        if profile.accelerates, let facts = plan.routedFacts(inputs) {
-            inputs.shape = StatementShapes(context: context).run(plan, facts, parameters, profile)
-        }
         adjust(&inputs)
-        return RoutedQuery(inputs, cache: server.results, accelerator: server.datasets?.accelerator)
+        let routed = RoutedQuery(inputs, cache: server.results, accelerator: server.datasets?.accelerator)
+        // Such a shape must not read the result cache. Other shapes matter only after it has missed.
+        if inputs.isDryRun || server.engine.reruns.distrustsAnyShape { findShape(of: routed, plan, parameters) }
+        return routed
+    }
+
+    func findShape(of routed: RoutedQuery, _ plan: EnginePlan, _ parameters: [Value]) {
+        guard routed.shape == nil, routed.inputs.accelerates, let facts = plan.routedFacts(routed.inputs) else {
+            return
+        }
+        routed.found(shape: StatementShapes(context: context).run(plan, facts, parameters, profile))
     }
 
     func routerInputs(_ plan: EnginePlan) -> RoutedQuery.Inputs {

@@ -143,6 +143,7 @@ extension SQLSession {
             record?.note(routed)
             return SQLExecution(columns: plan.columns, batches: result.batches, tag: tag, onEnd: ending(record))
         }
+        findShape(of: routed, plan, parameters)
         let request = request(plan, text, parameters, token, routed)
         let control = StatementControl(isLong: plan.isLong, measuresCPU: request.routed != nil)
         let deadline = arm(control)

@@ -129,7 +129,8 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     }
 
     public var idleTimeoutMS: (session: Int, inTransaction: Int) {
-        let derived = derived
+        // Asked for between any two statements. They depend on no catalog or role, whose versions `derived` compares.
+        let derived = settings.derived ?? derived
         return (derived.idleTimeoutMS, derived.idleInTransactionTimeoutMS)
     }
 
