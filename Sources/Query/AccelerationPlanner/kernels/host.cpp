@@ -197,6 +197,7 @@ private:
 		for (idx_t i = 0; i < scans.size(); i++) {
 			scans[i].chunks = chunks.data() + i * plan.read.size();
 		}
+		are_verified = std::vector<std::atomic<bool>>(scans.size());
 		auto keys = Keys();
 		lbx_kernel_request request{Callbacks(),         plan.columns.data(),  scans.data(),        plan.filters.data(),
 		                           keys.data(),         plan.measures.data(), plan.columns.size(), scans.size(),
@@ -331,7 +332,13 @@ private:
 		if (context.interrupted) {
 			throw InterruptException();
 		}
-		dataset->Verify(groups[scan], plan.read);
+		// Each stage of a run enters each scan again, often for a few rows.
+		if (are_verified[scan].load(std::memory_order_acquire)) {
+			dataset->CheckMemory(groups[scan]);
+		} else {
+			dataset->Verify(groups[scan], plan.read);
+			are_verified[scan].store(true, std::memory_order_release);
+		}
 		// The rows of a derived relation were counted where they came from.
 		budget->Spend(aggregate.dataset.empty() ? 0 : rows);
 		return true;
@@ -444,6 +451,7 @@ private:
 	std::exception_ptr failure;
 	vector<KernelResult> results;
 	FoundRows found_rows;
+	std::vector<std::atomic<bool>> are_verified;
 	std::vector<uint32_t> ordered_places;
 	std::vector<uint8_t> ordered_marks;
 };

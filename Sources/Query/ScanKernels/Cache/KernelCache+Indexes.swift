@@ -5,7 +5,7 @@ extension KernelCache {
     /// Gives the scans their cached selections and indexes. Returns for each the columns whose index it is to build.
     func prepare(_ request: Request) -> [[Int]] {
         let scans = request.scans
-        let indexed = Set(request.filters.filter { $0.hashes != nil }.map(\.source)).sorted()
+        let indexed = Self.indexableColumns(of: request)
         let (signature, columns) = (request.filterSignature, indexed.map { request.columns[$0] })
         let (selections, known) = state.withLock { state in
             state.runs += 1
@@ -20,7 +20,11 @@ extension KernelCache {
         var allowance = max(KernelLimits.indexBuildRows, scans.reduce(0) { $0 + $1.rows } / 8)
         for (column, cache) in zip(indexed, known) where cache.wantsIndex {
             for scan in scans { scan.indexes[column] = cache.index.groups[scan.group] }
-            let missing = scans.filter { $0.indexes[column] == nil && !$0.group.isOpen }
+            // A scan uses one index, so a second would only delay this run. Queries without the first build it.
+            let missing = scans.filter { scan in
+                let isServed = !due[scan.index].isEmpty || scan.indexes.contains { $0 != nil }
+                return scan.indexes[column] == nil && !scan.group.isOpen && (!isServed || cache.isIndexDeclared)
+            }
             guard !missing.isEmpty, allowance > 0, admitsIndex(on: request.columns[column], missing) else { continue }
             for scan in missing.reversed() where allowance > 0 || cache.isIndexDeclared {
                 due[scan.index].append(column)
@@ -28,6 +32,16 @@ extension KernelCache {
             }
         }
         return due
+    }
+
+    /// The one whose filter should keep the fewest rows comes first.
+    private static func indexableColumns(of request: Request) -> [Int] {
+        let shares = request.filters.compactMap { filter in
+            filter.hashes.map {
+                (filter.source, Double($0.count) / Double(request.columns[filter.source].distinct + 1))
+            }
+        }
+        return Dictionary(shares, uniquingKeysWith: min).sorted { ($0.value, $0.key) < ($1.value, $1.key) }.map(\.key)
     }
 
     private func admitsIndex(on column: Column, _ missing: [Scan]) -> Bool {
