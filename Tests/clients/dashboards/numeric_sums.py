@@ -100,6 +100,18 @@ with source_servers.postgres() as (postgres, options), Server(program, folder, "
         equal(reruns(), 0)
 
     @checked
+    def small_groups():
+        """means of one value or a few, in the order of their bins"""
+        means = "avg(qty), avg(id * 70000::bigint), avg(-qty * 0.001), avg(price), avg((id % 9 - 4)::numeric(5, 2))"
+        few = "SELECT * FROM sales WHERE id % 50 < 7"
+        for key in "floor(id / 1.0) * 5", "7 - floor(id / 3.0)", "floor(id / 2.0) * -0.5", "floor(id / 7.0) - 0.25":
+            for order in "1", "1 DESC, 2":
+                sql = f"WITH few AS ({few}) SELECT {key}, {means} FROM few GROUP BY 1 ORDER BY {order}"
+                rows = [[repr(row) for row in each.execute(sql)] for each in (session, postgres)]
+                assert rows[0] == rows[1], sql
+            agree(sql)
+
+    @checked
     def rollup():
         """a rollup has the digits and the scales, also of a column with values that do not fit"""
         measures = "sum(price), sum(gap), sum(odd)"

@@ -1,6 +1,6 @@
 // The aggregate function over partials. It has the type, the scale and the rounding of the call that it replaces, in
 // either dialect, so nothing above it changes.
-#include "SQL/DuckDBPostgres/functions/numeric/small_numeric.hpp"
+#include "SQL/DuckDBPostgres/functions/numeric/numeric_texts.hpp"
 #include "SQL/DuckDBPostgres/functions/numeric/summands.hpp"
 #include "bitmaps.hpp"
 
@@ -87,17 +87,37 @@ void MergeRows(Vector inputs[], AggregateInputData &input, idx_t count, STATE_OF
 }
 
 // As a numeric without a precision. The digits that the scale to show adds to those held, or drops, are zeros.
-string_t KeepMerged(Vector &result, const MergeState &state, int held, bool is_average) {
+string_t KeepMerged(NumericTexts &texts, const MergeState &state, int held, bool is_average) {
 	int shown = MaxValue<int>(+state.shown_scale, 0);
 	if (shown == SUMMAND_NAN) {
-		return Keep(result, OpenNumeric::NaN());
+		return texts.Keep(OpenNumeric::NaN());
 	}
 	if (shown > held) {
 		auto sum = OpenOf(state.exact, held).Rounded(shown);
-		return Keep(result, is_average ? sum / OpenNumeric::Whole(state.count) : sum);
+		return texts.Keep(is_average ? sum / OpenNumeric::Whole(state.count) : sum);
 	}
-	SmallNumeric sum{state.exact / PowerOfTen(held - shown), shown};
-	return is_average ? KeepMean(result, sum, state.count) : Keep(result, sum);
+	SmallNumeric sum{shown == held ? state.exact : state.exact / PowerOfTen(held - shown), shown};
+	return is_average ? texts.KeepMean(sum, state.count) : texts.Keep(sum);
+}
+
+void FinalizeNumerics(Vector &states, AggregateInputData &input, Vector &result, idx_t count, idx_t offset) {
+	auto &options = input.bind_data->Cast<MergeData>().options;
+	if (states.GetVectorType() == VectorType::CONSTANT_VECTOR) {
+		result.SetVectorType(VectorType::CONSTANT_VECTOR);
+		std::tie(count, offset) = std::tuple(1, 0);
+	}
+	NumericTexts texts(result, count);
+	auto pointers = reinterpret_cast<MergeState **>(states.GetData());
+	auto targets = reinterpret_cast<string_t *>(result.GetData());
+	for (idx_t row = 0; row < count; row++) {
+		if (auto &state = *pointers[row]; state.is_set) {
+			targets[offset + row] = KeepMerged(texts, state, options.scale, options.kind == MergeOptions::AVERAGE);
+		} else if (result.GetVectorType() == VectorType::CONSTANT_VECTOR) {
+			ConstantVector::SetNull(result, true);
+		} else {
+			FlatVector::SetNull(result, offset + row, true);
+		}
+	}
 }
 
 struct MergeSums {
@@ -118,9 +138,7 @@ struct MergeSums {
 		}
 		Wide exact = options.kind == MergeOptions::COUNT ? state.count : state.exact;
 		hugeint_t huge(int64_t(exact >> 64), uint64_t(exact));
-		if constexpr (std::is_same_v<T, string_t>) {
-			target = KeepMerged(data.result, state, options.scale, is_average);
-		} else if constexpr (!std::is_floating_point_v<T>) {
+		if constexpr (!std::is_floating_point_v<T>) {
 			target = Cast::Operation<hugeint_t, T>(huge);
 		} else if (state.is_real) {
 			target = T(is_average ? state.real / double(state.count) : state.real);
@@ -177,7 +195,7 @@ aggregate_finalize_t FinalizerOf(const LogicalType &type) {
 	case PhysicalType::DOUBLE:
 		return AggregateFunction::StateFinalize<MergeState, double, MergeSums>;
 	default:
-		return AggregateFunction::StateFinalize<MergeState, string_t, MergeSums>;
+		return FinalizeNumerics;
 	}
 }
 

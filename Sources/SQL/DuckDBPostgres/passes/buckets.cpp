@@ -1,5 +1,5 @@
 // Time buckets and bins in integers. In PostgreSQL extract and numeric division give a numeric without a precision,
-// which is text here. Where its values are whole they are computed, compared and grouped as BIGINT:
+// which is text here. Where its values are whole they are computed, compared, grouped and sorted as BIGINT:
 //
 //   SELECT floor(extract(epoch FROM t) / 60) * 60, sum(x) FROM r GROUP BY 1
 //   =>  SELECT lbx_whole_numeric(k) * 60, s FROM (SELECT lbx_floor_bin(t, '60') AS k, sum(x) AS s FROM r GROUP BY 1)
@@ -8,8 +8,13 @@
 #include "aggregate_outputs.hpp"
 #include "passes.hpp"
 
+#include "duckdb/optimizer/optimizer.hpp"
+#include "duckdb/planner/binder.hpp"
 #include "duckdb/planner/expression/list.hpp"
+#include "duckdb/planner/expression_iterator.hpp"
 #include "duckdb/planner/logical_operator_visitor.hpp"
+#include "duckdb/planner/operator/logical_order.hpp"
+#include "duckdb/planner/operator/logical_projection.hpp"
 
 namespace lbx {
 
@@ -69,6 +74,47 @@ public:
 			faster->SetAlias(expression.GetAlias());
 			*place = std::move(faster);
 		}
+	}
+
+	// Of the whole plan. The numeric of the first sort key is then computed above the sort, from the integer.
+	void SortByInteger(Binder &binder, unique_ptr<LogicalOperator> &plan) {
+		using Op = LogicalOperatorType;
+		if (plan->type == Op::LOGICAL_PROJECTION || plan->type == Op::LOGICAL_EXPLAIN ||
+		    plan->type == Op::LOGICAL_MATERIALIZED_CTE) {
+			return SortByInteger(binder, plan->children.back());
+		}
+		auto orders = plan->type == Op::LOGICAL_ORDER_BY ? &plan->Cast<LogicalOrder>().orders : nullptr;
+		if (!orders || plan->children[0]->type != Op::LOGICAL_PROJECTION) {
+			return;
+		}
+		auto &below = plan->children[0]->Cast<LogicalProjection>();
+		auto key = KeyedNumeric(*orders->front().expression);
+		if (!key || (*key)->GetExpressionClass() != ExpressionClass::BOUND_COLUMN_REF) {
+			return;
+		}
+		auto place = (*key)->Cast<BoundColumnRefExpression>().binding.column_index;
+		auto integer = IntegerBehind(*below.expressions[place], true);
+		if (!integer) {
+			return;
+		}
+		auto above = make_uniq<LogicalProjection>(below.table_index, vector<Bound>());
+		below.table_index = binder.GenerateTableIndex();
+		for (idx_t i = 0; i < below.expressions.size(); i++) {
+			auto &own = *below.expressions[i];
+			above->expressions.push_back(make_uniq<BoundColumnRefExpression>(own.GetAlias(), own.return_type,
+			                                                                 ColumnBinding(below.table_index, i)));
+		}
+		BoundColumnRefExpression sorted(INT8, ColumnBinding(below.table_index, place));
+		auto computed = std::exchange(*integer, sorted.Copy());
+		above->expressions[place] = std::exchange(below.expressions[place], std::move(computed));
+		for (auto &order : *orders) {
+			ExpressionIterator::VisitExpressionMutable<BoundColumnRefExpression>(
+				order.expression,
+				[&](auto &column, Bound &own) { own = above->expressions[column.binding.column_index]->Copy(); });
+		}
+		orders->front().expression = sorted.Copy();
+		above->AddChild(std::move(plan));
+		plan = std::move(above);
 	}
 
 private:
@@ -161,7 +207,7 @@ private:
 	}
 
 	// The integer of which a numeric is a one-to-one function, or null.
-	Bound *IntegerBehind(Expression &numeric) {
+	Bound *IntegerBehind(Expression &numeric, bool must_increase = false) {
 		if (auto whole = ArgumentsOf(numeric, WHOLE, 1)) {
 			return &whole->front();
 		}
@@ -170,7 +216,8 @@ private:
 			for (idx_t i = 0; sides && i < 2; i++) {
 				auto text = Constant(*(*sides)[i]);
 				if (SmallNumeric number; !text.empty() && number.Read(text) && (name != "*" || number.digits != 0)) {
-					return IntegerBehind(*(*sides)[1 - i]);
+					bool decreases = name == "*" ? number.digits < 0 : name == "-" && i == 0;
+					return must_increase && decreases ? nullptr : IntegerBehind(*(*sides)[1 - i], must_increase);
 				}
 			}
 		}
@@ -210,7 +257,9 @@ private:
 } // namespace
 
 void ComputeBucketsAsIntegers(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
-	BucketRewriter(input.context).VisitOperator(*plan);
+	BucketRewriter rewriter(input.context);
+	rewriter.VisitOperator(*plan);
+	rewriter.SortByInteger(input.optimizer.binder, plan);
 }
 
 } // namespace lbx

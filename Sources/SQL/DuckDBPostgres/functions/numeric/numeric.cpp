@@ -1,3 +1,4 @@
+#include "../rows.hpp"
 #include "small_numeric.hpp"
 
 #include "duckdb/common/types/decimal.hpp"
@@ -102,9 +103,28 @@ bool SmallQuotient(SmallNumeric &a, const SmallNumeric &b) {
 	return true;
 }
 
+idx_t WriteMean(SmallNumeric sum, int64_t count, char *buffer) {
+	// The mean of few or of equal values often has no further digits, so zeros stand in for the long division.
+	auto size = Magnitude(sum.digits);
+	if (count <= 0 || (size | count) >> 32 != 0 || (count > 1 && uint32_t(size) % uint32_t(count) != 0)) {
+		return SmallQuotient(sum, {count, 0}) ? sum.Write(buffer) : 0;
+	}
+	int scale = ShownScale(sum, {count, 0});
+	if (scale > SmallNumeric::DIGITS) {
+		return 0;
+	}
+	Wide quotient = count > 1 ? uint32_t(size) / uint32_t(count) : size;
+	auto end = buffer + SmallNumeric{sum.digits < 0 ? -quotient : quotient, sum.scale}.Write(buffer);
+	if (sum.scale == 0 && scale > 0) {
+		*end++ = '.';
+	}
+	return std::fill_n(end, scale - sum.scale, '0') - buffer;
+}
+
 string_t KeepMean(Vector &result, const SmallNumeric &sum, int64_t count) {
-	if (auto mean = sum; SmallQuotient(mean, {count, 0})) {
-		return Keep(result, mean);
+	char buffer[48];
+	if (auto length = WriteMean(sum, count, buffer)) {
+		return KeepBytes(result, std::string_view(buffer, length));
 	}
 	return Keep(result, OpenOf(sum.digits, sum.scale) / OpenNumeric::Whole(count));
 }

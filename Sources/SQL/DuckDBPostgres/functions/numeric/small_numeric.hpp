@@ -53,5 +53,7 @@ bool TryRound(SmallNumeric &number, int64_t places, Rounding rounding = Rounding
 bool TryFit(SmallNumeric &number, int precision, int scale);
 // sum / count, as text.
 string_t KeepMean(Vector &result, const SmallNumeric &sum, int64_t count);
+// The same into a buffer as for SmallNumeric::Write. Gives the length; 0 where 128 bits do not do.
+idx_t WriteMean(SmallNumeric sum, int64_t count, char *buffer);
 
 } // namespace lbx
