@@ -53,9 +53,9 @@ package struct QueryRetries: Sendable {
 }
 
 extension LeibrixError {
-    /// A wrong value, an internal error, or a damaged rollup.
+    /// A wrong value, an internal error, a damaged rollup, or a function that a worker of an earlier release lacks.
     fileprivate var mayBeOfRewrite: Bool {
-        ["22", "XX"].contains(where: sqlState.hasPrefix) || code == .corruptSegment
+        ["22", "XX", "42883"].contains(where: sqlState.hasPrefix) || code == .corruptSegment
     }
 
     /// DuckDBKit gives a scan's refusal of an outdated plan the same code and SQLSTATE.

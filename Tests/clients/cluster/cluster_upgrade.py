@@ -58,6 +58,16 @@ def reading(relation, by_http=False):
     return step
 
 
+def summing(relation):
+    """Later releases send functions for this that earlier workers lack."""
+
+    def step(client):
+        sql = f"SELECT sum(extract(epoch FROM ts) * 0.5) FROM {relation}"
+        equal(one(client.connection, sql), 5 * 60000 * 59999 // 2)
+
+    return step
+
+
 def write(client):
     client.connection.execute("INSERT INTO ledger VALUES (%s)", [row := uuid.uuid4().hex])
     written.append(row)
@@ -95,7 +105,13 @@ with Cluster(earlier, folder, masters=3, workers=3, gateways=2) as cluster:
         session.execute("CREATE DATASET t FROM lake.t WITH (refresh = '3s', replicas = 3, fallback = false)")
     sharded = "refresh = '3s', shard_by = 'n', shards = 2, replicas = 2, fallback = false"
     homed.execute(f"CREATE DATASET parts FROM lake.t WITH ({sharded})")
-    for session, name in (plain, "t"), (homed, "t"), (homed, "parts"):
+    add_file(f"{cluster.lake}/times", "SELECT i AS n, make_timestamp(i * 10000000) AS ts FROM range(60000) r(i)")
+    layouts = {"shards": "shard_by = 'n', shards = 3", "days": "time_column = 'ts', granularity = 'day'"}
+    layouts["days"] += ", spread = 'round-robin'"
+    for name, layout in layouts.items():
+        options = f"{layout}, replicas = 2, fallback = false, dialect = 'postgres'"
+        homed.execute(f"CREATE DATASET {name} FROM lake.times WITH ({options})")
+    for session, name in (plain, "t"), (homed, "t"), (homed, "parts"), (homed, "shards"), (homed, "days"):
         until(lambda session=session, name=name: not failure(session.execute, f"REFRESH DATASET {name}"))
     until(lambda: one(cluster.connect(), "SELECT bool_and(serving) FROM leibrix.assignments"))
     for session in plain, homed:
@@ -103,6 +119,7 @@ with Cluster(earlier, folder, masters=3, workers=3, gateways=2) as cluster:
     cluster.home("homed")
     work = [("plain", reading("v")), ("plain", reading("t", by_http=True)), ("homed", write)]
     work += [("homed", reading(relation)) for relation in ("t", "v", "parts")]
+    work += [("homed", summing(relation)) for relation in layouts]
     clients = [Client(user, number % 2, step) for number, (user, step) in enumerate(work)]
 
     @checked

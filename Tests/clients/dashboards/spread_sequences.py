@@ -31,6 +31,18 @@ def run(plain, spread):
         visits.assert_agree(visits.answer(spread, sql), visits.answer(plain, sql), sql)
 
 
+def sum_numerics(plain, spread):
+    visits.create(spread, "parts", "events", "shard_by = 'account', shards = 2")
+    seconds = "extract(epoch FROM tz)"
+    # The last sum does not fit, so that statement runs again without acceleration.
+    for measures in f"sum({seconds}), avg({seconds} * 0.25)", f"sum({seconds} * 1e9)":
+        sql = f"SELECT extract(dow FROM tz), {measures} FROM {{}} GROUP BY 1"
+        for name in "events", "parts":
+            assert "per-epoch aggregate" in visits.explain(spread, sql.format(name)).get("fast paths", ""), name
+            found = visits.answer(spread, sql.format(name))
+            visits.assert_agree(found, visits.answer(plain, sql.format("events")), sql)
+
+
 print(f"seed {seed}")
 with Server(program, f"{folder}/server") as server, Cluster(program, f"{folder}/cluster", workers=3) as cluster:
     plain, spread = server.connect(), cluster.connect()
@@ -40,5 +52,6 @@ with Server(program, f"{folder}/server") as server, Cluster(program, f"{folder}/
     visits.create(spread, "events", "events", "time_column = 'tz', granularity = 'day', spread = 'round-robin'")
     for name in "owners", "sizes", "twice":
         visits.create(spread, name, name, "replicas = 3")
+    check("holders and shards sum numerics without a precision", lambda: sum_numerics(plain, spread))
     check(f"{count} tiles agree", lambda: run(plain, spread))
 done()

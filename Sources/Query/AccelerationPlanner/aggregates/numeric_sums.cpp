@@ -60,11 +60,6 @@ bool TermSplitter::SeemsSummable(const Expression &value) const {
 
 // `value` is NULL where the call's FILTER drops the row.
 void TermSplitter::SplitNumericSum(Bound &call, Bound value, MergeOptions::Kind kind) {
-	// Workers of an earlier release lack the functions.
-	if (dataset->sharding) {
-		declined = "a numeric without a precision is summed by DuckDB on each worker";
-		return;
-	}
 	if (!SeemsSummable(*value)) {
 		declined = "a numeric may have more than 18 digits before its point or 20 behind it";
 		return;

@@ -109,7 +109,7 @@ static bool IsPortable(const Function &function) {
 	                                       "lbx_ceil_bin",
 	                                       "lbx_fallible"};
 	return names.count(function.name) || StringUtil::StartsWith(function.name, "lbx_whole_") ||
-	       StringUtil::StartsWith(function.name, OPEN_PREFIX);
+	       StringUtil::StartsWith(function.name, OPEN_PREFIX) || StringUtil::StartsWith(function.name, "lbx_summand_");
 }
 
 static bool IsOpenOrKey(const LogicalType &type) {
