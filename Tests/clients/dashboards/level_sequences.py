@@ -91,6 +91,10 @@ def take_fast_paths(server):
         (ORDERED, "SELECT o.id, t FROM hosts o, LATERAL (SELECT t FROM hits WHERE host = o.id ORDER BY t LIMIT 3) l"),
         (ORDERED, "SELECT id, lag(path) OVER (ORDER BY t, id) FROM hits WHERE qty = 1"),
         (ORDERED, "SELECT id, rank() OVER (ORDER BY t DESC), max(qty) OVER (ORDER BY t DESC) FROM hits WHERE host = 3"),
+        (ORDERED, "SELECT id, rank() OVER (ORDER BY amount DESC), lag(path) OVER (ORDER BY amount, id) FROM hits"),
+        (ORDERED, "SELECT id, rank() OVER (PARTITION BY host ORDER BY visit), ntile(3) OVER (ORDER BY id) FROM hits"),
+        (ORDERED, "SELECT DISTINCT ON (host) host, visitor FROM hits ORDER BY host, visitor DESC NULLS LAST"),
+        (ORDERED, "SELECT * FROM (SELECT id, rank() OVER (ORDER BY edge * 4.0) AS n FROM hits) r WHERE n < 20000"),
         (SECOND, "SELECT count(*), sum(n) FROM (SELECT count(*) AS n FROM hits GROUP BY visit, visitor, path) v"),
         ("scan kernels", "SELECT visitor, count(DISTINCT visit), count(DISTINCT id) FROM hits GROUP BY 1"),
         ("calendar", HOURS),
@@ -102,6 +106,44 @@ def take_fast_paths(server):
     ]:
         told = visits.judge(session, sql)
         assert path in told.get("fast paths", ""), f"{sql}: {told}"
+    tiles.assert_no_hidden_failure(server)
+
+
+def give_rows_in_time_order(server):
+    admin, viewer = server.connect(), server.connect("viewer")
+    joined = "hits h LEFT JOIN hosts o ON o.id = h.host"
+    for session, columns, rows, order in [
+        (admin, "t", "hits", "t"),
+        (admin, "t", "hits", "t DESC"),
+        (viewer, "t, id", "hits WHERE qty > 2", "t NULLS FIRST, id DESC"),
+        (admin, "zone, h.id, amount / 3", f"{joined} WHERE weight > 3", "t DESC NULLS LAST, visit, h.id"),
+        (admin, "t", "hits WHERE path = 'none'", "t"),
+    ]:
+        sql = f"SELECT {columns} FROM {rows} ORDER BY {order}"
+        assert "rows in time order" in visits.explain(session, sql)["fast paths"], sql
+        found = session.execute(sql).fetchall()
+        with session.transaction(), session.cursor("pages") as cursor:
+            assert list(cursor.execute(sql)) == found, sql
+        session.execute("SET acceleration = off")
+        assert found == session.execute(sql).fetchall(), sql
+        session.execute("SET acceleration = on")
+    # The product exceeds 38 digits only in the last day's rows.
+    product = "(id / 2000000)::numeric(20) * 1e19::numeric(20) * 1e19::numeric(20)"
+    equal(admin.execute(f"SELECT id, visit, {product} FROM hits ORDER BY t").rowcount, levels.DAYS * levels.DAY_ROWS)
+    assert "decimals" in visits.explain(admin, "SELECT amount * 2 FROM hits ORDER BY t")["no rows in time order"]
+    tiles.assert_no_hidden_failure(server)
+
+
+def guard_with_items(server):
+    session = server.connect()
+    item = "SELECT id, share + 1 AS share FROM (SELECT id, 12 / (qty - 3) AS share FROM hits WHERE qty * 2 <> 6) s"
+    for rest in [
+        "SELECT id FROM w WHERE share > 9 UNION ALL SELECT count(*) FROM w",
+        "SELECT share, count(*) FROM w WHERE share < (SELECT max(share) FROM w) GROUP BY 1",
+    ]:
+        sql = f"WITH w AS ({item}) {rest}"
+        assert "WITH item in place" in visits.judge(session, sql)["fast paths"], sql
+        assert session.execute(sql).fetchall()
     tiles.assert_no_hidden_failure(server)
 
 
@@ -174,6 +216,8 @@ print(f"seed {seed}")
 with Server(program, f"{folder}/server") as running:
     set_up(running.connect())
     check("each level has its fast path", lambda: take_fast_paths(running))
+    check("rows come in the order of time", lambda: give_rows_in_time_order(running))
+    check("a WITH item's filter guards its expressions", lambda: guard_with_items(running))
     check("a calendar skips the epochs outside its periods", lambda: skip_epochs(running))
     check("the first rows of each key are found in every epoch", lambda: find_first_rows_in_every_epoch(running))
     check("a calendar joins on an expression of the time", lambda: join_calendar_on_expression(running))

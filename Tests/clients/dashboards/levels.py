@@ -55,7 +55,7 @@ def direction():
 
 
 def order():
-    return pick("t", "t", "amount", "edge", "ratio", "t::date")
+    return pick("t", "t", "amount", "edge", "ratio", "t::date", "visit || path", "visitor", "qty / 3.0")
 
 
 def summary(source, *columns):
@@ -156,7 +156,7 @@ def first_rows(hits):
 
 def windows(hits):
     by = pick(key(), key(), "host, path", "o.zone").replace("id", "h.id")
-    over = f"PARTITION BY {by} ORDER BY {order()}{direction()}"
+    over = f"{pick(*[f'PARTITION BY {by} '] * 4, '')}ORDER BY {order()}{direction()}"
     total = f"{over}, h.id"
     calls = pick(
         [f"row_number() OVER ({total})", f"lag(path) OVER ({total})"],
@@ -171,6 +171,7 @@ def windows(hits):
             f"last_value(qty) OVER ({total})",
         ],
         [f"avg(qty) OVER ({total} ROWS 2 PRECEDING)", f"row_number() OVER ({total})"],
+        [f"rank() OVER (PARTITION BY {key().replace('id', 'h.id')} ORDER BY {order()})", f"lag(qty) OVER ({total})"],
     )
     rows = f"""SELECT h.id, h.host, {calls[0]} AS a, {calls[1]} AS b FROM {hits} h
         LEFT JOIN hosts o ON o.id = h.host WHERE {condition()}"""

@@ -24,7 +24,7 @@ char *lbx_acceleration_install(duckdb_connection connection) {
 			info.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
 			catalog.CreateFunction(context, info);
 		}
-		for (auto function : {FilterMarkerFunction(), FinishCatalogFunction()}) {
+		for (auto function : {FilterMarkerFunction(), FinishCatalogFunction(), SortPrefixFunction()}) {
 			CreateScalarFunctionInfo info(std::move(function));
 			info.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
 			catalog.CreateFunction(context, info);

@@ -27,11 +27,11 @@ void ListScans(ClientContext &context, LogicalOperator &op, std::multimap<string
 }
 
 // With a second scan the two parts of a statement could mean different ones. And the policy of another relation, or of
-// a view, would stay in a template that other users share. Nor does a split plan follow the tables that it looks up.
+// a view, would stay in a template that other users share.
 bool IsReusable(ClientContext &context, const FactsState &state, const std::multimap<string, bool> &scans) {
 	auto &aggregates = state.facts->aggregates;
-	if (aggregates.size() != 1 || !aggregates[0]->lacks_filter || !aggregates[0]->table_lookups.empty() ||
-	    aggregates[0]->RunsWhole() || scans.count(aggregates[0]->relation) != 1 || !state.looked_up) {
+	if (aggregates.size() != 1 || !aggregates[0]->lacks_filter || aggregates[0]->RunsWhole() ||
+	    scans.count(aggregates[0]->relation) != 1 || !state.looked_up) {
 		return false;
 	}
 	vector<std::pair<string, string>> names;
@@ -70,6 +70,7 @@ public:
 		auto &plan = search.root;
 		Match(*plan, {}, nullptr, {});
 		PlanRanking(search, state, plan, {});
+		PlanTimeOrder(search, state, plan);
 		ColumnBindingReplacer replacer;
 		RemoveMerges(plan, replacer.replacement_bindings);
 		if (!replacer.replacement_bindings.empty()) {

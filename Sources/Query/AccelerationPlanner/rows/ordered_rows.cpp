@@ -1,4 +1,4 @@
-// Puts ordered rows in the place of a window operator or of DISTINCT ON, and of the scan below it.
+// Puts ordered rows in the place of a window operator, DISTINCT ON or ORDER BY, and of the scan below it.
 #include "ordered_rows.hpp"
 #include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 #include "../aggregates/rewrite.hpp"
@@ -14,10 +14,6 @@ using Output = Ordering::Output;
 
 // The kernels have 15 bits for a row group's number. A table may grow.
 constexpr idx_t ORDERED_GROUPS_MAX = 16384;
-
-bool CanSortBy(const LogicalType &type) {
-	return KindOf(type) == LBX_VALUE_REAL || (KindOf(type) == LBX_VALUE_INTEGER && EqualsByBytes(type));
-}
 
 std::optional<Output::End> EndOf(const BoundWindowExpression &call) {
 	if (call.start != WindowBoundary::UNBOUNDED_PRECEDING || call.exclude_clause != WindowExcludeMode::NO_OTHER) {
@@ -84,24 +80,27 @@ std::optional<Output> OutputOf(ClientContext &context, const BoundWindowExpressi
 	return fits ? std::optional(std::move(output)) : std::nullopt;
 }
 
-// Its columns, and then its calls. False unless one order of one partition serves them all.
-bool ReadWindow(ClientContext &context, LogicalOperator &window, const Ranking &ranking, Ordering &ordering) {
-	auto &first = window.expressions[0]->Cast<BoundWindowExpression>();
+// Adds its calls. False unless the order of its leading call serves them all.
+bool ReadWindow(ClientContext &context, LogicalOperator &window, Ordering &ordering) {
+	auto &leader = LeadingCall(context, window);
 	for (auto &expression : window.expressions) {
 		auto &call = expression->Cast<BoundWindowExpression>();
-		auto output = OutputOf(context, call);
-		if (!output || !call.PartitionsAreEquivalent(first)) {
+		if (!FollowsOrderOf(context, call, leader)) {
 			return false;
 		}
-		auto is_same = [](auto &own, auto *other) { return own.Equals(*other); };
-		bool ignores_order = call.orders.empty() && output->kind >= Output::FIRST && output->end == Output::PARTITION;
-		if (!ignores_order && !std::equal(call.orders.begin(), call.orders.end(), ranking.orders.begin(),
-		                                  ranking.orders.end(), is_same)) {
-			return false;
-		}
-		ordering.outputs.push_back(std::move(*output));
+		ordering.outputs.push_back(*OutputOf(context, call));
 	}
 	return true;
+}
+
+// Where a decimal overflows, the statement runs again with wider ones. That needs the error before the first row.
+bool ComputesDecimal(const Expression &value) {
+	auto type = value.return_type.id();
+	auto kind = value.GetExpressionClass();
+	bool computes = (type == LogicalTypeId::DECIMAL || type == LogicalTypeId::HUGEINT) && !LookupOf(value) &&
+	                (kind == ExpressionClass::BOUND_FUNCTION || kind == ExpressionClass::BOUND_CAST);
+	ExpressionIterator::EnumerateChildren(value, [&](const Expression &child) { computes |= ComputesDecimal(child); });
+	return computes && !value.IsFoldable();
 }
 
 // The conditions from above that keep or drop whole partitions.
@@ -135,6 +134,27 @@ vector<ColumnBinding> KeyOf(const Ranking &ranking, const vector<ColumnBinding> 
 
 } // namespace
 
+const BoundWindowExpression &LeadingCall(ClientContext &context, const LogicalOperator &window) {
+	auto merit = [&](const Bound &expression) {
+		auto &call = expression->Cast<BoundWindowExpression>();
+		return std::tuple(OutputOf(context, call).has_value(), !call.partitions.empty(), !call.orders.empty());
+	};
+	auto is_worse = [&](auto &a, auto &b) { return merit(a) < merit(b); };
+	auto &calls = window.expressions;
+	return (*std::max_element(calls.begin(), calls.end(), is_worse))->Cast<BoundWindowExpression>();
+}
+
+bool FollowsOrderOf(ClientContext &context, const BoundWindowExpression &call, const BoundWindowExpression &leader) {
+	auto output = OutputOf(context, call);
+	if (!output || !call.PartitionsAreEquivalent(leader)) {
+		return false;
+	}
+	auto is_same = [](auto &own, auto &other) { return own.Equals(other); };
+	bool ignores_order = call.orders.empty() && output->kind >= Output::FIRST && output->end == Output::PARTITION;
+	return ignores_order ||
+	       std::equal(call.orders.begin(), call.orders.end(), leader.orders.begin(), leader.orders.end(), is_same);
+}
+
 OrderedPlan::OrderedPlan(JoinSearch &search, FactsState &state, LogicalPlan &input, shared_ptr<Snapshot> rows,
                          idx_t table)
 	: search(search), state(state), scan(ScanOf(*input)), rows(std::move(rows)), table(table),
@@ -159,8 +179,8 @@ string OrderedPlan::Finish(vector<Bound> keys, vector<Bound> conditions) {
 		               (i >= key_count || EqualsByBytes(value->return_type));
 		EachColumn(*value, [&](auto &column) { is_readable &= !column.return_type.IsNested(); });
 	}
-	if (!is_readable || (!ordering.orders.empty() && !CanSortBy(values.expressions[key_count]->return_type))) {
-		return "it needs exact keys, an order by a time or a number, and no nested column";
+	if (!is_readable) {
+		return "it needs exact keys, and no nested column";
 	}
 	if (!aggregate->derived_input.IsValid() && HasRowPolicy(search.context, *scan) &&
 	    MayFailOnRows(filters.expressions, *rows, table)) {
@@ -176,6 +196,9 @@ string OrderedPlan::Finish(vector<Bound> keys, vector<Bound> conditions) {
 		                   : nullptr;
 	}
 	values.expressions.resize(key_count + !ordering.orders.empty());
+	if (!ordering.orders.empty() && !ordering.HasWholeFirstKey()) {
+		values.expressions.back() = SortPrefixOf(std::move(values.expressions.back()));
+	}
 	Normalize(filters.expressions);
 	return AddTerms(std::move(filters.expressions), std::move(values.expressions), key_count);
 }
@@ -232,6 +255,8 @@ string PlanOrderedRows(JoinSearch &search, FactsState &state, LogicalPlan &plan,
 	}
 	search.Restart();
 	JoinTree tree(search, path, rows, is_derived);
+	// The rows of ORDER BY must reach the client through projections alone.
+	tree.may_derive = plan->type != LogicalOperatorType::LOGICAL_ORDER_BY;
 	tree.FindLookups();
 	if (tree.JoinsLeft() > 0) {
 		return "a join below it is not to-one";
@@ -247,14 +272,19 @@ string PlanOrderedRows(JoinSearch &search, FactsState &state, LogicalPlan &plan,
 		ordering.outputs.push_back({Output::VALUE, column->return_type, std::move(column)});
 	}
 	ordering.picks_one = plan->type == LogicalOperatorType::LOGICAL_DISTINCT;
-	if (!ordering.picks_one && !ReadWindow(search.context, *plan, ranking, ordering)) {
-		return "a window function needs another order, frame or aggregate";
+	if (plan->type == LogicalOperatorType::LOGICAL_WINDOW && !ReadWindow(search.context, *plan, ordering)) {
+		return "a window function needs another frame or aggregate";
 	}
 	ordering.rank_max = ranking.rank_max;
 	for (auto order : ranking.orders) {
 		ordering.orders.push_back(order->Copy());
 	}
 	ordering.EachExpression([&](Bound &expression) { expression = tree.Inline(*expression); });
+	auto computes_decimal = [](const Output &output) { return ComputesDecimal(*output.value); };
+	if (plan->type == LogicalOperatorType::LOGICAL_ORDER_BY &&
+	    std::any_of(ordering.outputs.begin(), ordering.outputs.end(), computes_decimal)) {
+		return "it computes decimals, which may overflow after rows were sent";
+	}
 	vector<Bound> keys, conditions = tree.AllConditions();
 	for (auto key : ranking.partition) {
 		keys.push_back(tree.Inline(*key));

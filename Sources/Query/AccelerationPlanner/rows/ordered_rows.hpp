@@ -1,5 +1,6 @@
 // The rows of each key in their order, as the kernels sort them by the key's ids. One operator serves window functions
-// over partitions, DISTINCT ON, and the first n rows of each key. It reads other columns only for the rows it gives.
+// over partitions, DISTINCT ON, the first n rows of each key, and ORDER BY the time. It reads other columns only for
+// the rows it gives.
 //
 // It is planned as an EpochAggregate, whose keys are the partition and whose only measure is the first sort key. So it
 // shares a page's selections, and is subject to the same limits.
@@ -37,6 +38,8 @@ struct Ordering {
 
 	unique_ptr<Ordering> Copy() const;
 	void EachExpression(const std::function<void(Bound &)> &visit);
+	// Whether the kernels sort by the first key itself, a time or a number. Otherwise they get its SortPrefixOf.
+	bool HasWholeFirstKey() const;
 	// Equal only for equal results over the same rows and keys.
 	string Signature(const ExpressionSettings &settings) const;
 
@@ -49,5 +52,9 @@ struct Ordering {
 
 // ordered_source.cpp
 duckdb::TableFunction OrderedSourceFunction();
+
+// sort_prefix.cpp. A BIGINT that never decreases as the value grows, and is NULL where that is.
+Bound SortPrefixOf(Bound value);
+duckdb::ScalarFunction SortPrefixFunction();
 
 } // namespace lbx

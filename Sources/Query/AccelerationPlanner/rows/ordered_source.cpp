@@ -109,9 +109,10 @@ private:
 
 	void SettleTies() {
 		std::vector<uint32_t> tied, tied_places;
+		bool has_more = ordering.orders.size() > 1 || (!ordering.orders.empty() && !ordering.HasWholeFirstKey());
 		for (idx_t first = 0, end; first < places.size(); first = end) {
 			end = EndOf(first, LBX_ROW_STARTS_PEERS);
-			bool is_open = end - first > 1 && (ordering.orders.size() > 1 || marks[first] & LBX_ROW_IS_AMBIGUOUS);
+			bool is_open = end - first > 1 && (has_more || marks[first] & LBX_ROW_IS_AMBIGUOUS);
 			for (auto row = first; is_open && row < end; row++) {
 				tied.push_back(row);
 				tied_places.push_back(places[row]);
@@ -333,6 +334,11 @@ void Ordering::EachExpression(const std::function<void(Bound &)> &visit) {
 	}
 }
 
+bool Ordering::HasWholeFirstKey() const {
+	auto &type = orders[0].expression->return_type;
+	return KindOf(type) == LBX_VALUE_REAL || (KindOf(type) == LBX_VALUE_INTEGER && EqualsByBytes(type));
+}
+
 string Ordering::Signature(const ExpressionSettings &settings) const {
 	auto text = " first " + std::to_string(rank_max) + (picks_one ? " one" : "");
 	for (auto &order : orders) {
@@ -362,6 +368,7 @@ TableFunction OrderedSourceFunction() {
 	function.get_partition_data = [](ClientContext &, TableFunctionGetPartitionInput &input) {
 		return OperatorPartitionData(input.local_state->Cast<OrderedThread>().batch);
 	};
+	function.order_preservation_type = OrderPreservationType::FIXED_ORDER;
 	function.projection_pushdown = true;
 	return function;
 }

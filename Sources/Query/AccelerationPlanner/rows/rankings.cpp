@@ -12,6 +12,7 @@ using namespace duckdb;
 namespace {
 
 constexpr const char *ORDERED_ROWS = "ordered rows of each key", *FIRST_ROWS = "first row of each key";
+constexpr const char *TIME_ORDER = "rows in time order";
 // So many best values take about a millisecond to merge and to join.
 constexpr idx_t JOINED_KEYS_MAX = 16384;
 
@@ -60,10 +61,7 @@ idx_t RankMax(ClientContext &context, LogicalWindow &window, const ImpliedCondit
 }
 
 Ranking RankingOfWindow(ClientContext &context, LogicalWindow &window, const ImpliedConditions &above) {
-	auto has_order = [](auto &call) { return !call->template Cast<BoundWindowExpression>().orders.empty(); };
-	auto ordered = std::find_if(window.expressions.begin(), window.expressions.end(), has_order);
-	auto &call =
-		(ordered == window.expressions.end() ? window.expressions[0] : *ordered)->Cast<BoundWindowExpression>();
+	auto &call = LeadingCall(context, window);
 	Ranking ranking{{}, {}, RankMax(context, window, above)};
 	for (auto &key : call.partitions) {
 		ranking.partition.push_back(key.get());
@@ -74,11 +72,55 @@ Ranking RankingOfWindow(ClientContext &context, LogicalWindow &window, const Imp
 	return ranking;
 }
 
-// Such rows are mostly stored in that order already. DuckDB sorts any others on all threads.
-bool OrdersByTime(JoinSearch &search, const Path &path, const Ranking &ranking) {
-	if (ranking.orders.empty() || ranking.rank_max > 0) {
+// Moves the calls that one order serves to an operator of their own below. Returns whether there are others.
+bool SplitWindow(JoinSearch &search, LogicalWindow &window) {
+	auto &leader = LeadingCall(search.context, window);
+	vector<bool> follow;
+	for (auto &call : window.expressions) {
+		follow.push_back(FollowsOrderOf(search.context, call->Cast<BoundWindowExpression>(), leader));
+	}
+	if (leader.partitions.size() + leader.orders.size() == 0 ||
+	    std::count(follow.begin(), follow.end(), follow[0]) == follow.size()) {
 		return false;
 	}
+	auto &binder = search.optimizer.binder;
+	auto before = window.GenerateColumnBindings(window.window_index, follow.size());
+	auto below = make_uniq<LogicalWindow>(binder.GenerateTableIndex());
+	window.window_index = binder.GenerateTableIndex();
+	auto calls = std::exchange(window.expressions, {});
+	vector<ColumnBinding> after;
+	for (idx_t i = 0; i < calls.size(); i++) {
+		auto &target = follow[i] ? *below : window;
+		after.emplace_back(target.window_index, target.expressions.size());
+		target.expressions.push_back(std::move(calls[i]));
+	}
+	below->children = std::exchange(window.children, {});
+	window.AddChild(std::move(below));
+	search.Rename(before, after);
+	return true;
+}
+
+// The parts of a statement must keep their one scan.
+bool HasScan(JoinSearch &search, const Path &path) {
+	return search.is_whole && !path.empty() && ScanOf(**path[0]) && !ScanOf(**path[0])->entry->Shards() &&
+	       FirstFillingJoin(path) == path.size();
+}
+
+bool IsWorthDeriving(JoinSearch &search, FactsState &state, LogicalOperator &plan) {
+	return !state.facts->aggregates.empty() && RowsAtMost(search, plan) >= DERIVED_ROWS_MIN;
+}
+
+bool Attempt(JoinSearch &search, FactsState &state, const char *name, const std::function<string()> &rewrite) {
+	auto noted = state.facts->rewrites.size();
+	auto obstacle = rewrite();
+	if (!obstacle.empty()) {
+		state.facts->ForgetAppliedRewrites(noted);
+	}
+	NoteRewrite(search.context, name, obstacle);
+	return obstacle.empty();
+}
+
+bool OrdersByTime(JoinSearch &search, const Path &path, const Ranking &ranking) {
 	auto scan = ScanOf(**path[0]);
 	search.Restart();
 	JoinTree tree(search, path, scan->Known());
@@ -96,6 +138,11 @@ bool HasRanking(LogicalOperator &op) {
 void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan, const ImpliedConditions &above) {
 	Ranking ranking;
 	if (plan->type == LogicalOperatorType::LOGICAL_WINDOW) {
+		bool may_order = HasScan(search, FindPath(plan->children[0])) || IsWorthDeriving(search, state, *plan);
+		if (search.may_derive && may_order && SplitWindow(search, plan->Cast<LogicalWindow>())) {
+			PlanRanking(search, state, plan->children[0], {});
+			return PlanRanking(search, state, plan, {});
+		}
 		ranking = RankingOfWindow(search.context, plan->Cast<LogicalWindow>(), above);
 	} else if (plan->type == LogicalOperatorType::LOGICAL_DISTINCT &&
 	           plan->Cast<LogicalDistinct>().distinct_type == DistinctType::DISTINCT_ON) {
@@ -104,20 +151,10 @@ void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan, const
 	if (ranking.partition.empty() && ranking.orders.empty()) {
 		return;
 	}
-	auto attempt = [&](const char *name, const std::function<string()> &rewrite) {
-		auto noted = state.facts->rewrites.size();
-		auto obstacle = rewrite();
-		if (!obstacle.empty()) {
-			state.facts->ForgetAppliedRewrites(noted);
-		}
-		NoteRewrite(search.context, name, obstacle);
-		return obstacle.empty();
-	};
+	auto attempt = [&](const char *name, auto rewrite) { return Attempt(search, state, name, rewrite); };
 	auto path = FindPath(plan->children[0]);
-	// The parts of a statement must keep their one scan.
-	bool has_scan = search.is_whole && !path.empty() && ScanOf(**path[0]) && !ScanOf(**path[0])->entry->Shards() &&
-	                FirstFillingJoin(path) == path.size();
-	bool has_first = has_scan && ranking.rank_max > 0 && !ranking.orders.empty();
+	bool has_scan = HasScan(search, path);
+	bool has_first = has_scan && ranking.rank_max > 0 && !ranking.partition.empty() && !ranking.orders.empty();
 	auto join_best = [&](idx_t keys_max) {
 		return has_first && ranking.rank_max == 1 &&
 		       attempt(FIRST_ROWS, [&] { return JoinBestValues(search, state, path, ranking, keys_max); });
@@ -126,20 +163,31 @@ void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan, const
 		return search.may_derive &&
 		       attempt(ORDERED_ROWS, [&] { return PlanOrderedRows(search, state, plan, ranking, above, is_derived); });
 	};
-	if (ranking.partition.empty()) {
-		if (has_scan && OrdersByTime(search, path, ranking)) {
-			order(false);
-		}
-		return;
-	}
 	if (join_best(JOINED_KEYS_MAX) || (has_scan && order(false)) ||
 	    (has_first && search.may_derive &&
 	     attempt(ORDERED_ROWS, [&] { return ScanFirstRows(search, state, path, ranking); })) ||
 	    join_best(SIZE_MAX)) {
 		return;
 	}
-	if (!state.facts->aggregates.empty() && RowsAtMost(search, *plan) >= DERIVED_ROWS_MIN) {
+	if (IsWorthDeriving(search, state, *plan)) {
 		order(true);
+	}
+}
+
+// Rows are mostly stored in that order already, so the kernels have nothing to sort.
+void PlanTimeOrder(JoinSearch &search, FactsState &state, LogicalPlan &plan) {
+	if (plan->type == LogicalOperatorType::LOGICAL_PROJECTION || plan->type == LogicalOperatorType::LOGICAL_EXPLAIN) {
+		return PlanTimeOrder(search, state, plan->children[0]);
+	}
+	if (plan->type != LogicalOperatorType::LOGICAL_ORDER_BY || !search.may_derive) {
+		return;
+	}
+	Ranking ranking;
+	for (auto &order : plan->Cast<LogicalOrder>().orders) {
+		ranking.orders.push_back(&order);
+	}
+	if (auto path = FindPath(plan->children[0]); HasScan(search, path) && OrdersByTime(search, path, ranking)) {
+		Attempt(search, state, TIME_ORDER, [&] { return PlanOrderedRows(search, state, plan, ranking, {}, false); });
 	}
 }
 

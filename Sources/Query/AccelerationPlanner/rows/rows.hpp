@@ -10,7 +10,7 @@ void InlinePlainItems(duckdb::Binder &binder, unique_ptr<duckdb::LogicalOperator
 // A copy with the same column ids under a new table index.
 unique_ptr<duckdb::LogicalOperator> CopyScan(duckdb::Binder &binder, const duckdb::LogicalGet &scan);
 
-// What a window operator or DISTINCT ON asks of its input.
+// What a window operator, DISTINCT ON or ORDER BY asks of its input.
 struct Ranking {
 	vector<const Expression *> partition;
 	vector<const duckdb::BoundOrderByNode *> orders;
@@ -21,6 +21,13 @@ struct Ranking {
 // rankings.cpp. `above` are conditions that the operator's rows must pass.
 bool HasRanking(duckdb::LogicalOperator &plan);
 void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan, const ImpliedConditions &above);
+// For the whole plan of a query that gives all its rows in the order of time.
+void PlanTimeOrder(JoinSearch &search, FactsState &state, LogicalPlan &plan);
+
+// ordered_rows.cpp. The call whose partition and order ordered rows take, and whether they can then compute another.
+const duckdb::BoundWindowExpression &LeadingCall(ClientContext &context, const duckdb::LogicalOperator &window);
+bool FollowsOrderOf(ClientContext &context, const duckdb::BoundWindowExpression &call,
+                    const duckdb::BoundWindowExpression &leader);
 
 // These return why they have changed nothing.
 

@@ -1,6 +1,8 @@
 // DuckDB materializes a WITH item that is read twice. Its readers' filters and aggregates then never meet the scan.
 #include "rows.hpp"
 
+#include "duckdb/planner/column_binding_map.hpp"
+
 namespace lbx {
 using namespace duckdb;
 
@@ -11,22 +13,43 @@ using Plan = unique_ptr<LogicalOperator>;
 
 constexpr idx_t ITEM_READERS_MAX = 16, ITEM_OPERATORS_MAX = 32;
 
-bool IsPlainItem(ClientContext &context, LogicalOperator &definition) {
+bool IsPlainItem(LogicalOperator &definition) {
 	auto op = &definition;
-	bool may_fail = false;
 	for (idx_t i = 0; i < ITEM_OPERATORS_MAX && (op->type == Op::LOGICAL_PROJECTION || op->type == Op::LOGICAL_FILTER);
 	     i++) {
-		// A reader's filter would take the expression down beside the filter that guards it.
-		if (op->type == Op::LOGICAL_FILTER && may_fail) {
-			NoteRewrite(context, "WITH item in place", "its filter guards an expression that can fail");
-			return false;
-		}
-		for (auto &expression : op->expressions) {
-			may_fail |= expression->CanThrow();
-		}
 		op = op->children[0].get();
 	}
 	return ScanOf(*op) && ScanOf(*op)->IsAccelerated();
+}
+
+// Adds the columns that are computed above a filter, by an expression that can fail. Returns whether there is a filter.
+bool FindGuarded(LogicalOperator &op, column_binding_set_t &guarded) {
+	if (op.type == Op::LOGICAL_GET) {
+		return false;
+	}
+	bool is_filtered = FindGuarded(*op.children[0], guarded);
+	for (idx_t i = 0; is_filtered && op.type == Op::LOGICAL_PROJECTION && i < op.expressions.size(); i++) {
+		bool may_fail = op.expressions[i]->CanThrow();
+		EachColumn(*op.expressions[i], [&](auto &column) { may_fail |= guarded.count(column.binding) > 0; });
+		if (may_fail) {
+			guarded.emplace(op.Cast<LogicalProjection>().table_index, i);
+		}
+	}
+	return is_filtered || op.type == Op::LOGICAL_FILTER;
+}
+
+// A reader's filter would take such an expression down beside the filter that guards it. But DuckDB moves no condition
+// that can fail through a projection.
+vector<Bound> GuardedColumns(ClientContext &context, LogicalOperator &item) {
+	column_binding_set_t guarded;
+	FindGuarded(item, guarded);
+	auto columns = ColumnsOfPlan(item);
+	for (auto &column : columns) {
+		if (guarded.count(ColumnOf(*column)->binding)) {
+			column = OwnCall(context, "lbx_fallible", Arguments(std::move(column)));
+		}
+	}
+	return columns;
 }
 
 // `tables` maps the table indexes of the original to those of the copy.
@@ -70,14 +93,14 @@ bool InlineItem(Binder &binder, LogicalMaterializedCTE &item) {
 	auto is_whole = [&](Plan *reader) {
 		return (*reader)->GetColumnBindings().size() == definition.GetColumnBindings().size();
 	};
-	if (item.materialize == CTEMaterialize::CTE_MATERIALIZE_ALWAYS || !IsPlainItem(binder.context, definition) ||
+	if (item.materialize == CTEMaterialize::CTE_MATERIALIZE_ALWAYS || !IsPlainItem(definition) ||
 	    readers.size() > ITEM_READERS_MAX || !std::all_of(readers.begin(), readers.end(), is_whole)) {
 		return false;
 	}
 	for (auto reader : readers) {
 		std::map<idx_t, idx_t> tables;
 		auto copy = CopyItem(binder, definition, tables);
-		*reader = make_uniq<LogicalProjection>((*reader)->GetTableIndex()[0], ColumnsOfPlan(*copy));
+		*reader = make_uniq<LogicalProjection>((*reader)->GetTableIndex()[0], GuardedColumns(binder.context, *copy));
 		(*reader)->AddChild(std::move(copy));
 	}
 	return true;

@@ -15,8 +15,10 @@ struct RowOrder {
     }
 
     private static let rowBits: UInt32 = 17
-    /// The groups are divided into so many ranges, which threads sort side by side.
+    /// The groups, or the keys of one large group, are divided into so many ranges, which threads sort side by side.
     private static let rangeCount: Int = 32
+    private static let largeGroupRows: Int = 32_768
+    private static let samplesPerRange: Int = 16
 
     private let part: Part
     private let input: Input
@@ -152,18 +154,67 @@ struct RowOrder {
     }
 
     private func sort(_ entries: Buffer<Entry>, ends: Buffer<UInt32>) throws(KernelError) {
+        guard ends.count < Self.rangeCount, entries.count >= Self.largeGroupRows else {
+            return try sortEach(entries, ends: ends)
+        }
+        for group in ends.indices {
+            let own = Self.slice(of: entries, group, ends: ends)
+            guard !Self.takeStoredOrder(own) else { continue }
+            let (divided, rangeEnds) = try divide(own)
+            try sortEach(divided, ends: rangeEnds)
+            own.copy(from: divided)
+        }
+    }
+
+    private func sortEach(_ entries: Buffer<Entry>, ends: Buffer<UInt32>) throws(KernelError) {
         let team = part.team.limited(toRows: entries.count)
         try team.forEach(Self.rangeCount) { (range, slot) throws(KernelError) in
             try team.workers[slot].enter(part.pieces[0].scan)
             for group in ends.count * range / Self.rangeCount..<ends.count * (range + 1) / Self.rangeCount {
-                let (start, end) = (group == 0 ? 0 : Int(ends[group &- 1]), Int(ends[group]))
-                var sorted = start &+ 1
-                while sorted < end, entries[sorted &- 1].key <= entries[sorted].key { sorted &+= 1 }
-                guard sorted < end else { continue }
-                var own = unsafe UnsafeMutableBufferPointer(start: entries.base + start, count: end - start)
-                unsafe own.sort { $0.key < $1.key }
+                let own = Self.slice(of: entries, group, ends: ends)
+                guard !Self.takeStoredOrder(own) else { continue }
+                var unsorted = unsafe UnsafeMutableBufferPointer(start: own.base, count: own.count)
+                unsafe unsorted.sort { $0.key < $1.key }
             }
         }
+    }
+
+    private static func slice(of entries: Buffer<Entry>, _ group: Int, ends: Buffer<UInt32>) -> Buffer<Entry> {
+        let start = group == 0 ? 0 : Int(ends[group &- 1])
+        return entries.slice(start, count: Int(ends[group]) &- start)
+    }
+
+    /// Returns whether they are sorted now: they were, or they were in reverse, as times are for DESC.
+    private static func takeStoredOrder(_ entries: Buffer<Entry>) -> Bool {
+        var end = 1
+        while end < entries.count, entries[end &- 1].key <= entries[end].key { end &+= 1 }
+        guard end < entries.count else { return true }
+        guard entries[0].key == entries[end &- 1].key else { return false }
+        while end < entries.count, entries[end &- 1].key >= entries[end].key { end &+= 1 }
+        guard end == entries.count else { return false }
+        var all = unsafe UnsafeMutableBufferPointer(start: entries.base, count: entries.count)
+        unsafe all.reverse()
+        return true
+    }
+
+    /// A copy by ranges of the keys, whose bounds come from a sample, and where each range ends.
+    private func divide(_ entries: Buffer<Entry>) throws(KernelError) -> (Buffer<Entry>, ends: Buffer<UInt32>) {
+        let sampleCount = Self.rangeCount * Self.samplesPerRange
+        let samples = (0..<sampleCount).map { entries[entries.count * $0 / sampleCount].key }.sorted()
+        let firstKeys = try part.arena.allocate(Int64.self, count: Self.rangeCount)
+        for range in firstKeys.indices { firstKeys[range] = samples[range * Self.samplesPerRange] }
+        let group = entries[0].group
+        for index in entries.indices {
+            var (range, step) = (0, Self.rangeCount / 2)
+            while step > 0 {
+                range &+= firstKeys[range &+ step] <= entries[index].key ? step : 0
+                step >>= 1
+            }
+            entries[index].group = UInt32(truncatingIfNeeded: range)
+        }
+        let (divided, ends) = try distribute([entries], groups: Self.rangeCount)
+        for index in divided.indices { divided[index].group = group }
+        return (divided, ends)
     }
 
     /// Cuts each group after the peers of its row number `rankMax`.
