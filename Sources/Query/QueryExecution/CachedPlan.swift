@@ -40,6 +40,11 @@ package final class CachedPlan: QueryPlan {
 
     package func settle(isOver: Bool) -> Bool { query.settle(isOver: isOver) }
 
+    var hasParameters: Bool { !numbers.isEmpty }
+
+    /// It is bound again before its next run.
+    func expire() { query.expire() }
+
     private var readsClock: Bool { facts?.volatility == .perMinute || facts?.volatility == .perTransaction }
 
     /// Whether other parameters, or the time, make DuckDB bind it again.

@@ -98,7 +98,7 @@ package final class Executor: @unchecked Sendable {
         plan.planningNanos = CPUClock.threadNanos() - began
         if isKept { plans.insert(plan, for: key) }
         if isKept, parameters != nil, Self.hasOneAggregate(plan), let parts = StatementParts(sql),
-            case let shape = key.ofTemplate(parts.template), templates.value(for: shape) == nil
+            case let shape = key.ofTemplate(parts.template.sql), templates.value(for: shape) == nil
         {
             templates.insert(.seen, for: shape)
         }
@@ -144,7 +144,7 @@ package final class Executor: @unchecked Sendable {
     /// A template is planned when a second statement has it, so that a query which comes once pays for one bind.
     private func split(_ key: PlanKey, _ parameters: QueryParameters, isKnown: Bool) -> SplitPlan? {
         guard isKnown || templates.count > 0, key.sql.utf8.count <= ExecutionLimits.planTextBytesMax,
-            let parts = StatementParts(key.sql), case let shape = key.ofTemplate(parts.template)
+            let parts = StatementParts(key.sql), case let shape = key.ofTemplate(parts.template.sql)
         else { return nil }
         let template: CachedPlan
         switch templates.value(for: shape) {
@@ -152,23 +152,30 @@ package final class Executor: @unchecked Sendable {
         case .unsuitable(let dependencies) where dependencies?.hold ?? true: return nil
         case nil where !isKnown: return nil
         default:
-            let made = try? prepare(parts.template, Caution(), as: .template)
-            guard let (plan, isKept) = made, isKept, !plan.callsSession, plan.facts?.isReusable == true else {
+            let made = try? prepare(parts.template.sql, Caution(), as: .template)
+            // With parameters, that shows only once it is bound to their values.
+            let mayBeReusable = made.map { $0.plan.hasParameters || $0.plan.facts?.isReusable == true } ?? false
+            guard let (plan, isKept) = made, isKept, !plan.callsSession, mayBeReusable else {
                 templates.insert(.unsuitable(made?.plan.facts?.dependencies), for: shape)
                 return nil
             }
             templates.insert(.planned(plan), for: shape)
             template = plan
         }
-        let filterKey = PlanKey(sql: parts.filter, profile: key.profile, caution: key.caution)
+        let filterKey = PlanKey(sql: parts.filter.sql, profile: key.profile, caution: key.caution)
         var filter = filters.value(for: filterKey)
         if filter?.facts?.dependencies.hold != true {
-            guard let (plan, isKept) = try? prepare(parts.filter, Caution(), as: .filter), isKept, !plan.callsSession
+            guard let (plan, isKept) = try? prepare(parts.filter.sql, Caution(), as: .filter), isKept,
+                !plan.callsSession
             else { return nil }
             filters.insert(plan, for: filterKey)
             filter = plan
         }
-        return filter.flatMap { SplitPlan(template: template, filter: $0, parameters, on: connection) }
+        let plan = filter.flatMap { SplitPlan(parts, template: template, filter: $0, parameters, on: connection) }
+        if template.facts?.isReusable != true {
+            templates.insert(.unsuitable(template.facts?.dependencies), for: shape)
+        }
+        return plan
     }
 
     /// The facts of the query of CREATE ROLLUP.

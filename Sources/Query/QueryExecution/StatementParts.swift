@@ -5,34 +5,53 @@ internal import SQLSyntax
 /// A query's text as its two parts (`PlanPart`), cut at its last WHERE clause. This reads tokens alone: whether the
 /// parts mean together what the whole does is decided on their bound plans.
 struct StatementParts: Equatable {
-    let template: String
-    let filter: String
+    /// DuckDB allows no gap between the numbers of parameters, so each part has its own.
+    struct Part: Equatable {
+        private(set) var sql: String = ""
+        /// By the statement's numbers.
+        private(set) var ownNumbers: [Int: Int] = [:]
+
+        /// Of the statement's text, from the start of a token on.
+        fileprivate mutating func append(_ bytes: Range<Int>, of text: SQLText) {
+            var copied = bytes.lowerBound
+            for token in text.tokens where token.kind == .parameter && bytes.contains(token.start) {
+                guard let number = text.parameterNumber(token) else { continue }
+                let own = ownNumbers[number] ?? ownNumbers.count + 1
+                ownNumbers[number] = own
+                sql += text.string(copied..<token.start) + "$\(own)"
+                copied = token.end
+            }
+            sql += text.string(copied..<bytes.upperBound)
+        }
+
+        fileprivate mutating func append(_ words: String) { sql += words }
+    }
+
+    private(set) var template: Part = Part()
+    private(set) var filter: Part = Part()
 
     private static let clauseEnds: [String] = [
         "group", "having", "window", "qualify", "order", "limit", "offset", "fetch", "union", "intersect", "except",
     ]
 
-    /// nil without such a clause, with a subquery in it, and with parameters outside it.
+    /// nil without such a clause, and with a subquery in it.
     init?(_ sql: String) {
         guard let text = try? SQLText(sql), case let tokens = text.tokens,
             text.isWord(tokens[0], "select") || text.isWord(tokens[0], "with"), let clauses = Self.lastClauses(text)
         else { return nil }
         let end = Self.end(ofClause: clauses.condition, text)
         let condition = clauses.condition + 1..<end
-        for (index, token) in tokens.enumerated() {
-            let isInside = condition.contains(index)
-            guard isInside ? !text.isWord(token, "select") && token.kind != .semicolon : token.kind != .parameter else {
-                return nil
-            }
-        }
-        guard !condition.isEmpty else { return nil }
-        let before = text.string(0..<tokens[clauses.condition].end)
-        template = "\(before) \(PlanPart.filterMarker) \(text.string(tokens[end].start..<text.bytes.count))"
-        // The items of WITH are in scope for the outermost SELECT alone.
-        let items = clauses.isOutermost ? text.string(0..<tokens[clauses.select].start) : ""
+        let isPlain = condition.allSatisfy { !text.isWord(tokens[$0], "select") && tokens[$0].kind != .semicolon }
+        guard isPlain, !condition.isEmpty else { return nil }
         guard clauses.isOutermost || !tokens.contains(where: { text.isWord($0, "with") && !Self.isOfType($0, text) })
         else { return nil }
-        filter = items + "SELECT count(*) " + text.string(text.span(clauses.from, end))
+        template.append(0..<tokens[clauses.condition].end, of: text)
+        template.append(" \(PlanPart.filterMarker) ")
+        template.append(tokens[end].start..<text.bytes.count, of: text)
+        // The items of WITH are in scope for the outermost SELECT alone.
+        if clauses.isOutermost { filter.append(0..<tokens[clauses.select].start, of: text) }
+        filter.append("SELECT count(*) ")
+        filter.append(text.span(clauses.from, end), of: text)
     }
 
     /// As in TIMESTAMP WITH TIME ZONE.

@@ -58,6 +58,39 @@ def parameters():
             visits.judge(admin, sql, parameters=values)
 
 
+def parameters_of_tile():
+    tile = "SELECT page, sum(qty * %s) FROM visits WHERE qty > %s GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT %s"
+    other = "SELECT country, count(*) FILTER (WHERE weight > %s) FROM visits WHERE qty > %s GROUP BY 1"
+    for qty in range(4):
+        count = binds_of(admin, [(tile, [2, qty, 5]), (other, [20, qty])])
+    equal(count, 1)
+    for values in [3, 1, 5], [3, 1, 2], [None, 1, 2], [2.5, 2, None], [2, 2, 0], [2, 1, 5]:
+        visits.judge(admin, tile, parameters=values)
+
+
+def lookups_in_table():
+    admin.execute("CREATE TABLE names AS SELECT g AS product, 'n' || g % 4 AS name FROM generate_series(1, 9) g")
+    tiles = [
+        f"SELECT name, {measure} FROM visits JOIN names USING (product) WHERE {{}} GROUP BY 1"
+        for measure in ("median(qty)", "count(DISTINCT visitor)", "stddev(qty)")
+    ]
+    binds_of(admin, [(tile.format(f"qty > {qty}"), None) for qty in range(2) for tile in tiles])
+    equal(binds_of(admin, [(tile.format("qty > 2"), None) for tile in tiles]), 1)
+    for number, change in enumerate(
+        [
+            "UPDATE names SET name = 'other' WHERE product = 2",
+            "INSERT INTO names VALUES (10, 'new')",
+            "INSERT INTO names VALUES (3, 'twice')",
+            "DELETE FROM names WHERE product = 3",
+            "TRUNCATE names",
+        ]
+    ):
+        admin.execute(change)
+        for where in "qty > 2", f"weight > {number}":
+            for tile in tiles:
+                visits.judge(admin, tile.format(where))
+
+
 def other_filters():
     """Each is either served by the template or planned whole."""
     for where in [
@@ -138,6 +171,8 @@ with Server(program, f"{folder}/server") as server:
     visits.create(admin, "visits", options="time_column = 'ts', granularity = 'day', dialect = 'postgres'")
     check("a page with a new filter takes one bind", one_bind_for_a_page)
     check("so does one with new parameters", parameters)
+    check("parameters outside the filter are part of the tile", parameters_of_tile)
+    check("a shared plan follows the table that it looks up", lookups_in_table)
     check("filters of other kinds", other_filters)
     check("filters over joins", joins)
     check("a refresh and a replaced view", changes)
