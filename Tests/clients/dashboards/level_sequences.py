@@ -127,11 +127,22 @@ def give_rows_in_time_order(server):
         session.execute("SET acceleration = off")
         assert found == session.execute(sql).fetchall(), sql
         session.execute("SET acceleration = on")
-    # The product exceeds 38 digits only in the last day's rows.
-    product = "(id / 2000000)::numeric(20) * 1e19::numeric(20) * 1e19::numeric(20)"
-    equal(admin.execute(f"SELECT id, visit, {product} FROM hits ORDER BY t").rowcount, levels.DAYS * levels.DAY_ROWS)
-    assert "decimals" in visits.explain(admin, "SELECT amount * 2 FROM hits ORDER BY t")["no rows in time order"]
     tiles.assert_no_hidden_failure(server)
+
+
+def widen_before_first_row(server):
+    session = server.connect()
+    # The product exceeds 38 digits only in the last rows.
+    wide = "(id / 2019000)::numeric(20) * 1e19::numeric(20) * 1e19::numeric(20)"
+    texts = "id, repeat(visit, 20)"
+    item = f"SELECT {texts}, {wide} FROM hits WHERE id > 0"
+    for path, sql in [
+        ("rows in time order", f"SELECT {texts}, {wide} FROM hits ORDER BY t"),
+        (ORDERED, f"SELECT {texts}, lag({wide}) OVER (ORDER BY id) FROM hits"),
+        ("WITH item", f"WITH w AS ({item}) SELECT *, (SELECT max(id) FROM w) FROM w"),
+    ]:
+        assert path in visits.explain(session, sql)["fast paths"], sql
+        assert session.execute(sql).rowcount >= levels.DAYS * levels.DAY_ROWS - 1
 
 
 def guard_with_items(server):
@@ -224,4 +235,6 @@ with Server(program, f"{folder}/server") as running:
     check("nothing is kept of a statement's own results", lambda: cache_nothing_derived(running))
     check("an expression sees no row that a policy hides", lambda: hide_rows_from_errors(running))
     check(f"{count} statements agree", lambda: run(running))
+    # Last, since its statements run again without acceleration.
+    check("a decimal that overflows late is widened before the first row", lambda: widen_before_first_row(running))
 done()

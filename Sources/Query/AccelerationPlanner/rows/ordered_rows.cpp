@@ -93,16 +93,6 @@ bool ReadWindow(ClientContext &context, LogicalOperator &window, Ordering &order
 	return true;
 }
 
-// Where a decimal overflows, the statement runs again with wider ones. That needs the error before the first row.
-bool ComputesDecimal(const Expression &value) {
-	auto type = value.return_type.id();
-	auto kind = value.GetExpressionClass();
-	bool computes = (type == LogicalTypeId::DECIMAL || type == LogicalTypeId::HUGEINT) && !LookupOf(value) &&
-	                (kind == ExpressionClass::BOUND_FUNCTION || kind == ExpressionClass::BOUND_CAST);
-	ExpressionIterator::EnumerateChildren(value, [&](const Expression &child) { computes |= ComputesDecimal(child); });
-	return computes && !value.IsFoldable();
-}
-
 // The conditions from above that keep or drop whole partitions.
 vector<Bound> ConditionsOnPartitions(const Ranking &ranking, const ImpliedConditions &above) {
 	vector<Bound> conditions;
@@ -181,6 +171,11 @@ string OrderedPlan::Finish(vector<Bound> keys, vector<Bound> conditions) {
 	}
 	if (!is_readable) {
 		return "it needs exact keys, and no nested column";
+	}
+	// Texts often begin alike, so that no row could be dropped before all are sorted.
+	if (ordering.rank_max > 0 && !ordering.orders.empty() &&
+	    values.expressions[key_count]->return_type.InternalType() == PhysicalType::VARCHAR) {
+		return "DuckDB finds the first rows by a text without a sort";
 	}
 	if (!aggregate->derived_input.IsValid() && HasRowPolicy(search.context, *scan) &&
 	    MayFailOnRows(filters.expressions, *rows, table)) {
@@ -280,11 +275,6 @@ string PlanOrderedRows(JoinSearch &search, FactsState &state, LogicalPlan &plan,
 		ordering.orders.push_back(order->Copy());
 	}
 	ordering.EachExpression([&](Bound &expression) { expression = tree.Inline(*expression); });
-	auto computes_decimal = [](const Output &output) { return ComputesDecimal(*output.value); };
-	if (plan->type == LogicalOperatorType::LOGICAL_ORDER_BY &&
-	    std::any_of(ordering.outputs.begin(), ordering.outputs.end(), computes_decimal)) {
-		return "it computes decimals, which may overflow after rows were sent";
-	}
 	vector<Bound> keys, conditions = tree.AllConditions();
 	for (auto key : ranking.partition) {
 		keys.push_back(tree.Inline(*key));

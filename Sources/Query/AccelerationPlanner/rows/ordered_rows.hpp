@@ -52,6 +52,8 @@ struct Ordering {
 
 // ordered_source.cpp
 duckdb::TableFunction OrderedSourceFunction();
+// Where a decimal overflows, the statement runs again with wider ones. That needs the error before its first row.
+bool ComputesDecimal(const Expression &value);
 
 // sort_prefix.cpp. A BIGINT that never decreases as the value grows, and is NULL where that is.
 Bound SortPrefixOf(Bound value);

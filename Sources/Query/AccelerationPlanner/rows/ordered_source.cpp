@@ -89,6 +89,7 @@ public:
 		for (auto index : wanted) {
 			Compute(columns.emplace_back(WindowColumn{&ordering.outputs[index]}));
 		}
+		ProvokeOverflows();
 	}
 
 	idx_t MaxThreads() const override { return 1 + places.size() / ORDERED_ROWS_PER_THREAD; }
@@ -105,6 +106,23 @@ private:
 		while (++row < marks.size() && !(marks[row] & mark)) {
 		}
 		return row;
+	}
+
+	// Values are computed while rows are sent. The sort that they replace would have failed before.
+	void ProvokeOverflows() const {
+		vector<const Expression *> values;
+		for (auto &column : columns) {
+			if (!column.values && column.output->value && ComputesDecimal(*column.output->value)) {
+				values.push_back(column.output->value.get());
+			}
+		}
+		if (values.empty()) {
+			return;
+		}
+		PlaceEvaluator evaluator(context, *rows, values);
+		for (idx_t first = 0; first < places.size(); first += STANDARD_VECTOR_SIZE) {
+			evaluator.Evaluate(&places[first], MinValue<idx_t>(STANDARD_VECTOR_SIZE, places.size() - first));
+		}
 	}
 
 	void SettleTies() {
@@ -126,8 +144,9 @@ private:
 		auto keyed = SortKeys(tied_places, heap, scratch);
 		for (idx_t first = 0, end; first < tied.size(); first = end) {
 			end = first + EndOf(tied[first], LBX_ROW_STARTS_PEERS) - tied[first];
-			std::stable_sort(keyed.begin() + first, keyed.begin() + end,
-			                 [](auto &a, auto &b) { return a.first < b.first; });
+			std::stable_sort(keyed.begin() + first, keyed.begin() + end, [&](auto &a, auto &b) {
+				return context.interrupted ? throw InterruptException() : a.first < b.first;
+			});
 			for (auto i = first; i < end; i++) {
 				places[tied[i]] = keyed[i].second;
 				marks[tied[i]] |= i > first && keyed[i].first != keyed[i - 1].first ? LBX_ROW_STARTS_PEERS : 0;
@@ -309,6 +328,15 @@ private:
 };
 
 } // namespace
+
+bool ComputesDecimal(const Expression &value) {
+	auto type = value.return_type.id();
+	auto kind = value.GetExpressionClass();
+	bool computes = (type == LogicalTypeId::DECIMAL || type == LogicalTypeId::HUGEINT) && !LookupOf(value) &&
+	                (kind == ExpressionClass::BOUND_FUNCTION || kind == ExpressionClass::BOUND_CAST);
+	ExpressionIterator::EnumerateChildren(value, [&](const Expression &child) { computes |= ComputesDecimal(child); });
+	return computes && !value.IsFoldable();
+}
 
 unique_ptr<Ordering> Ordering::Copy() const {
 	auto copy = make_uniq<Ordering>();

@@ -1,4 +1,5 @@
 // DuckDB materializes a WITH item that is read twice. Its readers' filters and aggregates then never meet the scan.
+#include "ordered_rows.hpp"
 #include "rows.hpp"
 
 #include "duckdb/planner/column_binding_map.hpp"
@@ -77,6 +78,29 @@ Plan CopyItem(Binder &binder, LogicalOperator &op, std::map<idx_t, idx_t> &table
 	return copy;
 }
 
+bool ComputesDecimals(LogicalOperator &item) {
+	auto computes = [](const Bound &expression) { return ComputesDecimal(*expression); };
+	return std::any_of(item.expressions.begin(), item.expressions.end(), computes) ||
+	       (!item.children.empty() && ComputesDecimals(*item.children[0]));
+}
+
+// Adds the table indexes of the readers, and of their items, whose rows may be sent while more are read.
+void FindStreamed(LogicalOperator &op, std::set<idx_t> &streamed) {
+	if (op.type == Op::LOGICAL_CTE_REF) {
+		streamed.insert({op.Cast<LogicalCTERef>().table_index, op.Cast<LogicalCTERef>().cte_index});
+	} else if (op.type == Op::LOGICAL_MATERIALIZED_CTE) {
+		FindStreamed(*op.children[1], streamed);
+		if (streamed.count(op.Cast<LogicalCTE>().table_index)) {
+			FindStreamed(*op.children[0], streamed);
+		}
+	} else if (op.type != Op::LOGICAL_AGGREGATE_AND_GROUP_BY && op.type != Op::LOGICAL_DISTINCT &&
+	           op.type != Op::LOGICAL_ORDER_BY && op.type != Op::LOGICAL_WINDOW) {
+		for (auto &child : op.children) {
+			FindStreamed(*child, streamed);
+		}
+	}
+}
+
 void CollectReaders(Plan &plan, idx_t item, vector<Plan *> &readers) {
 	if (plan->type == Op::LOGICAL_CTE_REF && plan->Cast<LogicalCTERef>().cte_index == item) {
 		readers.push_back(&plan);
@@ -86,7 +110,8 @@ void CollectReaders(Plan &plan, idx_t item, vector<Plan *> &readers) {
 	}
 }
 
-bool InlineItem(Binder &binder, LogicalMaterializedCTE &item) {
+// Returns whether the item has no reader left.
+bool InlineItem(Binder &binder, LogicalMaterializedCTE &item, const std::set<idx_t> &streamed) {
 	auto &definition = *item.children[0];
 	vector<Plan *> readers;
 	CollectReaders(item.children[1], item.table_index, readers);
@@ -97,13 +122,31 @@ bool InlineItem(Binder &binder, LogicalMaterializedCTE &item) {
 	    readers.size() > ITEM_READERS_MAX || !std::all_of(readers.begin(), readers.end(), is_whole)) {
 		return false;
 	}
+	bool must_stay = readers.size() > 1 && streamed.count(item.table_index) && ComputesDecimals(definition);
 	for (auto reader : readers) {
+		auto table = (*reader)->GetTableIndex()[0];
+		if (must_stay && streamed.count(table)) {
+			// Else DuckDB would read it in place for a last reader.
+			item.materialize = CTEMaterialize::CTE_MATERIALIZE_ALWAYS;
+			continue;
+		}
 		std::map<idx_t, idx_t> tables;
 		auto copy = CopyItem(binder, definition, tables);
-		*reader = make_uniq<LogicalProjection>((*reader)->GetTableIndex()[0], GuardedColumns(binder.context, *copy));
+		*reader = make_uniq<LogicalProjection>(table, GuardedColumns(binder.context, *copy));
 		(*reader)->AddChild(std::move(copy));
+		NoteRewrite(binder.context, "WITH item in place");
 	}
-	return true;
+	return !must_stay;
+}
+
+void InlineItems(Binder &binder, Plan &plan, const std::set<idx_t> &streamed) {
+	while (plan->type == Op::LOGICAL_MATERIALIZED_CTE &&
+	       InlineItem(binder, plan->Cast<LogicalMaterializedCTE>(), streamed)) {
+		plan = std::move(plan->children[1]);
+	}
+	for (auto &child : plan->children) {
+		InlineItems(binder, child, streamed);
+	}
 }
 
 } // namespace
@@ -116,13 +159,9 @@ Plan CopyScan(Binder &binder, const LogicalGet &scan) {
 }
 
 void InlinePlainItems(Binder &binder, Plan &plan) {
-	while (plan->type == Op::LOGICAL_MATERIALIZED_CTE && InlineItem(binder, plan->Cast<LogicalMaterializedCTE>())) {
-		NoteRewrite(binder.context, "WITH item in place");
-		plan = std::move(plan->children[1]);
-	}
-	for (auto &child : plan->children) {
-		InlinePlainItems(binder, child);
-	}
+	std::set<idx_t> streamed;
+	FindStreamed(*plan, streamed);
+	InlineItems(binder, plan, streamed);
 }
 
 } // namespace lbx
