@@ -34,8 +34,8 @@ def run(plain, spread):
 def sum_numerics(plain, spread):
     visits.create(spread, "parts", "events", "shard_by = 'account', shards = 2")
     seconds = "extract(epoch FROM tz)"
-    # The last sum does not fit, so that statement runs again without acceleration.
-    for measures in f"sum({seconds}), avg({seconds} * 0.25)", f"sum({seconds} * 1e9)":
+    # The last two do not fit, so those statements run again without acceleration.
+    for measures in f"sum({seconds}), avg({seconds} / 7)", f"sum({seconds} * 1e9)", f"sum(1 / {seconds})":
         sql = f"SELECT extract(dow FROM tz), {measures} FROM {{}} GROUP BY 1"
         for name in "events", "parts":
             assert "per-epoch aggregate" in visits.explain(spread, sql.format(name)).get("fast paths", ""), name

@@ -42,7 +42,8 @@ bool HasQuotient(const Expression &expression) {
 
 // An estimate, which spares most statements with long numbers a run that fails.
 bool TermSplitter::SeemsSummable(const Expression &value) const {
-	if (aggregate.is_declaration) {
+	// Shards and holders have no sample here. Their failed run costs less than the rows that they would send instead.
+	if (aggregate.is_declaration || dataset->sharding) {
 		return true;
 	}
 	if (!IsOfDataset(value) || dataset->GroupCount() == 0 || dataset->IsAbsent(sample)) {
