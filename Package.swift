@@ -46,11 +46,11 @@ struct Room {
 // swift-format-ignore
 let rooms: [Room] = [
     // Floor 0: C libraries, each imported by one Swift target.
-    Room(0, "Native/CPacking", .c),
+    Room(0, "Storage/CPacking", .c),
     Room(0, "Native/CDuckDB", .c, uses: ["CPacking"], links: ["duckdb", "pystub", "stdc++"], units: ["CDuckDB.c"]),
     Room(0, "Native/CLinux", .c),
     Room(0, "Native/CAffinity", .c),
-    Room(0, "Native/CScanKernels", .c),
+    Room(0, "Query/CScanKernels", .c),
     Room(0, "Native/CConnectHooks", .c),
     Room(0, "Native/CHeap", .c),
     Room(0, "Native/COpenSSL", .c, links: ["ssl", "crypto"]),

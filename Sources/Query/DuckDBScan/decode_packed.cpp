@@ -1,7 +1,7 @@
 // Packed columns as DuckDB's vectors. Unlike others, their strings lie in memory of the vector.
 #include "decode_values.hpp"
 
-#include "Native/CPacking/include/CPacking.h"
+#include "Storage/CPacking/include/CPacking.h"
 
 namespace lbx {
 

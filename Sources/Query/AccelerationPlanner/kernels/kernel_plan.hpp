@@ -1,7 +1,7 @@
 // An aggregate as the scan kernels (Sources/Query/ScanKernels) take it. They read columns and simple conditions
 // themselves, and call back for any other expression.
 #pragma once
-#include "Native/CScanKernels/include/lbx_kernel_request.h"
+#include "Query/CScanKernels/include/lbx_kernel_request.h"
 #include "../aggregates/expressions.hpp"
 #include "Query/DuckDBScan/index_lookup.hpp"
 #include "../joins/lookups.hpp"
