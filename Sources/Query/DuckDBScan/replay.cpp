@@ -124,10 +124,21 @@ static void MakeReplayed(ScalarFunction &function) {
 	});
 }
 
+std::unique_lock<std::recursive_mutex> LockSession(ExpressionState &state) {
+	struct SessionLock final : ClientContextState {
+		std::recursive_mutex mutex;
+	};
+	if (!state.HasContext()) {
+		return {};
+	}
+	return std::unique_lock(state.GetContext().registered_state->GetOrCreate<SessionLock>("lbx_session_lock")->mutex);
+}
+
 // Whatever number a text gives as the first argument, the function gets that of the session whose statement runs.
 static void KeepToSession(ScalarFunction &function) {
 	function.SetFunctionCallback([own = function.GetFunctionCallback()](DataChunk &arguments, ExpressionState &state, Vector &result) {
 		arguments.data[0].Reference(Value::INTEGER(state.HasContext() ? DialectState::Of(state.GetContext())->session : 0));
+		auto guard = LockSession(state);
 		own(arguments, state, result);
 	});
 }

@@ -50,6 +50,8 @@ bool IsDrawn(const string &function);
 bool IsOfSession(const duckdb::ScalarFunction &function);
 // Of those, the ones that stand for a function whose statements the session runs.
 bool CallsSession(const duckdb::ScalarFunction &function);
+// Held around each of their calls: a session's state has no locks, and a scan calls them from several threads.
+std::unique_lock<std::recursive_mutex> LockSession(duckdb::ExpressionState &state);
 
 // Makes the engine's own volatile functions go through the statement's replay.
 void ReplayVolatile(ClientContext &context);

@@ -32,6 +32,8 @@ static void EvaluateRows(LetState &state, DataChunk &input, idx_t first, idx_t c
 // 1. Sequences
 
 static void RunByRow(DataChunk &input, ExpressionState &state, Vector &result) {
+	// No other thread's nextval() may come between a row's nextval() and its currval().
+	auto guard = LockSession(state);
 	for (idx_t row = 0; row < input.size(); row++) {
 		EvaluateRows(ExecuteFunctionState::GetFunctionState(state)->Cast<LetState>(), input, row, 1, result);
 	}
