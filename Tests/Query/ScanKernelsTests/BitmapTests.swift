@@ -41,6 +41,17 @@ import Testing
         }
     }
 
+    @Test(arguments: [1, 8, 61, 128])
+    func aBlockClearsOnlyItsFailingRows(count: Int) {
+        let (bits, passing) = (Storage<UInt64>(count: 4), Storage<Bool>(count: count))
+        defer { extendLifetime((bits, passing)) }
+        bits.buffer.fill(0x5555_5555_5555_5555)
+        for index in 0..<count { passing.buffer[index] = index % 3 > 0 }
+        bits.buffer.keep(passing.buffer, of: Block(start: 64, count: count))
+        let failing = Set(stride(from: 64, to: 64 + count, by: 3))
+        #expect((0..<256).filter(bits.buffer.has) == (0..<256).filter { $0 % 2 == 0 && !failing.contains($0) })
+    }
+
     @Test func aRangeIsCutToWhatAChunkCanStore() {
         var chunk = Chunk(encoding: .frame, width: 1, base: .max - 200, data: Buffer())
         #expect(chunk.storedRange(low: .min, high: .max - 201) == nil)

@@ -39,6 +39,20 @@ extension Buffer<UInt64> {
         return unsafe lbx_list_bits(instructions == .avx2, base, count, UInt32(first), rows.base)
     }
 
+    /// Clears the bits of the block's rows that do not pass. A block without a list starts at a whole byte.
+    func keep(_ passing: Buffer<Bool>, of block: Block) {
+        let eights = passing.prefix(block.list == nil ? block.count & ~7 : 0).viewed(as: UInt64.self)
+        let bytes = viewed(as: UInt8.self).slice(block.start / 8, count: eights.count)
+        // The product has the low bit of each of eight bytes in its highest byte.
+        for index in eights.indices {
+            bytes[index] &= UInt8(truncatingIfNeeded: (eights[index] &* 0x0102_0408_1020_4080) >> 56)
+        }
+        for index in 8 * eights.count..<block.count {
+            let row = block.row(index)
+            self[row >> 6] &= ~((passing[index] ? 0 : 1) &<< UInt64(truncatingIfNeeded: row))
+        }
+    }
+
     /// Clears the bits of the values, of `width` bytes each, that are in none of the ranges; if negated, in one.
     func keep(
         _ values: Buffer<UInt8>, width: Int, in ranges: [lbx_stored_range], isNegated: Bool,

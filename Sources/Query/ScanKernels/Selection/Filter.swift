@@ -80,22 +80,23 @@ struct Filter {
         for word in bits.indices { bits[word] &= ~failed[word] }
     }
 
+    /// Whether testing all rows is faster than listing those that are left. An expression must not see the others.
+    private func testsAllRows(_ bits: Bitmap, _ scan: Scan) -> Bool {
+        switch test {
+        case .members, .realRange: 3 * bits.bitCount() >= scan.rows
+        default: false
+        }
+    }
+
     private func applyByBlocks(to bits: Bitmap, _ scan: Scan, _ worker: Worker) throws(KernelError) {
-        try bits.forEachBlock(worker) { (block) throws(KernelError) in
-            let passing = try passing(block, scan, worker)
-            if block.list == nil {
-                // The product has the low bit of each of eight bytes in its highest byte.
-                let eights = passing.viewed(as: UInt64.self)
-                let bytes = bits.viewed(as: UInt8.self).slice(block.start / 8, count: eights.count)
-                for index in eights.indices {
-                    bytes[index] = UInt8(truncatingIfNeeded: (eights[index] &* 0x0102_0408_1020_4080) >> 56)
-                }
-                return
+        guard testsAllRows(bits, scan) else {
+            return try bits.forEachBlock(worker) { (block) throws(KernelError) in
+                bits.keep(try passing(block, scan, worker), of: block)
             }
-            for index in passing.indices {
-                let row = block.row(index)
-                bits[row >> 6] &= ~((passing[index] ? 0 : 1) &<< UInt64(truncatingIfNeeded: row))
-            }
+        }
+        try Selection(all: scan.rows).forEachBlock(worker) { (block) throws(KernelError) in
+            guard bits.slice(block.start / 64, count: wordCount(bits: block.count)).bitCount() > 0 else { return }
+            bits.keep(try passing(block, scan, worker), of: block)
         }
     }
 
