@@ -3,6 +3,7 @@
 #include "engine.hpp"
 
 #include "duckdb/main/client_context_state.hpp"
+#include "duckdb/storage/buffer_manager.hpp"
 
 namespace lbx {
 
@@ -10,6 +11,12 @@ constexpr const char *RERUN_STATE_KEY = "lbx_rerun";
 
 inline bool IsRerun(ClientContext &context) {
 	return context.registered_state->Get<duckdb::ClientContextState>(RERUN_STATE_KEY) != nullptr;
+}
+
+// A rerun leaves the other half to clients.
+inline bool IsMemoryShort(ClientContext &context) {
+	auto &buffers = duckdb::BufferManager::GetBufferManager(context);
+	return buffers.GetUsedMemory() > buffers.GetMaxMemory() / 2;
 }
 
 } // namespace lbx

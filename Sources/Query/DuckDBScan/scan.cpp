@@ -180,6 +180,10 @@ static bool NextGroup(ClientContext &context, ScanGlobalState &shared, ScanLocal
 		if (is_found && found->second.empty()) {
 			continue;
 		}
+		// The timer that stops a rerun does not see the memory of the workers that run its stages.
+		if (shared.is_serial && IsRerun(context) && IsMemoryShort(context)) {
+			throw InterruptException();
+		}
 		shared.snapshot->Verify(local.group, shared.columns);
 		// The filters of a Top-N move while the scan runs: the zone map is asked again here.
 		if (!local.predicates.Enter(context, *shared.snapshot, local.group)) {

@@ -32,7 +32,7 @@ final class ObservedRun: @unchecked Sendable {
         planningNanos += madeNanos + CPUClock.threadNanos() - boundAt
         (isExecuting, route, kept) = (true, routed.decision.route.rawValue, nil)
         _ = connection.takeTaskNanos()
-        guard run.plan == .accelerated, let facts, facts.volatility != .volatile, !facts.isSharded,
+        guard run.plan == .accelerated, let facts, facts.volatility != .volatile,
             reruns.mayRerun(run, route: route), let tables = connection.pinTables(of: facts)
         else { return }
         let isRepeat = madeNanos == 0 && request.parameters.isEmpty && facts.volatility == .immutable

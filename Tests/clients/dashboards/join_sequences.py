@@ -9,7 +9,6 @@ import related
 import tiles
 import visits
 from check import check, done, equal
-from lakes import psycopg
 from own_server import Server
 from related import dice
 
@@ -20,63 +19,8 @@ dice.seed(seed)
 lake = f"{folder}/lake"
 
 
-def set_up(admin):
-    related.create(admin, lake)
-    admin.execute("CREATE USER viewer PASSWORD 'p'")
-    for name in "sales", *related.DIMENSIONS, *(f"{name}_t" for name in related.DIMENSIONS):
-        admin.execute(f"GRANT SELECT ON {name} TO viewer")
-    for name, condition in [
-        ("products", "kind <> 2"),
-        ("products_t", "maker IN (SELECT id FROM makers_t WHERE land <> 'land 1')"),
-        ("customers_t", "store < 8"),
-        ("tags", "tag <> 'tag 0'"),
-    ]:
-        if name.endswith("_t"):
-            admin.execute(f"ALTER TABLE {name} ENABLE ROW LEVEL SECURITY")
-        admin.execute(f"CREATE POLICY own ON {name} TO viewer USING ({condition})")
-
-
-def change(admin):
-    """Keys come to repeat, go missing and come back."""
-    number = dice.randrange(40)
-    if dice.random() < 0.15:
-        rows = f"SELECT * FROM ({related.DIMENSIONS['makers']}) WHERE id <> {number}"
-        visits.write(f"{lake}/makers/all.parquet", rows + dice.choice(["", " UNION ALL SELECT 3, 'land 9'"]))
-        admin.execute("REFRESH DATASET makers")
-        return
-    admin.execute(
-        dice.choice(
-            [
-                f"UPDATE products_t SET kind = {number % 7}, cost = cost + 1 WHERE id % 9 = {number % 9}",
-                f"UPDATE customers_t SET segment = 'new {number}' WHERE store = {number % 12}",
-                f"DELETE FROM products_t WHERE id = {number}",
-                "INSERT INTO products_t SELECT * FROM products WHERE id = 50",
-                "DELETE FROM products_t; INSERT INTO products_t SELECT * FROM products",
-                f"UPDATE stores_t SET id = {number % 12} WHERE region = 'region 2' AND id < 5",
-                "TRUNCATE stores_t; INSERT INTO stores_t SELECT * FROM stores",
-                f"UPDATE tiers_t SET until = since + interval '{18 + number % 4} hours'"
-                " WHERE NOT is_current AND id < '1'",
-                f"UPDATE makers_t SET land = 'land {number % 5}' WHERE id = {number}",
-            ]
-        )
-    )
-
-
 def run(server):
-    admin, viewer, known = server.connect(), server.connect("viewer"), []
-    for number in range(count):
-        if number % 30 == 0:
-            zone = dice.choice(["UTC", "Europe/Berlin"])
-            for session in admin, viewer:
-                session.execute(f"SET TimeZone = '{zone}'")
-        if dice.random() < 0.25:
-            change(admin)
-        # A statement that comes again meets its plan and its memos, with other rows in its dimensions.
-        known = known[-5:] + [dice.choice(known) if known and dice.random() < 0.3 else related.statement()]
-        try:
-            visits.judge(viewer if dice.random() < 0.25 else admin, known[-1])
-        except psycopg.Error as error:
-            raise AssertionError(f"{error}: {known[-1]}") from error
+    related.compare(server.connect(), server.connect("viewer"), lake, count)
     tiles.assert_no_hidden_failure(server)
 
 
@@ -123,6 +67,57 @@ def follow_a_table(server):
     assert not has_join(session, unread)
     session.execute("INSERT INTO labels VALUES (1, 'a')")
     assert visits.value(session, unread) > related.DAYS * related.DAY_ROWS
+
+
+def indexes_changes(session, dimension, key="id"):
+    # A plan that is reused names the fast paths of its first run.
+    sql = f"""SELECT label, count(*), median(qty) AS m{dice.randrange(10**9)}
+        FROM entries e LEFT JOIN {dimension} a ON a.{key} = e.{key} GROUP BY 1"""
+    return "index of a dimension's changes" in visits.judge(session, sql).get("fast paths", "")
+
+
+ACCOUNTS = "SELECT i AS id, 'note ' || i AS note, (i % 5)::INT AS label FROM range({}, {}) r(i)"
+
+
+def index_changes_of_table(server):
+    session, earlier = server.connect(), server.connect()
+    # The larger relation is taken for the fact.
+    entries = "SELECT i % 30000 * 9 AS id, 'note ' || id AS note, i % 7 AS qty FROM range(270000) r(i)"
+    visits.write(f"{lake}/entries/all.parquet", entries)
+    visits.create(session, "entries", "entries", "dialect = 'postgres'")
+    session.execute(f"CREATE TABLE accounts AS {ACCOUNTS.format(0, 250000)}")
+
+    def after(change):
+        session.execute(change)
+        return [indexes_changes(session, "accounts", key) for key in ("id", "note")]
+
+    earlier.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM accounts")
+    equal(after("DELETE FROM accounts WHERE id < 90"), [False, False])
+    visits.wait_until(lambda: all(after("UPDATE accounts SET label = label + 7 WHERE id % 999 = 0")), "frozen groups")
+    equal(after("BEGIN; DELETE FROM accounts WHERE id BETWEEN 300 AND 900"), [True, True])
+    equal(after(f"ROLLBACK; INSERT INTO accounts {ACCOUNTS.format(0, 30)}"), [True, True])
+    # It sees rows that the index was built without.
+    assert not indexes_changes(earlier, "accounts")
+    earlier.execute("COMMIT")
+    equal(after(f"INSERT INTO accounts {ACCOUNTS.format(3000, 3030)}"), [False, False])
+
+
+def index_changes_of_dataset(server):
+    session = server.connect()
+
+    def write(day, first, end):
+        rows = f"SELECT *, DATE '2025-01-0{day}' AS opened FROM ({ACCOUNTS.format(first, end)})"
+        visits.write(f"{lake}/ledgers/{day}.parquet", rows)
+
+    write(2, 0, 3000)
+    write(3, 9000, 220000)
+    visits.create(session, "ledgers", "ledgers", "time_column = 'opened', granularity = 'day', dialect = 'postgres'")
+    assert not indexes_changes(session, "ledgers")
+    # An epoch comes before the others, one loses keys, and one repeats those of another.
+    for day, first, end, is_unique in (1, 3000, 6000, True), (2, 600, 900, True), (4, 8000, 9100, False):
+        write(day, first, end)
+        session.execute("REFRESH DATASET ledgers")
+        equal(indexes_changes(session, "ledgers"), is_unique)
 
 
 def scanned_rows(session, sql):
@@ -294,7 +289,9 @@ def keep_guards(server):
 
 print(f"seed {seed}")
 with Server(program, f"{folder}/server") as running:
-    set_up(running.connect())
+    related.create(running.connect(), lake)
+    running.execute("CREATE USER viewer PASSWORD 'p'")
+    related.restrict_viewer(running.connect())
     check("outer joins and empty branches invent no values", lambda: keep_outer_joins_and_empty_branches(running))
     check("every to-one join is a lookup", lambda: look_up_to_one_joins(running))
     check("a lookup reads its table at the statement's snapshot", lambda: follow_a_table(running))
@@ -309,4 +306,6 @@ with Server(program, f"{folder}/server") as running:
     check("a moved limit and an inlined WITH item keep their guards", lambda: keep_guards(running))
     check("a few rows are the build side of each LEFT JOIN", lambda: build_on_smaller_sides(running))
     check(f"{count} statements agree", lambda: run(running))
+    check("a large table's index is built again only for its changes", lambda: index_changes_of_table(running))
+    check("and a dataset's for its new epochs", lambda: index_changes_of_dataset(running))
 done()

@@ -3,6 +3,7 @@
 import random
 
 import visits
+from lakes import psycopg
 
 dice = random.Random()
 DAYS, DAY_ROWS = 3, 20_000
@@ -125,15 +126,15 @@ FILTERS = [
 ]  # fmt: skip
 
 
-def create(admin, lake):
+def create(admin, lake, of_fact="", of_dimensions=""):
     for day in range(DAYS):
         visits.write(f"{lake}/sales/{day}.parquet", sale_rows(day))
     for name, rows in DIMENSIONS.items():
         visits.write(f"{lake}/{name}/all.parquet", rows)
     admin.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{lake}')")
-    visits.create(admin, "sales", "sales", "time_column = 't', granularity = 'day', dialect = 'postgres'")
+    visits.create(admin, "sales", "sales", "time_column = 't', granularity = 'day', dialect = 'postgres'" + of_fact)
     for name in DIMENSIONS:
-        visits.create(admin, name, name, "dialect = 'postgres'")
+        visits.create(admin, name, name, "dialect = 'postgres'" + of_dimensions)
         admin.execute(f"CREATE TABLE {name}_t AS SELECT * FROM {name}")
 
 
@@ -252,3 +253,60 @@ def statement(fact="sales"):
     for name in DIMENSIONS:
         sql = sql.replace(f"{{{name}}}", dice.choice([name, f"{name}_t"]))
     return sql.replace("{n}", str(dice.randrange(6)))
+
+
+def restrict_viewer(admin):
+    for name in "sales", *DIMENSIONS, *(f"{name}_t" for name in DIMENSIONS):
+        admin.execute(f"GRANT SELECT ON {name} TO viewer")
+    for name, condition in [
+        ("products", "kind <> 2"),
+        ("products_t", "maker IN (SELECT id FROM makers_t WHERE land <> 'land 1')"),
+        ("customers_t", "store < 8"),
+        ("tags", "tag <> 'tag 0'"),
+    ]:
+        if name.endswith("_t"):
+            admin.execute(f"ALTER TABLE {name} ENABLE ROW LEVEL SECURITY")
+        admin.execute(f"CREATE POLICY own ON {name} TO viewer USING ({condition})")
+
+
+def change(admin, lake):
+    """Keys come to repeat, go missing and come back."""
+    number = dice.randrange(40)
+    if dice.random() < 0.15:
+        rows = f"SELECT * FROM ({DIMENSIONS['makers']}) WHERE id <> {number}"
+        visits.write(f"{lake}/makers/all.parquet", rows + dice.choice(["", " UNION ALL SELECT 3, 'land 9'"]))
+        admin.execute("REFRESH DATASET makers")
+        return
+    admin.execute(
+        dice.choice(
+            [
+                f"UPDATE products_t SET kind = {number % 7}, cost = cost + 1 WHERE id % 9 = {number % 9}",
+                f"UPDATE customers_t SET segment = 'new {number}' WHERE store = {number % 12}",
+                f"DELETE FROM products_t WHERE id = {number}",
+                "INSERT INTO products_t SELECT * FROM products WHERE id = 50",
+                "DELETE FROM products_t; INSERT INTO products_t SELECT * FROM products",
+                f"UPDATE stores_t SET id = {number % 12} WHERE region = 'region 2' AND id < 5",
+                "TRUNCATE stores_t; INSERT INTO stores_t SELECT * FROM stores",
+                f"UPDATE tiers_t SET until = since + interval '{18 + number % 4} hours'"
+                " WHERE NOT is_current AND id < '1'",
+                f"UPDATE makers_t SET land = 'land {number % 5}' WHERE id = {number}",
+            ]
+        )
+    )
+
+
+def compare(admin, viewer, lake, count):
+    known = []
+    for number in range(count):
+        if number % 30 == 0:
+            zone = dice.choice(["UTC", "Europe/Berlin"])
+            for session in admin, viewer:
+                session.execute(f"SET TimeZone = '{zone}'")
+        if dice.random() < 0.25:
+            change(admin, lake)
+        # A statement that comes again meets its plan and its memos, with other rows in its dimensions.
+        known = known[-5:] + [dice.choice(known) if known and dice.random() < 0.3 else statement()]
+        try:
+            visits.judge(viewer if dice.random() < 0.25 else admin, known[-1])
+        except psycopg.Error as error:
+            raise AssertionError(f"{error}: {known[-1]}") from error

@@ -201,10 +201,12 @@ vector<shared_ptr<Partial>> ComputePartials(ClientContext &context, const shared
 // remote.cpp: an aggregate over a spread dataset, whose holders compute its partials.
 // Whether the expression, as a term, means the same there.
 bool CanBeSent(ClientContext &context, const Expression &expression);
+// Of those that its terms look up. Empty if there is none.
+string ObstacleToSendingDimensions(ClientContext &context, const EpochAggregate &aggregate);
 // Blocks until all have answered. A result's `step` is the number of the answer that it is part of.
 vector<KernelResult> AskHolders(ClientContext &context, const EpochAggregate &aggregate);
 string DescribeHolders(ClientContext &context, const EpochAggregate &aggregate);
-// At a holder, over its rows.
+// At a holder, over its rows. Null if it must be sent again, with the rows of its dimensions.
 shared_ptr<EpochAggregate> ReadAggregate(ClientContext &context, duckdb::MemoryStream &stream,
                                          const shared_ptr<Snapshot> &rows);
 

@@ -7,8 +7,11 @@
 // best groups first, and all groups only if those prove nothing.
 //
 // Terms keep their signatures and their order, so all holders have the columns that the plan above expects.
+#include "../joins/sent_dimensions.hpp"
 #include "../stages/stages.hpp"
 #include "aggregate.hpp"
+
+#include "duckdb/storage/buffer_manager.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -17,16 +20,22 @@ namespace {
 
 // Of a top-N, each holder first sends so many groups more than four times the limit.
 constexpr idx_t SPARE_TOP_GROUPS = 256;
+// A filter with more passing keys is evaluated through its lookups, whose rows the holders cache.
+constexpr idx_t SENT_KEYS_MAX = 16384;
 
-void WriteTerm(Serializer &writer, const Term &term) {
+void WriteTerm(Serializer &writer, const Term &term, SentDimensions &dimensions) {
 	writer.WriteProperty(100, "role", uint8_t(term.role));
-	writer.WriteProperty(101, "expression", term.expression);
+	writer.WriteProperty(101, "expression", dimensions.Encode(*term.expression));
 	writer.WriteProperty(102, "signature", term.signature);
 	writer.WriteProperty(103, "columns", term.columns);
 	writer.WriteProperty(104, "grain", term.grain);
 	writer.WriteProperty(105, "is_opaque", term.is_opaque);
 	writer.WriteProperty(106, "is_bucket", term.is_bucket);
 	writer.WriteProperty(107, "quantile", term.statistic ? term.statistic->function : "");
+	if (term.keys && term.keys->size() <= SENT_KEYS_MAX) {
+		writer.WriteProperty(108, "keys", vector<int64_t>(term.keys->begin(), term.keys->end()));
+		writer.WriteProperty(109, "share", term.share);
+	}
 }
 
 Term ReadTerm(Deserializer &reader, const Snapshot &rows) {
@@ -40,6 +49,10 @@ Term ReadTerm(Deserializer &reader, const Snapshot &rows) {
 	if (auto function = reader.ReadProperty<string>(107, "quantile"); !function.empty()) {
 		term.statistic = Statistic{Statistic::QUANTILE, function};
 	}
+	if (auto keys = reader.ReadPropertyWithDefault<vector<int64_t>>(108, "keys"); !keys.empty()) {
+		term.keys = make_shared_ptr<const std::vector<int64_t>>(keys.begin(), keys.end());
+		reader.ReadProperty(109, "share", term.share);
+	}
 	term.gives_values = term.role == LBX_DISTINCT || term.role == LBX_STATISTIC;
 	EachColumn(*term.expression, [&](auto &column) {
 		auto index = column.binding.column_index;
@@ -50,7 +63,9 @@ Term ReadTerm(Deserializer &reader, const Snapshot &rows) {
 	return term;
 }
 
-void WriteAggregate(MemoryStream &stream, const EpochAggregate &aggregate, uint32_t top_groups) {
+// Returns the dimensions that are to follow it.
+SentDimensions WriteAggregate(MemoryStream &stream, const EpochAggregate &aggregate, uint32_t top_groups) {
+	SentDimensions dimensions;
 	SerializationOptions options;
 	options.serialization_compatibility = SerializationCompatibility::Latest();
 	BinarySerializer binary(stream, options);
@@ -63,12 +78,22 @@ void WriteAggregate(MemoryStream &stream, const EpochAggregate &aggregate, uint3
 	writer.WriteProperty(103, "has_joins", aggregate.has_joins);
 	writer.WriteProperty(104, "slice_groups", aggregate.slice_groups);
 	writer.WriteList(105, "terms", aggregate.terms.size(), [&](Serializer::List &list, idx_t i) {
-		list.WriteObject([&](Serializer &object) { WriteTerm(object, aggregate.terms[i]); });
+		list.WriteObject([&](Serializer &object) { WriteTerm(object, aggregate.terms[i], dimensions); });
 	});
 	writer.WriteProperty(106, "has_exact_keys", aggregate.has_exact_keys);
 	writer.WriteProperty(107, "top_groups", top_groups);
 	writer.WriteProperty(108, "top_measure", aggregate.top.measure);
+	// A worker of an earlier release refuses the field.
+	writer.WritePropertyWithDefault(109, "has_dimensions", !dimensions.IsEmpty(), false);
 	binary.End();
+	return dimensions;
+}
+
+// Half of a request's limit leaves room for its terms. A holder has the rows twice while it reads them, and an index.
+idx_t DimensionBytesMax(ClientContext &context, const EpochAggregate &aggregate) {
+	auto holders = MaxValue<idx_t>(aggregate.Dataset()->sharding->count, 1);
+	return MinValue<idx_t>(DispatcherOf(context).calls.exchange_bytes_max / holders / 2,
+	                       BufferManager::GetBufferManager(context).GetMaxMemory() / 16);
 }
 
 Stage StageOf(ClientContext &context, const EpochAggregate &aggregate) {
@@ -93,14 +118,14 @@ vector<KernelResult> AskOnce(ClientContext &context, const EpochAggregate &aggre
                              uint32_t top_groups) {
 	MemoryStream request(Allocator::Get(context), 4096);
 	WriteSettings(request, context, RequestKind::AGGREGATE, aggregate.settings.is_postgres);
-	WriteAggregate(request, aggregate, top_groups);
+	auto dimensions = WriteAggregate(request, aggregate, top_groups);
 	auto is_as_planned = [&](Vector &column, idx_t output) {
 		auto &term = aggregate.terms[output];
 		bool is_list = term.role == LBX_DISTINCT || term.role == LBX_STATISTIC;
 		return column.GetType().InternalType() == (is_list ? PhysicalType::VARCHAR : term.Type().InternalType());
 	};
 	vector<KernelResult> results;
-	AwaitStage(context, stage, request, [&](idx_t answer, DataChunk &chunk) {
+	auto receive = [&](idx_t answer, DataChunk &chunk) {
 		auto &outputs = aggregate.outputs;
 		if (!std::equal(chunk.data.begin(), chunk.data.end(), outputs.begin(), outputs.end(), is_as_planned)) {
 			throw InvalidInputException("LBX-5005: a worker's partials have other columns than this one expects");
@@ -110,14 +135,50 @@ vector<KernelResult> AskOnce(ClientContext &context, const EpochAggregate &aggre
 		partial->rows.Move(chunk);
 		partial->Finish(partial->rows.size());
 		results.push_back({answer, std::move(partial)});
-	});
-	return results;
+	};
+	if (dimensions.IsEmpty()) {
+		AwaitStage(context, stage, request, receive);
+		return results;
+	}
+	auto terms_end = request.GetPosition();
+	for (bool with_all_rows : {false, true}) {
+		request.SetPosition(terms_end);
+		dimensions.Write(context, request, DimensionBytesMax(context, aggregate), with_all_rows);
+		try {
+			if (AwaitStage(context, stage, request, receive)) {
+				return results;
+			}
+		} catch (const UnfitStage &) {
+			break;
+		}
+	}
+	// Partials by the join's key can succeed where this did not: every release has them, they need no memory for the
+	// dimension, and may be smaller.
+	dimensions.Suspend(context, aggregate.relation);
+	throw BinderException("lbx:replan the holders of \"%s\" could not look up its dimensions", aggregate.relation);
 }
 
 } // namespace
 
 bool CanBeSent(ClientContext &context, const Expression &expression) {
-	return IsPortable(expression) && CanShip(context, expression);
+	auto sent = SentDimensions().Encode(expression);
+	return IsPortable(*sent) && CanShip(context, *sent);
+}
+
+string ObstacleToSendingDimensions(ClientContext &context, const EpochAggregate &aggregate) {
+	SentDimensions dimensions;
+	for (auto &term : aggregate.terms) {
+		dimensions.Encode(*term.expression);
+	}
+	if (dimensions.IsEmpty()) {
+		return "";
+	}
+	if (dimensions.AreSuspended(context, aggregate.relation)) {
+		return "such a join has just failed at the holders";
+	}
+	// With a margin, so that a table which grows at the limit does not outdate each plan.
+	bool fit = dimensions.Fit(context, DimensionBytesMax(context, aggregate) / 8 * 7);
+	return fit ? "" : "the joined columns are too large to be sent to the holders";
 }
 
 vector<KernelResult> AskHolders(ClientContext &context, const EpochAggregate &aggregate) {
@@ -165,7 +226,15 @@ shared_ptr<EpochAggregate> ReadAggregate(ClientContext &context, MemoryStream &s
 	reader.ReadProperty(106, "has_exact_keys", aggregate->has_exact_keys);
 	reader.ReadProperty(107, "top_groups", aggregate->top.count);
 	reader.ReadProperty(108, "top_measure", aggregate->top.measure);
+	bool has_dimensions = reader.ReadPropertyWithExplicitDefault(109, "has_dimensions", false);
 	binary.End();
+	ReceivedDimensions dimensions;
+	if (has_dimensions && !dimensions.Read(context, stream, aggregate->settings)) {
+		return nullptr;
+	}
+	for (auto &term : aggregate->terms) {
+		dimensions.Decode(term.expression);
+	}
 	aggregate->range = {range[0] != 0, range[1], range[2]};
 	if (aggregate->time_term >= 0) {
 		aggregate->time_column = ColumnOf(*aggregate->terms[aggregate->time_term].expression)->binding.column_index;

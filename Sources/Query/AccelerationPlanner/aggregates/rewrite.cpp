@@ -128,6 +128,9 @@ public:
 			return "the scan kernels cannot compute it";
 		}
 		auto reason = Admit(groups);
+		if (reason.empty() && IsRemote() && !(reason = ObstacleToSendingDimensions(context, *aggregate)).empty()) {
+			NoteRewrite(context, "join index", reason);
+		}
 		if (reason.empty()) {
 			aggregate->slice_groups = MinValue<double>(groups.in_slice, dataset->RowCount());
 			aggregate->estimated_rows = EstimateRows(groups);
@@ -152,8 +155,7 @@ private:
 	}
 
 	bool FindLookups() {
-		bool may_look_up =
-			!aggregate->is_computed_elsewhere && !IsRemote() && !state.declares && !splitter.is_null_filled;
+		bool may_look_up = !aggregate->is_computed_elsewhere && !state.declares && !splitter.is_null_filled;
 		bool has_lookups = may_look_up && tree.FindLookups();
 		if (has_lookups || !may_look_up) {
 			NoteRewrite(context, "join index", has_lookups ? "" : "the fact is not one scan in this process");

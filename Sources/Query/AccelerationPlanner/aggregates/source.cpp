@@ -267,7 +267,7 @@ vector<shared_ptr<Partial>> ComputePartials(ClientContext &context, const shared
 	auto state = StartSteps(context, aggregate);
 	auto &scheduler = TaskScheduler::GetScheduler(context);
 	vector<vector<shared_ptr<Partial>>> results(MinValue<idx_t>(state->MaxThreads(), scheduler.NumberOfThreads()));
-	TaskExecutor executor(scheduler);
+	TaskExecutor executor(context);
 	if (results.size() == 1) {
 		MergingTask(executor, context, *state, results[0]).ExecuteTask();
 		return std::move(results[0]);

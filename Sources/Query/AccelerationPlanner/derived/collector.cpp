@@ -150,7 +150,7 @@ struct CollectorData final : FunctionData {
 };
 
 struct CollectedGroup {
-	explicit CollectedGroup(const CollectorData &data) : memory(data.context) {
+	explicit CollectedGroup(const CollectorData &data) : memory(std::in_place, data.context) {
 		for (auto column : data.wanted) {
 			columns.emplace_back(data.types[column]);
 		}
@@ -169,7 +169,7 @@ struct CollectedGroup {
 			grown += columns[i].Bytes() - before;
 		}
 		view.rows += count;
-		memory.Add(grown);
+		memory->Add(grown);
 	}
 
 	const lbx_row_group *View(const CollectorData &data) {
@@ -183,13 +183,23 @@ struct CollectedGroup {
 		return &view;
 	}
 
-	Reservation memory;
+	std::optional<Reservation> memory;
 	std::vector<CollectedColumn> columns;
 	std::vector<lbx_column> views;
 	lbx_row_group view{};
 };
 
 using CollectedGroups = std::list<CollectedGroup>;
+
+void AppendRows(CollectedGroups &groups, const CollectorData &data, Vector inputs[], idx_t count) {
+	if (count == 0) {
+		return;
+	}
+	if (groups.empty() || !groups.back().Takes(count)) {
+		groups.emplace_back(data);
+	}
+	groups.back().Append(inputs, count);
+}
 
 // The optimizer may copy a source together with its collectors, so a number can stand for several results.
 struct DerivedRows final : ClientContextState {
@@ -237,13 +247,7 @@ struct Collect {
 	static CollectedGroups &GroupsOf(State &state) { return *(state ? state : state = new CollectedGroups()); }
 
 	static void Update(Vector inputs[], AggregateInputData &input, idx_t, data_ptr_t state, idx_t count) {
-		auto &groups = GroupsOf(*reinterpret_cast<State *>(state));
-		if (count > 0 && (groups.empty() || !groups.back().Takes(count))) {
-			groups.emplace_back(input.bind_data->Cast<CollectorData>());
-		}
-		if (count > 0) {
-			groups.back().Append(inputs, count);
-		}
+		AppendRows(GroupsOf(*reinterpret_cast<State *>(state)), input.bind_data->Cast<CollectorData>(), inputs, count);
 	}
 
 	template <class STATE>
@@ -330,6 +334,23 @@ AggregateFunction CollectorCatalogFunction() {
 		throw BinderException("lbx_collect is part of plans and cannot be called");
 	};
 	return function;
+}
+
+HeldRows HoldRows(ClientContext &context, const vector<LogicalType> &types,
+                  const std::function<bool(DataChunk &)> &next) {
+	vector<column_t> all(types.size());
+	std::iota(all.begin(), all.end(), 0);
+	CollectorData data(context, 0, types, std::move(all));
+	auto groups = make_uniq<CollectedGroups>();
+	for (DataChunk chunk; next(chunk);) {
+		AppendRows(*groups, data, chunk.data.data(), chunk.size());
+	}
+	idx_t bytes = 0;
+	for (auto &group : *groups) {
+		bytes += group.memory->Bytes();
+		group.memory.reset();
+	}
+	return {SnapshotOf(data, std::move(groups)), bytes};
 }
 
 shared_ptr<Snapshot> TakeDerivedRows(ClientContext &context, idx_t number) {

@@ -26,6 +26,7 @@ public:
 	Reservation(const Reservation &) = delete;
 	~Reservation();
 	void Add(idx_t bytes);
+	idx_t Bytes() const { return reserved; }
 
 private:
 	duckdb::BufferManager &memory;
@@ -85,5 +86,13 @@ LogicalPlan MakeCollector(duckdb::Binder &binder, idx_t number, LogicalPlan plan
 duckdb::AggregateFunction CollectorCatalogFunction();
 // What a collector has left.
 shared_ptr<Snapshot> TakeDerivedRows(ClientContext &context, idx_t number);
+
+struct HeldRows {
+	shared_ptr<Snapshot> rows;
+	idx_t bytes = 0;
+};
+// The chunks that `next` gives until it returns false. They may outlive the instance, so the caller counts their bytes.
+HeldRows HoldRows(ClientContext &context, const vector<LogicalType> &types,
+                  const std::function<bool(DataChunk &)> &next);
 
 } // namespace lbx

@@ -16,11 +16,15 @@ namespace {
 
 static_assert(LBX_ROW_GROUP_ROWS <= Dimension::GROUP_PLACES);
 
+uint64_t RandomWord() {
+	return uint64_t(std::random_device()()) << 32 | std::random_device()();
+}
+
 class ContentHash {
 public:
 	// Nobody knows the seed, so nobody can write rows that pass for earlier ones.
 	ContentHash() {
-		static const uint64_t seed = uint64_t(std::random_device()()) << 32 | std::random_device()();
+		static const uint64_t seed = RandomWord();
 		XXH3_INITSTATE(&state);
 		XXH3_128bits_reset_withSeed(&state, seed);
 	}
@@ -151,9 +155,14 @@ vector<idx_t> GroupsThatMayPass(const Snapshot &rows, const vector<const Express
 
 } // namespace
 
+uint64_t ProcessNonce() {
+	static const uint64_t nonce = RandomWord();
+	return nonce;
+}
+
 string VersionOf(const Snapshot &rows, const std::set<column_t> &columns) {
 	if (!rows.IsOfTable()) {
-		return rows.GroupCount() == 0 ? "no rows" : "snapshot " + std::to_string(rows.serial);
+		return rows.GroupCount() == 0 ? "no rows" : "snapshot " + std::to_string(ProcessNonce() + rows.serial);
 	}
 	ContentHash hash;
 	hash.Add(rows.dataset.id.data(), rows.dataset.id.size());
@@ -208,9 +217,20 @@ void Dimension::EachExpression(const std::function<void(Bound &)> &visit) {
 	std::for_each(conditions.begin(), conditions.end(), visit);
 }
 
+vector<const Expression *> Dimension::IndexedValues() const {
+	vector<const Expression *> values;
+	for (auto &key : keys) {
+		values.push_back(key.get());
+	}
+	if (HasValidity()) {
+		values.insert(values.end(), {from.value.get(), until.value.get()});
+	}
+	return values;
+}
+
 bool Dimension::Seal(const shared_ptr<Snapshot> &snapshot, const ExpressionSettings &settings) {
 	rows = snapshot;
-	derived_rows = derived.IsValid() ? snapshot : nullptr;
+	held_rows = derived.IsValid() || is_extract ? snapshot : nullptr;
 	definition = std::to_string(relation.size()) + ":" + relation + (allows_duplicates ? " any " : " one ");
 	for (bool flag : matches_null) {
 		definition += flag ? "n" : "k";
@@ -257,6 +277,11 @@ idx_t Dimension::ScannedRows(const vector<const Expression *> &more) const {
 
 void Dimension::Scan(ClientContext &context, const vector<const Expression *> &more,
                      const vector<const Expression *> &outputs, const Visitor &visit) const {
+	ScanGroups(context, GroupsThatMayPass(*Rows(), more), more, outputs, visit);
+}
+
+void Dimension::ScanGroups(ClientContext &context, const vector<idx_t> &groups, const vector<const Expression *> &more,
+                           const vector<const Expression *> &outputs, const Visitor &visit) const {
 	auto snapshot = Rows();
 	std::deque<RowEvaluator> filters;
 	for (auto &condition : conditions) {
@@ -267,7 +292,7 @@ void Dimension::Scan(ClientContext &context, const vector<const Expression *> &m
 	}
 	RowEvaluator results(context, *snapshot, outputs);
 	sel_t selected[STANDARD_VECTOR_SIZE], places[STANDARD_VECTOR_SIZE];
-	for (auto group : GroupsThatMayPass(*snapshot, more)) {
+	for (auto group : groups) {
 		auto &own = snapshot->Group(group);
 		for (idx_t start = 0; start < own.rows; start += STANDARD_VECTOR_SIZE) {
 			if (context.interrupted) {

@@ -45,6 +45,8 @@ struct Dimension {
 	// Whether it, or a dimension that it looks up, is a table.
 	bool ReadsTable() const;
 	void EachExpression(const std::function<void(Bound &)> &visit);
+	// The keys, and then the ends of the validity range.
+	vector<const Expression *> IndexedValues() const;
 
 	// Gives the values of `outputs`, and the places, of the rows that pass the conditions and then `more`. A place is
 	// the row group times GROUP_PLACES plus the row. Stops when `visit` returns false.
@@ -52,6 +54,8 @@ struct Dimension {
 	using Visitor = std::function<bool(DataChunk &values, const uint32_t *places)>;
 	void Scan(ClientContext &context, const vector<const Expression *> &more, const vector<const Expression *> &outputs,
 	          const Visitor &visit) const;
+	void ScanGroups(ClientContext &context, const vector<idx_t> &groups, const vector<const Expression *> &more,
+	                const vector<const Expression *> &outputs, const Visitor &visit) const;
 	// The rows that Scan reads: those of the row groups whose bounds do not rule out `more`.
 	idx_t ScannedRows(const vector<const Expression *> &more) const;
 
@@ -61,6 +65,8 @@ struct Dimension {
 	// Of a derived relation: its number. No cache has its index, which is null while it has no rows yet.
 	duckdb::optional_idx derived;
 	shared_ptr<JoinIndex> index;
+	// Another worker has sent its rows (sent_dimensions.hpp). It keeps them and its index alive.
+	bool is_extract = false;
 	// By column. A table has estimates only among its facts.
 	vector<idx_t> distinct;
 
@@ -79,9 +85,11 @@ struct Dimension {
 
 private:
 	weak_ptr<Snapshot> rows;
-	shared_ptr<Snapshot> derived_rows;
+	shared_ptr<Snapshot> held_rows;
 };
 
+// Random. With it the versions of one process differ from those of all others.
+uint64_t ProcessNonce();
 // Equal only for the same visible rows of one relation, in the same places and with the same values in these columns.
 string VersionOf(const Snapshot &rows, const std::set<column_t> &columns);
 

@@ -10,6 +10,8 @@ namespace {
 
 // An array takes four bytes for each integer between the least key and the greatest.
 constexpr idx_t DENSE_SLOTS_MIN = 1 << 18, DENSE_SLOTS_PER_ROW = 8;
+// Updated keys lie far apart, and clearing so many slots is still faster than hashing one key.
+constexpr idx_t DENSE_SLOTS_PER_CHANGED_ROW = 32;
 // An index may take this part of the memory limit.
 constexpr idx_t MEMORY_SHARE = 4;
 // The conditions of a dimension can have other constants in each statement, so those indexes share so many entries.
@@ -122,7 +124,7 @@ shared_ptr<JoinIndex> JoinIndex::Of(ClientContext &context, const Dimension &dim
 	if (dimension.derived.IsValid()) {
 		auto index = make_shared_ptr<JoinIndex>();
 		// Its keys were proven unique, so it is too large or an expression has failed. The plain plan is tried next.
-		if (!index->Build(context, dimension)) {
+		if (!index->Build(context, dimension, nullptr)) {
 			throw InvalidInputException("an intermediate result could not be indexed");
 		}
 		index->memory.emplace(context).Add(index->GetEstimatedCacheMemory().GetIndex());
@@ -136,8 +138,8 @@ shared_ptr<JoinIndex> JoinIndex::Of(ClientContext &context, const Dimension &dim
 	                      : std::to_string(EncodedKeys::HashOf(dimension.definition) % FILTERED_INDEXES_MAX);
 	auto index = cache.GetWithTypePrefix<JoinIndex>(entry);
 	if (!index || index->name != name) {
-		index = make_shared_ptr<JoinIndex>();
-		if (!(index->is_usable = index->Build(context, dimension))) {
+		auto earlier = std::exchange(index, make_shared_ptr<JoinIndex>());
+		if (!(index->is_usable = index->Build(context, dimension, std::move(earlier)))) {
 			index = make_shared_ptr<JoinIndex>();
 		}
 		index->name = name;
@@ -147,39 +149,55 @@ shared_ptr<JoinIndex> JoinIndex::Of(ClientContext &context, const Dimension &dim
 }
 
 optional_idx JoinIndex::GetEstimatedCacheMemory() const {
-	return 512 + 2 * name.size() + (key_places.capacity() + slots.capacity()) * sizeof(uint32_t) +
+	idx_t others = 512 + 2 * name.size() + lineage.size() + (base ? base->GetEstimatedCacheMemory().GetIndex() : 0);
+	for (auto &group : groups) {
+		others += sizeof(Group) + group.visible.size() * sizeof(uint64_t);
+	}
+	return others + (key_places.capacity() + slots.capacity()) * sizeof(uint32_t) +
 	       key_ends.capacity() * sizeof(uint64_t) + key_bytes.capacity() + periods.capacity() * sizeof(Period);
 }
 
-bool JoinIndex::Build(ClientContext &context, const Dimension &dimension) {
+void JoinIndex::Allocate(const Dimension &dimension, const vector<idx_t> &indexed, idx_t bytes_max) {
 	auto rows = dimension.Rows();
-	std::tie(matches_null, has_validity) = std::tuple(dimension.matches_null, dimension.HasValidity());
-	auto bytes_max = BufferManager::GetBufferManager(context).GetMaxMemory() / MEMORY_SHARE;
 	auto column = dimension.keys.size() == 1 ? ColumnOf(WithoutIntegerWidening(*dimension.keys[0])) : nullptr;
 	if (column && KindOf(dimension.keys[0]->return_type) == LBX_VALUE_INTEGER && !has_validity && !matches_null[0]) {
-		auto zone = ZoneOfRows(*rows, column->binding.column_index);
-		auto count = __int128(zone.max) - zone.min + 1;
-		is_dense = count > 0 && count <= MaxValue(DENSE_SLOTS_MIN, rows->RowCount() * DENSE_SLOTS_PER_ROW) &&
-		           count * sizeof(uint32_t) <= bytes_max;
-		first_key = zone.min;
+		int64_t last_key = INT64_MIN;
+		idx_t row_count = 0;
+		first_key = INT64_MAX;
+		for (auto group : indexed) {
+			auto zone = ZoneOf(rows->Group(group), column->binding.column_index);
+			std::tie(first_key, last_key) = std::tuple(MinValue(first_key, zone.min), MaxValue(last_key, zone.max));
+			row_count += rows->Group(group).rows;
+		}
+		auto count = __int128(last_key) - first_key + 1;
+		auto slots_max = row_count * (base ? DENSE_SLOTS_PER_CHANGED_ROW : DENSE_SLOTS_PER_ROW);
+		is_dense = count > 0 && count <= MaxValue(DENSE_SLOTS_MIN, slots_max) && count * sizeof(uint32_t) <= bytes_max;
 		key_places.assign(is_dense ? count : 0, NO_PLACE);
 	}
 	// The rows of a derived relation are mostly its keys, so the table need not grow.
 	bool is_sized = dimension.derived.IsValid() && rows->GroupCount() > 0 && dimension.conditions.empty();
 	slots.assign(is_dense ? 0 : is_sized ? NextPowerOfTwo(2 * rows->RowCount() + 64) : 64, 0);
-	vector<const Expression *> outputs;
-	for (auto &key : dimension.keys) {
-		outputs.push_back(key.get());
-	}
-	if (has_validity) {
-		outputs.insert(outputs.end(), {dimension.from.value.get(), dimension.until.value.get()});
-	}
+}
+
+bool JoinIndex::Build(ClientContext &context, const Dimension &dimension, shared_ptr<JoinIndex> earlier) {
+	auto rows = dimension.Rows();
+	std::tie(matches_null, has_validity) = std::tuple(dimension.matches_null, dimension.HasValidity());
+	auto bytes_max = BufferManager::GetBufferManager(context).GetMaxMemory() / MEMORY_SHARE;
+	NoteGroups(dimension);
+	// Near the limit, the keys that a base has lost must not make the join lose its index.
+	bool has_room = earlier && 2 * earlier->GetEstimatedCacheMemory().GetIndex() <= bytes_max;
+	auto indexed = Inherit(*rows, has_room ? earlier : nullptr);
+	earlier = nullptr;
+	Allocate(dimension, indexed, bytes_max);
 	bool fits = rows->GroupCount() < NO_PLACE / Dimension::GROUP_PLACES;
+	auto add = [&](DataChunk &values, const uint32_t *places) {
+		uint32_t in_base[STANDARD_VECTOR_SIZE];
+		fits = fits && (!base || FindInBase(values, in_base) == 0);
+		fits = fits && (is_dense ? AddDense(dimension, values, places) : Add(dimension, values, places));
+		return fits = fits && GetEstimatedCacheMemory().GetIndex() <= bytes_max;
+	};
 	try {
-		dimension.Scan(context, {}, outputs, [&](DataChunk &values, const uint32_t *places) {
-			fits = fits && (is_dense ? AddDense(dimension, values, places) : Add(dimension, values, places));
-			return fits = fits && GetEstimatedCacheMemory().GetIndex() <= bytes_max;
-		});
+		dimension.ScanGroups(context, indexed, {}, dimension.IndexedValues(), add);
 	} catch (const std::exception &error) {
 		// The plain plan reports it, if it evaluates that row at all.
 		RethrowUnlessOfValue(error);
@@ -301,7 +319,7 @@ void JoinIndex::Grow() {
 	}
 }
 
-void JoinIndex::Find(DataChunk &arguments, uint32_t *places) const {
+void JoinIndex::FindInOwn(DataChunk &arguments, uint32_t *places) const {
 	auto count = arguments.size();
 	if (is_dense) {
 		Integers keys(arguments.data[0], count);

@@ -23,6 +23,8 @@ public:
 	void FindKeys(DataChunk &keys, uint32_t *numbers) const;
 	// Whether its only key has every integer of the zone.
 	bool HasAll(const Zone &zone) const;
+	// Whether it has indexed only the row groups that changed since an earlier version.
+	bool HasBase() const { return base != nullptr; }
 
 	static string ObjectType() { return "lbx_join_index"; }
 	string GetObjectType() override { return ObjectType(); }
@@ -34,7 +36,25 @@ private:
 		uint32_t key, place;
 	};
 
-	bool Build(ClientContext &context, const Dimension &dimension);
+	struct Group {
+		// Its epoch, or 0 while it takes rows; and its place in that.
+		using Id = std::pair<uint64_t, uint32_t>;
+		Id id;
+		idx_t rows;
+		// Empty if all are.
+		std::vector<uint64_t> visible;
+	};
+
+	// index_changes.cpp
+	void NoteGroups(const Dimension &dimension);
+	// Takes `earlier` or its base for the base, if that pays. Returns the row groups that are left to index.
+	vector<idx_t> Inherit(const Snapshot &rows, shared_ptr<JoinIndex> earlier);
+	// Returns how many it has found.
+	idx_t FindInBase(DataChunk &keys, uint32_t *places) const;
+
+	bool Build(ClientContext &context, const Dimension &dimension, shared_ptr<JoinIndex> earlier);
+	void Allocate(const Dimension &dimension, const vector<idx_t> &indexed, idx_t bytes_max);
+	void FindInOwn(DataChunk &arguments, uint32_t *places) const;
 	bool Add(const Dimension &dimension, DataChunk &values, const uint32_t *places);
 	bool AddDense(const Dimension &dimension, DataChunk &values, const uint32_t *places);
 	bool SortPeriods(bool may_overlap);
@@ -59,6 +79,13 @@ private:
 	std::string key_bytes;
 	// Sorted by key and time. `key_places` then has where each key's begin, and where the last one's end.
 	std::vector<Period> periods;
+
+	// Equal for the versions of one dimension. Empty, like `groups`, if each version is indexed whole.
+	string lineage;
+	std::vector<Group> groups;
+	// A whole index of an earlier version, and where each of its row groups is now. NO_PLACE for those that changed.
+	shared_ptr<JoinIndex> base;
+	std::vector<uint32_t> base_groups;
 };
 
 } // namespace lbx

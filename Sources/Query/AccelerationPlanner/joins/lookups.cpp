@@ -116,7 +116,6 @@ void FetchRows(const Snapshot &rows, column_t column, const uint32_t *places, id
 	std::for_each(targets + starts[rows.GroupCount()], targets + count, set_null);
 }
 
-// A snapshot's serial starts again with the process, as does everything that is cached under a signature with it.
 Lookup::Lookup(shared_ptr<const Dimension> given, optional_idx column, bool numbers_key)
 	: dimension(std::move(given)), column(column), numbers_key(numbers_key),
 	  name(dimension->definition + " at " + dimension->version + (numbers_key ? " key" : "")) {

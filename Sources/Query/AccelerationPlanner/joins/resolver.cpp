@@ -245,7 +245,11 @@ private:
 	// The rows of a derived relation are not there yet, so its operators must prove that no key repeats.
 	bool HasIndex(const Dimension &dimension) const {
 		if (!derived) {
-			return JoinIndex::Of(search.context, dimension) != nullptr;
+			auto index = JoinIndex::Of(search.context, dimension);
+			if (index && index->HasBase()) {
+				NoteRewrite(search.context, "index of a dimension's changes");
+			}
+			return index != nullptr;
 		}
 		vector<ColumnBinding> columns, all = (*input.plan)->GetColumnBindings();
 		for (auto &key : dimension.keys) {

@@ -2,8 +2,6 @@
 #include "reruns.hpp"
 #include "Query/DuckDBScan/rerun.hpp"
 
-#include "duckdb/storage/buffer_manager.hpp"
-
 #include <pthread.h>
 #include <thread>
 #include <time.h>
@@ -27,8 +25,12 @@ int64_t ReadClock(clockid_t clock) {
 thread_local int task_depth = 0;
 thread_local int64_t task_start = 0;
 
+} // namespace
+
 struct TaskTimer final : ClientContextState {
-	static constexpr const char *KEY = "lbx_task_timer";
+	static shared_ptr<TaskTimer> Of(ClientContext &context) {
+		return context.registered_state->GetOrCreate<TaskTimer>("lbx_task_timer");
+	}
 
 	void OnTaskStart(ClientContext &) override {
 		if (task_depth++ == 0) {
@@ -92,13 +94,37 @@ struct RerunState final : ClientContextState {
 		return nanos;
 	}
 
+	// At other workers.
+	int64_t SpentInStages() const {
+		std::lock_guard<std::mutex> guard(lock);
+		auto nanos = stage_nanos;
+		for (auto stage : stages) {
+			nanos += stage->Estimate();
+		}
+		return nanos;
+	}
+
+	void BeginStage(const StageCost &stage) {
+		std::lock_guard<std::mutex> guard(lock);
+		stages.insert(&stage);
+	}
+
+	void EndStage(const StageCost &stage, int64_t nanos) {
+		std::lock_guard<std::mutex> guard(lock);
+		stages.erase(&stage);
+		stage_nanos += nanos;
+	}
+
 	Certainty certainty;
 
 private:
 	mutable std::mutex lock;
 	std::map<std::thread::id, ThreadTimer> threads;
-	int64_t ended_nanos = 0;
+	std::set<const StageCost *> stages;
+	int64_t ended_nanos = 0, stage_nanos = 0;
 };
+
+namespace {
 
 struct AllReruns {
 	// Never destroyed: statements read it while the process exits.
@@ -126,6 +152,51 @@ void RegisterRerunPasses(ClientContext &context) {
 	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(optimizer));
 }
 
+void SetRerunStage(ClientContext &context, bool is_rerun) {
+	context.registered_state->Remove(RerunState::KEY);
+	if (is_rerun) {
+		// Its scans must not use the indexes that it checks.
+		context.registered_state->Remove(Kernels::KEY);
+		context.registered_state->GetOrCreate<RerunState>(RerunState::KEY);
+	}
+}
+
+int64_t TakeTaskNanos(ClientContext &context) {
+	auto now = task_depth > 0 ? ReadClock(CLOCK_THREAD_CPUTIME_ID) : task_start;
+	return TaskTimer::Of(context)->nanos.exchange(0) + now - std::exchange(task_start, now);
+}
+
+TimedWork::TimedWork(ClientContext &context) : context(context), timer(TaskTimer::Of(context)) {
+	timer->OnTaskStart(context);
+}
+
+TimedWork::~TimedWork() {
+	timer->OnTaskStop(context);
+}
+
+StageCost::StageCost(ClientContext &context, idx_t workers)
+	: timer(TaskTimer::Of(context)), rerun(RerunState::Of(context)), workers(workers),
+	  start(ReadClock(CLOCK_MONOTONIC)) {
+	if (rerun) {
+		rerun->BeginStage(*this);
+	}
+}
+
+StageCost::~StageCost() {
+	if (rerun) {
+		rerun->EndStage(*this, reported.value_or(Estimate()));
+	}
+}
+
+void StageCost::Report(int64_t nanos) {
+	reported = nanos;
+	timer->nanos += nanos;
+}
+
+int64_t StageCost::Estimate() const {
+	return workers * (ReadClock(CLOCK_MONOTONIC) - start);
+}
+
 } // namespace lbx
 
 using namespace lbx;
@@ -135,12 +206,11 @@ int64_t lbx_thread_cpu_nanos(void) {
 }
 
 int64_t lbx_connection_take_task_nanos(duckdb_connection connection) {
-	return ContextOf(connection).registered_state->GetOrCreate<TaskTimer>(TaskTimer::KEY)->nanos.exchange(0);
+	return TaskTimer::Of(ContextOf(connection))->nanos.exchange(0);
 }
 
 bool lbx_connection_is_memory_short(duckdb_connection connection) {
-	auto &buffers = duckdb::BufferManager::GetBufferManager(ContextOf(connection));
-	return buffers.GetUsedMemory() > buffers.GetMaxMemory() / 2;
+	return IsMemoryShort(ContextOf(connection));
 }
 
 lbx_table_rows *lbx_table_rows_pin(duckdb_connection connection, const lbx_facts *facts) {
@@ -180,7 +250,7 @@ void lbx_rerun_end(duckdb_connection connection) {
 
 int64_t lbx_rerun_cpu_nanos(duckdb_connection connection) {
 	auto state = RerunState::Of(ContextOf(connection));
-	return state ? state->Spent() : 0;
+	return state ? state->Spent() + state->SpentInStages() : 0;
 }
 
 int64_t lbx_all_reruns_cpu_nanos(void) {

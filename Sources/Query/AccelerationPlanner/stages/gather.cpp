@@ -1,6 +1,7 @@
 // A stage in the plan of the worker that asks: its inputs run first, then it is dispatched, and no row goes on before every shard has answered to its end. So
 // another copy of a shard can begin again, and a statement never sees a part. It waits without a thread; what it holds counts against the memory limit.
 #include "SQL/DuckDBPostgres/dialect.hpp"
+#include "../reruns/reruns.hpp"
 #include "stages.hpp"
 
 #include "duckdb/execution/physical_plan_generator.hpp"
@@ -33,6 +34,7 @@ struct Answers {
 			}
 		} catch (const std::exception &failure) {
 			error = ErrorData(failure);
+			is_unfit = dynamic_cast<const UnfitStage *>(&failure) != nullptr;
 			is_finished = true;
 		}
 		bool goes_on = !is_finished;
@@ -52,6 +54,8 @@ struct Answers {
 	std::mutex lock;
 	vector<vector<AllocatedData>> pieces; // by shard
 	idx_t bytes = 0;
+	int64_t cpu_nanos = 0;
+	bool lacks_dimensions = false, is_unfit = false;
 	bool is_finished = false;
 	ErrorData error;
 	std::optional<InterruptState> waiting;
@@ -108,6 +112,25 @@ struct GatherState final : public GlobalSourceState {
 		}
 	}
 
+	void Start(ClientContext &context, const Stage &stage) {
+		answers = make_shared_ptr<Answers>(stage, BufferAllocator::Get(context));
+		cost.emplace(context, stage.shards);
+	}
+
+	// Once the answers are finished. Throws their error.
+	void Accept() {
+		if (answers->is_unfit) {
+			throw UnfitStage(answers->error.RawMessage());
+		}
+		if (answers->error.HasError()) {
+			answers->error.Throw();
+		}
+		if (cost) {
+			cost->Report(answers->cpu_nanos);
+			cost.reset();
+		}
+	}
+
 	// Once all shards have answered. False at the end.
 	bool Next(ClientContext &context) {
 		for (; shard < answers->pieces.size(); shard++, piece = 0) {
@@ -127,6 +150,7 @@ struct GatherState final : public GlobalSourceState {
 	}
 
 	shared_ptr<Answers> answers;
+	std::optional<StageCost> cost;
 	idx_t shard = 0, piece = 0, position = 0;
 	DataChunk chunk;
 };
@@ -171,16 +195,14 @@ public:
 	SourceResultType GetDataInternal(ExecutionContext &context, DataChunk &chunk, OperatorSourceInput &input) const override {
 		auto &state = input.global_state.Cast<GatherState>();
 		if (!state.answers) {
-			state.answers = make_shared_ptr<Answers>(stage, BufferAllocator::Get(context.client));
+			state.Start(context.client, stage);
 			Dispatch(context.client, state.answers);
 		}
 		if (std::lock_guard<std::mutex> guard(state.answers->lock); !state.answers->is_finished) {
 			state.answers->waiting = input.interrupt_state;
 			return SourceResultType::BLOCKED;
 		}
-		if (state.answers->error.HasError()) {
-			state.answers->error.Throw();
-		}
+		state.Accept();
 		if (!state.Next(context.client)) {
 			return SourceResultType::FINISHED;
 		}
@@ -225,10 +247,11 @@ Plan MakeGather(LogicalOperator &fragment, Stage stage) {
 	return make_uniq<LogicalGather>(fragment, std::move(stage));
 }
 
-void AwaitStage(ClientContext &context, const Stage &stage, MemoryStream &request,
+bool AwaitStage(ClientContext &context, const Stage &stage, MemoryStream &request,
                 const std::function<void(idx_t answer, DataChunk &)> &receive) {
 	GatherState state;
-	auto answers = state.answers = make_shared_ptr<Answers>(stage, BufferAllocator::Get(context));
+	state.Start(context, stage);
+	auto answers = state.answers;
 	Send(stage, request, answers);
 	{
 		// lbx_gather_poll wakes it too.
@@ -238,12 +261,11 @@ void AwaitStage(ClientContext &context, const Stage &stage, MemoryStream &reques
 			throw InterruptException();
 		}
 	}
-	if (answers->error.HasError()) {
-		answers->error.Throw();
-	}
-	while (state.Next(context)) {
+	state.Accept();
+	while (!answers->lacks_dimensions && state.Next(context)) {
 		receive(state.shard, state.chunk);
 	}
+	return !answers->lacks_dimensions;
 }
 
 string DescribeStage(const Stage &stage) {
@@ -267,11 +289,15 @@ bool lbx_gather_add(lbx_gather *gather, uint32_t shard, const uint8_t *bytes, si
 	auto &answers = *gather->answers;
 	return answers.Change(false, [&] {
 		if ((answers.bytes += size) > answers.stage.dispatcher->calls.exchange_bytes_max) {
-			throw InvalidInputException(BeyondExchange(answers.stage));
+			throw UnfitStage(BeyondExchange(answers.stage));
 		}
 		answers.pieces.resize(MaxValue<idx_t>(answers.pieces.size(), shard + 1));
 		answers.pieces[shard].push_back(answers.allocator.Allocate(size));
 		memcpy(answers.pieces[shard].back().get(), bytes, size);
+		if (auto report = size > 8 ? Load<uint64_t>(bytes + size - 8) : 0; report & IS_REPORT) {
+			answers.cpu_nanos += report & (LACKS_DIMENSIONS - 1);
+			answers.lacks_dimensions |= (report & LACKS_DIMENSIONS) != 0;
+		}
 	});
 }
 
@@ -292,6 +318,11 @@ bool lbx_gather_poll(lbx_gather *gather) {
 
 void lbx_gather_finish(lbx_gather *gather, const char *error) {
 	gather->answers->Change(true, [&] {
+		// It begins with the code and the SQLSTATE.
+		auto has_state = [&](const char *state) { return string(error).compare(8, 6, state) == 0; };
+		if (error && (has_state("/53200") || has_state("/XX000"))) {
+			throw UnfitStage(error);
+		}
 		if (error) {
 			throw InvalidInputException(string(error));
 		}

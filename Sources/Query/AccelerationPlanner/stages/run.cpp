@@ -2,6 +2,7 @@
 // optimised again, but for the filters that joins and a top-N give to scans, which a plan does not carry. A per-epoch
 // aggregate needs no plan.
 #include "../aggregates/aggregate.hpp"
+#include "../reruns/reruns.hpp"
 #include "stages.hpp"
 
 #include "duckdb/execution/operator/scan/physical_column_data_scan.hpp"
@@ -24,7 +25,7 @@ struct lbx_stage {
 	lbx::shared_ptr<lbx::EpochAggregate> aggregate;
 	lbx::vector<lbx::shared_ptr<lbx::Partial>> partials;
 	lbx::idx_t position = 0;
-	bool is_finished = false;
+	bool is_finished = false, lacks_dimensions = false;
 };
 
 namespace lbx {
@@ -143,6 +144,7 @@ bool AddChunk(lbx_stage &stage) {
 
 char *Guarded(lbx_stage &stage, const std::function<void()> &body) {
 	try {
+		TimedWork timed(*stage.connection.context);
 		body();
 		return stage.result && stage.result->HasError() ? CopyMessage(stage.result->GetError()) : nullptr;
 	} catch (const std::exception &failure) {
@@ -180,7 +182,8 @@ char *lbx_stage_start(lbx_stage *stage, const uint8_t *request, size_t size) {
 			}
 			auto &entry = *context.registered_state->Get<StageShards>(StageShards::KEY)->entries.begin()->second;
 			stage->aggregate = ReadAggregate(context, stream, entry.relation.snapshot);
-			if (auto state = FactsState::Of(context)) {
+			stage->lacks_dimensions = !stage->aggregate;
+			if (auto state = FactsState::Of(context); state && stage->aggregate) {
 				state->facts = make_uniq<QueryFacts>();
 				state->facts->aggregates.push_back(stage->aggregate);
 			}
@@ -189,7 +192,7 @@ char *lbx_stage_start(lbx_stage *stage, const uint8_t *request, size_t size) {
 }
 
 char *lbx_stage_execute(lbx_stage *stage) {
-	return Guarded(*stage, [&] {
+	return stage->lacks_dimensions ? nullptr : Guarded(*stage, [&] {
 		if (auto &context = *stage->connection.context; stage->aggregate) {
 			ScanBudget::Of(context)->QueryBegin(context);
 			context.RunFunctionInTransaction([&] { stage->partials = ComputePartials(context, stage->aggregate); });
@@ -218,6 +221,8 @@ char *lbx_stage_next(lbx_stage *stage, const uint8_t **bytes, size_t *size) {
 		EndRows(stage->piece);
 		auto budget = has_more ? nullptr : ScanBudget::Of(*stage->connection.context);
 		stage->piece.Write<uint64_t>(budget ? budget->Spent() : 0);
+		auto flags = IS_REPORT | (stage->lacks_dimensions ? LACKS_DIMENSIONS : 0);
+		stage->piece.Write<uint64_t>(flags | TakeTaskNanos(*stage->connection.context));
 		*bytes = stage->piece.GetData();
 		*size = stage->piece.GetPosition();
 	});

@@ -1,8 +1,8 @@
 // What the parts of stages share. Every item below is one object of DuckDB's binary serialisation.
 //
 //   request   settings; plan; for each input of the plan, in the order of a walk from its root: rows
-//             or, for a spread dataset: settings; a per-epoch aggregate (acceleration/remote.cpp)
-//   answer    pieces, each: rows, then u64 rows that were scanned for them
+//             or, for a spread dataset: settings; a per-epoch aggregate (aggregates/remote.cpp); its dimensions
+//   answer    pieces, each: rows, then u64 rows that were scanned for them, then a u64 report
 //   rows      u8 1 and a chunk, any number of times; u8 0
 //
 // In a plan an input stands as an empty result, the one operator that is serialised with any bindings.
@@ -21,6 +21,16 @@
 namespace lbx {
 
 using Plan = unique_ptr<duckdb::LogicalOperator>;
+
+// A piece's report has these flags, and below them the nanoseconds of CPU time that it took. Earlier releases send none
+// and ignore it; their last word, a number of rows, lacks the first flag.
+constexpr uint64_t IS_REPORT = uint64_t(1) << 63, LACKS_DIMENSIONS = uint64_t(1) << 62;
+
+// A failure that another plan may avoid: the answers are too large, or a worker lacks the memory or cannot read the
+// stage.
+struct UnfitStage final : duckdb::InvalidInputException {
+	explicit UnfitStage(const string &message) : InvalidInputException(message) {}
+};
 
 struct Dispatcher final : public duckdb::OptimizerExtensionInfo {
 	explicit Dispatcher(const lbx_dispatcher &calls) : calls(calls) {}
@@ -65,7 +75,8 @@ private:
 // gather.cpp: what stands for `fragment` in the plan. Its children are to be the inputs.
 Plan MakeGather(duckdb::LogicalOperator &fragment, Stage stage);
 // Dispatches a stage outside a pipeline, and blocks until it is answered. `receive` may keep a chunk's vectors.
-void AwaitStage(ClientContext &context, const Stage &stage, duckdb::MemoryStream &request,
+// False, with nothing received, if a holder lacks the rows of a dimension.
+bool AwaitStage(ClientContext &context, const Stage &stage, duckdb::MemoryStream &request,
                 const std::function<void(idx_t answer, DataChunk &)> &receive);
 // For EXPLAIN.
 string DescribeStage(const Stage &stage);

@@ -1,6 +1,8 @@
 // What crosses between workers, and what may.
 #include "SQL/DuckDBPostgres/dialect.hpp"
 #include "SQL/DuckDBPostgres/functions/numeric/open_type.hpp"
+#include "Query/DuckDBScan/rerun.hpp"
+#include "../reruns/reruns.hpp"
 #include "stages.hpp"
 
 #include "duckdb/main/client_config.hpp"
@@ -43,6 +45,7 @@ void WriteSettings(MemoryStream &stream, ClientContext &context, RequestKind kin
 	writer.WriteProperty(103, "day_order", uint8_t(DialectState::Of(context)->order));
 	writer.WritePropertyWithDefault(104, "postgres", is_postgres, false);
 	writer.WritePropertyWithDefault(105, "aggregate", kind == RequestKind::AGGREGATE, false);
+	writer.WritePropertyWithDefault(106, "rerun", IsRerun(context), false);
 	writer.End();
 }
 
@@ -69,6 +72,7 @@ RequestKind ApplySettings(MemoryStream &stream, Connection &connection) {
 	bool is_postgres = reader.ReadPropertyWithExplicitDefault(104, "postgres", false);
 	dialect->dialect = is_postgres ? LBX_DIALECT_TRANSLATED : LBX_DIALECT_DUCKDB;
 	bool is_aggregate = reader.ReadPropertyWithExplicitDefault(105, "aggregate", false);
+	SetRerunStage(*connection.context, reader.ReadPropertyWithExplicitDefault(106, "rerun", false));
 	reader.End();
 	return is_aggregate ? RequestKind::AGGREGATE : RequestKind::PLAN;
 }

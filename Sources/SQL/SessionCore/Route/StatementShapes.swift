@@ -33,10 +33,10 @@ struct StatementShapes {
         return ShapeRun(statement, origin: origin, plan: chosen, isObserved: canRerun && plan.tag != "EXPLAIN")
     }
 
-    /// It has no effect, runs in this process, and reads only what can be read again as it was. A stream's view cannot.
+    /// It has no effect, and reads only what can be read again as it was. A stream's view cannot.
     private func canRerun(_ plan: EnginePlan, _ facts: QueryFacts, _ profile: ExecutionProfile) -> Bool {
         let isPure = plan.description.isCacheable || plan.description.tableFacts != nil
-        guard isPure, !facts.isSharded, context.work.definitions == 0, profile.drafts == nil else { return false }
+        guard isPure, context.work.definitions == 0, profile.drafts == nil else { return false }
         return facts.relations.allSatisfy { relation in
             guard !relation.isDataset, let tables = context.tables else { return relation.isDataset }
             return !tables.hasWritten && tables.liveRows(schema: relation.schema, engineName: relation.name) > 0

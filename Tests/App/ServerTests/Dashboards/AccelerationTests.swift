@@ -8,7 +8,7 @@ import Testing
         arguments: scriptCases([
             "cache_stories.py", "rollup_stories.py", "bounded_stories.py", "worker_stories.py", "random_sequences.py",
             "eviction_stories.py", "tutorial.py", "kernel_sequences.py", "index_stories.py", "check_stories.py",
-            "table_sequences.py", "plan_reuse.py", "join_sequences.py", "level_sequences.py",
+            "table_sequences.py", "plan_reuse.py", "join_sequences.py", "level_sequences.py", "spread_joins.py",
         ]))
     func script(_ name: String) throws {
         let folder = TemporaryFolder("dashboards")
