@@ -56,7 +56,8 @@ void lbx_gather_reset(lbx_gather *gather, uint32_t shard);
 // Has the waiting statement look whether it was interrupted. False when it wants no more.
 bool lbx_gather_poll(lbx_gather *gather);
 // Every shard has answered to its end, or `error` ends the statement. The first call counts.
-void lbx_gather_finish(lbx_gather *gather, const char *error);
+// With `may_replan`, another plan may avoid the error.
+void lbx_gather_finish(lbx_gather *gather, const char *error, bool may_replan);
 void lbx_gather_release(lbx_gather *gather);
 
 // A stage at one shard, on a connection that runs nothing but stages. One thread at a time.

@@ -316,11 +316,9 @@ bool lbx_gather_poll(lbx_gather *gather) {
 	return gather->answers->Change(true, [] {});
 }
 
-void lbx_gather_finish(lbx_gather *gather, const char *error) {
+void lbx_gather_finish(lbx_gather *gather, const char *error, bool may_replan) {
 	gather->answers->Change(true, [&] {
-		// It begins with the code and the SQLSTATE.
-		auto has_state = [&](const char *state) { return string(error).compare(8, 6, state) == 0; };
-		if (error && (has_state("/53200") || has_state("/XX000"))) {
+		if (error && may_replan) {
 			throw UnfitStage(error);
 		}
 		if (error) {
