@@ -2,7 +2,7 @@
 internal import Platform
 
 extension KernelCache {
-    /// Gives the scans their cached selections and indexes. Returns for each the columns whose index it is to build.
+    /// Gives the scans their cached selections or indexes. Returns for each the columns whose index it is to build.
     func prepare(_ request: Request) -> [[Int]] {
         let scans = request.scans
         let indexed = Self.indexableColumns(of: request)
@@ -18,16 +18,24 @@ extension KernelCache {
         }
         var due = [[Int]](repeating: [], count: scans.count)
         var allowance = max(KernelLimits.indexBuildRows, scans.reduce(0) { $0 + $1.rows } / 8)
+        // A scan uses one index, so a second would only delay this run. Queries without the first build it.
+        var hasIndex: [Bool] = Array(repeating: false, count: scans.count)
         for (column, cache) in zip(indexed, known) where cache.wantsIndex {
-            for scan in scans { scan.indexes[column] = cache.index.groups[scan.group] }
-            // A scan uses one index, so a second would only delay this run. Queries without the first build it.
-            let missing = scans.filter { scan in
-                let isServed = !due[scan.index].isEmpty || scan.indexes.contains { $0 != nil }
-                return scan.indexes[column] == nil && !scan.group.isOpen && (!isServed || cache.isIndexDeclared)
+            var missing: [Scan] = []
+            for scan in scans {
+                if let position = cache.index.groups.index(forKey: scan.group) {
+                    hasIndex[scan.index] = true
+                    // Most tiles find their rows listed, and retaining an unused index costs a cache miss.
+                    if scan.isSelected, scan.selection.count == 0 || scan.selection.list != nil { continue }
+                    scan.indexes[column] = cache.index.groups.values[position]
+                } else if !scan.group.isOpen, !hasIndex[scan.index] || cache.isIndexDeclared {
+                    missing.append(scan)
+                }
             }
             guard !missing.isEmpty, allowance > 0, admitsIndex(on: request.columns[column], missing) else { continue }
             for scan in missing.reversed() where allowance > 0 || cache.isIndexDeclared {
                 due[scan.index].append(column)
+                hasIndex[scan.index] = true
                 allowance -= scan.rows
             }
         }

@@ -68,7 +68,7 @@ final class KernelRun {
         let scans = request.scans
         let due = cache.prepare(request)
         let work = scans.reduce(0) { sum, scan in
-            let isCheap = request.filters.isEmpty || scan.isSelected || scan.indexes.contains { $0 != nil }
+            let isCheap = request.filters.isEmpty || scan.isSelected || !scan.indexes.isEmpty
             return sum + (isCheap && due[scan.index].isEmpty ? scan.rows / 256 : scan.rows / 4)
         }
         let team = team.limited(toRows: work)

@@ -18,7 +18,7 @@ final class Scan {
     let range: (low: Int64, high: Int64)?
     /// By the request's columns, as are `indexes` and `ids`.
     let chunks: [Chunk]
-    var indexes: [RowIndex?]
+    var indexes: [Int: RowIndex] = [:]
     var ids: [GroupIds?]
 
     /// The rows that the snapshot sees; nil for all.
@@ -40,7 +40,7 @@ final class Scan {
     init(index: Int, group: GroupKey, rows: Int, step: Int, range: (low: Int64, high: Int64)?, chunks: [Chunk]) {
         (self.index, self.group, self.rows, self.step) = (index, group, rows, step)
         (self.range, self.chunks) = (range, chunks)
-        (indexes, ids) = (Array(repeating: nil, count: chunks.count), Array(repeating: nil, count: chunks.count))
+        ids = Array(repeating: nil, count: chunks.count)
         (selection, rowsRead) = (Selection(all: rows), rows)
     }
 }
