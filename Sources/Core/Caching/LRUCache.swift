@@ -1,37 +1,33 @@
 /// A map that evicts its least recently used entries. Every operation takes constant time per entry that it touches.
 ///
 /// It is bounded by `countMax`, and its owner can also bound the entries' total cost with `evict(toCost:)`.
+/// It is inlinable because every statement uses several: unspecialized, each call looks up generic metadata.
+@usableFromInline
 package struct LRUCache<Key: Hashable, Value> {
-    fileprivate struct Entry {
-        let key: Key
-        let value: Value
-        let cost: Int
-    }
+    @usableFromInline typealias Entry = (key: Key, value: Value, cost: Int)
 
     /// A slot's neighbours in the order of use; -1 ends the list.
-    private struct Links {
-        var newer: Int = -1
-        var older: Int = -1
-    }
+    @usableFromInline typealias Links = (newer: Int, older: Int)
 
-    package let countMax: Int
+    @usableFromInline package let countMax: Int
     /// The sum over all entries.
-    package private(set) var cost: Int = 0
-    private var slots: [Key: Int] = [:]
-    private var entries: [Entry?] = []
-    private var links: [Links] = []
-    private var freeSlots: [Int] = []
-    private var newest: Int = -1
-    private var oldest: Int = -1
+    @usableFromInline package internal(set) var cost: Int = 0
+    @usableFromInline var slots: [Key: Int] = [:]
+    @usableFromInline var entries: [Entry?] = []
+    @usableFromInline var links: [Links] = []
+    @usableFromInline var freeSlots: [Int] = []
+    @usableFromInline var newest: Int = -1
+    @usableFromInline var oldest: Int = -1
 
     package init(countMax: Int = .max) {
         precondition(countMax > 0)
         self.countMax = countMax
     }
 
-    package var count: Int { slots.count }
+    @inlinable package var count: Int { slots.count }
 
     /// Counts as a use.
+    @inlinable
     package mutating func value(for key: Key) -> Value? {
         guard let slot = slots[key] else { return nil }
         if slot != newest {
@@ -42,12 +38,13 @@ package struct LRUCache<Key: Hashable, Value> {
     }
 
     /// Replaces any entry of this key, and counts as a use.
+    @inlinable
     package mutating func insert(_ value: Value, for key: Key, cost: Int = 0) {
         if let slot = slots[key] { remove(slot) } else if count == countMax { remove(oldest) }
         if freeSlots.isEmpty {
             freeSlots.append(entries.count)
             entries.append(nil)
-            links.append(Links())
+            links.append(Links(newer: -1, older: -1))
         }
         let slot = freeSlots.removeLast()
         entries[slot] = Entry(key: key, value: value, cost: cost)
@@ -57,13 +54,15 @@ package struct LRUCache<Key: Hashable, Value> {
     }
 
     /// Evicts until the total cost is at most `costMax`.
+    @inlinable
     package mutating func evict(toCost costMax: Int) {
         while cost > costMax, oldest >= 0 { remove(oldest) }
     }
 
     package mutating func removeAll() { self = LRUCache(countMax: countMax) }
 
-    private mutating func remove(_ slot: Int) {
+    @inlinable
+    mutating func remove(_ slot: Int) {
         guard let entry = entries[slot].take() else { return }
         unlink(slot)
         slots[entry.key] = nil
@@ -71,13 +70,15 @@ package struct LRUCache<Key: Hashable, Value> {
         freeSlots.append(slot)
     }
 
-    private mutating func linkAsNewest(_ slot: Int) {
+    @inlinable
+    mutating func linkAsNewest(_ slot: Int) {
         links[slot] = Links(newer: -1, older: newest)
         if newest >= 0 { links[newest].newer = slot } else { oldest = slot }
         newest = slot
     }
 
-    private mutating func unlink(_ slot: Int) {
+    @inlinable
+    mutating func unlink(_ slot: Int) {
         let (newer, older) = (links[slot].newer, links[slot].older)
         if newer >= 0 { links[newer].older = older } else { newest = older }
         if older >= 0 { links[older].newer = newer } else { oldest = newer }
@@ -85,4 +86,3 @@ package struct LRUCache<Key: Hashable, Value> {
 }
 
 extension LRUCache: Sendable where Key: Sendable, Value: Sendable {}
-extension LRUCache.Entry: Sendable where Key: Sendable, Value: Sendable {}

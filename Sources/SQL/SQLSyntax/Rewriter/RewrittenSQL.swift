@@ -43,6 +43,7 @@ public struct RewrittenSQL: Sendable, Hashable {
         var text: [UInt8] = []
         text.reserveCapacity(bytes.count + 32)
         var marks: [AssembledSQL.Mark] = []
+        marks.reserveCapacity(pieces.count)
         for piece in pieces {
             switch piece {
             case .verbatim(let range):
@@ -50,14 +51,14 @@ public struct RewrittenSQL: Sendable, Hashable {
                 text.append(contentsOf: bytes[range])
             case .replacement(let replacement, let origin):
                 marks.append(.init(start: text.count, origin: origin, isVerbatim: false))
-                text.append(contentsOf: Array(replacement.utf8))
+                text.append(contentsOf: replacement.utf8)
             case .session(let reference, let alias, let origin):
                 marks.append(.init(start: text.count, origin: origin, isVerbatim: false))
                 let suffix = alias.map { " AS \"\($0)\"" } ?? ""
-                text.append(contentsOf: Array((session(reference) + suffix).utf8))
+                text.append(contentsOf: (session(reference) + suffix).utf8)
             case .parameter(let number, let origin):
                 marks.append(.init(start: text.count, origin: origin, isVerbatim: false))
-                text.append(contentsOf: Array(parameter(number, names[number]!).utf8))
+                text.append(contentsOf: parameter(number, names[number]!).utf8)
             }
         }
         return AssembledSQL(sql: String(decoding: text, as: UTF8.self), marks: marks)

@@ -41,7 +41,7 @@ extension SQLSession {
     func routerInputs(_ plan: EnginePlan) -> RoutedQuery.Inputs {
         var inputs = RoutedQuery.Inputs()
         inputs.tenant = user.tenant
-        let read = (plan.description.datasetFacts ?? plan.description.tableFacts)?.relations ?? []
+        let read = plan.description.datasetFacts?.relations ?? plan.description.tableFacts?.relations ?? []
         let rows = read.lazy.filter { $0.kind == .live }.compactMap {
             self.tables?.liveRows(schema: $0.schema, engineName: $0.name)
         }

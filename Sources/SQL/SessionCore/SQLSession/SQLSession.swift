@@ -287,7 +287,8 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
 
     func noteState(_ state: String, _ text: String? = nil, micros: Int64? = nil) {
         let micros = micros ?? server.clock.wallMicros()
-        let application = derived.application
+        // The name depends on no catalog or role, whose versions `derived` compares.
+        let application: String = (settings.derived ?? derived).application
         status.withLock { status in
             status.state = state
             if let text { status.text = text } else if let point = status.point { status.text = point.text }
