@@ -178,7 +178,9 @@ internal import Waiting
         try append(1_000..<1_500)
         for _ in 0..<2_000 {
             let taken = try await db.query("SELECT min(rows) AS n FROM leibrix.sources WHERE state IN ('IDLE', 'ENDED') AND rows >= 1500").collect().first?["n"]
-            let both = try await db.query("SELECT count(*) AS n FROM leibrix.sources WHERE rows IN (1500, 5000)").collect().first?["n"]
+            let both = try await db.query(
+                "SELECT count(*) AS n FROM leibrix.sources WHERE rows = 1500 OR (rows = 5000 AND state = 'ENDED')"
+            ).collect().first?["n"]
             if taken == 1_500, both == 2 { break }
             try await Task.sleep(for: .milliseconds(5))
         }
