@@ -11,6 +11,11 @@ let deps: [String] = {
     return access("\(own)/duckdb", F_OK) == 0 ? [own] : [own, "/usr/local/lib/leibrix", "/usr/lib/leibrix"]
 }()
 let headers = deps.map { "-I\($0)/duckdb/include" }
+/// A package that depends on this one imports CDuckDB too, and gets none of this file's flags. SwiftPM passes on only
+/// those of a pkg-config file: the one that scripts/setup writes, or the one that names the default folders.
+let headersPkgConfig: String =
+    Context.environment["LEIBRIX_DEPS"].map { "\($0)/duckdb/duckdb.pc" }
+    ?? "\(Context.packageDirectory)/Sources/Native/CDuckDBHeaders/duckdb.pc"
 
 /// A `plugin` is C++ that extends DuckDB and defines functions of CDuckDB's headers. No target imports one: products
 /// link them all, so that an edit there recompiles no Swift.
@@ -47,7 +52,8 @@ struct Room {
 let rooms: [Room] = [
     // Floor 0: C libraries, each imported by one Swift target.
     Room(0, "Storage/CPacking", .c),
-    Room(0, "Native/CDuckDB", .c, uses: ["CPacking"], links: ["duckdb", "pystub", "stdc++"], units: ["CDuckDB.c"]),
+    Room(0, "Native/CDuckDBHeaders", .system),
+    Room(0, "Native/CDuckDB", .c, uses: ["CPacking", "CDuckDBHeaders"], links: ["duckdb", "pystub", "stdc++"], units: ["CDuckDB.c"]),
     Room(0, "Native/CLinux", .c),
     Room(0, "Native/CAffinity", .c),
     Room(0, "Query/CScanKernels", .c),
@@ -403,7 +409,6 @@ let swiftSettings: [SwiftSetting] = [
     .enableExperimentalFeature("Lifetimes"),
     .strictMemorySafety(),
     .treatAllWarnings(as: .error),
-    .unsafeFlags(headers.flatMap { ["-Xcc", $0] }),
     // Tests run with the checks of exclusive access.
     .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release)),
     .unsafeFlags(describesVariables ? [] : ["-Xfrontend", "-gline-tables-only"]),
@@ -500,7 +505,9 @@ func target(_ room: Room) -> Target {
     let dependencies = (room.uses + orderingDependencies(room.name)).map { Target.Dependency.target(name: $0) }
     let links = room.links.map { LinkerSetting.linkedLibrary($0) } + (room.name == "LeibrixC" ? sharedLibrary : [])
     switch room.kind {
-    case .c, .system:
+    case .system:
+        return .systemLibrary(name: room.name, path: "Sources/\(room.path)", pkgConfig: headersPkgConfig)
+    case .c:
         return .target(
             name: room.name, dependencies: dependencies, path: "Sources/\(room.path)", sources: room.units,
             cSettings: cSettings + room.headers.map { folder in .unsafeFlags(["-w"] + deps.map { "-I\($0)/\(folder)" }) },
