@@ -17,8 +17,8 @@ let headersPkgConfig: String =
     Context.environment["LEIBRIX_DEPS"].map { "\($0)/duckdb/duckdb.pc" }
     ?? "\(Context.packageDirectory)/Sources/Native/CDuckDBHeaders/duckdb.pc"
 
-/// A `plugin` is C++ that extends DuckDB and defines functions of CDuckDB's headers. No target imports one: products
-/// link them all, so that an edit there recompiles no Swift.
+/// A `plugin` is C++ that extends DuckDB and defines functions of CDuckDB's headers. No Swift target imports one:
+/// products link them all, so that an edit there recompiles no Swift.
 enum Kind { case swift, c, system, plugin, executable }
 
 func targetName(_ path: String) -> String { String(path.split(separator: "/")[1]) }
@@ -100,8 +100,8 @@ let rooms: [Room] = [
     Room(1, "Protocols/Doorway", uses: ["Base", "Columnar", "Reactor"]),
     // Floor 2: what the engines are made of.
     Room(2, "Query/DuckDBScan", .plugin),
-    Room(2, "SQL/DuckDBPostgres", .plugin, links: ["pcre2-8", "stemmer", "crypto"]),
-    Room(2, "Query/AccelerationPlanner", .plugin, links: ["roaring"]),
+    Room(2, "SQL/DuckDBPostgres", .plugin, uses: ["DuckDBScan"], links: ["pcre2-8", "stemmer", "crypto"]),
+    Room(2, "Query/AccelerationPlanner", .plugin, uses: ["DuckDBScan", "DuckDBPostgres"], links: ["roaring"]),
     Room(2, "Query/DuckDBKit", uses: ["CDuckDB", "Base", "Platform", "Columnar"]),
     Room(2, "Query/ScanKernels", uses: ["CPacking", "CScanKernels", "Platform"]),
     Room(2, "Tables/LearnedIndex", uses: ["CLinux", "Base", "Columnar"]),
@@ -514,7 +514,8 @@ func target(_ room: Room) -> Target {
             cxxSettings: cxxSettings, linkerSettings: linkPaths + links)
     case .plugin:
         return .target(
-            name: room.name, path: "Sources/\(room.path)", sources: ["units"], publicHeadersPath: "units",
+            name: room.name, dependencies: dependencies, path: "Sources/\(room.path)", sources: ["units"],
+            publicHeadersPath: "units",
             cSettings: cSettings, cxxSettings: cxxSettings + pluginSettings + precompiled, linkerSettings: links)
     case .swift:
         return .target(

@@ -1,4 +1,5 @@
 #include "catalog.hpp"
+#include "layers.hpp"
 #include "named.hpp"
 
 #include "duckdb/catalog/catalog_entry/view_catalog_entry.hpp"
@@ -111,7 +112,7 @@ static shared_ptr<CatalogEntry> MakeView(RelationCatalog &catalog, RelationSchem
 	info.query = unique_ptr_cast<SQLStatement, SelectStatement>(std::move(parser.statements[0]));
 	MarkBehindView(*info.query->node);
 	info.sql = "CREATE VIEW " + KeywordHelper::WriteOptionallyQuoted(change.name) + " AS " + change.view;
-	return make_shared_ptr<ViewEntry>(catalog, schema, info);
+	return Layers::Get().make_view(catalog, schema, info);
 }
 
 static Relation RelationOf(const lbx_change &change) {

@@ -21,9 +21,9 @@
 
 namespace lbx {
 
-struct DatasetTraits;
 class RelationEntry;
 class RelationSchema;
+class RelationTransaction;
 
 // Rows made when a statement executes. `release_context` runs when neither a state nor a scan refers to it any more.
 struct VirtualRows {
@@ -207,33 +207,15 @@ public:
 	const Relation relation;
 };
 
-// A view, read in the dialect that its own query asks for.
-class ViewEntry final : public duckdb::ViewCatalogEntry {
+// A view whose query the dialect translates and row policies filter (Layers::make_view).
+class StoredView : public duckdb::ViewCatalogEntry {
 public:
-	ViewEntry(RelationCatalog &catalog, RelationSchema &schema, duckdb::CreateViewInfo &info);
+	using ViewCatalogEntry::ViewCatalogEntry;
 
-	// Finds out the dialect, which is another one when a dataset takes a table's place. Whenever the view is looked up.
-	void Settle(ClientContext &context);
-	DatasetTraits Traits() const;
-	const duckdb::SelectStatement &GetQuery() override;
-	// The same view for another query, which is translated already.
-	shared_ptr<ViewEntry> WithQuery(unique_ptr<duckdb::SelectStatement> other);
-
-private:
-	void AddLeniencies(ClientContext &context);
-
-	// In DuckDB's dialect and in PostgreSQL's. Made when the view is first looked up: what a call means depends on the functions and schemas that there are.
-	unique_ptr<duckdb::SelectStatement> translated[2];
-	// The same after rewrites/leniencies.cpp, where that applies.
-	unique_ptr<duckdb::SelectStatement> lenient[2];
-	std::atomic<bool> is_lenient[2] = {false, false};
-	// For a statement that runs again after an overflow.
-	unique_ptr<duckdb::SelectStatement> widened;
-	std::mutex translating;
-	std::atomic<bool> is_translated{false};
-	std::atomic<bool> is_postgres {false};
-	std::atomic<bool> reads_duckdb_dialect{false};
-	std::atomic<bool> reads_other_precision{false};
+	// Whenever the view is looked up.
+	virtual void Settle(ClientContext &context) = 0;
+	// The view as a lookup in `scope` finds it (named.hpp).
+	virtual StoredView &Secured(ClientContext &context, RelationTransaction &transaction, idx_t scope) = 0;
 };
 
 class RelationTransaction final : public duckdb::Transaction {
@@ -250,7 +232,7 @@ public:
 
 	const shared_ptr<const CatalogState> state;
 	// Views as row policies make them, by the original's query and what was done to it.
-	std::map<std::pair<const void *, string>, shared_ptr<ViewEntry>> secured_views;
+	std::map<std::pair<const void *, string>, shared_ptr<StoredView>> secured_views;
 
 private:
 	vector<shared_ptr<const Overlay>> overlays;

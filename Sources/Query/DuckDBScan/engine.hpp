@@ -44,6 +44,10 @@ constexpr const char *CHAR_COLLATION = "posix";
 // The name of such a column's type as it is handed over, with the length behind it.
 constexpr const char *CHAR_TYPE_NAME = "bpchar(";
 
+inline const LogicalType &TypeOf(duckdb_logical_type type) {
+	return *reinterpret_cast<LogicalType *>(type);
+}
+
 // A malloc'ed copy of a message, for the C side to free.
 char *CopyMessage(const string &message);
 

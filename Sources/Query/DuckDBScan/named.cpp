@@ -1,7 +1,7 @@
 #include "named.hpp"
 
 #include "lbx_system.h"
-#include "SQL/DuckDBPostgres/drafts.hpp"
+#include "drafts.hpp"
 
 #include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
 #include "duckdb/catalog/catalog_entry/table_function_catalog_entry.hpp"

@@ -1,6 +1,7 @@
 #include "replay.hpp"
 
-#include "SQL/DuckDBPostgres/dialect.hpp"
+#include "connection.hpp"
+#include "lbx_dialect.h"
 
 #include "duckdb/catalog/catalog.hpp"
 #include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
@@ -21,7 +22,7 @@ static constexpr idx_t KEPT_ON_CHANCE_MAX = STANDARD_VECTOR_SIZE;
 static constexpr idx_t KEPT_MAX = 1 << 20;
 
 shared_ptr<Replay> Replay::Of(ClientContext &context) {
-	return DialectState::Of(context)->replay;
+	return ConnectionState::Of(context)->replay;
 }
 
 timestamp_t Replay::Started(timestamp_t now) {
@@ -137,7 +138,7 @@ std::unique_lock<std::recursive_mutex> LockSession(ExpressionState &state) {
 // Whatever number a text gives as the first argument, the function gets that of the session whose statement runs.
 static void KeepToSession(ScalarFunction &function) {
 	function.SetFunctionCallback([own = function.GetFunctionCallback()](DataChunk &arguments, ExpressionState &state, Vector &result) {
-		arguments.data[0].Reference(Value::INTEGER(state.HasContext() ? DialectState::Of(state.GetContext())->session : 0));
+		arguments.data[0].Reference(Value::INTEGER(state.HasContext() ? ConnectionState::Of(state.GetContext())->session : 0));
 		auto guard = LockSession(state);
 		own(arguments, state, result);
 	});
@@ -222,11 +223,11 @@ void lbx_replay_destroy(lbx_replay *replay) {
 }
 
 void lbx_connection_set_session(duckdb_connection connection, int32_t number, lbx_replay *replay) {
-	auto state = lbx::DialectState::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context);
+	auto state = lbx::ConnectionState::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context);
 	state->session = number;
 	state->replay = replay ? replay->replay : nullptr;
 }
 
 bool lbx_connection_take_calls(duckdb_connection connection) {
-	return std::exchange(lbx::DialectState::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context)->calls_session, false);
+	return std::exchange(lbx::ConnectionState::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context)->calls_session, false);
 }

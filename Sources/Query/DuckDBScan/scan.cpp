@@ -1,13 +1,12 @@
 #include "scan.hpp"
 #include "rerun.hpp"
-#include "index_lookup.hpp"
+#include "layers.hpp"
 #include "lbx_facts.h"
 #include "named.hpp"
 #include "replay.hpp"
 #include "scanning_session.hpp"
 
-#include "SQL/DuckDBPostgres/dialect.hpp"
-#include "SQL/DuckDBPostgres/passes/row_policies.hpp"
+#include "connection.hpp"
 
 #include "duckdb/common/serializer/deserializer.hpp"
 #include "duckdb/common/serializer/serializer.hpp"
@@ -94,7 +93,7 @@ static shared_ptr<Snapshot> Materialize(const ScanBindData &bind) {
 
 shared_ptr<Snapshot> ScanBindData::Rows(ClientContext &context) const {
 	if (is_virtual) {
-		ScanningSession reader(DialectState::Of(context)->session);
+		ScanningSession reader(ConnectionState::Of(context)->session);
 		return Materialize(*this);
 	}
 	if (!facts) {
@@ -137,7 +136,7 @@ static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, T
 	}
 	if (state->filters) {
 		state->found_rows =
-			FindRowsByIndex(context, bind, state->snapshot, state->columns, *state->filters, state->groups);
+			Layers::Get().find_rows_by_index(context, bind, state->snapshot, state->columns, *state->filters, state->groups);
 	}
 	if (auto replay = state->groups.size() > 1 ? Replay::Of(context) : nullptr) {
 		state->is_serial = !replay->AllowsThreads();
@@ -312,11 +311,11 @@ static void Scan(ClientContext &context, TableFunctionInput &input, DataChunk &o
 
 static unique_ptr<BaseStatistics> Statistics(ClientContext &context, TableFunctionGetStatisticsInput &input) {
 	auto &bind = input.bind_data->Cast<ScanBindData>();
-	if (bind.is_virtual || input.column_index.IsVirtualColumn() || input.column_index.HasChildren() || DialectState::Of(context)->hides_statistics) {
+	if (bind.is_virtual || input.column_index.IsVirtualColumn() || input.column_index.HasChildren() || ConnectionState::Of(context)->hides_statistics) {
 		return nullptr;
 	}
 	// EXPLAIN shows the conditions that the optimizer derives from a column's range, which includes hidden rows.
-	if (bind.facts && HasRowPolicy(context, bind)) {
+	if (bind.facts && Layers::Get().has_row_policy(context, bind)) {
 		return nullptr;
 	}
 	return bind.Known()->ColumnStatistics(input.column_index.GetPrimaryIndex());

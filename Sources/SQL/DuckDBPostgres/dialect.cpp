@@ -1,5 +1,5 @@
 #include "dialect.hpp"
-#include "Query/DuckDBScan/catalog.hpp"
+#include "views.hpp"
 #include "Query/DuckDBScan/named.hpp"
 #include "rewrites/shapes.hpp"
 
@@ -24,7 +24,7 @@ namespace lbx {
 using namespace duckdb;
 
 shared_ptr<DialectState> DialectState::Of(ClientContext &context) {
-	return context.registered_state->GetOrCreate<DialectState>("lbx_dialect");
+	return context.registered_state->GetOrCreate<DialectState>("lbx_dialect", ConnectionState::Of(context));
 }
 
 // 1. What a query reads

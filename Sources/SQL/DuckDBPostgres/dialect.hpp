@@ -5,9 +5,7 @@
 // What a statement reads decides (LBX_DIALECT_AUTO): one that reads a dataset of DuckDB's dialect has DuckDB's meaning.
 // A view is read in the dialect that its own query asks for, whoever reads it.
 #pragma once
-#include "Query/DuckDBScan/engine.hpp"
-#include "Query/DuckDBScan/replay.hpp"
-#include "drafts.hpp"
+#include "Query/DuckDBScan/connection.hpp"
 #include "lbx_dialect.h"
 
 #include "duckdb/catalog/catalog_entry/macro_catalog_entry.hpp"
@@ -16,7 +14,6 @@
 #include "duckdb/parser/parsed_data/create_macro_info.hpp"
 #include "duckdb/parser/query_node.hpp"
 #include "duckdb/parser/sql_statement.hpp"
-#include "duckdb/transaction/meta_transaction.hpp"
 
 #include <array>
 #include <optional>
@@ -25,42 +22,24 @@ namespace lbx {
 
 class DialectState final : public duckdb::ClientContextState {
 public:
+	explicit DialectState(shared_ptr<ConnectionState> connection) : connection(std::move(connection)) {}
+
+	const shared_ptr<ConnectionState> connection;
 	lbx_dialect dialect = LBX_DIALECT_NONE;
 	lbx_day_order order = LBX_MONTH_FIRST;
 	// From which similarity on %, <% and <<% of texts are true.
 	std::array<double, 3> likeness = {0.3, 0.6, 0.5};
-	// now() of the client's transaction, in microseconds since 1970; 0 is that of the engine's own.
-	int64_t moment = 0;
-	// The number of the client's session.
-	int32_t session = 0;
-	shared_ptr<Replay> replay;
-	shared_ptr<Drafts> drafts;
-	// Set when a plan is made that calls a function whose statements the session runs.
-	bool calls_session = false;
-	// When the engine's transaction began, which is when the statement did.
-	duckdb::timestamp_t statement_start {0};
 	// What `lbx_prepare` has decided for the statement that it binds.
 	std::optional<bool> prepares_postgres;
 	// Set when a plan was refused because it would round numbers that meet (lost_digits.cpp).
 	bool loses_digits = false;
 	// While that statement is bound once more: casts to numeric are widened also where its tree does not show them, in macros.
 	bool widens = false;
-	// While a statement is planned once more after an internal error: scans tell nothing of their values. The optimiser loses track of columns when
-	// it takes out a join that statistics show to match nothing.
-	bool hides_statistics = false;
-	// The catalog of a view that was looked up since this was last cleared.
-	optional_ptr<duckdb::Catalog> viewed;
 
 	static shared_ptr<DialectState> Of(ClientContext &context);
 	// Whether the statement that is being bound has PostgreSQL's meaning.
 	bool IsPostgres(ClientContext &context);
 
-	void TransactionBegin(duckdb::MetaTransaction &transaction, ClientContext &) override {
-		statement_start = replay ? replay->Started(transaction.start_timestamp) : transaction.start_timestamp;
-		if (moment != 0) {
-			transaction.start_timestamp = duckdb::timestamp_t(moment);
-		}
-	}
 	// For as long as it lives, the statement is being bound. It is looked at only if somebody asks.
 	class Binding {
 	public:
@@ -85,7 +64,7 @@ public:
 	duckdb::RebindQueryInfo OnPlanningError(ClientContext &, duckdb::SQLStatement &statement, duckdb::ErrorData &) override;
 	void QueryEnd() override {
 		if (bound) {
-			widens = hides_statistics = false;
+			widens = connection->hides_statistics = false;
 		}
 		bound = nullptr;
 	}

@@ -151,7 +151,7 @@ void lbx_connection_set_likeness(duckdb_connection connection, double whole, dou
 }
 
 void lbx_connection_set_moment(duckdb_connection connection, int64_t micros) {
-	DialectState::Of(*reinterpret_cast<Connection *>(connection)->context)->moment = micros;
+	ConnectionState::Of(*reinterpret_cast<Connection *>(connection)->context)->moment = micros;
 }
 
 // Plans a parsed statement. Whoever cannot read it in its dialect throws: it must not be read in another one instead.
@@ -160,7 +160,7 @@ static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectStat
 	bool is_postgres = false;
 	bool is_guarded = false;
 	state.loses_digits = false;
-	state.viewed = nullptr;
+	state.connection->viewed = nullptr;
 	auto translate = [&]() {
 		is_postgres = Translate(*connection.context, *statement, state.dialect, state.order);
 		is_guarded = is_postgres && QueryOf(*statement) && caution.guards && GuardSubqueries(*connection.context, *QueryOf(*statement));
@@ -174,13 +174,13 @@ static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectStat
 	}
 	state.prepares_postgres = is_postgres;
 	state.widens = widens;
-	state.hides_statistics = hides_statistics;
+	state.connection->hides_statistics = hides_statistics;
 	auto planned = connection.Prepare(std::move(statement));
-	state.widens = state.hides_statistics = false;
+	state.widens = state.connection->hides_statistics = false;
 	state.prepares_postgres.reset();
 	// The engine notes the catalogs of tables alone: a plan over a view that reads none would outlive the view.
-	if (state.viewed && !planned->HasError()) {
-		connection.context->RunFunctionInTransaction([&]() { planned->data->properties.RegisterDBRead(*state.viewed, *connection.context); }, false);
+	if (state.connection->viewed && !planned->HasError()) {
+		connection.context->RunFunctionInTransaction([&]() { planned->data->properties.RegisterDBRead(*state.connection->viewed, *connection.context); }, false);
 	}
 	return planned;
 }
@@ -191,8 +191,8 @@ RebindQueryInfo DialectState::OnPlanningError(ClientContext &, SQLStatement &sta
 		WidenDecimals(*query);
 	}
 	widens = query != nullptr;
-	hides_statistics = error.Type() == ExceptionType::INTERNAL;
-	return widens || hides_statistics ? RebindQueryInfo::ATTEMPT_TO_REBIND : RebindQueryInfo::DO_NOT_REBIND;
+	connection->hides_statistics = error.Type() == ExceptionType::INTERNAL;
+	return widens || connection->hides_statistics ? RebindQueryInfo::ATTEMPT_TO_REBIND : RebindQueryInfo::DO_NOT_REBIND;
 }
 
 static unique_ptr<PreparedStatement> Refusal(const std::exception &error) {

@@ -20,6 +20,7 @@ import Testing
         let rule = ImportRule(house: house)
         expectNone(tree.swift.flatMap(rule.violations))
     }
+    @Test func includes() { expectNone(tree.code.flatMap(IncludeRule(house: house).violations)) }
     @Test func everyRoomHasItsFolder() {
         let folders = Set(tree.files.compactMap(\.room))
         expectNone(folders.subtracting(house.byName.keys).sorted().map { Violation(path: "Sources/\($0)", line: 1, message: "no row in Package.swift") })

@@ -45,6 +45,26 @@ import Testing
         #expect(bad.violations().first?.path == "Package.swift")
     }
 
+    @Test func includesOfAHigherPluginAreFound() {
+        let table = """
+            let rooms: [Room] = [
+                Room(2, "Query/Scan", .plugin),
+                Room(2, "SQL/Dialect", .plugin, uses: ["Scan"]),
+            ]
+            """
+        let text = """
+            #include "Query/Scan/scan.hpp"
+            #include "SQL/Dialect/dialect.hpp"
+            #include "../../SQL/Dialect/views.hpp"
+            #include "duckdb/main/config.hpp"
+            """
+        let rule = IncludeRule(house: House(packageFile: table))
+        let lines = ["Sources/Query/Scan/a.cpp", "Sources/SQL/Dialect/a.cpp"].map {
+            rule.violations(SourceFile(path: $0, text: text)).map(\.line)
+        }
+        #expect(lines == [[2, 3], []])
+    }
+
     @Test func errorTextsAreShownButNotRead() {
         let text = """
             do { try run() } catch where isStale(error.message) { retry() }

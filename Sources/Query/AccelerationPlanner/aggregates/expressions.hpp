@@ -1,7 +1,7 @@
 // Questions about bound expressions over one dataset. A column reference has the column's number in the snapshot as its
 // index and the column's name as its alias.
 #pragma once
-#include "Query/DuckDBScan/facts.hpp"
+#include "../facts/facts.hpp"
 #include "SQL/DuckDBPostgres/functions/binding.hpp"
 
 #include "duckdb/execution/expression_executor.hpp"

@@ -32,7 +32,7 @@ static void CollectConditions(const TableFilter &filter, const Expression &colum
 	}
 }
 
-FoundRows FindRowsByIndex(ClientContext &context, const ScanBindData &scan, const shared_ptr<Snapshot> &rows,
+static FoundRows FindRowsByIndex(ClientContext &context, const ScanBindData &scan, const shared_ptr<Snapshot> &rows,
                           const vector<column_t> &columns, const TableFilterSet &filters, const vector<idx_t> &groups) {
 	if (rows->dataset.id.empty() || rows->RowCount() < LOOKUP_ROWS_MIN ||
 	    !context.registered_state->Get<Kernels>(Kernels::KEY)) {
@@ -65,5 +65,7 @@ FoundRows FindRowsByIndex(ClientContext &context, const ScanBindData &scan, cons
 	selection.kernel = KernelPlan::Of(context, selection);
 	return selection.kernel ? LookUpRows(context, selection, groups) : FoundRows();
 }
+
+static const bool is_index_lookup_linked = (Layers::Get().find_rows_by_index = FindRowsByIndex);
 
 } // namespace lbx

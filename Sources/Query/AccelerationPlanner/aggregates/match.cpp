@@ -225,7 +225,7 @@ private:
 } // namespace
 
 void MatchAggregates(Optimizer &optimizer, unique_ptr<LogicalOperator> &plan, FactsState &state) {
-	if (DialectState::Of(optimizer.context)->likeness != DialectState().likeness) {
+	if (DialectState::Of(optimizer.context)->likeness != DialectState(nullptr).likeness) {
 		state.facts->declined = "the session has its own similarity thresholds";
 		return;
 	}

@@ -7,7 +7,7 @@
 // - for statements that differ in their WHERE clauses, with the conditions of each (lbx_plan_part in lbx_facts.h).
 //
 // An instance is what matching the whole statement would have given, so both share partials, rollups and results.
-#include "SQL/DuckDBPostgres/drafts.hpp"
+#include "Query/DuckDBScan/drafts.hpp"
 #include "../rows/ordered_rows.hpp"
 #include "splitter.hpp"
 

@@ -11,51 +11,6 @@
 namespace lbx {
 using namespace duckdb;
 
-void NoteDependency(ClientContext &context, RelationCatalog &catalog, const string &schema, const string &name,
-                    const shared_ptr<CatalogEntry> &entry) {
-	auto state = FactsState::Of(context);
-	if (!state) {
-		return;
-	}
-	if (!state->looked_up) {
-		state->looked_up = make_shared_ptr<Dependencies>();
-	}
-	state->looked_up->catalog = &catalog;
-	auto &lookups = state->looked_up->lookups;
-	for (auto &known : lookups) {
-		if (known.name == name && known.schema == schema && known.entry.lock() == entry) {
-			return;
-		}
-	}
-	lookups.push_back({schema, name, entry != nullptr, entry});
-}
-
-void NoteClockRead(ClientContext &context) {
-	if (auto state = FactsState::Of(context)) {
-		state->has_read_clock = true;
-	}
-}
-
-bool Dependencies::HoldIn(const CatalogState &state) const {
-	if (checked_version == state.version) {
-		return true;
-	}
-	for (auto &lookup : lookups) {
-		bool is_alias = lookup.schema == DEFAULT_SCHEMA;
-		shared_ptr<CatalogEntry> current;
-		if (auto schema = state.schemas.find(is_alias ? "public" : lookup.schema); schema != state.schemas.end()) {
-			auto &entries = is_alias ? schema->second->aliases : schema->second->entries;
-			auto found = entries.find(lookup.name);
-			current = found == entries.end() ? nullptr : found->second;
-		}
-		if (lookup.was_found != (current != nullptr) || current != lookup.entry.lock()) {
-			return false;
-		}
-	}
-	checked_version = state.version;
-	return true;
-}
-
 static lbx_relation_facts *FindRelation(QueryFacts &facts, const Snapshot &columns) {
 	for (auto &relation : facts.relations) {
 		if (relation.numbers.version == columns.serial) {

@@ -1,5 +1,5 @@
 // What EXPLAIN says of a statement's fast paths.
-#include "Query/DuckDBScan/facts.hpp"
+#include "facts.hpp"
 
 namespace lbx {
 using namespace duckdb;

@@ -3,7 +3,7 @@
 #pragma once
 #include "Query/CScanKernels/include/lbx_kernel_request.h"
 #include "../aggregates/expressions.hpp"
-#include "Query/DuckDBScan/index_lookup.hpp"
+#include "Query/DuckDBScan/layers.hpp"
 #include "../joins/lookups.hpp"
 #include "../aggregates/numbering.hpp"
 

@@ -4,7 +4,7 @@
 //
 // The other side of a join is computed here and sent to every shard, so tables and streams are read at the statement's one snapshot. Rows never go from shard
 // to shard.
-#include "Query/DuckDBScan/facts.hpp"
+#include "../facts/facts.hpp"
 #include "stages.hpp"
 
 #include "duckdb/optimizer/optimizer.hpp"

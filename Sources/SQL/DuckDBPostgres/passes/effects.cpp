@@ -301,7 +301,7 @@ void OrderSideEffects(OptimizerExtensionInput &input, unique_ptr<LogicalOperator
 		return;
 	}
 	auto state = DialectState::Of(input.context);
-	state->calls_session = state->calls_session || HasCall(*plan, CallsSession);
+	state->connection->calls_session |= HasCall(*plan, CallsSession);
 	auto &binder = input.optimizer.binder;
 	bool is_postgres = state->IsPostgres(input.context);
 	if (is_postgres) {

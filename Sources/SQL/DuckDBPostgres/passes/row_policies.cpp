@@ -7,7 +7,7 @@
 // moves no condition that can throw below a projection; GuardRowPolicies makes sure that it knows all that can.
 #include "row_policies.hpp"
 #include "Query/DuckDBScan/named.hpp"
-#include "../dialect.hpp"
+#include "../views.hpp"
 #include "../functions/binding.hpp"
 #include "lbx_system.h"
 #include "passes.hpp"
@@ -265,32 +265,32 @@ bool HasRowPolicy(ClientContext &context, const ScanBindData &scan) {
 	return RowPolicies::Of(context)->conditions.count(RowPolicies::Key(scan.schema, scan.name));
 }
 
-ViewEntry &SecuredView(ClientContext &context, RelationTransaction &transaction, ViewEntry &view, idx_t scope) {
+StoredView &ViewEntry::Secured(ClientContext &context, RelationTransaction &transaction, idx_t scope) {
 	auto policies = RowPolicies::Of(context);
 	if (policies->conditions.empty()) {
-		return view;
+		return *this;
 	}
-	auto key = RowPolicies::Key(view.schema.name, view.name);
+	auto key = RowPolicies::Key(schema.name, name);
 	auto condition = policies->Find(key, scope);
 	auto owner = policies->view_scopes.find(key);
 	idx_t inner = owner == policies->view_scopes.end() ? 0 : owner->second;
 	inner = inner == RowPolicies::INHERITED ? scope : inner;
 	if (!condition && inner == 0) {
-		return view;
+		return *this;
 	}
 	// The binder detects recursion by meeting the same entry again.
-	auto &original = view.GetQuery();
+	auto &original = GetQuery();
 	auto change = to_string(inner) + (condition ? " " + to_string(scope) + " " + *condition : "");
 	auto &secured = transaction.secured_views[{&original, change}];
 	if (!secured) {
 		auto query = unique_ptr_cast<SQLStatement, SelectStatement>(original.Copy());
 		MarkBehindView(*query->node, inner);
 		if (condition) {
-			auto filter = PolicyQuery(context, "*", "(SELECT 1)", view.name, *condition, scope);
-			filter->node->Cast<SelectNode>().from_table = make_uniq<SubqueryRef>(std::move(query), view.name);
+			auto filter = PolicyQuery(context, "*", "(SELECT 1)", name, *condition, scope);
+			filter->node->Cast<SelectNode>().from_table = make_uniq<SubqueryRef>(std::move(query), name);
 			query = std::move(filter);
 		}
-		secured = view.WithQuery(std::move(query));
+		secured = WithQuery(std::move(query));
 	}
 	return *secured;
 }

@@ -19,7 +19,4 @@ bool HasRowPolicy(duckdb::ClientContext &context, const ScanBindData &scan);
 // How many different relations or views among these schemas and names have one.
 idx_t CountRestricted(ClientContext &context, const vector<std::pair<string, string>> &relations);
 
-// The view as a lookup in `scope` finds it: filtered by its own policies, and reading with those of its owner.
-ViewEntry &SecuredView(duckdb::ClientContext &context, RelationTransaction &transaction, ViewEntry &view, idx_t scope);
-
 } // namespace lbx

@@ -1,5 +1,5 @@
 // Calls of functions that both PostgreSQL and the engine have, and whose arguments they take differently.
-#include "../drafts.hpp"
+#include "Query/DuckDBScan/drafts.hpp"
 #include "../functions/json/json.hpp"
 #include "shapes.hpp"
 

@@ -8,4 +8,6 @@
 #include "../passes/json_texts.cpp"
 #include "../passes/row_policies.cpp"
 #include "../rewrites/leniencies.cpp"
-#include "../drafts.cpp"
+#include "../plan.cpp"
+#include "../views.cpp"
+#include "../system.cpp"

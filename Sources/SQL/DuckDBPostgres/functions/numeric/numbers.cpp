@@ -40,7 +40,7 @@ void AddNumbers(Functions &functions) {
 	// Plans are shared by sessions, so the number is looked up when the statement runs.
 	ScalarFunction session("lbx_session", {}, LogicalType::INTEGER, [](DataChunk &, ExpressionState &state, Vector &result) {
 		result.SetVectorType(VectorType::CONSTANT_VECTOR);
-		ConstantVector::GetData<int32_t>(result)[0] = DialectState::Of(state.GetContext())->session;
+		ConstantVector::GetData<int32_t>(result)[0] = ConnectionState::Of(state.GetContext())->session;
 	});
 	session.SetStability(FunctionStability::VOLATILE);
 	functions.Add(session);

@@ -1,5 +1,5 @@
 // Texts that become dates and times while a statement runs: what the engine does not read, PostgreSQL may.
-#include "Query/DuckDBScan/facts.hpp"
+#include "Query/DuckDBScan/dependencies.hpp"
 #include "../binding.hpp"
 #include "../rows.hpp"
 #include "../../dialect.hpp"

@@ -1,7 +1,8 @@
 // Facts are gathered by hooks of the one bind that a query has anyway: after binding (relations, volatility), before
 // the optimizer (the plan's key, per-epoch aggregates) and after it (what the scans will read).
 #pragma once
-#include "scan.hpp"
+#include "Query/DuckDBScan/dependencies.hpp"
+#include "Query/DuckDBScan/scan.hpp"
 #include "lbx_acceleration.h"
 
 #include "duckdb/optimizer/optimizer_extension.hpp"
@@ -9,20 +10,6 @@
 namespace lbx {
 
 struct EpochAggregate;
-
-struct Dependencies {
-	struct Lookup {
-		string schema, name;
-		bool was_found;
-		weak_ptr<duckdb::CatalogEntry> entry;
-	};
-	bool HoldIn(const CatalogState &state) const;
-
-	RelationCatalog *catalog = nullptr;
-	vector<Lookup> lookups;
-	// The last state in which they held.
-	mutable std::atomic<uint64_t> checked_version{0};
-};
 
 struct RelationFacts {
 	string schema, name, source_snapshot;
@@ -59,14 +46,11 @@ struct QueryFacts {
 	void ForgetAppliedRewrites(idx_t first);
 };
 
-struct FactsState final : duckdb::ClientContextState {
-	static constexpr const char *KEY = "lbx_facts";
+struct FactsState final : BindLog {
 	// Null on a connection that collects none.
 	static shared_ptr<FactsState> Of(ClientContext &context) { return context.registered_state->Get<FactsState>(KEY); }
 
 	unique_ptr<QueryFacts> facts;
-	shared_ptr<Dependencies> looked_up;
-	std::atomic<bool> has_read_clock{false};
 	uint64_t binds = 0;
 	lbx_admit admit = nullptr;
 	void *admit_context = nullptr;
@@ -80,13 +64,9 @@ struct FactsState final : duckdb::ClientContextState {
 	void QueryEnd() override { instances.clear(); }
 };
 
-void NoteDependency(ClientContext &context, RelationCatalog &catalog, const string &schema, const string &name,
-                    const shared_ptr<duckdb::CatalogEntry> &entry);
 // For EXPLAIN: the fast path `name` was applied, or with an `obstacle` was declined. An obstacle is a clause that names
 // the cause, and has no value of a row in it. Equal notes count once.
 void NoteRewrite(ClientContext &context, const string &name, const string &obstacle = "");
-// A cast has read 'now' or 'today'.
-void NoteClockRead(ClientContext &context);
 // Of an optimized scan. `may_stop`: an operator above it may not need all its rows.
 void NoteScan(ClientContext &context, duckdb::LogicalGet &get, bool may_stop);
 

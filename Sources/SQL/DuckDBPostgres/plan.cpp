@@ -5,8 +5,8 @@
 // with its parameters left open, as DuckDB plans statements without any. DuckDB's own check before an execution stays in force: when a
 // catalog's version or a parameter's type is another one, it plans anew for that execution. It does so, too, where a parameter went into a
 // scan's filters, so filters stay above the scans here.
-#include "SQL/DuckDBPostgres/dialect.hpp"
-#include "scan.hpp"
+#include "Query/DuckDBScan/scan.hpp"
+#include "dialect.hpp"
 
 #include "duckdb/execution/physical_plan_generator.hpp"
 #include "duckdb/main/capi/capi_internal.hpp"

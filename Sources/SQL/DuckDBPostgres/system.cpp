@@ -1,7 +1,7 @@
 // The C interface of lbx_system.h. DuckDB makes its own entries of the system catalog only when they are first asked
 // for, and lets an internal entry replace another, so ours win whenever they come. No C++ exception leaves this file.
-#include "engine.hpp" // before any of DuckDB's headers
-#include "SQL/DuckDBPostgres/dialect.hpp"
+#include "Query/DuckDBScan/engine.hpp" // before any of DuckDB's headers
+#include "dialect.hpp"
 
 #include "lbx_system.h"
 
@@ -21,28 +21,6 @@
 namespace lbx {
 
 using namespace duckdb;
-
-char *InTransaction(duckdb_connection connection, const std::function<void(ClientContext &, Catalog &)> &body) {
-	try {
-		auto &context = *reinterpret_cast<Connection *>(connection)->context;
-		context.RunFunctionInTransaction([&]() { body(context, Catalog::GetSystemCatalog(context)); });
-		return nullptr;
-	} catch (const std::exception &error) {
-		return strdup(ErrorData(error).Message().c_str());
-	}
-}
-
-void MakeInternal(CreateInfo &info, const string &schema) {
-	info.catalog = SYSTEM_CATALOG;
-	info.schema = schema;
-	info.temporary = true;
-	info.internal = true;
-	info.on_conflict = OnCreateConflict::REPLACE_ON_CONFLICT;
-}
-
-static const LogicalType &TypeOf(duckdb_logical_type type) {
-	return *reinterpret_cast<LogicalType *>(type);
-}
 
 // A type as it lies in memory: aliases taken off, in lists too.
 static LogicalType WithoutAlias(const LogicalType &type) {

@@ -1,7 +1,7 @@
 // Users' macros and types lie in schema main of the system catalog, which all connections share. What a client's transaction makes or drops is kept
 // apart until it commits. A connection that has such drafts finds them first, because the engine looks into our schemas before its own.
 #pragma once
-#include "Query/DuckDBScan/engine.hpp"
+#include "engine.hpp"
 
 #include "duckdb/catalog/catalog_entry.hpp"
 #include "duckdb/parser/parsed_data/create_info.hpp"

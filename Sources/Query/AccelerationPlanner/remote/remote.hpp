@@ -1,6 +1,6 @@
 // Plans as the SQL of another engine. Only what is known to mean the same there is written: for anything else these functions throw `Unsaid`.
 #pragma once
-#include "../engine.hpp"
+#include "Query/DuckDBScan/engine.hpp"
 
 #include "duckdb/planner/expression/list.hpp"
 #include "duckdb/planner/operator/list.hpp"

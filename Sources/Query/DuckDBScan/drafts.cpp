@@ -1,5 +1,6 @@
 #include "drafts.hpp"
-#include "dialect.hpp"
+#include "connection.hpp"
+#include "lbx_dialect.h"
 
 #include "duckdb/catalog/catalog_entry/scalar_macro_catalog_entry.hpp"
 #include "duckdb/catalog/catalog_entry/schema_catalog_entry.hpp"
@@ -11,6 +12,24 @@
 namespace lbx {
 
 using namespace duckdb;
+
+char *InTransaction(duckdb_connection connection, const std::function<void(ClientContext &, Catalog &)> &body) {
+	try {
+		auto &context = *reinterpret_cast<Connection *>(connection)->context;
+		context.RunFunctionInTransaction([&]() { body(context, Catalog::GetSystemCatalog(context)); });
+		return nullptr;
+	} catch (const std::exception &error) {
+		return strdup(ErrorData(error).Message().c_str());
+	}
+}
+
+void MakeInternal(CreateInfo &info, const string &schema) {
+	info.catalog = SYSTEM_CATALOG;
+	info.schema = schema;
+	info.temporary = true;
+	info.internal = true;
+	info.on_conflict = OnCreateConflict::REPLACE_ON_CONFLICT;
+}
 
 static optional_ptr<CatalogEntry> Published(ClientContext &context, CatalogType type, const string &name) {
 	auto entry = Catalog::GetSystemCatalog(context).GetEntry(context, DEFAULT_SCHEMA, EntryLookupInfo(type, name), OnEntryNotFound::RETURN_NULL);
@@ -49,7 +68,7 @@ void Drafts::Define(ClientContext &context, CatalogType type, const string &name
 	if (info) {
 		MakeInternal(*info, DEFAULT_SCHEMA);
 	}
-	auto own = DialectState::Of(context)->drafts;
+	auto own = ConnectionState::Of(context)->drafts;
 	if (!own) {
 		return PublishOne(context, type, name, info.get());
 	}
@@ -65,7 +84,7 @@ void Drafts::Define(ClientContext &context, CatalogType type, const string &name
 
 // A transaction defines nothing while one of its statements is being bound, so the draft stays.
 const Drafts::Draft *Drafts::Drafted(ClientContext &context, CatalogType type, const string &name) {
-	auto own = DialectState::Of(context)->drafts;
+	auto own = ConnectionState::Of(context)->drafts;
 	if (!own) {
 		return nullptr;
 	}
@@ -119,5 +138,5 @@ char *lbx_drafts_publish(duckdb_connection connection, lbx_drafts *drafts) {
 }
 
 void lbx_connection_set_drafts(duckdb_connection connection, lbx_drafts *drafts) {
-	lbx::DialectState::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context)->drafts = drafts ? drafts->own : nullptr;
+	lbx::ConnectionState::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context)->drafts = drafts ? drafts->own : nullptr;
 }

@@ -1,0 +1,37 @@
+// What a bind has read beside its statement: names in the catalog, and the clock.
+#pragma once
+#include "catalog.hpp"
+
+#include "duckdb/main/client_context_state.hpp"
+
+namespace lbx {
+
+struct Dependencies {
+	struct Lookup {
+		string schema, name;
+		bool was_found;
+		weak_ptr<duckdb::CatalogEntry> entry;
+	};
+	bool HoldIn(const CatalogState &state) const;
+
+	RelationCatalog *catalog = nullptr;
+	vector<Lookup> lookups;
+	// The last state in which they held.
+	mutable std::atomic<uint64_t> checked_version{0};
+};
+
+struct BindLog : duckdb::ClientContextState {
+	static constexpr const char *KEY = "lbx_facts";
+	// Null on a connection that keeps none.
+	static shared_ptr<BindLog> Of(ClientContext &context);
+
+	shared_ptr<Dependencies> looked_up;
+	std::atomic<bool> has_read_clock{false};
+};
+
+void NoteDependency(ClientContext &context, RelationCatalog &catalog, const string &schema, const string &name,
+                    const shared_ptr<duckdb::CatalogEntry> &entry);
+// A cast has read 'now' or 'today'.
+void NoteClockRead(ClientContext &context);
+
+} // namespace lbx
