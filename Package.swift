@@ -101,7 +101,7 @@ let rooms: [Room] = [
     // Floor 2: what the engines are made of.
     Room(2, "Query/DuckDBScan", .plugin),
     Room(2, "SQL/DuckDBPostgres", .plugin, uses: ["DuckDBScan"], links: ["pcre2-8", "stemmer", "crypto"]),
-    Room(2, "Query/AccelerationPlanner", .plugin, uses: ["DuckDBScan", "DuckDBPostgres"], links: ["roaring"]),
+    Room(2, "Query/AccelerationPlanner", .plugin, uses: ["DuckDBScan", "DuckDBPostgres"], links: ["roaring", "crypto"]),
     Room(2, "Query/DuckDBKit", uses: ["CDuckDB", "Base", "Platform", "Columnar"]),
     Room(2, "Query/ScanKernels", uses: ["CPacking", "CScanKernels", "Platform"]),
     Room(2, "Tables/LearnedIndex", uses: ["CLinux", "Base", "Columnar"]),
@@ -193,7 +193,11 @@ let rooms: [Room] = [
     ]),
     Room(4, "Query/QueryChecks", uses: ["Backoff", "Platform", "Columnar", "Caching", "DuckDBKit"]),
     Room(4, "Query/QueryRouter", uses: ["Base", "Platform", "Columnar", "Caching", "Doorway", "DuckDBKit", "Acceleration", "QueryChecks"]),
-    Room(4, "Query/QueryExecution", uses: ["Doorway", "Base", "Platform", "Columnar", "Caching", "SQLSyntax", "DuckDBKit", "QueryChecks", "QueryRouter"]),
+    Room(4, "Query/StoredSubqueries", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "ColumnStore", "Acceleration"]),
+    Room(4, "Query/QueryExecution", uses: [
+        "Doorway", "Base", "Platform", "Columnar", "Caching", "SQLSyntax", "DuckDBKit", "Acceleration", "QueryChecks",
+        "QueryRouter", "StoredSubqueries",
+    ]),
     Room(4, "SQL/SessionBasics", uses: [
         "Acceleration", "Analyzer", "Base", "Caching", "Catalog", "Columnar", "ControlStore", "DatasetEngine",
         "Doorway", "DuckDBKit", "Platform", "PostgresInput", "QueryExecution", "QueryRouter", "SQLPlanning",
@@ -226,8 +230,8 @@ let rooms: [Room] = [
     ]),
     Room(4, "SQL/Session", uses: [
         "Analyzer", "Audit", "Base", "Catalog", "Columnar", "ControlStore", "Coordination", "Doorway", "DuckDBKit",
-        "Platform", "QueryExecution", "SQLSyntax", "SessionAdministration", "SessionChanges", "SessionCore",
-        "SessionDefinitions", "SessionInspection", "SessionProcedures", "StreamHost", "TableEngine",
+        "Platform", "QueryChecks", "QueryExecution", "SQLSyntax", "SessionAdministration", "SessionChanges", "SessionCore",
+        "SessionDefinitions", "SessionInspection", "SessionProcedures", "StoredSubqueries", "StreamHost", "TableEngine",
     ]),
     Room(4, "Cluster/ClusterStore", uses: ["Backoff", "Base", "Platform", "Reactor", "Catalog", "EtcdClient", "Coordination", "ControlStore"]),
     Room(4, "Cluster/Shards", uses: ["Acceleration", "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "DuckDBKit", "Catalog", "Coordination", "DatasetEngine", "ClusterStore"]),
@@ -310,6 +314,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Query/DuckDBKitTests", ["DuckDBKit", "Columnar", "Base", "Platform"]),
     ("Query/ScanKernelsTests", ["ScanKernels", "CScanKernels", "Platform"]),
     ("Query/AccelerationTests", ["Acceleration", "DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("Query/StoredSubqueriesTests", ["StoredSubqueries", "DuckDBKit"]),
     ("Query/QueryChecksTests", ["QueryChecks", "DuckDBKit", "Columnar"]),
     ("Query/QueryRouterTests", ["QueryRouter", "Acceleration", "Doorway", "DuckDBKit", "Columnar", "Base", "Platform"]),
     ("Query/QueryExecutionTests", ["QueryExecution", "DuckDBKit", "Columnar", "Base"]),

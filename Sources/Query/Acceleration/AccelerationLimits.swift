@@ -1,9 +1,5 @@
 /// The limits and thresholds of partial aggregates and rollups. docs/dashboards.md states those that users meet.
 enum AccelerationLimits {
-    /// A smaller dataset is scanned in less time than matching takes.
-    static let datasetRowsMin = 50_000
-    /// Below a join a partial aggregate gives up the join's filters, which pays only if there is much to reuse.
-    static let joinedSingleEpochRowsMin = 2_000_000
     /// Rows for each group, below which neither a partial nor a rollup saves enough.
     static let reductionMin = 4
     /// The same for the kernels: one thread merges their groups, each in the time that the plain plan takes for 8 rows.

@@ -11,6 +11,7 @@ public final class Accelerator: Sendable {
     let learns: Bool
     let datasets = Lock<[String: RollupMaintenance]>([:])
     private let tables: Lock<[String: FollowedTable]> = Lock([:])
+    private let owners: Lock<[WeakStoredRelations]> = Lock([])
     /// What `update` was last told. Its lock orders the changes of `datasets`.
     private let told: Lock<(datasets: [DatasetStatus], spareBytes: Int?)> = Lock(([], nil))
     private let directory: String
@@ -35,11 +36,13 @@ public final class Accelerator: Sendable {
 
     func dataset(_ id: String) -> AcceleratedDataset? { datasets.withLock { $0[id]?.dataset } }
 
-    package func makeAdmission() -> AggregateAdmission {
-        AggregateAdmission(kernels: DatasetKernels(self)) { [self] estimate in
+    package func makeAdmission(options: PlannerOptions = PlannerOptions(), stored: StoredSet? = nil)
+        -> AggregateAdmission
+    {
+        AggregateAdmission(kernels: DatasetKernels(self), options: options, stored: stored) { [self] estimate in
             if dataset(estimate.dataset)?.state.withLock({ $0.status.declared.isEmpty }) == false { return nil }
             let isLoneJoin = estimate.hasJoins && estimate.epochs == 1
-            let rowsMin = isLoneJoin ? AccelerationLimits.joinedSingleEpochRowsMin : AccelerationLimits.datasetRowsMin
+            let rowsMin = isLoneJoin ? options.joinedSingleEpochRowsMin : options.datasetRowsMin
             if estimate.rows < rowsMin { return "the dataset has fewer than \(rowsMin) rows" }
             if let groups = estimate.kernelGroups, groups * AccelerationLimits.kernelReductionMin <= estimate.rows {
                 return nil
@@ -63,8 +66,14 @@ public final class Accelerator: Sendable {
             tables[aggregate.dataset] = FollowedTable(table, tenant: tenant, name: name, now: now)
             return true
         }
-        if isNew { told.withLock { apply($0.datasets, spareBytes: $0.spareBytes) } }
+        if isNew { refresh() }
     }
+
+    /// For as long as it lives.
+    package func add(_ owner: any StoredRelations) { owners.withLock { $0.append(WeakStoredRelations(owner: owner)) } }
+
+    /// Repeats the last `update`, after a change of tables or stored relations.
+    package func refresh() { told.withLock { apply($0.datasets, spareBytes: $0.spareBytes) } }
 
     /// Who would provide each epoch now. Changes nothing.
     package func plan(_ aggregate: EpochAggregate) -> AggregatePlan {
@@ -125,7 +134,16 @@ public final class Accelerator: Sendable {
 
     private func apply(_ given: [DatasetStatus], spareBytes: Int?) {
         let (now, before) = (now, datasets.withLock { $0 })
-        var statuses = given + refreshTables(at: now)
+        var (statuses, spareBytes) = (given + refreshTables(at: now), spareBytes)
+        let living = owners.withLock { owners in
+            owners.removeAll { $0.owner == nil }
+            return owners
+        }
+        for owner in living.compactMap(\.owner) {
+            let stored = owner.statuses(beside: given, spareBytes: spareBytes)
+            statuses += stored
+            spareBytes = spareBytes.map { spare in max(0, stored.reduce(spare) { $0 - $1.bytes }) }
+        }
         let allBytes = statuses.reduce(1.0) { $0 + Double($1.bytes) }
         for index in statuses.indices {
             guard let spareBytes else { break }

@@ -99,6 +99,17 @@ shared_ptr<RelationEntry> RelationCatalog::Unpublished(const string &name, const
 	return MakeEntry(*this, SchemaLocked(PUBLIC_SCHEMA), name, Relation{snapshot, nullptr, nullptr, snapshot}, *state->names);
 }
 
+RelationEntry &RelationTransaction::Unlisted(RelationCatalog &catalog, const shared_ptr<Snapshot> &rows,
+                                             bool is_restricted) {
+	auto name = rows->dataset.id + (is_restricted ? " under a policy" : "");
+	auto &entry = unlisted[name];
+	if (!entry) {
+		entry = catalog.Unpublished(name, rows);
+		entry->is_restricted = is_restricted;
+	}
+	return *entry;
+}
+
 // The columns are found out when the view is first used.
 static shared_ptr<CatalogEntry> MakeView(RelationCatalog &catalog, RelationSchema &schema, const lbx_change &change) {
 	Parser parser;

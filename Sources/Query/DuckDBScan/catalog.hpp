@@ -194,6 +194,9 @@ private:
 // A relation as DuckDB's binder sees it. Lives as long as a state refers to it.
 class RelationEntry final : public duckdb::TableCatalogEntry {
 public:
+	// Of an unlisted entry, whose name no row policy has.
+	bool is_restricted = false;
+
 	RelationEntry(RelationCatalog &catalog, RelationSchema &schema, duckdb::CreateTableInfo &info, Relation relation);
 
 	unique_ptr<BaseStatistics> GetStatistics(ClientContext &context, column_t column_id) override;
@@ -229,10 +232,14 @@ public:
 	}
 	// What the connection's scan token sees differently now, or null. Lives to the transaction's end.
 	const Overlay *CurrentOverlay(ClientContext &context);
+	// An entry that no name finds, for the rows of a stored subquery. `is_restricted`: a row policy stands above it.
+	RelationEntry &Unlisted(RelationCatalog &catalog, const shared_ptr<Snapshot> &rows, bool is_restricted);
 
 	const shared_ptr<const CatalogState> state;
 	// Views as row policies make them, by the original's query and what was done to it.
 	std::map<std::pair<const void *, string>, shared_ptr<StoredView>> secured_views;
+	// By their names.
+	std::map<string, shared_ptr<RelationEntry>> unlisted;
 
 private:
 	vector<shared_ptr<const Overlay>> overlays;

@@ -20,9 +20,9 @@ public:
 	// Set when a plan is made that calls a function whose statements the session runs.
 	bool calls_session = false;
 	// When the engine's transaction began, which is when the statement did.
-	duckdb::timestamp_t statement_start {0};
-	// While a statement is planned once more after an internal error: scans tell nothing of their values. The optimiser loses track of columns when
-	// it takes out a join that statistics show to match nothing.
+	duckdb::timestamp_t statement_start{0};
+	// While a statement is planned once more after an internal error: scans tell nothing of their values. The optimiser
+	// loses track of columns when it takes out a join that statistics show to match nothing.
 	bool hides_statistics = false;
 	// The catalog of a view that was looked up since this was last cleared.
 	optional_ptr<duckdb::Catalog> viewed;

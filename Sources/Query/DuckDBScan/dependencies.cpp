@@ -35,6 +35,9 @@ void NoteClockRead(ClientContext &context) {
 }
 
 bool Dependencies::HoldIn(const CatalogState &state) const {
+	if (watched && *watched != watched_value) {
+		return false;
+	}
 	if (checked_version == state.version) {
 		return true;
 	}

@@ -16,6 +16,9 @@ struct Dependencies {
 
 	RelationCatalog *catalog = nullptr;
 	vector<Lookup> lookups;
+	// Of a plan that has looked for stored subqueries: how often those had changed.
+	shared_ptr<std::atomic<uint64_t>> watched;
+	uint64_t watched_value = 0;
 	// The last state in which they held.
 	mutable std::atomic<uint64_t> checked_version{0};
 };

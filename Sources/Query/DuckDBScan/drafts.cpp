@@ -138,5 +138,6 @@ char *lbx_drafts_publish(duckdb_connection connection, lbx_drafts *drafts) {
 }
 
 void lbx_connection_set_drafts(duckdb_connection connection, lbx_drafts *drafts) {
-	lbx::ConnectionState::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context)->drafts = drafts ? drafts->own : nullptr;
+	lbx::ConnectionState::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context)->drafts =
+		drafts ? drafts->own : nullptr;
 }

@@ -137,11 +137,13 @@ std::unique_lock<std::recursive_mutex> LockSession(ExpressionState &state) {
 
 // Whatever number a text gives as the first argument, the function gets that of the session whose statement runs.
 static void KeepToSession(ScalarFunction &function) {
-	function.SetFunctionCallback([own = function.GetFunctionCallback()](DataChunk &arguments, ExpressionState &state, Vector &result) {
-		arguments.data[0].Reference(Value::INTEGER(state.HasContext() ? ConnectionState::Of(state.GetContext())->session : 0));
-		auto guard = LockSession(state);
-		own(arguments, state, result);
-	});
+	function.SetFunctionCallback(
+		[own = function.GetFunctionCallback()](DataChunk &arguments, ExpressionState &state, Vector &result) {
+			arguments.data[0].Reference(
+				Value::INTEGER(state.HasContext() ? ConnectionState::Of(state.GetContext())->session : 0));
+			auto guard = LockSession(state);
+			own(arguments, state, result);
+		});
 }
 
 static void EachOverload(CatalogEntry &entry, const std::function<void(ScalarFunction &)> &body) {
@@ -229,5 +231,6 @@ void lbx_connection_set_session(duckdb_connection connection, int32_t number, lb
 }
 
 bool lbx_connection_take_calls(duckdb_connection connection) {
-	return std::exchange(lbx::ConnectionState::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context)->calls_session, false);
+	return std::exchange(
+		lbx::ConnectionState::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context)->calls_session, false);
 }

@@ -21,9 +21,9 @@ using namespace duckdb;
 // 1. Bind data
 
 ScanBindData::ScanBindData(RelationEntry &entry)
-    : snapshot(entry.relation.snapshot), rows(entry.relation.rows), live(entry.relation.live),
-      is_virtual(entry.relation.rows != nullptr), entry(&entry), catalog(entry.catalog.GetName()),
-      schema(entry.schema.name), name(entry.name) {
+	: snapshot(entry.relation.snapshot), rows(entry.relation.rows), live(entry.relation.live),
+	  is_virtual(entry.relation.rows != nullptr), entry(&entry), catalog(entry.catalog.GetName()),
+	  schema(entry.schema.name), name(entry.name), is_restricted(entry.is_restricted) {
 	if (entry.relation.live) {
 		facts = entry.relation.live->Facts();
 		facts_version = facts->statistics_version;
@@ -135,8 +135,8 @@ static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, T
 		}
 	}
 	if (state->filters) {
-		state->found_rows =
-			Layers::Get().find_rows_by_index(context, bind, state->snapshot, state->columns, *state->filters, state->groups);
+		state->found_rows = Layers::Get().find_rows_by_index(context, bind, state->snapshot, state->columns,
+		                                                     *state->filters, state->groups);
 	}
 	if (auto replay = state->groups.size() > 1 ? Replay::Of(context) : nullptr) {
 		state->is_serial = !replay->AllowsThreads();
@@ -311,7 +311,8 @@ static void Scan(ClientContext &context, TableFunctionInput &input, DataChunk &o
 
 static unique_ptr<BaseStatistics> Statistics(ClientContext &context, TableFunctionGetStatisticsInput &input) {
 	auto &bind = input.bind_data->Cast<ScanBindData>();
-	if (bind.is_virtual || input.column_index.IsVirtualColumn() || input.column_index.HasChildren() || ConnectionState::Of(context)->hides_statistics) {
+	if (bind.is_virtual || input.column_index.IsVirtualColumn() || input.column_index.HasChildren() ||
+	    ConnectionState::Of(context)->hides_statistics) {
 		return nullptr;
 	}
 	// EXPLAIN shows the conditions that the optimizer derives from a column's range, which includes hidden rows.
@@ -393,6 +394,16 @@ static void SetScanOrder(unique_ptr<RowGroupOrderOptions> order, optional_ptr<Fu
 	bind_data->Cast<ScanBindData>().order = std::move(order);
 }
 
+static TableCatalogEntry &EntryOfCopy(ClientContext &context, const string &catalog, const string &schema,
+                                      const string &table) {
+	auto &unlisted = RelationTransaction::Get(context, Catalog::GetCatalog(context, catalog)).unlisted;
+	if (auto found = unlisted.find(table); found != unlisted.end()) {
+		return *found->second;
+	}
+	return Catalog::GetEntry<TableCatalogEntry>(context, catalog, schema, table,
+	                                            UnnamedLookup(table).GetErrorContext());
+}
+
 // Plans are copied by writing and reading them: the reader looks the relation up again, in the same transaction.
 static void Serialize(Serializer &serializer, const optional_ptr<FunctionData> bind_data, const TableFunction &) {
 	auto &bind = bind_data->Cast<ScanBindData>();
@@ -409,7 +420,7 @@ static unique_ptr<FunctionData> Deserialize(Deserializer &deserializer, TableFun
 	auto facts = deserializer.ReadProperty<uint64_t>(103, "facts");
 	auto &context = deserializer.Get<ClientContext &>();
 	auto shards = context.registered_state->Get<StageShards>(StageShards::KEY);
-	auto &entry = shards ? *shards->entries.at(table) : Catalog::GetEntry<TableCatalogEntry>(context, catalog, schema, table, UnnamedLookup(table).GetErrorContext());
+	auto &entry = shards ? *shards->entries.at(table) : EntryOfCopy(context, catalog, schema, table);
 	unique_ptr<FunctionData> data;
 	function = entry.GetScanFunction(context, data);
 	auto result = unique_ptr_cast<FunctionData, ScanBindData>(std::move(data));

@@ -42,6 +42,7 @@ struct ScanBindData final : public duckdb::TableFunctionData {
 	// While planning only: it belongs to the state that the planning transaction holds.
 	RelationEntry *entry;
 	string catalog, schema, name;
+	bool is_restricted;
 	unique_ptr<duckdb::RowGroupOrderOptions> order;
 };
 

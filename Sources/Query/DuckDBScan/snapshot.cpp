@@ -159,6 +159,20 @@ shared_ptr<Snapshot> Snapshot::Estimated(vector<LogicalType> types, const vector
 	return result;
 }
 
+bool Snapshot::Retype(const vector<LogicalType> &exact) {
+	auto is_alike = [](auto &a, auto &b) { return a.id() == b.id() && a.InternalType() == b.InternalType(); };
+	bool fits = std::equal(types.begin(), types.end(), exact.begin(), exact.end(), is_alike);
+	for (idx_t i = 0; fits && i < groups.size() * exact.size(); i++) {
+		fits = ShapeFits(exact[i % exact.size()], groups[i / exact.size()]->columns[i % exact.size()]);
+	}
+	if (fits) {
+		types = exact;
+		statistics.clear();
+		SumStatistics();
+	}
+	return fits;
+}
+
 Snapshot::~Snapshot() {
 	dictionaries.reset();
 	if (release) {

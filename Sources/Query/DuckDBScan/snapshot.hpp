@@ -49,6 +49,10 @@ public:
 	Snapshot() = default;
 	Snapshot(const Snapshot &) = delete;
 
+	// Before it is read: gives its columns the types of the plan that computed them, which say more than those of the C
+	// interface. False if they are of other kinds.
+	bool Retype(const vector<LogicalType> &exact);
+
 	idx_t ColumnCount() const {
 		return types.size();
 	}

@@ -3,6 +3,8 @@ package enum CheckLimits {
     /// Shapes of one database that are remembered, and those with a mismatch besides.
     static let shapesMax: Int = 4_096
     static let distrustedShapesMax: Int = 4_096
+    /// Rows of leibrix.query_shapes. The cheapest give way.
+    static let totaledShapesMax: Int = 1_024
     /// Sets of constants with a choice of their own, in a shape whose constants decide which plan is cheaper.
     static let variantsMax: Int = 32
     /// The first runs fill caches. This one is the first that is judged.

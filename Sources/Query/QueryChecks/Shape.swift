@@ -26,7 +26,7 @@ package struct ShapedStatement: Sendable {
 /// One execution of such a statement. It outlives the execution, since the verdict comes later.
 package final class ShapeRun: Sendable {
     /// For the log.
-    package struct Origin: Sendable {
+    package struct Origin: Hashable, Sendable {
         package let tenant: String
         package let role: String
         package let fingerprint: String

@@ -44,6 +44,9 @@ package struct ShapeTable: Sendable {
         return records.value(for: shape)?[constants].plan ?? .accelerated
     }
 
+    /// Every shape runs accelerated again, and is checked and measured anew, unless it is distrusted.
+    package mutating func forgetCosts() { records.removeAll() }
+
     /// Before an accelerated run: whether to keep what a rerun would need.
     package mutating func mayRerun(_ statement: ShapedStatement, route: String, at now: UInt64) -> Bool {
         let record = records.value(for: statement.shape) ?? ShapeRecord()

@@ -42,6 +42,9 @@ package final class CachedPlan: QueryPlan {
 
     var hasParameters: Bool { !numbers.isEmpty }
 
+    /// It is planned for the values of its parameters, however little it reads.
+    func needsValues() { isOpen = false }
+
     /// It is bound again before its next run.
     func expire() { query.expire() }
 

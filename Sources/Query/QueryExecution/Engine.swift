@@ -2,6 +2,7 @@
 // settings, the plan found or made, the parameters bound, the query started and its first batches fetched. A result that
 // ends there costs nothing more; a larger one keeps its executor and is fetched in further hops. A query that
 // fails before its first rows runs again within that first hop, as `QueryRetries` says.
+package import Acceleration
 package import Base
 package import Columnar
 internal import Doorway
@@ -9,6 +10,7 @@ package import DuckDBKit
 package import Platform
 internal import QueryChecks
 package import QueryRouter
+package import StoredSubqueries
 
 package final class Engine: Sendable {
     package let executors: ExecutorPool
@@ -18,23 +20,38 @@ package final class Engine: Sendable {
     package let planMisses: Counter
     package let replans: Counter
     package let reruns: Reruns
+    /// nil where none are stored.
+    package let subqueries: SubqueryStore?
     private let results: ResultCache
 
     package init(
         database: Database, limits: (running: Int, queued: Int, executors: Int), results: ResultCache,
-        aggregates: AggregateAdmission, reruns options: Reruns.Options, _ metrics: MetricsRegistry
+        accelerator: Accelerator?, storesSubqueries: Bool, reruns options: Reruns.Options, _ metrics: MetricsRegistry
     ) {
         self.results = results
         pool = BlockingPool(name: "engine", threads: limits.running, priority: .queries)
         let binds = metrics.counter("leibrix_binds_total", "Statements that DuckDB has bound on executors.")
+        admission = Admission(runningMax: limits.running, queueMax: limits.queued, pool: pool)
+        let reruns = Reruns(database: database, results: results, admission: admission, options, metrics)
+        let subqueries = (storesSubqueries ? accelerator : nil).map {
+            SubqueryStore(database: database, accelerator: $0) { reruns.forgetCosts() }
+        }
+        (self.reruns, self.subqueries) = (reruns, subqueries)
+        let aggregates =
+            accelerator?.makeAdmission(stored: subqueries?.stored)
+            ?? AggregateAdmission { _ in "this server has no accelerator" }
         executors = ExecutorPool(
             database: database, executorsMax: limits.executors, admission: aggregates, binds: binds)
-        admission = Admission(runningMax: limits.running, queueMax: limits.queued, pool: pool)
-        reruns = Reruns(database: database, results: results, admission: admission, options, metrics)
         planHits = metrics.counter("leibrix_plan_cache_hits_total", "Statements whose plan an executor had.")
         replans = metrics.counter(
             "leibrix_replans_total", "Statements planned again because a relation was published while they began.")
         planMisses = metrics.counter("leibrix_plan_cache_misses_total", "Statements that an executor had to plan.")
+    }
+
+    /// Blocks until no statement runs again in the background.
+    package func stopBackgroundWork() {
+        subqueries?.close()
+        reruns.close()
     }
 
     package struct Started: Sendable {
@@ -61,7 +78,7 @@ package final class Engine: Sendable {
         _ request: EngineRequest, _ held: HeldExecutor?, _ number: Int?, _ control: StatementControl
     ) throws(LeibrixError) -> Started {
         var (request, policy) = (request, QueryRetries())
-        request.observed = ObservedRun(request.routed, reruns)
+        request.observed = ObservedRun(request.routed, reruns, subqueries)
         if let shape = request.routed?.shape, shape.plan != .accelerated { request.profile.accelerates = false }
         while true {
             do throws(LeibrixError) {

@@ -112,7 +112,7 @@ package final class Executor: @unchecked Sendable {
     }
 
     private static func hasOneAggregate(_ plan: CachedPlan) -> Bool {
-        plan.facts.map { $0.aggregates.count == 1 || $0.hasTemplates } ?? false
+        plan.facts.map { ($0.aggregates.count == 1 || $0.hasTemplates) && !$0.readsStoredSubquery } ?? false
     }
 
     private static func isWorthSplitting(_ plan: CachedPlan) -> Bool {

@@ -1,8 +1,10 @@
 internal import Base
 internal import Columnar
 internal import DuckDBKit
+internal import Platform
 internal import QueryChecks
 internal import QueryRouter
+internal import StoredSubqueries
 
 /// A client's statement on its way through the engine: its CPU time, and what a rerun would need of it. Times are those
 /// of the threads that plan it and run its tasks, so other statements do not disturb them. Used by one thread at a time.
@@ -10,6 +12,9 @@ final class ObservedRun: @unchecked Sendable {
     private let run: ShapeRun
     private let routed: RoutedQuery
     private let reruns: Reruns
+    private let subqueries: SubqueryStore?
+    private let beganAt: UInt64 = Clock.system.monotonicNanos()
+    private var statement: ClientStatement?
     /// Of all attempts.
     private var planningNanos: Int = 0
     private var taskNanos: Int = 0
@@ -17,11 +22,11 @@ final class ObservedRun: @unchecked Sendable {
     private var route: String = ""
     private var kept: RerunInput?
 
-    init?(_ routed: RoutedQuery?, _ reruns: Reruns) {
+    init?(_ routed: RoutedQuery?, _ reruns: Reruns, _ subqueries: SubqueryStore?) {
         guard let routed, let run = routed.shape, run.isObserved, run.plan != .distrusted,
             !routed.inputs.isDryRun
         else { return nil }
-        (self.run, self.routed, self.reruns) = (run, routed, reruns)
+        (self.run, self.routed, self.reruns, self.subqueries) = (run, routed, reruns, subqueries)
     }
 
     /// After the bind, which began when the thread's clock read `boundAt`.
@@ -32,6 +37,7 @@ final class ObservedRun: @unchecked Sendable {
         planningNanos += madeNanos + CPUClock.threadNanos() - boundAt
         (isExecuting, route, kept) = (true, routed.decision.route.rawValue, nil)
         _ = connection.takeTaskNanos()
+        statement = plan.prepared.kind == .select ? ClientStatement(request, tenant: run.origin.tenant) : nil
         guard run.plan == .accelerated, let facts, facts.volatility != .volatile,
             reruns.mayRerun(run, route: route), let tables = connection.pinTables(of: facts)
         else { return }
@@ -50,8 +56,15 @@ final class ObservedRun: @unchecked Sendable {
     /// After the last row.
     func finished() {
         guard exchange(&isExecuting, with: false), routed.cached == nil else { return }
-        let nanos = planningNanos + taskNanos
+        let (nanos, elapsed) = (planningNanos + taskNanos, Int(Clock.system.monotonicNanos() - beganAt))
+        let obstacle = run.plan.reason ?? routed.query?.declined
+        reruns.count(.init(cpuNanos: nanos, elapsedNanos: elapsed, route: route, obstacle: obstacle), of: run.origin)
         guard run.plan == .accelerated else { return reruns.ranPlain(run, nanos: nanos) }
+        if let subqueries, let statement, let facts = routed.query, subqueries.wants(facts, nanos: taskNanos) {
+            let (shape, constants) = (run.statement.shape.hashValue, run.statement.constants)
+            let use = SubqueryUse(facts.subqueries, shape: shape, constants: constants, nanos: taskNanos)
+            subqueries.observe(use, of: statement)
+        }
         // The same plan twice would only use up the budget.
         let hasFastPath = routed.query?.rewrites.contains { $0.obstacle == nil } == true
         let usedIndex = (routed.scannedRows ?? 0) < (routed.estimatedRows ?? 0) / 2

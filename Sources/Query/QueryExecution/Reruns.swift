@@ -53,6 +53,7 @@ package final class Reruns: Sendable {
     private let counters: RerunCounters
     private let shapes: Lock<ShapeTable>
     private let state = Lock(State())
+    private let totals: Lock<ShapeTotals> = Lock(ShapeTotals())
     private let pool = BlockingPool(name: "reruns", threads: 1, priority: .rollups)
 
     init(database: Database, results: ResultCache, admission: Admission, _ options: Options, _ metrics: MetricsRegistry)
@@ -70,12 +71,19 @@ package final class Reruns: Sendable {
         shapes.withLock { $0.budget.setRate(nanosPerSecond: cpuNanosPerSecond, at: Self.now) }
     }
 
+    /// What was measured no longer holds, since plans have new rows to read.
+    func forgetCosts() { shapes.withLock { $0.forgetCosts() } }
+
     package var distrustsAnyShape: Bool { shapes.withLock { $0.distrustsAnyShape } }
 
     /// `constants` are nil before the parameters are known.
     package func plan(of shape: Shape, constants: Int?) -> ShapePlan {
         shapes.withLock { $0.plan(of: shape, constants: constants) }
     }
+
+    package var shapeTotals: ShapeTotals { totals.withLock { $0 } }
+
+    func count(_ run: ShapeTotals.Run, of origin: ShapeRun.Origin) { totals.withLock { $0.add(run, of: origin) } }
 
     func mayRerun(_ run: ShapeRun, route: String) -> Bool {
         shapes.withLock { $0.mayRerun(run.statement, route: route, at: Self.now) }

@@ -125,9 +125,9 @@ package final class RoutedQuery: @unchecked Sendable {
     package var cachedBytesMax: Int { caching == nil || !inputs.waitsForWholeResult ? 0 : cache.entryBytesMax }
     /// Whether expressions may be computed for rows that the query as written would have dropped first.
     package var isRewritten: Bool {
-        facts.accelerates
-            && query.map { $0.volatility != .volatile && ($0.isSharded || $0.hasTemplates || !$0.aggregates.isEmpty) }
-                == true
+        guard facts.accelerates, let query, query.volatility != .volatile else { return false }
+        return query.isSharded || query.hasTemplates || !query.aggregates.isEmpty
+            || query.rewrites.contains { $0.obstacle == nil }
     }
 
     private func disableCache(_ reason: String) { (caching, facts.cache) = (nil, .unusable(reason)) }

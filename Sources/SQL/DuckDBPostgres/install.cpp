@@ -180,7 +180,8 @@ static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectStat
 	state.prepares_postgres.reset();
 	// The engine notes the catalogs of tables alone: a plan over a view that reads none would outlive the view.
 	if (state.connection->viewed && !planned->HasError()) {
-		connection.context->RunFunctionInTransaction([&]() { planned->data->properties.RegisterDBRead(*state.connection->viewed, *connection.context); }, false);
+		connection.context->RunFunctionInTransaction(
+			[&]() { planned->data->properties.RegisterDBRead(*state.connection->viewed, *connection.context); }, false);
 	}
 	return planned;
 }

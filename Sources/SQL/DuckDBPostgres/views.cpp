@@ -17,7 +17,8 @@ static const bool is_dialect_linked = [] {
 	return true;
 }();
 
-ViewEntry::ViewEntry(RelationCatalog &catalog, RelationSchema &schema, CreateViewInfo &info) : StoredView(catalog, schema, info) {}
+ViewEntry::ViewEntry(RelationCatalog &catalog, RelationSchema &schema, CreateViewInfo &info)
+	: StoredView(catalog, schema, info) {}
 
 // The views whose dialect this thread is finding out, each for the one before it.
 static thread_local vector<const ViewEntry *> settling;
@@ -26,15 +27,14 @@ static thread_local const ViewEntry *widening = nullptr;
 
 void ViewEntry::Settle(ClientContext &context) {
 	ConnectionState::Of(context)->viewed = &catalog;
-	// Views that read each other are refused where they are defined. One that is there nevertheless ends here, and the binder refuses it.
+	// Views that read each other are refused where they are defined. One that is there nevertheless ends here, and the
+	// binder refuses it.
 	if (std::find(settling.begin(), settling.end(), this) != settling.end()) {
 		return;
 	}
 	settling.push_back(this);
 	struct Leaving {
-		~Leaving() {
-			settling.pop_back();
-		}
+		~Leaving() { settling.pop_back(); }
 	} leaving;
 	// An instance without the functions of the other dialect reads everything as DuckDB does.
 	auto known = Catalog::GetEntry(context, SYSTEM_CATALOG, "pg_catalog",

@@ -21,7 +21,8 @@ public:
 private:
 	void AddLeniencies(ClientContext &context);
 
-	// In DuckDB's dialect and in PostgreSQL's. Made when the view is first looked up: what a call means depends on the functions and schemas that there are.
+	// In DuckDB's dialect and in PostgreSQL's. Made when the view is first looked up: what a call means depends on the
+	// functions and schemas that there are.
 	unique_ptr<duckdb::SelectStatement> translated[2];
 	// The same after rewrites/leniencies.cpp, where that applies.
 	unique_ptr<duckdb::SelectStatement> lenient[2];
@@ -30,7 +31,7 @@ private:
 	unique_ptr<duckdb::SelectStatement> widened;
 	std::mutex translating;
 	std::atomic<bool> is_translated{false};
-	std::atomic<bool> is_postgres {false};
+	std::atomic<bool> is_postgres{false};
 	std::atomic<bool> reads_duckdb_dialect{false};
 	std::atomic<bool> reads_other_precision{false};
 };

@@ -39,8 +39,8 @@ public enum ClusterRole: String, Sendable, CaseIterable {
     case master, worker, gateway
 
     private func takes(_ name: String) -> Bool {
-        // Tests set it in the environment that all their processes share.
-        if name == "plan_by_cost" { return true }
+        // Tests set these in the environment that all their processes share.
+        if name == "plan_by_cost" || name == "stored_subqueries" { return true }
         if name.hasPrefix("jwt.") { return self == .gateway }
         return name.hasPrefix("otel.") ? self != .master : !refuses(name)
     }

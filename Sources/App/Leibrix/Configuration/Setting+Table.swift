@@ -112,6 +112,9 @@ extension Setting {
             "auto_rollups", \.features.autoRollups, .boolean,
             "Whether rollups are chosen from the queries that are seen."),
         Setting(
+            "stored_subqueries", \.features.storesSubqueries, .boolean,
+            "Whether costly subqueries that statements repeat are stored in spare memory."),
+        Setting(
             "rerun_cpu", \.features.rerunCPUPercent, .count(0...100),
             "Percent of a tenant's CPU for checking answers and measuring plans without acceleration. 0 turns both off."
         ),

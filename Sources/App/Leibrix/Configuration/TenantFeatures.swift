@@ -5,6 +5,7 @@ public struct TenantFeatures: Sendable {
     /// Bytes of cached results.
     public var resultCache: Int = 64 << 20
     public var autoRollups: Bool = true
+    public var storesSubqueries: Bool = true
     /// Percent of a tenant's CPU for running statements again without acceleration.
     public var rerunCPUPercent: Int = 2
     public var choosesPlansByCost: Bool = true

@@ -329,6 +329,7 @@ final class TenantParts: Sendable {
         let threads = tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads
         sql.rerunNanosPerSecond = rerunRate(tenant, name, threads, percent: configuration.features.rerunCPUPercent)
         sql.choosesPlansByCost = configuration.features.choosesPlansByCost
+        sql.storesSubqueries = configuration.features.storesSubqueries
         return sql
     }
 

@@ -106,9 +106,6 @@ int64_t GrainOf(const Expression &expression, column_t time, bool is_utc);
 // to `table`.
 bool MayFailOnRows(vector<Bound> &expressions, const Snapshot &dataset, idx_t table);
 
-// dataset_bounds.cpp
-void FoldDatasetBounds(ClientContext &context, unique_ptr<duckdb::LogicalOperator> &plan);
-
 // latest_rows.cpp
 void PlanLatestRows(ClientContext &context, duckdb::LogicalOperator &plan);
 

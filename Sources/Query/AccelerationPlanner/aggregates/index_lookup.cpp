@@ -6,9 +6,6 @@
 namespace lbx {
 using namespace duckdb;
 
-// A smaller scan ends before the kernels have been asked.
-static constexpr idx_t LOOKUP_ROWS_MIN = 100000;
-
 // The conditions that hold for the whole scan. Those of joins and of a Top-N may be left out.
 static void CollectConditions(const TableFilter &filter, const Expression &column, vector<Bound> &conditions) {
 	switch (filter.filter_type) {
@@ -33,8 +30,10 @@ static void CollectConditions(const TableFilter &filter, const Expression &colum
 }
 
 static FoundRows FindRowsByIndex(ClientContext &context, const ScanBindData &scan, const shared_ptr<Snapshot> &rows,
-                          const vector<column_t> &columns, const TableFilterSet &filters, const vector<idx_t> &groups) {
-	if (rows->dataset.id.empty() || rows->RowCount() < LOOKUP_ROWS_MIN ||
+                                 const vector<column_t> &columns, const TableFilterSet &filters,
+                                 const vector<idx_t> &groups) {
+	auto state = FactsState::Of(context);
+	if (rows->dataset.id.empty() || !state || rows->RowCount() < state->options.lookup_rows_min ||
 	    !context.registered_state->Get<Kernels>(Kernels::KEY)) {
 		return {};
 	}

@@ -3,11 +3,11 @@
 #include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 #include "../rows/rows.hpp"
 #include "aggregate.hpp"
-#include "implied_conditions.hpp"
+#include "obstacles.hpp"
+#include "properties.hpp"
 #include "rewrite.hpp"
 
 #include "duckdb/optimizer/column_binding_replacer.hpp"
-#include "duckdb/optimizer/cte_inlining.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -31,7 +31,7 @@ void ListScans(ClientContext &context, LogicalOperator &op, std::multimap<string
 bool IsReusable(ClientContext &context, const FactsState &state, const std::multimap<string, bool> &scans) {
 	auto &aggregates = state.facts->aggregates;
 	if (aggregates.size() != 1 || !aggregates[0]->lacks_filter || aggregates[0]->RunsWhole() ||
-	    scans.count(aggregates[0]->relation) != 1 || !state.looked_up) {
+	    scans.count(aggregates[0]->relation) != 1 || !state.looked_up || state.facts->has_moved_conditions) {
 		return false;
 	}
 	vector<std::pair<string, string>> names;
@@ -39,11 +39,6 @@ bool IsReusable(ClientContext &context, const FactsState &state, const std::mult
 		names.emplace_back(lookup.schema, lookup.name);
 	}
 	return CountRestricted(context, names) == idx_t(scans.find(aggregates[0]->relation)->second);
-}
-
-bool Contains(LogicalOperator &op, Op type) {
-	return op.type == type ||
-	       std::any_of(op.children.begin(), op.children.end(), [&](auto &child) { return Contains(*child, type); });
 }
 
 // The groups and results of a final aggregate, from its rows. `renamed` gets the bindings that this changes.
@@ -63,27 +58,29 @@ unique_ptr<LogicalOperator> Finish(Binder &binder, LogicalAggregate &aggregate, 
 
 class Matcher {
 public:
-	Matcher(Optimizer &optimizer, FactsState &state, LogicalPlan &plan)
-		: optimizer(optimizer), state(state), search(optimizer, state, plan) {}
+	Matcher(Optimizer &optimizer, FactsState &state, RuleContext &rules)
+		: optimizer(optimizer), state(state), search(optimizer, state, rules.root) {
+		search.rank_conditions = std::move(rules.rank_conditions);
+	}
 
 	void Run() {
 		auto &plan = search.root;
-		Match(*plan, {}, nullptr, {});
-		PlanRanking(search, state, plan, {});
+		Match(*plan, nullptr, {});
+		PlanRanking(search, state, plan);
 		PlanTimeOrder(search, state, plan);
 		ColumnBindingReplacer replacer;
 		RemoveMerges(plan, replacer.replacement_bindings);
 		if (!replacer.replacement_bindings.empty()) {
 			replacer.VisitOperator(*plan);
 		}
+		obstacles.Report(optimizer.context, *plan, *state.facts);
 	}
 
 private:
 	// The reason that is reported is that of the rewrite without lookups.
-	RewriteResult Rewrite(LogicalOperator &op, const Path &path, const vector<Bound> &conditions, const Limit &limit,
-	                      RewriteOptions options) {
+	RewriteResult Rewrite(LogicalOperator &op, const Path &path, const Limit &limit, RewriteOptions options) {
 		using Lookups = RewriteOptions::Lookups;
-		auto run = [&] { return RewriteAggregate(optimizer, state, search, op, path, conditions, limit, options); };
+		auto run = [&] { return RewriteAggregate(optimizer, state, search, op, path, limit, options); };
 		auto attempt = [&](Lookups lookups) {
 			std::tie(options.may_split_exactly, options.lookups) = std::tuple(true, lookups);
 			auto result = run();
@@ -119,25 +116,15 @@ private:
 		return !columns.count(SIZE_MAX) && columns.size() == distinct.children[0]->expressions.size();
 	}
 
-	static bool IgnoresDuplicates(const Bound &expression) {
-		static const unordered_set<string> of_distinct_values{"min", "max", "bool_and", "bool_or"};
-		auto &call = expression->Cast<BoundAggregateExpression>();
-		return call.IsDistinct() || (of_distinct_values.count(call.function.name) && call.children.size() == 1);
-	}
-
 	// A correlated subquery reads the few rows that its outer values select, so its aggregates are left alone.
-	void MatchRankings(LogicalPlan &plan, const ImpliedConditions &above) {
-		for (idx_t i = 0; i < plan->children.size(); i++) {
-			if (HasRanking(*plan->children[i])) {
-				bool is_definition = plan->type == Op::LOGICAL_MATERIALIZED_CTE && i == 0;
-				MatchRankings(plan->children[i],
-				              is_definition ? ImpliedConditions() : ConditionsOnChild(*plan, i, above));
-			}
+	void MatchRankings(LogicalPlan &plan) {
+		for (auto &child : plan->children) {
+			MatchRankings(child);
 		}
-		PlanRanking(search, state, plan, above);
+		PlanRanking(search, state, plan);
 	}
 
-	void MatchInputs(LogicalOperator &op, const ImpliedConditions &above, bool merges, const Limit &limit) {
+	void MatchInputs(LogicalOperator &op, const Limit &limit) {
 		bool drops_duplicates =
 			op.type == Op::LOGICAL_DISTINCT && op.Cast<LogicalDistinct>().distinct_type == DistinctType::DISTINCT;
 		// A recursive query starts its operators again in each round.
@@ -145,14 +132,11 @@ private:
 		for (idx_t i = 0; i < op.children.size(); i++) {
 			auto &child = op.children[i];
 			if (op.type == Op::LOGICAL_DELIM_JOIN && i > 0) {
-				MatchRankings(child, {});
+				MatchRankings(child);
 				continue;
 			}
-			bool needs_conditions = !merges && (op.type != Op::LOGICAL_MATERIALIZED_CTE || HasRanking(*child) ||
-			                                    Contains(*child, Op::LOGICAL_AGGREGATE_AND_GROUP_BY));
-			auto below = needs_conditions ? ConditionsOnChild(op, i, above) : ImpliedConditions();
-			Match(*child, below, drops_duplicates ? &op.Cast<LogicalDistinct>() : nullptr, LimitBelow(op, limit));
-			PlanRanking(search, state, child, below);
+			Match(*child, drops_duplicates ? &op.Cast<LogicalDistinct>() : nullptr, LimitBelow(op, limit));
+			PlanRanking(search, state, child);
 			if (op.type == Op::LOGICAL_MATERIALIZED_CTE) {
 				search.items[op.Cast<LogicalCTE>().table_index] = &op;
 			}
@@ -161,31 +145,31 @@ private:
 	}
 
 	// `distinct` is the operator above, if that drops duplicates.
-	void Match(LogicalOperator &op, const ImpliedConditions &above, LogicalDistinct *distinct, const Limit &limit) {
+	void Match(LogicalOperator &op, LogicalDistinct *distinct, const Limit &limit) {
 		distinct = op.type == Op::LOGICAL_PROJECTION ? distinct : nullptr;
 		bool merges = op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY || distinct;
-		MatchInputs(op, above, merges, limit);
+		MatchInputs(op, limit);
 		if (!merges) {
 			return;
 		}
 		auto path = FindPath(op.children[0]);
-		bool misses_largest = LargestDatasetRows(*op.children[0]) > RowsOf(path);
-		vector<Bound> conditions;
-		for (auto &condition : ConditionsOnChild(op, 0, above)) {
-			conditions.push_back(std::move(condition.expression));
-		}
+		obstacles.NoteAggregate(*op.children[0], path);
+		auto ignores_duplicates = [](const Bound &call) { return PropertiesOf(*call).ignores_duplicates; };
 		RewriteOptions options;
 		options.is_distinct = distinct && ComparesAllColumns(*distinct);
 		options.ignores_duplicates =
 			options.is_distinct ||
-			(!distinct && std::all_of(op.expressions.begin(), op.expressions.end(), IgnoresDuplicates));
-		auto result = path.empty() ? RewriteResult() : Rewrite(op, path, conditions, limit, options);
-		state.facts->declined = result.declined.empty() ? state.facts->declined : result.declined;
+			(!distinct && std::all_of(op.expressions.begin(), op.expressions.end(), ignores_duplicates));
+		auto result = path.empty() ? RewriteResult() : Rewrite(op, path, limit, options);
+		if (!result.declined.empty()) {
+			state.facts->declined = result.declined;
+			obstacles.NoteDeclined(path, result.declined);
+		}
 		// A failed statement is tried again without acceleration only if it has an aggregate over epochs.
 		if ((path.empty() || !result.declined.empty()) && search.may_derive && !state.facts->aggregates.empty()) {
 			options.is_derived = true;
 			path = FindDerivedPath(search, op.children[0]);
-			result = path.empty() ? result : Rewrite(op, path, conditions, limit, options);
+			result = path.empty() ? result : Rewrite(op, path, limit, options);
 			if (!path.empty() && !result.declined.empty()) {
 				NoteRewrite(optimizer.context, "aggregate of a derived relation", result.declined);
 			}
@@ -194,12 +178,7 @@ private:
 			needless.insert(distinct ? distinct : &op);
 		}
 		for (auto branch : result.branches) {
-			Match(*branch, {}, nullptr, {});
-		}
-		if (misses_largest && LargestDatasetRows(*op.children[0]) > 0) {
-			state.facts->declined =
-				"a set operation, window, limit or join that partials cannot pass stands between the "
-				"aggregate and its largest dataset";
+			Match(*branch, nullptr, {});
 		}
 	}
 
@@ -218,6 +197,7 @@ private:
 	Optimizer &optimizer;
 	FactsState &state;
 	JoinSearch search;
+	ScanObstacles obstacles;
 	// The operators whose input has each of their groups once.
 	std::set<LogicalOperator *> needless;
 };
@@ -229,17 +209,14 @@ void MatchAggregates(Optimizer &optimizer, unique_ptr<LogicalOperator> &plan, Fa
 		state.facts->declined = "the session has its own similarity thresholds";
 		return;
 	}
-	if (Contains(*plan, Op::LOGICAL_MATERIALIZED_CTE) &&
-	    (Contains(*plan, Op::LOGICAL_AGGREGATE_AND_GROUP_BY) || HasRanking(*plan))) {
-		InlinePlainItems(optimizer.binder, plan);
-		plan = CTEInlining(optimizer).Optimize(std::move(plan));
-	}
-	FoldDatasetBounds(optimizer.context, plan);
+	RuleContext rules(optimizer.binder, state, plan);
+	rules.optimizer = &optimizer;
+	ApplyRules(rules, RulePhase::TRANSLATED);
 	std::multimap<string, bool> scans;
 	if (state.part != LBX_PLAN_WHOLE) {
 		ListScans(optimizer.context, *plan, scans);
 	}
-	Matcher(optimizer, state, plan).Run();
+	Matcher(optimizer, state, rules).Run();
 	state.facts->is_reusable = IsReusable(optimizer.context, state, scans);
 }
 

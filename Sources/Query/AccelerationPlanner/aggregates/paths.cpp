@@ -52,6 +52,25 @@ idx_t RowsOf(const Path &path) {
 	return rows;
 }
 
+// Whether statistics say that the join finds at most one row of the path's scan by a key. The join index checks it.
+static bool IsOneSide(LogicalOperator &join, idx_t side, const Path &path) {
+	constexpr double DISTINCT_SHARE_MIN = 0.85;
+	if (join.type != LogicalOperatorType::LOGICAL_COMPARISON_JOIN) {
+		return false;
+	}
+	auto &conditions = join.Cast<LogicalComparisonJoin>().conditions;
+	return std::any_of(conditions.begin(), conditions.end(), [&](const JoinCondition &condition) {
+		auto origin = OriginOf(*join.children[side], side == 0 ? *condition.left : *condition.right);
+		return condition.comparison == ExpressionType::COMPARE_EQUAL && origin.scan == path[0]->get() &&
+		       origin.DistinctValues() >= DISTINCT_SHARE_MIN * RowsOf(path);
+	});
+}
+
+static bool IsRightTheFact(LogicalOperator &join, const Path &left, const Path &right) {
+	bool is_left_one = IsOneSide(join, 0, left), is_right_one = IsOneSide(join, 1, right);
+	return is_left_one == is_right_one ? RowsOf(right) > RowsOf(left) : is_left_one;
+}
+
 Path FindPath(unique_ptr<LogicalOperator> &plan) {
 	if (auto scan = ScanOf(*plan)) {
 		return scan->IsAccelerated() ? Path{&plan} : Path();
@@ -62,7 +81,7 @@ Path FindPath(unique_ptr<LogicalOperator> &plan) {
 	Path best;
 	for (idx_t side = 0; side < plan->children.size(); side++) {
 		auto path = PassesRows(*plan, side) ? FindPath(plan->children[side]) : Path();
-		if (!path.empty() && (best.empty() || RowsOf(path) > RowsOf(best))) {
+		if (!path.empty() && (best.empty() || IsRightTheFact(*plan, best, path))) {
 			best = std::move(path);
 		}
 	}
@@ -103,20 +122,6 @@ bool KeepsNull(const Expression &expression) {
 		return arguments.size() == 2 && ConstantOf(*arguments[0]) && KeepsNull(*arguments[1]);
 	}
 	return ColumnOf(expression);
-}
-
-bool RejectsNulls(const Expression &condition) {
-	auto kind = condition.GetExpressionType();
-	bool compares = (kind >= ExpressionType::COMPARE_EQUAL && kind <= ExpressionType::COMPARE_GREATERTHANOREQUALTO) ||
-	                kind == ExpressionType::COMPARE_BETWEEN;
-	bool rejects = false, is_first = true;
-	ExpressionIterator::EnumerateChildren(condition, [&](const Expression &child) {
-		bool decides = kind == ExpressionType::COMPARE_IN || kind == ExpressionType::COMPARE_BETWEEN
-		                   ? std::exchange(is_first, false)
-		                   : compares;
-		rejects |= decides && KeepsNull(child);
-	});
-	return rejects;
 }
 
 idx_t LargestDatasetRows(LogicalOperator &plan) {

@@ -7,8 +7,8 @@ namespace lbx {
 // Their places, from the scan upwards.
 using Path = vector<unique_ptr<duckdb::LogicalOperator> *>;
 
-// To the largest dataset or table, or UNION ALL over one, whose rows pass, repeat or are dropped by their own values;
-// empty if there is none.
+// To the fact: a dataset or table, or UNION ALL over one, whose rows pass, repeat or are dropped by their own values.
+// Of two that are joined it is the many side, and where that is not known the larger. Empty if there is none.
 Path FindPath(unique_ptr<duckdb::LogicalOperator> &plan);
 idx_t RowsOf(const Path &path);
 bool IsUnionAll(const duckdb::LogicalOperator &op);
@@ -23,8 +23,6 @@ idx_t LastFillingJoin(const Path &path);
 idx_t FirstFillingJoin(const Path &path);
 // Whether it is a column under casts and truncations, which are NULL where that is.
 bool KeepsNull(const Expression &expression);
-// Whether a condition on the dataset drops the rows that an outer join has filled in, as a comparison does.
-bool RejectsNulls(const Expression &condition);
 // The rows of the largest dataset anywhere below the operator, short of another aggregate.
 idx_t LargestDatasetRows(duckdb::LogicalOperator &plan);
 

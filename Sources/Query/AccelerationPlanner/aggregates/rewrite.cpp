@@ -12,12 +12,11 @@ namespace {
 
 using Op = LogicalOperatorType;
 
-// Up to so many combinations of the dimensions' rows, grouping by their keys is cheap.
-constexpr double GROUPED_KEYS_MAX = 16384;
-// So many groups take DuckDB about a millisecond to merge.
-constexpr double MERGED_GROUPS_MAX = 16384;
 // Where no filter leaves fewer, a group for every other row is DuckDB's work: it partitions them, and can spill.
 constexpr idx_t UNFILTERED_GROUPS_MAX = 1'000'000;
+
+// The kernels number each key by itself and then combine them. For many keys and groups DuckDB's one hash is faster.
+constexpr idx_t FINAL_KEYS_MAX = 8;
 
 constexpr const char *NOT_AT_HOLDERS = "an expression is computed where the session is";
 
@@ -70,7 +69,7 @@ public:
 		if (aggregate->is_computed_elsewhere || filling_join < path.size()) {
 			return "its rows are not those of one scan";
 		}
-		auto reason = CollectSimplified({});
+		auto reason = CollectSimplified();
 		if (reason.empty() && !ReachesHolders(filters.expressions)) {
 			return NOT_AT_HOLDERS;
 		}
@@ -83,8 +82,7 @@ public:
 	}
 
 	// Returns why nothing was changed.
-	string Run(const vector<Bound> &implied, const Limit &limit) {
-		SimplifyOuterJoins();
+	string Run(const Limit &limit) {
 		splitter.is_null_filled = filling_join < path.size();
 		bool wants_lookups = options.lookups != RewriteOptions::Lookups::NONE;
 		aggregate->has_joins &= !wants_lookups;
@@ -94,7 +92,7 @@ public:
 		if (wants_lookups && !FindLookups()) {
 			return "it has no to-one join";
 		}
-		if (auto reason = CollectSimplified(implied); !reason.empty()) {
+		if (auto reason = CollectSimplified(); !reason.empty()) {
 			return reason;
 		}
 		if (!ReachesHolders(filters.expressions)) {
@@ -110,7 +108,7 @@ public:
 			return "it has grouping sets, or a join that is not to-one";
 		}
 		if (options.lookups == RewriteOptions::Lookups::WHERE_NEEDED && !is_split_exactly && !filters_dimension &&
-		    tree.DimensionRows() <= GROUPED_KEYS_MAX) {
+		    tree.DimensionRows() <= state.options.merged_groups_max) {
 			return SMALL_DIMENSIONS;
 		}
 		is_split_exactly |= aggregate->is_final = HasManyGroups();
@@ -194,14 +192,14 @@ private:
 		}
 		auto is_exact = [](const Expression *key) { return EqualsByBytes(key->return_type); };
 		if (!options.may_split_exactly || !IsPlainAggregate() || IsRemote() || !splitter.declined.empty() ||
-		    !std::all_of(keys.begin(), keys.end(), is_exact)) {
+		    keys.size() > FINAL_KEYS_MAX || !std::all_of(keys.begin(), keys.end(), is_exact)) {
 			return false;
 		}
 		if (derived) {
 			return !keys.empty();
 		}
 		auto groups = splitter.EstimateGroups(keys);
-		return groups.in_all > MERGED_GROUPS_MAX && !Admit(groups).empty();
+		return groups.in_all > state.options.merged_groups_max && !Admit(groups).empty();
 	}
 
 	// Once the terms are there. Returns why they cannot stand in the place of the scan.
@@ -390,24 +388,6 @@ private:
 		return false;
 	}
 
-	// A WHERE that rejects the filled-in rows makes an inner join, as the optimizer would later.
-	void SimplifyOuterJoins() {
-		for (; filling_join < path.size(); filling_join = FirstFillingJoin(path)) {
-			bool rejects = false;
-			for (idx_t i = filling_join + 1; i < path.size(); i++) {
-				auto &op = **path[i];
-				for (idx_t k = 0; op.type == Op::LOGICAL_FILTER && k < op.expressions.size(); k++) {
-					auto condition = tree.Inline(*op.expressions[k]);
-					rejects |= splitter.IsOfDataset(*condition) && RejectsNulls(*condition);
-				}
-			}
-			if (!rejects) {
-				return;
-			}
-			(*path[filling_join])->Cast<LogicalJoin>().join_type = JoinType::INNER;
-		}
-	}
-
 	string Admit(GroupEstimate groups) {
 		if (derived) {
 			return "";
@@ -427,8 +407,8 @@ private:
 		return StringUtil::Replace(Ask(state, estimate), "the dataset", name);
 	}
 
-	string CollectSimplified(const vector<Bound> &implied) {
-		Collect(implied);
+	string CollectSimplified() {
+		Collect();
 		if (!tree.declined.empty()) {
 			return tree.declined;
 		}
@@ -443,13 +423,8 @@ private:
 	}
 
 	// The conditions that hold for the input without standing in a filter of the path.
-	void CollectImplied(const vector<Bound> &implied) {
+	void CollectImplied() {
 		filters.expressions = tree.ScanConditions();
-		for (auto &condition : implied) {
-			if (auto copy = tree.Inline(*condition); splitter.IsOfDataset(*copy) && !splitter.is_null_filled) {
-				filters.expressions.push_back(std::move(copy));
-			}
-		}
 		for (auto place : path) {
 			for (auto &condition : tree.IsLookup(**place) ? tree.JoinConditions(**place) : vector<Bound>()) {
 				filters.expressions.push_back(std::move(condition));
@@ -469,8 +444,8 @@ private:
 		return 0;
 	}
 
-	void Collect(const vector<Bound> &implied) {
-		CollectImplied(implied);
+	void Collect() {
+		CollectImplied();
 		// The filter part brings all conditions up to its own, so that a template serves every row policy too.
 		auto supplied = EndOfMarkedFilter();
 		// But a policy's subquery would stay in it as a lookup, and restrict the other users who share it.
@@ -589,7 +564,7 @@ private:
 	const shared_ptr<EpochAggregate> aggregate;
 	TermSplitter splitter;
 	std::optional<Calendar> calendar;
-	idx_t filling_join = FirstFillingJoin(path);
+	const idx_t filling_join = FirstFillingJoin(path);
 	// Conditions on the dataset alone, and where they stood.
 	LogicalFilter filters;
 	vector<Bound *> moved;
@@ -618,8 +593,7 @@ string AdmitRows(FactsState &state, const EpochAggregate &aggregate, const Snaps
 }
 
 RewriteResult RewriteAggregate(Optimizer &optimizer, FactsState &state, JoinSearch &search, LogicalOperator &top,
-                               const Path &path, const vector<Bound> &implied, const Limit &limit,
-                               RewriteOptions options) {
+                               const Path &path, const Limit &limit, RewriteOptions options) {
 	auto derived = options.is_derived ? Derive(search, *path[0]) : std::nullopt;
 	auto rows = derived ? derived->columns : options.is_derived ? nullptr : PlanningRows(optimizer.context, *path[0]);
 	if (!rows) {
@@ -629,7 +603,7 @@ RewriteResult RewriteAggregate(Optimizer &optimizer, FactsState &state, JoinSear
 	search.Restart();
 	AggregateRewrite rewrite(optimizer, state, search, top, path, std::move(rows), std::move(derived), options);
 	auto noted = state.facts->rewrites.size();
-	auto declined = state.part == LBX_PLAN_FILTER ? rewrite.TakeFilter() : rewrite.Run(implied, limit);
+	auto declined = state.part == LBX_PLAN_FILTER ? rewrite.TakeFilter() : rewrite.Run(limit);
 	if (declined.empty()) {
 		NoteRewrite(optimizer.context, options.is_derived ? "aggregate of a derived relation" : "per-epoch aggregate");
 	} else {

@@ -48,9 +48,8 @@ shared_ptr<Snapshot> PlanningRows(ClientContext &context, LogicalPlan &input);
 // Why the relation is not accelerated, whatever is computed from it.
 string AdmitRows(FactsState &state, const EpochAggregate &aggregate, const Snapshot &rows);
 
-// `implied` are conditions on the input of `top` that filters above it repeat.
 RewriteResult RewriteAggregate(duckdb::Optimizer &optimizer, FactsState &state, JoinSearch &search,
-                               duckdb::LogicalOperator &top, const Path &path, const vector<Bound> &implied,
-                               const Limit &limit, RewriteOptions options);
+                               duckdb::LogicalOperator &top, const Path &path, const Limit &limit,
+                               RewriteOptions options);
 
 } // namespace lbx

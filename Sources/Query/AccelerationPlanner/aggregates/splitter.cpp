@@ -4,6 +4,7 @@
 #include "SQL/DuckDBPostgres/functions/numeric/open_type.hpp"
 #include "column_values.hpp"
 #include "measures.hpp"
+#include "properties.hpp"
 
 #include "duckdb/function/aggregate/distributive_function_utils.hpp"
 
@@ -225,9 +226,7 @@ Bound TermSplitter::Count(Bound argument) {
 	if (!is_null_filled) {
 		return count;
 	}
-	auto known = make_uniq<BoundOperatorExpression>(ExpressionType::OPERATOR_COALESCE, LogicalType::BIGINT);
-	known->children = Arguments(std::move(count), make_uniq<BoundConstantExpression>(when_filled));
-	return std::move(known);
+	return OrElse(std::move(count), when_filled);
 }
 
 Bound TermSplitter::SplitCount(Bound argument) {
@@ -324,11 +323,11 @@ bool TermSplitter::IsExtreme(const BoundAggregateExpression &call) const {
 }
 
 void TermSplitter::SplitCall(Bound &expression) {
-	static const unordered_set<string> sums{"sum", "sum_no_overflow", "lbx_scaled_sum"};
-	static const unordered_set<string> averages{"avg", "mean", "lbx_scaled_avg"};
-	static const unordered_set<string> of_distinct_values{"min", "max", "bool_and", "bool_or", "approx_count_distinct"};
 	auto &call = expression->Cast<BoundAggregateExpression>();
 	auto name = call.function.name;
+	auto properties = PropertiesOf(call);
+	bool is_sum = properties.kind == AggregateProperties::SUM,
+		 is_average = properties.kind == AggregateProperties::AVERAGE;
 	ranked_term = optional_idx();
 	auto &type = call.children.empty() ? call.return_type : call.children[0]->return_type;
 	bool is_plain = !call.IsDistinct() && !call.order_bys;
@@ -336,13 +335,13 @@ void TermSplitter::SplitCall(Bound &expression) {
 	auto argument = [&] {
 		return OnlyWhere(call.filter, call.children.empty() ? EveryRow() : call.children[0]->Copy());
 	};
-	if (is_plain && (name == "count" || name == "count_star")) {
+	if (is_plain && properties.kind == AggregateProperties::COUNT) {
 		expression = SplitCount(argument());
-	} else if (is_plain && (sums.count(name) || averages.count(name)) && type.IsNumeric() && Measure::Supports(type)) {
-		expression = SplitSum(call, sums.count(name) ? MergeOptions::SUM : MergeOptions::AVERAGE);
-	} else if (is_plain && (sums.count(name) || averages.count(name)) && IsOpen(type)) {
-		SplitNumericSum(expression, argument(), sums.count(name) ? MergeOptions::SUM : MergeOptions::AVERAGE);
-	} else if (sums.count(name) && IsOpen(type)) {
+	} else if (is_plain && (is_sum || is_average) && type.IsNumeric() && Measure::Supports(type)) {
+		expression = SplitSum(call, is_sum ? MergeOptions::SUM : MergeOptions::AVERAGE);
+	} else if (is_plain && (is_sum || is_average) && IsOpen(type)) {
+		SplitNumericSum(expression, argument(), is_sum ? MergeOptions::SUM : MergeOptions::AVERAGE);
+	} else if (is_sum && IsOpen(type)) {
 		// As in a symmetric aggregate. Each term would compute the hashes anew, which the plain plan does once.
 		declined = "a distinct sum of numerics has about as many values as rows";
 	} else if (is_single && IsExtreme(call)) {
@@ -353,8 +352,7 @@ void TermSplitter::SplitCall(Bound &expression) {
 		ranked_term = aggregate.Add(LBX_BITMAP, argument());
 		auto bitmap = Reference(ranked_term.GetIndex());
 		expression = MakeMerge({MergeOptions::DISTINCT}, Arguments(std::move(bitmap)), LogicalType::BIGINT);
-	} else if (call.IsDistinct() || (of_distinct_values.count(name) && call.children.size() == 1) ||
-	           call.GetAlias() == "__collated_group") {
+	} else if (properties.ignores_duplicates || call.GetAlias() == "__collated_group") {
 		// Duplicates do not change it, so it runs over the groups of its arguments.
 		reads_groups = true;
 		ExpressionIterator::EnumerateChildren(call, [&](Bound &child) { Split(child); });

@@ -232,7 +232,7 @@ void Calendar::TakeSeries(JoinSearch &search, DerivedInputs &inputs) {
 		                                vector<string>(types.size(), "period"));
 	};
 	*series = read();
-	search.Rename(before, (*series)->GetColumnBindings());
+	RenameColumns(*search.root, before, (*series)->GetColumnBindings());
 	auto reader = read();
 	for (auto &bound : bounds) {
 		ReplaceColumns(bound, [&](auto &column) -> Bound {

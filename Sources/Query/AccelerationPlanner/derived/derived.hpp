@@ -8,16 +8,28 @@
 // are there. Nothing that depends on them is cached.
 #pragma once
 #include "../aggregates/paths.hpp"
+#include "../normal_form/plan_walks.hpp"
 
 namespace lbx {
 
 struct EpochAggregate;
 struct JoinSearch;
 
-using LogicalPlan = unique_ptr<duckdb::LogicalOperator>;
+// What questions about a part of the plan need to know of the rest.
+struct PlanKnowledge {
+	explicit PlanKnowledge(ClientContext &context) : context(context) {}
+	// Anew, after operators may have moved.
+	void NoteItems(duckdb::LogicalOperator &plan);
 
-// DuckDB's own operators finish fewer rows before the kernels have started.
-constexpr idx_t DERIVED_ROWS_MIN = 16384;
+	ClientContext &context;
+	// The WITH items by their indexes; and the rows of their definitions.
+	std::map<idx_t, duckdb::LogicalOperator *> items;
+	std::map<duckdb::LogicalOperator *, idx_t> item_rows;
+	// The table indexes of ordered rows, each with a key of its rows or none.
+	std::map<idx_t, vector<duckdb::ColumnBinding>> ordered;
+	// Comparisons of a window function's result. Rows that fail one are dropped further up.
+	vector<Bound> rank_conditions;
+};
 
 // Memory that is held outside DuckDB's buffers, and counts against its limit. One thread adds to it.
 class Reservation {
@@ -45,11 +57,11 @@ struct DerivedInput {
 // subplans.cpp
 
 // From the sizes of its relations. A join may give more.
-idx_t RowsAtMost(JoinSearch &search, duckdb::LogicalOperator &plan);
+idx_t RowsAtMost(PlanKnowledge &search, duckdb::LogicalOperator &plan);
 // Whether the operator has all its rows at hand before it gives the first, so that holding them costs little more.
 bool HoldsRows(JoinSearch &search, duckdb::LogicalOperator &plan);
 // Whether its operators guarantee that no two rows agree in these columns.
-bool IsUnique(JoinSearch &search, duckdb::LogicalOperator &plan, const vector<duckdb::ColumnBinding> &columns);
+bool IsUnique(PlanKnowledge &search, duckdb::LogicalOperator &plan, const vector<duckdb::ColumnBinding> &columns);
 // Nothing if the statement can have no derived relation, or the subplan reads a row from outside.
 std::optional<DerivedInput> Derive(JoinSearch &search, LogicalPlan &plan);
 // As FindPath, to the largest result that is worth deriving.

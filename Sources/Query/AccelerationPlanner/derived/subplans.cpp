@@ -16,7 +16,7 @@ namespace {
 
 using Op = LogicalOperatorType;
 
-LogicalOperator *DefinitionOf(JoinSearch &search, LogicalOperator &op) {
+LogicalOperator *DefinitionOf(PlanKnowledge &search, LogicalOperator &op) {
 	auto item =
 		op.type == Op::LOGICAL_CTE_REF ? search.items.find(op.Cast<LogicalCTERef>().cte_index) : search.items.end();
 	return item == search.items.end() ? nullptr : item->second->children[0].get();
@@ -76,6 +76,14 @@ void DropSort(LogicalPlan &plan) {
 	}
 }
 
+// A cast between integers gives different values for different ones, or fails.
+const Expression &WithoutIntegerCast(const Expression &value) {
+	auto cast =
+		value.GetExpressionClass() == ExpressionClass::BOUND_CAST ? &value.Cast<BoundCastExpression>() : nullptr;
+	bool is_exact = cast && !cast->try_cast && value.return_type.IsIntegral() && cast->child->return_type.IsIntegral();
+	return is_exact ? *cast->child : value;
+}
+
 struct EstimateData final : TableFunctionData {
 	explicit EstimateData(idx_t rows) : rows(rows) {}
 	unique_ptr<FunctionData> Copy() const override { return make_uniq<EstimateData>(rows); }
@@ -86,7 +94,17 @@ struct EstimateData final : TableFunctionData {
 
 } // namespace
 
-idx_t RowsAtMost(JoinSearch &search, LogicalOperator &plan) {
+void PlanKnowledge::NoteItems(LogicalOperator &plan) {
+	items.clear();
+	item_rows.clear();
+	EachOperator(plan, [&](LogicalOperator &op) {
+		if (op.type == Op::LOGICAL_MATERIALIZED_CTE) {
+			items[op.Cast<LogicalCTE>().table_index] = &op;
+		}
+	});
+}
+
+idx_t RowsAtMost(PlanKnowledge &search, LogicalOperator &plan) {
 	if (plan.type == Op::LOGICAL_GET) {
 		auto &get = plan.Cast<LogicalGet>();
 		auto rows = get.function.cardinality ? get.function.cardinality(search.context, get.bind_data.get()) : nullptr;
@@ -131,18 +149,23 @@ bool HoldsRows(JoinSearch &search, LogicalOperator &plan) {
 	}
 }
 
-bool IsUnique(JoinSearch &search, LogicalOperator &plan, const vector<ColumnBinding> &columns) {
+bool IsUnique(PlanKnowledge &search, LogicalOperator &plan, const vector<ColumnBinding> &columns) {
 	vector<ColumnBinding> others;
 	switch (plan.type) {
+	case Op::LOGICAL_DUMMY_SCAN:
+		return true;
+	case Op::LOGICAL_CROSS_PRODUCT:
+		return IsUnique(search, *plan.children[0], columns) && IsUnique(search, *plan.children[1], columns);
+	case Op::LOGICAL_LIMIT:
+		return LimitBelow(plan, {}).count == 1 || IsUnique(search, *plan.children[0], columns);
 	case Op::LOGICAL_FILTER:
 	case Op::LOGICAL_ORDER_BY:
-	case Op::LOGICAL_LIMIT:
 	case Op::LOGICAL_WINDOW:
 		return IsUnique(search, *plan.children[0], columns);
 	case Op::LOGICAL_PROJECTION:
 		for (auto &column : columns) {
 			bool is_own = column.table_index == plan.Cast<LogicalProjection>().table_index;
-			if (auto passed = is_own ? ColumnOf(*plan.expressions[column.column_index]) : nullptr) {
+			if (auto passed = is_own ? ColumnOf(WithoutIntegerCast(*plan.expressions[column.column_index])) : nullptr) {
 				others.push_back(passed->binding);
 			}
 		}
@@ -158,6 +181,12 @@ bool IsUnique(JoinSearch &search, LogicalOperator &plan, const vector<ColumnBind
 		}
 		return !others.empty() && ContainsAll(columns, others);
 	case Op::LOGICAL_GET: {
+		if (auto &get = plan.Cast<LogicalGet>();
+		    get.function.name == "generate_series" || get.function.name == "range") {
+			// Its input has the arguments of each series.
+			return ContainsAll(columns, {{get.table_index, 0}}) &&
+			       (get.children.empty() || IsUnique(search, *get.children[0], {}));
+		}
 		auto key = search.ordered.find(plan.Cast<LogicalGet>().table_index);
 		return key != search.ordered.end() && !key->second.empty() && ContainsAll(columns, key->second);
 	}
@@ -191,7 +220,7 @@ Path FindDerivedPath(JoinSearch &search, LogicalPlan &plan) {
 			best = std::move(path);
 		}
 	}
-	if (!best.empty() || (HoldsRows(search, *plan) && RowsAtMost(search, *plan) >= DERIVED_ROWS_MIN)) {
+	if (!best.empty() || (HoldsRows(search, *plan) && RowsAtMost(search, *plan) >= search.options.derived_rows_min)) {
 		best.push_back(&plan);
 	}
 	return best;

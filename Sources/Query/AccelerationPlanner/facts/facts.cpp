@@ -2,6 +2,7 @@
 #include "SQL/DuckDBPostgres/dialect.hpp"
 #include "../reruns/reruns.hpp"
 #include "../rows/rows.hpp"
+#include "../stored/stored.hpp"
 #include "../small_results/small_results.hpp"
 
 #include "duckdb/planner/filter/conjunction_filter.hpp"
@@ -161,6 +162,47 @@ static bool ReadsAccelerated(LogicalOperator &op) {
 	       std::any_of(op.children.begin(), op.children.end(), [](auto &child) { return ReadsAccelerated(*child); });
 }
 
+static bool MayRewrite(FactsState &state, LogicalOperator &plan) {
+	return state.admit && (state.facts->reads_datasets || ReadsAccelerated(plan));
+}
+
+struct Rewriting {
+	explicit Rewriting(FactsState &state) : flag(state.is_rewriting = true) {}
+	~Rewriting() { flag = false; }
+	bool &flag;
+};
+
+// Subqueries that the binder has left for later are not in the plan yet.
+static bool IsWhole(LogicalOperator &plan) {
+	return !AnyOperator(plan, [](LogicalOperator &op) {
+		bool is_open = false;
+		LogicalOperatorVisitor::EnumerateExpressions(op, [&](Bound *own) { is_open |= (*own)->HasSubquery(); });
+		return is_open;
+	});
+}
+
+static void NormalizeBound(Binder &binder, FactsState &state, BoundStatement &statement) {
+	auto &facts = *state.facts;
+	if (!MayRewrite(state, *statement.plan) || facts.volatility == LBX_VOLATILE || state.declares ||
+	    !IsWhole(*statement.plan)) {
+		return;
+	}
+	Rewriting rewriting(state);
+	RuleContext rules(binder, state, statement.plan);
+	rules.keeps_unread_columns = state.extraction != nullptr;
+	ApplyRules(rules, RulePhase::BOUND);
+	auto dialect = DialectState::Of(binder.context);
+	if (state.part != LBX_PLAN_WHOLE || dialect->likeness != DialectState(nullptr).likeness ||
+	    dialect->connection->drafts) {
+		return;
+	}
+	if (state.extraction) {
+		ExtractSubquery(rules, *state.extraction, statement);
+	} else if (state.stored) {
+		UseStoredSubqueries(rules, *state.stored);
+	}
+}
+
 static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement) {
 	auto state = FactsState::Of(input.context);
 	if (!state || !statement.plan) {
@@ -179,12 +221,16 @@ static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement
 	    (facts.volatility == LBX_IMMUTABLE || HasFoldedArguments(*statement.plan))) {
 		facts.volatility = MaxValue(facts.volatility, LBX_PER_TRANSACTION);
 	}
+	NormalizeBound(input.binder, *state, statement);
 }
 
-// Every rewrite is called from here or from AfterOptimizer, and none runs with acceleration off. That plan is the
-// reference by which answers are checked.
+// Every rewrite is called from NormalizeBound, from here or from AfterOptimizer, and none runs with acceleration off.
+// That plan is the reference by which answers are checked.
 static void ApplyRewrites(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan, FactsState &state) {
 	auto &facts = *state.facts;
+	if (facts.extracted) {
+		return;
+	}
 	PlanLatestRows(input.context, *plan);
 	if (facts.volatility != LBX_VOLATILE && state.part == LBX_PLAN_WHOLE &&
 	    LimitBeforeOuterJoins(input.context, state, *plan)) {
@@ -218,13 +264,10 @@ static void BeforeOptimizer(OptimizerExtensionInput &input, unique_ptr<LogicalOp
 	auto &facts = *state->facts;
 	// The dialect's passes have turned 'today' into a call.
 	facts.volatility = MaxValue(facts.volatility, VolatilityOf(*plan));
-	if (!state->admit || (!facts.reads_datasets && !ReadsAccelerated(*plan))) {
+	if (!MayRewrite(*state, *plan)) {
 		return;
 	}
-	struct Rewriting {
-		bool &flag;
-		~Rewriting() { flag = false; }
-	} rewriting{state->is_rewriting = true};
+	Rewriting rewriting(*state);
 	ApplyRewrites(input, plan, *state);
 	if (!facts.declined.empty()) {
 		NoteRewrite(input.context, "per-epoch aggregate", facts.declined);

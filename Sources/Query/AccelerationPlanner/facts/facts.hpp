@@ -10,6 +10,10 @@
 namespace lbx {
 
 struct EpochAggregate;
+struct ExtractedRows;
+struct Extraction;
+class StoredSet;
+struct SubqueryFacts;
 
 struct RelationFacts {
 	string schema, name, source_snapshot;
@@ -27,6 +31,7 @@ struct QueryFacts {
 	lbx_volatility volatility = LBX_IMMUTABLE;
 	bool is_postgres = false;
 	bool reads_datasets = false, aggregates_tables = false, is_reusable = false;
+	bool has_moved_conditions = false;
 	vector<RelationFacts> relations;
 	shared_ptr<Dependencies> dependencies;
 	// The plan around the aggregates, without their terms. Empty if it cannot be compared.
@@ -36,6 +41,9 @@ struct QueryFacts {
 	vector<shared_ptr<EpochAggregate>> derived_aggregates;
 	string declined;
 	vector<RewriteNote> rewrites;
+	shared_ptr<const vector<SubqueryFacts>> subqueries;
+	// Set if the plan is one subquery of the statement alone.
+	shared_ptr<const ExtractedRows> extracted;
 	// `plan` and the aggregates together, once these are no templates.
 	string key;
 
@@ -44,6 +52,11 @@ struct QueryFacts {
 	void NoteAggregates();
 	// After an attempt that left the plan as it was. `first` is the number of notes before it. Its obstacles stay.
 	void ForgetAppliedRewrites(idx_t first);
+};
+
+// See PlannerOptions.swift.
+struct PlannerOptions {
+	idx_t derived_rows_min = 0, merged_groups_max = 0, lookup_rows_min = 0, stored_rows_min = 0;
 };
 
 struct FactsState final : BindLog {
@@ -55,7 +68,13 @@ struct FactsState final : BindLog {
 	lbx_admit admit = nullptr;
 	void *admit_context = nullptr;
 	bool declares = false;
-	// Inside ApplyRewrites() of facts.cpp. Some rewrites' code also runs during execution, on several threads.
+	PlannerOptions options;
+	// Null where no subqueries are looked for.
+	shared_ptr<StoredSet> stored;
+	shared_ptr<const Extraction> extraction;
+	// By their names in normal_form/rules.cpp.
+	std::set<string> disabled_rules;
+	// While facts.cpp rewrites a plan. Some rewrites' code also runs during execution, on several threads.
 	bool is_rewriting = false;
 	lbx_plan_part part = LBX_PLAN_WHOLE;
 	// Those of lbx_facts_activate.

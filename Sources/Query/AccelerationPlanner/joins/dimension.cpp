@@ -275,6 +275,16 @@ idx_t Dimension::ScannedRows(const vector<const Expression *> &more) const {
 	return MinValue<idx_t>(count, snapshot->RowCount());
 }
 
+std::pair<int64_t, int64_t> Dimension::ScannedRange(const vector<const Expression *> &more, column_t column) const {
+	auto snapshot = Rows();
+	std::pair range(INT64_MAX, INT64_MIN);
+	for (auto group : GroupsThatMayPass(*snapshot, more)) {
+		auto zone = ZoneOf(snapshot->Group(group), column);
+		range = {MinValue(range.first, zone.min), MaxValue(range.second, zone.max)};
+	}
+	return range;
+}
+
 void Dimension::Scan(ClientContext &context, const vector<const Expression *> &more,
                      const vector<const Expression *> &outputs, const Visitor &visit) const {
 	ScanGroups(context, GroupsThatMayPass(*Rows(), more), more, outputs, visit);

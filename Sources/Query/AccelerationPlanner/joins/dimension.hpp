@@ -58,6 +58,8 @@ struct Dimension {
 	                const vector<const Expression *> &outputs, const Visitor &visit) const;
 	// The rows that Scan reads: those of the row groups whose bounds do not rule out `more`.
 	idx_t ScannedRows(const vector<const Expression *> &more) const;
+	// The least and greatest value of an integer column in those row groups.
+	std::pair<int64_t, int64_t> ScannedRange(const vector<const Expression *> &more, column_t column) const;
 
 	string relation;
 	bool is_table = false;

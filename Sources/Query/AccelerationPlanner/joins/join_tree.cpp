@@ -1,32 +1,12 @@
 #include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 #include "join_inputs.hpp"
 
-#include "duckdb/optimizer/column_binding_replacer.hpp"
-
 namespace lbx {
 using namespace duckdb;
 
 namespace {
 
 using Op = LogicalOperatorType;
-
-vector<Bound> ConditionsOf(LogicalOperator &join) {
-	vector<Bound> conditions;
-	if (join.type == Op::LOGICAL_ANY_JOIN) {
-		conditions.push_back(join.Cast<LogicalAnyJoin>().condition->Copy());
-	} else if (join.type == Op::LOGICAL_COMPARISON_JOIN) {
-		auto &own = join.Cast<LogicalComparisonJoin>();
-		for (auto &condition : own.conditions) {
-			conditions.push_back(make_uniq<BoundComparisonExpression>(condition.comparison, condition.left->Copy(),
-			                                                          condition.right->Copy()));
-		}
-		if (own.predicate) {
-			conditions.push_back(own.predicate->Copy());
-		}
-	}
-	Normalize(conditions);
-	return conditions;
-}
 
 // Whether it is NULL where the dimension has no row: a column, or the lookup of one by such values.
 bool IsNullWithoutRow(const Expression &over_dimension) {
@@ -59,8 +39,8 @@ bool HasPolicies(ClientContext &context, FactsState &state) {
 }
 
 JoinSearch::JoinSearch(Optimizer &optimizer, FactsState &state, LogicalPlan &root)
-	: optimizer(optimizer), context(optimizer.context), settings(ExpressionSettings::Of(context)),
-	  has_policies(HasPolicies(context, state)),
+	: PlanKnowledge(optimizer.context), optimizer(optimizer), options(state.options),
+	  settings(ExpressionSettings::Of(context)), has_policies(HasPolicies(context, state)),
 	  tables([&context = context](auto &table) { return table->Scan(ScanContext::Of(context)->token); }), root(root),
 	  is_whole(state.part == LBX_PLAN_WHOLE && !state.declares &&
                !context.registered_state->Get<StageShards>(StageShards::KEY)) {
@@ -69,14 +49,6 @@ JoinSearch::JoinSearch(Optimizer &optimizer, FactsState &state, LogicalPlan &roo
 	auto &relations = state.facts->relations;
 	may_derive =
 		(is_whole || state.part == LBX_PLAN_TEMPLATE) && std::none_of(relations.begin(), relations.end(), is_elsewhere);
-}
-
-void JoinSearch::Rename(const vector<ColumnBinding> &before, const vector<ColumnBinding> &after) const {
-	ColumnBindingReplacer replacer;
-	for (idx_t i = 0; i < before.size(); i++) {
-		replacer.replacement_bindings.emplace_back(before[i], after[i]);
-	}
-	replacer.VisitOperator(*root);
 }
 
 Bound JoinTree::Input::Call(optional_idx column) const {

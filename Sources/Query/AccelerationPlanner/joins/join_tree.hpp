@@ -23,15 +23,13 @@ namespace lbx {
 bool HasPolicies(ClientContext &context, FactsState &state);
 
 // What the trees of one statement share.
-struct JoinSearch {
+struct JoinSearch : PlanKnowledge {
 	JoinSearch(duckdb::Optimizer &optimizer, FactsState &state, LogicalPlan &root);
 	// Before each rewrite.
 	void Restart() { std::tie(columns_left, attempts_left) = std::tuple(4000, 256); }
-	// In the whole plan, as far as it hangs together at the moment.
-	void Rename(const vector<duckdb::ColumnBinding> &before, const vector<duckdb::ColumnBinding> &after) const;
 
 	duckdb::Optimizer &optimizer;
-	ClientContext &context;
+	const PlannerOptions options;
 	const ExpressionSettings settings;
 	const bool has_policies;
 	DimensionTables tables;
@@ -44,11 +42,6 @@ struct JoinSearch {
 	// Whether derived relations and ordered rows are possible here.
 	bool may_derive;
 	idx_t derived_count = 0;
-	// The WITH items that the walk has met, by their indexes; and the rows of their definitions.
-	std::map<idx_t, duckdb::LogicalOperator *> items;
-	std::map<duckdb::LogicalOperator *, idx_t> item_rows;
-	// The table indexes of ordered rows, each with a key of its rows or none.
-	std::map<idx_t, vector<duckdb::ColumnBinding>> ordered;
 	// Operators that have left the plan. They stay, so that no new one gets the address of one that was noted.
 	vector<LogicalPlan> removed;
 };

@@ -83,7 +83,15 @@ public:
 			return;
 		}
 		FactFilter whole{AllOf(std::move(conditions))};
-		if (!needs_partner || !Find(*whole.condition) || Count() == 0) {
+		auto own = whole.condition->Copy();
+		ReplaceLookups(own, true);
+		if (needs_partner && IsTooLargeToScan(*own)) {
+			bool has_range = AddRangeOfRowGroups(filters, *own);
+			NoteRewrite(context, "filter on the fact's key",
+			            has_range ? "" : filter.dimension->relation + " has too many rows");
+			return filters.push_back(std::move(whole));
+		}
+		if (!needs_partner || !Find(*own) || Count() == 0) {
 			return filters.push_back(std::move(whole));
 		}
 		NoteRewrite(context, "filter on the fact's key");
@@ -106,17 +114,34 @@ private:
 		return index && index->HasAll(PlannedZone(fact, column.binding.column_index));
 	}
 
-	// False if the keys are too many, or the condition fails on a row, which the fact may not refer to.
-	bool Find(const Expression &condition) {
-		auto own = condition.Copy();
-		ReplaceLookups(own, true);
-		auto rows = filter.dimension->ScannedRows({own.get()});
-		if (rows > std::clamp(fact.RowCount() / FACT_ROWS_PER_SCANNED_ROW, TINY_DIMENSION_ROWS, SCANNED_ROWS_MAX)) {
-			NoteRewrite(context, "filter on the fact's key", filter.dimension->relation + " has too many rows");
+	bool IsTooLargeToScan(const Expression &condition) const {
+		return filter.dimension->ScannedRows({&condition}) >
+		       std::clamp(fact.RowCount() / FACT_ROWS_PER_SCANNED_ROW, TINY_DIMENSION_ROWS, SCANNED_ROWS_MAX);
+	}
+
+	// Headers are numbered in the order of their dates, so the statistics of their row groups bound the keys.
+	bool AddRangeOfRowGroups(vector<FactFilter> &filters, const Expression &condition) const {
+		auto key = ColumnOf(WithoutIntegerWidening(*filter.dimension->keys[0]));
+		if (!is_integer || !key || filter.dimension->is_table || !column.return_type.IsIntegral()) {
 			return false;
 		}
+		auto [first, last] = filter.dimension->ScannedRange({&condition}, key->binding.column_index);
+		if (!FitsColumn(first) || !FitsColumn(last) || first > last || !Narrows(first, last)) {
+			return false;
+		}
+		AddBounds(filters, first, last);
+		return true;
+	}
+
+	// The key may be wider than the fact's column.
+	bool FitsColumn(int64_t key) const {
+		return key >> (8 * GetTypeIdSize(column.return_type.InternalType()) - 1) == key >> 63;
+	}
+
+	// False if the keys are too many, or the condition fails on a row, which the fact may not refer to.
+	bool Find(const Expression &condition) {
 		try {
-			filter.dimension->Scan(context, {own.get()}, {filter.dimension->keys[0].get()},
+			filter.dimension->Scan(context, {&condition}, {filter.dimension->keys[0].get()},
 			                       [&](DataChunk &keys, const uint32_t *) { return Note(keys.data[0], keys.size()); });
 		} catch (const std::exception &error) {
 			RethrowUnlessOfValue(error);
@@ -131,11 +156,9 @@ private:
 
 	bool Note(Vector &keys, idx_t count) {
 		if (is_integer) {
-			// The key may be wider than the fact's column.
-			auto bits = 8 * GetTypeIdSize(column.return_type.InternalType());
 			Integers values(keys, count);
 			for (idx_t row = 0; row < count; row++) {
-				if (!values.IsNull(row) && values[row] >> (bits - 1) == values[row] >> 63) {
+				if (!values.IsNull(row) && FitsColumn(values[row])) {
 					integers.push_back(values[row]);
 				}
 			}
@@ -154,18 +177,25 @@ private:
 		return make_uniq<BoundConstantExpression>(value.GetValue(0));
 	}
 
+	bool Narrows(int64_t first, int64_t last) const {
+		auto zone = PlannedZone(fact, column.binding.column_index);
+		return 4 * (__int128(MinValue(last, zone.max)) - MaxValue(first, zone.min)) <
+		       3 * (__int128(zone.max) - zone.min);
+	}
+
+	void AddBounds(vector<FactFilter> &filters, int64_t first, int64_t last) const {
+		filters.push_back({make_uniq<BoundComparisonExpression>(ExpressionType::COMPARE_GREATERTHANOREQUALTO,
+		                                                        column.Copy(), Constant(first))});
+		filters.push_back({make_uniq<BoundComparisonExpression>(ExpressionType::COMPARE_LESSTHANOREQUALTO,
+		                                                        column.Copy(), Constant(last))});
+	}
+
 	// Returns whether the range says all.
 	bool AddRange(vector<FactFilter> &filters) const {
-		auto zone = PlannedZone(fact, column.binding.column_index);
 		auto first = integers.front(), last = integers.back();
 		bool is_exact = __int128(last) - first + 1 == __int128(integers.size());
-		bool narrows =
-			4 * (__int128(MinValue(last, zone.max)) - MaxValue(first, zone.min)) < 3 * (__int128(zone.max) - zone.min);
-		if (is_exact || (narrows && Count() > LISTED_KEYS_MAX)) {
-			filters.push_back({make_uniq<BoundComparisonExpression>(ExpressionType::COMPARE_GREATERTHANOREQUALTO,
-			                                                        column.Copy(), Constant(first))});
-			filters.push_back({make_uniq<BoundComparisonExpression>(ExpressionType::COMPARE_LESSTHANOREQUALTO,
-			                                                        column.Copy(), Constant(last))});
+		if (is_exact || (Narrows(first, last) && Count() > LISTED_KEYS_MAX)) {
+			AddBounds(filters, first, last);
 		}
 		return is_exact;
 	}

@@ -235,7 +235,7 @@ void lbx_table_rows_release(lbx_table_rows *rows) {
 
 void lbx_rerun_begin(duckdb_connection connection, const lbx_table_rows *rows) {
 	auto &context = ContextOf(connection);
-	ScanContext::Of(context)->Pin(rows->snapshots);
+	ScanContext::Of(context)->Pin(rows ? rows->snapshots : ScanContext::Snapshots());
 	auto state = context.registered_state->GetOrCreate<RerunState>(RerunState::KEY);
 	std::lock_guard<std::mutex> guard(AllReruns::Get().lock);
 	AllReruns::Get().running.insert(state.get());

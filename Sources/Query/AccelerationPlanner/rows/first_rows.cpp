@@ -66,7 +66,7 @@ public:
 		auto best = MakeAggregate(ranking.orders[0]->type == OrderType::DESCENDING ? "max" : "min", counts_nulls);
 		RewriteOptions options;
 		options.groups_max = keys_max;
-		if (!RewriteAggregate(search.optimizer, state, search, *best, FindPath(best->children[0]), {}, {}, options)
+		if (!RewriteAggregate(search.optimizer, state, search, *best, FindPath(best->children[0]), {}, options)
 		         .declined.empty()) {
 			return "the best value of each key is not worth computing per epoch";
 		}

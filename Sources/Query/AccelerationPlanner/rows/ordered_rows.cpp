@@ -93,22 +93,6 @@ bool ReadWindow(ClientContext &context, LogicalOperator &window, Ordering &order
 	return true;
 }
 
-// The conditions from above that keep or drop whole partitions.
-vector<Bound> ConditionsOnPartitions(const Ranking &ranking, const ImpliedConditions &above) {
-	vector<Bound> conditions;
-	for (auto &condition : above) {
-		bool is_whole = true;
-		EachColumn(*condition.expression, [&](auto &column) {
-			auto is_same = [&](auto key) { return ColumnOf(*key) && ColumnOf(*key)->binding == column.binding; };
-			is_whole &= std::any_of(ranking.partition.begin(), ranking.partition.end(), is_same);
-		});
-		if (is_whole) {
-			conditions.push_back(condition.expression->Copy());
-		}
-	}
-	return conditions;
-}
-
 // The bindings by which no two of DISTINCT ON's rows are equal; none if a key is not among its columns.
 vector<ColumnBinding> KeyOf(const Ranking &ranking, const vector<ColumnBinding> &before, idx_t table) {
 	vector<ColumnBinding> key;
@@ -240,7 +224,7 @@ LogicalPlan OrderedPlan::Source(idx_t source_table) {
 }
 
 string PlanOrderedRows(JoinSearch &search, FactsState &state, LogicalPlan &plan, const Ranking &ranking,
-                       const ImpliedConditions &above, bool is_derived) {
+                       bool is_derived) {
 	auto &input = plan->children[0];
 	auto derived = is_derived ? Derive(search, input) : std::nullopt;
 	auto path = is_derived ? Path{&input} : FindPath(input);
@@ -279,9 +263,6 @@ string PlanOrderedRows(JoinSearch &search, FactsState &state, LogicalPlan &plan,
 	for (auto key : ranking.partition) {
 		keys.push_back(tree.Inline(*key));
 	}
-	for (auto &condition : ConditionsOnPartitions(ranking, above)) {
-		conditions.push_back(tree.Inline(*condition));
-	}
 	auto reason = tree.declined.empty() ? ordered.Finish(std::move(keys), std::move(conditions)) : tree.declined;
 	if (!reason.empty()) {
 		return reason;
@@ -293,7 +274,7 @@ string PlanOrderedRows(JoinSearch &search, FactsState &state, LogicalPlan &plan,
 	auto source = ordered.Source(table);
 	search.ordered[table] = ordering.picks_one ? KeyOf(ranking, before, table) : vector<ColumnBinding>();
 	search.removed.push_back(std::exchange(plan, std::move(source)));
-	search.Rename(before, plan->GetColumnBindings());
+	RenameColumns(*search.root, before, plan->GetColumnBindings());
 	inputs.Attach(search, aggregate, *plan);
 	return "";
 }

@@ -13,8 +13,6 @@ namespace {
 
 constexpr const char *ORDERED_ROWS = "ordered rows of each key", *FIRST_ROWS = "first row of each key";
 constexpr const char *TIME_ORDER = "rows in time order";
-// So many best values take about a millisecond to merge and to join.
-constexpr idx_t JOINED_KEYS_MAX = 16384;
 
 Ranking RankingOfDistinct(LogicalDistinct &distinct) {
 	Ranking ranking{{}, {}, 1};
@@ -32,10 +30,11 @@ Ranking RankingOfDistinct(LogicalDistinct &distinct) {
 }
 
 // The greatest value of the window's only call that the conditions let pass; 0 if they set no bound.
-idx_t RankMax(ClientContext &context, LogicalWindow &window, const ImpliedConditions &above) {
+idx_t RankMax(JoinSearch &search, LogicalWindow &window) {
+	auto &context = search.context;
 	vector<Bound> conditions;
-	for (auto &condition : above) {
-		conditions.push_back(condition.expression->Copy());
+	for (auto &condition : search.rank_conditions) {
+		conditions.push_back(condition->Copy());
 	}
 	Normalize(conditions);
 	auto range = ALL_TIMES;
@@ -60,9 +59,9 @@ idx_t RankMax(ClientContext &context, LogicalWindow &window, const ImpliedCondit
 	return fits && range.high > 0 && range.high <= INT32_MAX ? range.high : 0;
 }
 
-Ranking RankingOfWindow(ClientContext &context, LogicalWindow &window, const ImpliedConditions &above) {
-	auto &call = LeadingCall(context, window);
-	Ranking ranking{{}, {}, RankMax(context, window, above)};
+Ranking RankingOfWindow(JoinSearch &search, LogicalWindow &window) {
+	auto &call = LeadingCall(search.context, window);
+	Ranking ranking{{}, {}, RankMax(search, window)};
 	for (auto &key : call.partitions) {
 		ranking.partition.push_back(key.get());
 	}
@@ -96,7 +95,7 @@ bool SplitWindow(JoinSearch &search, LogicalWindow &window) {
 	}
 	below->children = std::exchange(window.children, {});
 	window.AddChild(std::move(below));
-	search.Rename(before, after);
+	RenameColumns(*search.root, before, after);
 	return true;
 }
 
@@ -107,7 +106,7 @@ bool HasScan(JoinSearch &search, const Path &path) {
 }
 
 bool IsWorthDeriving(JoinSearch &search, FactsState &state, LogicalOperator &plan) {
-	return !state.facts->aggregates.empty() && RowsAtMost(search, plan) >= DERIVED_ROWS_MIN;
+	return !state.facts->aggregates.empty() && RowsAtMost(search, plan) >= search.options.derived_rows_min;
 }
 
 bool Attempt(JoinSearch &search, FactsState &state, const char *name, const std::function<string()> &rewrite) {
@@ -135,15 +134,15 @@ bool HasRanking(LogicalOperator &op) {
 	       std::any_of(op.children.begin(), op.children.end(), [](auto &child) { return HasRanking(*child); });
 }
 
-void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan, const ImpliedConditions &above) {
+void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan) {
 	Ranking ranking;
 	if (plan->type == LogicalOperatorType::LOGICAL_WINDOW) {
 		bool may_order = HasScan(search, FindPath(plan->children[0])) || IsWorthDeriving(search, state, *plan);
 		if (search.may_derive && may_order && SplitWindow(search, plan->Cast<LogicalWindow>())) {
-			PlanRanking(search, state, plan->children[0], {});
-			return PlanRanking(search, state, plan, {});
+			PlanRanking(search, state, plan->children[0]);
+			return PlanRanking(search, state, plan);
 		}
-		ranking = RankingOfWindow(search.context, plan->Cast<LogicalWindow>(), above);
+		ranking = RankingOfWindow(search, plan->Cast<LogicalWindow>());
 	} else if (plan->type == LogicalOperatorType::LOGICAL_DISTINCT &&
 	           plan->Cast<LogicalDistinct>().distinct_type == DistinctType::DISTINCT_ON) {
 		ranking = RankingOfDistinct(plan->Cast<LogicalDistinct>());
@@ -161,9 +160,9 @@ void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan, const
 	};
 	auto order = [&](bool is_derived) {
 		return search.may_derive &&
-		       attempt(ORDERED_ROWS, [&] { return PlanOrderedRows(search, state, plan, ranking, above, is_derived); });
+		       attempt(ORDERED_ROWS, [&] { return PlanOrderedRows(search, state, plan, ranking, is_derived); });
 	};
-	if (join_best(JOINED_KEYS_MAX) || (has_scan && order(false)) ||
+	if (join_best(search.options.merged_groups_max) || (has_scan && order(false)) ||
 	    (has_first && search.may_derive &&
 	     attempt(ORDERED_ROWS, [&] { return ScanFirstRows(search, state, path, ranking); })) ||
 	    join_best(SIZE_MAX)) {
@@ -187,7 +186,7 @@ void PlanTimeOrder(JoinSearch &search, FactsState &state, LogicalPlan &plan) {
 		ranking.orders.push_back(&order);
 	}
 	if (auto path = FindPath(plan->children[0]); HasScan(search, path) && OrdersByTime(search, path, ranking)) {
-		Attempt(search, state, TIME_ORDER, [&] { return PlanOrderedRows(search, state, plan, ranking, {}, false); });
+		Attempt(search, state, TIME_ORDER, [&] { return PlanOrderedRows(search, state, plan, ranking, false); });
 	}
 }
 

@@ -1,14 +1,9 @@
 // Rewrites that spare a plan most rows of its largest relation, where no aggregate stands directly above that.
 #pragma once
-#include "../aggregates/implied_conditions.hpp"
 #include "../joins/join_tree.hpp"
+#include "../normal_form/rules.hpp"
 
 namespace lbx {
-
-// with_items.cpp. Gives each reader of a WITH item that only filters and projects a large relation its own scan.
-void InlinePlainItems(duckdb::Binder &binder, unique_ptr<duckdb::LogicalOperator> &plan);
-// A copy with the same column ids under a new table index.
-unique_ptr<duckdb::LogicalOperator> CopyScan(duckdb::Binder &binder, const duckdb::LogicalGet &scan);
 
 // What a window operator, DISTINCT ON or ORDER BY asks of its input.
 struct Ranking {
@@ -18,9 +13,9 @@ struct Ranking {
 	idx_t rank_max = 0;
 };
 
-// rankings.cpp. `above` are conditions that the operator's rows must pass.
+// rankings.cpp
 bool HasRanking(duckdb::LogicalOperator &plan);
-void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan, const ImpliedConditions &above);
+void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan);
 // For the whole plan of a query that gives all its rows in the order of time.
 void PlanTimeOrder(JoinSearch &search, FactsState &state, LogicalPlan &plan);
 
@@ -37,7 +32,7 @@ string ScanFirstRows(JoinSearch &search, FactsState &state, const Path &path, co
 
 // ordered_rows.cpp. `is_derived`: the operator's whole input becomes a derived relation.
 string PlanOrderedRows(JoinSearch &search, FactsState &state, LogicalPlan &plan, const Ranking &ranking,
-                       const ImpliedConditions &above, bool is_derived);
+                       bool is_derived);
 
 // Ordered rows while they are planned. The caller fills in the aggregate's ordering.
 class OrderedPlan {

@@ -4,4 +4,3 @@
 #include "../rows/limits.cpp"
 #include "../rows/ordered_rows.cpp"
 #include "../rows/rankings.cpp"
-#include "../rows/with_items.cpp"

@@ -23,9 +23,15 @@ package final class AggregateAdmission: Sendable {
 
     fileprivate let kernels: (any AggregateKernels)?
 
+    fileprivate let options: PlannerOptions
+    fileprivate let stored: StoredSet?
+
     /// `refusal` returns why not, or nil. It is called from inside DuckDB.
-    package init(kernels: (any AggregateKernels)? = nil, refusal: @escaping @Sendable (Estimate) -> String?) {
-        (self.kernels, self.refusal) = (kernels, refusal)
+    package init(
+        kernels: (any AggregateKernels)? = nil, options: PlannerOptions = PlannerOptions(), stored: StoredSet? = nil,
+        refusal: @escaping @Sendable (Estimate) -> String?
+    ) {
+        (self.kernels, self.options, self.stored, self.refusal) = (kernels, options, stored, refusal)
     }
 }
 
@@ -40,6 +46,8 @@ extension Connection {
     package func setAdmission(_ admission: AggregateAdmission?) {
         self.admission = admission
         setKernels(admission?.kernels)
+        setPlannerOptions(admission?.options ?? PlannerOptions())
+        unsafe lbx_connection_set_stored_set(handle, admission?.stored?.handle)
         guard let admission else { return unsafe lbx_connection_set_admission(handle, nil, nil, false) }
         let admit: lbx_admit = { context, estimate in
             guard let context = unsafe context, let known = unsafe estimate?.pointee else { return nil }

@@ -6,6 +6,7 @@
 #include "../dialect.hpp"
 #include "../functions/numeric/bins.hpp"
 #include "aggregate_outputs.hpp"
+#include "effects.hpp"
 #include "passes.hpp"
 
 #include "duckdb/optimizer/optimizer.hpp"
@@ -43,6 +44,29 @@ Bound *KeyedNumeric(Expression &key) {
 	auto marked = ArgumentsOf(key, OPEN_KEY, 1);
 	auto numeric = marked ? CastOperand(*marked->front()) : nullptr;
 	return numeric && IsOpen((*numeric)->return_type) ? numeric : nullptr;
+}
+
+// Where a subquery computes a column as a whole numeric: its integer, as one more column of the plan. Otherwise null.
+Bound ExposeInteger(LogicalOperator &plan, const Expression &value) {
+	using Op = LogicalOperatorType;
+	if (value.GetExpressionClass() != ExpressionClass::BOUND_COLUMN_REF || plan.HasProjectionMap()) {
+		return nullptr;
+	}
+	auto column = value.Cast<BoundColumnRefExpression>().binding;
+	if (plan.type == Op::LOGICAL_PROJECTION && plan.Cast<LogicalProjection>().table_index == column.table_index) {
+		auto &definition = *plan.expressions[column.column_index];
+		auto whole = definition.IsVolatile() ? nullptr : ArgumentsOf(definition, WHOLE, 1);
+		auto integer = whole ? whole->front()->Copy() : ExposeInteger(*plan.children[0], definition);
+		return integer ? AddColumn(plan.Cast<LogicalProjection>(), std::move(integer)) : nullptr;
+	}
+	bool passes_columns = plan.type == Op::LOGICAL_FILTER || plan.type == Op::LOGICAL_COMPARISON_JOIN ||
+	                      plan.type == Op::LOGICAL_CROSS_PRODUCT;
+	for (idx_t side = 0; passes_columns && side < plan.children.size(); side++) {
+		if (auto integer = ExposeInteger(*plan.children[side], value)) {
+			return integer;
+		}
+	}
+	return nullptr;
 }
 
 class BucketRewriter final : public LogicalOperatorVisitor {
@@ -227,8 +251,7 @@ private:
 	// The binder groups a numeric by its sort key, and adds first() of the numeric for the select list.
 	void GroupByInteger(LogicalOperator &projection, LogicalAggregate &aggregate, idx_t place) {
 		auto numeric = KeyedNumeric(*aggregate.groups[place]);
-		auto integer = numeric && !(*numeric)->IsVolatile() ? IntegerBehind(**numeric) : nullptr;
-		if (!integer) {
+		if (!numeric || (*numeric)->IsVolatile()) {
 			return;
 		}
 		auto &calls = aggregate.expressions;
@@ -236,6 +259,13 @@ private:
 			auto &call = expression->Cast<BoundAggregateExpression>();
 			return call.function.name == "first" && !call.filter && call.children[0]->Equals(**numeric);
 		});
+		if (auto exposed = ExposeInteger(*aggregate.children[0], **numeric)) {
+			*numeric = OwnCall(context, WHOLE, Arguments(std::move(exposed)));
+		}
+		auto integer = IntegerBehind(**numeric);
+		if (!integer) {
+			return;
+		}
 		ColumnBinding group(aggregate.group_index, place);
 		auto key = std::move(aggregate.groups[place]);
 		aggregate.groups[place] = std::exchange(*integer, make_uniq<BoundColumnRefExpression>(INT8, group));

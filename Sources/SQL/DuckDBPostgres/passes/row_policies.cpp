@@ -262,7 +262,7 @@ idx_t CountRestricted(ClientContext &context, const vector<std::pair<string, str
 }
 
 bool HasRowPolicy(ClientContext &context, const ScanBindData &scan) {
-	return RowPolicies::Of(context)->conditions.count(RowPolicies::Key(scan.schema, scan.name));
+	return scan.is_restricted || RowPolicies::Of(context)->conditions.count(RowPolicies::Key(scan.schema, scan.name));
 }
 
 StoredView &ViewEntry::Secured(ClientContext &context, RelationTransaction &transaction, idx_t scope) {

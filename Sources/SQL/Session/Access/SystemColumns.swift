@@ -117,6 +117,9 @@ struct SystemColumns: Sendable {
                 answer_check
                 """,
             owner: "query error route_reason subject fast_paths"),
+        "query_shapes": .init(
+            all: "tenant user fingerprint calls cpu_ms mean_elapsed_ms max_elapsed_ms route", administrators: "obstacle"
+        ),
         "rollups": .init(
             .dataset, all: "tenant dataset name origin state epochs rows bytes hits saved_ms",
             owner: "dimensions measures reason"),
@@ -139,6 +142,8 @@ struct SystemColumns: Sendable {
         "stream_tasks": .init(
             .role, all: "tenant source task worker standby term placement state rows lag watermark bad_records owner",
             owner: "error"),
+        "stored_subqueries": .init(
+            all: "id state hits saved_ms spent_ms", administrators: "datasets query rows bytes reason"),
         "streams": .init(
             .role,
             all: """

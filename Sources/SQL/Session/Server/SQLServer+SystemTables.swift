@@ -4,10 +4,26 @@ public import Catalog
 internal import Columnar
 internal import DuckDBKit
 internal import Platform
+internal import QueryChecks
+internal import StoredSubqueries
 
 extension SQLServer {
     /// What the SQL layer knows, as relations of the schema leibrix: queries, sessions, settings, metrics.
-    public var systemTables: [SystemTable] { [queriesTable, sessionsTable, settingsTable, metricsTable, locksTable] }
+    public var systemTables: [SystemTable] {
+        [queriesTable, sessionsTable, settingsTable, metricsTable, locksTable, storedSubqueriesTable, shapesTable]
+    }
+
+    private var shapesTable: SystemTable {
+        SystemTable(schema: "leibrix", name: "query_shapes", columns: ShapeTotals.columns) { [engine, tenant] in
+            engine.reruns.shapeTotals.rows.filter { row in tenant.map { row[0] == .string($0) } ?? true }
+        }
+    }
+
+    private var storedSubqueriesTable: SystemTable {
+        SystemTable(schema: "leibrix", name: "stored_subqueries", columns: SubqueryStore.columns) { [engine] in
+            engine.subqueries?.rows ?? []
+        }
+    }
 
     /// leibrix.audit of one tenant or of all, if the log is kept.
     public func auditTables(of tenant: String?) -> [SystemTable] { audit.map { [$0.table(tenant: tenant)] } ?? [] }

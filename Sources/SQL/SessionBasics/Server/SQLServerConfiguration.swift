@@ -40,6 +40,7 @@ public struct SQLServerConfiguration: Sendable {
     /// The CPU time for checking answers and measuring plain plans.
     package var rerunNanosPerSecond: Int = 0
     package var choosesPlansByCost: Bool = false
+    package var storesSubqueries: Bool = false
 
     public init() {}
 

@@ -112,9 +112,8 @@ public final class SQLServer: Sendable {
         ) { datasets?.relationVersion ?? 0 }
         engine = Engine(
             database: database, limits: (configuration.concurrency, configuration.queueMax, configuration.executorsMax),
-            results: results,
-            aggregates: datasets?.accelerator?.makeAdmission()
-                ?? AggregateAdmission { _ in "this server has no accelerator" }, reruns: reruns, metrics)
+            results: results, accelerator: datasets?.accelerator, storesSubqueries: configuration.storesSubqueries,
+            reruns: reruns, metrics)
         deadlines = home?.deadlines ?? Deadlines()
         counters = home?.counters ?? ServerCounters(metrics)
         measured = home?.measured ?? Measured(engine, results)
@@ -142,7 +141,7 @@ public final class SQLServer: Sendable {
 
     package func limitReruns(cpuNanosPerSecond: Int) { engine.reruns.setBudget(cpuNanosPerSecond: cpuNanosPerSecond) }
     /// Blocks until no statement runs again in the background.
-    package func stopReruns() { engine.reruns.close() }
+    package func stopReruns() { engine.stopBackgroundWork() }
 
     /// New sessions are refused from now on.
     public func stopAccepting() { isShutDown.store(true, ordering: .sequentiallyConsistent) }

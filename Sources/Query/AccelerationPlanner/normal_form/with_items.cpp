@@ -1,8 +1,12 @@
-// DuckDB materializes a WITH item that is read twice. Its readers' filters and aggregates then never meet the scan.
-#include "ordered_rows.hpp"
-#include "rows.hpp"
+// A WITH item hides its rows from its readers' filters and aggregates. So it takes the place of its only reader, and is
+// copied for several if it is cheap: constants, or a scan with filters and plain expressions.
+//
+//   WITH span AS (SELECT DATE '2026-01-01' AS first) SELECT (SELECT count(*) FROM orders, span WHERE day >= first), …
+//   SELECT (SELECT count(*) FROM orders, (SELECT DATE '2026-01-01' AS first) span WHERE day >= first), …
+#include "../rows/ordered_rows.hpp"
+#include "rules.hpp"
 
-#include "duckdb/planner/column_binding_map.hpp"
+#include "duckdb/optimizer/cte_inlining.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -20,12 +24,18 @@ bool IsPlainItem(LogicalOperator &definition) {
 	     i++) {
 		op = op->children[0].get();
 	}
-	return ScanOf(*op) && ScanOf(*op)->IsAccelerated();
+	return op->type == Op::LOGICAL_DUMMY_SCAN || (ScanOf(*op) && ScanOf(*op)->IsAccelerated());
+}
+
+// A filter is not costly: the kernels keep its rows for all readers.
+bool ComputesCostly(LogicalOperator &op) {
+	auto is_cheap = [](const Bound &value) { return IsCheap(*value); };
+	return op.type == Op::LOGICAL_PROJECTION && !std::all_of(op.expressions.begin(), op.expressions.end(), is_cheap);
 }
 
 // Adds the columns that are computed above a filter, by an expression that can fail. Returns whether there is a filter.
 bool FindGuarded(LogicalOperator &op, column_binding_set_t &guarded) {
-	if (op.type == Op::LOGICAL_GET) {
+	if (op.children.empty()) {
 		return false;
 	}
 	bool is_filtered = FindGuarded(*op.children[0], guarded);
@@ -58,6 +68,8 @@ Plan CopyItem(Binder &binder, LogicalOperator &op, std::map<idx_t, idx_t> &table
 	Plan copy;
 	if (op.type == Op::LOGICAL_GET) {
 		copy = CopyScan(binder, op.Cast<LogicalGet>());
+	} else if (op.type == Op::LOGICAL_DUMMY_SCAN) {
+		copy = make_uniq<LogicalDummyScan>(binder.GenerateTableIndex());
 	} else {
 		auto input = CopyItem(binder, *op.children[0], tables);
 		copy = op.type == Op::LOGICAL_FILTER
@@ -101,17 +113,9 @@ void FindStreamed(LogicalOperator &op, std::set<idx_t> &streamed) {
 	}
 }
 
-void CollectReaders(Plan &plan, idx_t item, vector<Plan *> &readers) {
-	if (plan->type == Op::LOGICAL_CTE_REF && plan->Cast<LogicalCTERef>().cte_index == item) {
-		readers.push_back(&plan);
-	}
-	for (auto &child : plan->children) {
-		CollectReaders(child, item, readers);
-	}
-}
-
 // Returns whether the item has no reader left.
-bool InlineItem(Binder &binder, LogicalMaterializedCTE &item, const std::set<idx_t> &streamed) {
+bool InlineItem(RuleContext &context, LogicalMaterializedCTE &item, const std::set<idx_t> &streamed) {
+	auto &binder = context.binder;
 	auto &definition = *item.children[0];
 	vector<Plan *> readers;
 	CollectReaders(item.children[1], item.table_index, readers);
@@ -120,6 +124,10 @@ bool InlineItem(Binder &binder, LogicalMaterializedCTE &item, const std::set<idx
 	};
 	if (item.materialize == CTEMaterialize::CTE_MATERIALIZE_ALWAYS || !IsPlainItem(definition) ||
 	    readers.size() > ITEM_READERS_MAX || !std::all_of(readers.begin(), readers.end(), is_whole)) {
+		return false;
+	}
+	if (readers.size() > 1 && AnyOperator(definition, ComputesCostly)) {
+		context.Decline(RuleObstacle::COSTLY_ITEM);
 		return false;
 	}
 	bool must_stay = readers.size() > 1 && streamed.count(item.table_index) && ComputesDecimals(definition);
@@ -134,19 +142,50 @@ bool InlineItem(Binder &binder, LogicalMaterializedCTE &item, const std::set<idx
 		auto copy = CopyItem(binder, definition, tables);
 		*reader = make_uniq<LogicalProjection>(table, GuardedColumns(binder.context, *copy));
 		(*reader)->AddChild(std::move(copy));
-		NoteRewrite(binder.context, "WITH item in place");
+		context.Applied();
 	}
 	return !must_stay;
 }
 
-void InlineItems(Binder &binder, Plan &plan, const std::set<idx_t> &streamed) {
+void InlineItems(RuleContext &context, Plan &plan, const std::set<idx_t> &streamed) {
 	while (plan->type == Op::LOGICAL_MATERIALIZED_CTE &&
-	       InlineItem(binder, plan->Cast<LogicalMaterializedCTE>(), streamed)) {
+	       InlineItem(context, plan->Cast<LogicalMaterializedCTE>(), streamed)) {
 		plan = std::move(plan->children[1]);
 	}
 	for (auto &child : plan->children) {
-		InlineItems(binder, child, streamed);
+		InlineItems(context, child, streamed);
 	}
+}
+
+// A recursion would run the item again in each round.
+bool IsReadInRecursion(LogicalOperator &plan, idx_t item) {
+	auto reads = [&](LogicalOperator &op) {
+		return op.type == Op::LOGICAL_CTE_REF && op.Cast<LogicalCTERef>().cte_index == item;
+	};
+	return AnyOperator(
+		plan, [&](LogicalOperator &op) { return op.type == Op::LOGICAL_RECURSIVE_CTE && AnyOperator(op, reads); });
+}
+
+void InlineSingleBelow(RuleContext &context, Plan &plan) {
+	for (auto &child : plan->children) {
+		InlineSingleBelow(context, child);
+	}
+	if (plan->type != Op::LOGICAL_MATERIALIZED_CTE) {
+		return;
+	}
+	auto &item = plan->Cast<LogicalMaterializedCTE>();
+	vector<Plan *> readers;
+	CollectReaders(item.children[1], item.table_index, readers);
+	if (readers.size() != 1 || item.materialize == CTEMaterialize::CTE_MATERIALIZE_ALWAYS ||
+	    ReadsOuterColumns(*item.children[0]) || IsReadInRecursion(*item.children[1], item.table_index) ||
+	    (*readers[0])->GetColumnBindings().size() != item.children[0]->GetColumnBindings().size()) {
+		return;
+	}
+	auto rows = make_uniq<LogicalProjection>((*readers[0])->GetTableIndex()[0], ColumnsOfPlan(*item.children[0]));
+	rows->AddChild(std::move(item.children[0]));
+	*readers[0] = std::move(rows);
+	plan = std::move(item.children[1]);
+	context.Applied();
 }
 
 } // namespace
@@ -158,10 +197,24 @@ Plan CopyScan(Binder &binder, const LogicalGet &scan) {
 	return std::move(copy);
 }
 
-void InlinePlainItems(Binder &binder, Plan &plan) {
+void InlineSingleItems(RuleContext &context) {
+	InlineSingleBelow(context, context.root);
+}
+
+void InlinePlainItems(RuleContext &context) {
+	auto &plan = context.root;
+	auto gains = [](LogicalOperator &op) {
+		return op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY || op.type == Op::LOGICAL_WINDOW ||
+		       op.type == Op::LOGICAL_DISTINCT;
+	};
+	if (!Contains(*plan, Op::LOGICAL_MATERIALIZED_CTE) || !AnyOperator(*plan, gains)) {
+		return;
+	}
 	std::set<idx_t> streamed;
 	FindStreamed(*plan, streamed);
-	InlineItems(binder, plan, streamed);
+	InlineItems(context, plan, streamed);
+	// Those that say NOT MATERIALIZED.
+	plan = CTEInlining(*context.optimizer).Optimize(std::move(plan));
 }
 
 } // namespace lbx

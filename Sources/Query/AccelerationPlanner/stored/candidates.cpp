@@ -1,0 +1,139 @@
+// Which parts of a plan could be stored: views, WITH items and subqueries, and the joins of a block. Never the
+// statement's own select list or aggregate: those change from tile to tile, and rollups serve them.
+#include "../normal_form/rules.hpp"
+#include "stored.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+using Op = LogicalOperatorType;
+
+// Each is described by a walk of its own.
+constexpr idx_t CANDIDATES_MAX = 16, DESCRIPTIONS_MAX = 48;
+
+bool IsTransparent(const LogicalOperator &op) {
+	return op.type == Op::LOGICAL_PROJECTION || op.type == Op::LOGICAL_FILTER ||
+	       op.type == Op::LOGICAL_MATERIALIZED_CTE;
+}
+
+// Whether it costs more than reading its result would.
+bool DoesWork(LogicalOperator &op) {
+	auto is_cheap = [](const Bound &value) { return IsCheap(*value); };
+	if (op.type == Op::LOGICAL_PROJECTION) {
+		return !std::all_of(op.expressions.begin(), op.expressions.end(), is_cheap);
+	}
+	return !IsTransparent(op) && !op.children.empty();
+}
+
+// Stored rows have no order.
+bool GivesOrder(LogicalOperator &op) {
+	bool passes = IsTransparent(op) || op.type == Op::LOGICAL_LIMIT || op.type == Op::LOGICAL_DISTINCT ||
+	              op.type == Op::LOGICAL_WINDOW || op.type == Op::LOGICAL_UNNEST || IsUnionAll(op);
+	auto gives_order = [](auto &child) { return GivesOrder(*child); };
+	if (JoinTypeOf(op) != JoinType::INVALID) {
+		return GivesOrder(*op.children[0]);
+	}
+	return op.type == Op::LOGICAL_ORDER_BY ||
+	       (passes && std::any_of(op.children.begin(), op.children.end(), gives_order));
+}
+
+class CandidateFinder {
+public:
+	CandidateFinder(RuleContext &context, const CandidateVisitor &visit)
+		: context(context), visit(visit), settings(ExpressionSettings::Of(context.context).Text()) {}
+
+	// The operators of the outermost SELECT, down to its FROM and WHERE.
+	void VisitStatement(LogicalPlan &plan, bool is_below_list) {
+		auto &op = *plan;
+		if (op.type == Op::LOGICAL_MATERIALIZED_CTE) {
+			VisitStatement(op.children[1], is_below_list);
+			return VisitItem(op, -1);
+		}
+		bool is_having = op.type == Op::LOGICAL_FILTER && op.children[0]->type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY;
+		bool is_own = op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY || op.type == Op::LOGICAL_WINDOW || is_having;
+		if (is_below_list && !is_own) {
+			return Visit(plan, true, -1);
+		}
+		// The projection above ORDER BY or LIMIT only drops the sort's columns.
+		auto below = op.children.empty() ? Op::LOGICAL_INVALID : op.children[0]->type;
+		bool is_list = op.type == Op::LOGICAL_PROJECTION && below != Op::LOGICAL_ORDER_BY &&
+		               below != Op::LOGICAL_LIMIT && below != Op::LOGICAL_DISTINCT;
+		for (auto &child : op.children) {
+			VisitStatement(child, is_below_list || is_list);
+		}
+	}
+
+private:
+	// After its readers, some of which may be gone by now.
+	void VisitItem(LogicalOperator &item, int32_t parent) {
+		vector<LogicalPlan *> readers;
+		CollectReaders(item.children[1], item.Cast<LogicalCTE>().table_index, readers);
+		if (!readers.empty()) {
+			Visit(item.children[0], true, parent);
+		}
+	}
+
+	// The joins below a join are worth a look where its other input may hold a literal, which a plain scan cannot.
+	static bool StartsCandidate(LogicalOperator &op, idx_t side) {
+		auto &child = *op.children[side];
+		if (JoinTypeOf(op) == JoinType::INVALID || JoinTypeOf(child) == JoinType::INVALID) {
+			return true;
+		}
+		return side == 1 || !ScanOf(*op.children[1]);
+	}
+
+	void Visit(LogicalPlan &plan, bool may_store, int32_t parent) {
+		if (keys.size() >= CANDIDATES_MAX || descriptions >= DESCRIPTIONS_MAX) {
+			return;
+		}
+		if (may_store && plan->type != Op::LOGICAL_MATERIALIZED_CTE && AnyOperator(*plan, DoesWork) &&
+		    !GivesOrder(*plan) && HasLargeScan(*plan)) {
+			descriptions++;
+			Description description(context, *plan, settings);
+			if (description.key && (parent < 0 || !(keys[parent] == *description.key))) {
+				keys.push_back(*description.key);
+				if (!visit(plan, description, std::exchange(parent, keys.size() - 1))) {
+					return;
+				}
+			}
+		}
+		if (plan->type == Op::LOGICAL_MATERIALIZED_CTE) {
+			Visit(plan->children[1], may_store, parent);
+			return VisitItem(*plan, parent);
+		}
+		for (idx_t side = 0; side < plan->children.size(); side++) {
+			// Below a projection the key is the same, and a filter's conditions may all be lifted.
+			bool is_same = plan->type == Op::LOGICAL_PROJECTION && plan->children[0]->type != Op::LOGICAL_FILTER;
+			Visit(plan->children[side], !is_same && StartsCandidate(*plan, side), parent);
+		}
+	}
+
+	bool HasLargeScan(LogicalOperator &plan) {
+		return AnyOperator(plan, [&](LogicalOperator &op) {
+			bool has_rows = ScanOf(op) || op.type == Op::LOGICAL_CTE_REF;
+			return has_rows && RowsAtMost(context, op) >= context.state.options.stored_rows_min;
+		});
+	}
+
+	RuleContext &context;
+	const CandidateVisitor &visit;
+	const string settings;
+	vector<Digest> keys;
+	idx_t descriptions = 0;
+};
+
+} // namespace
+
+void EachCandidate(RuleContext &context, const CandidateVisitor &visit) {
+	context.NoteItems(*context.root);
+	EachOperator(*context.root, [](LogicalOperator &op) {
+		if (op.type == Op::LOGICAL_FILTER) {
+			LogicalFilter::SplitPredicates(op.expressions);
+		}
+	});
+	CandidateFinder(context, visit).VisitStatement(context.root, false);
+}
+
+} // namespace lbx

@@ -1,0 +1,381 @@
+#include "description.hpp"
+#include "../aggregates/properties.hpp"
+#include "../kernels/kernel_plan.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+// A literal, a parameter or the clock.
+bool HasLiteral(const Expression &expression) {
+	bool has = expression.IsScalar() || expression.HasParameter();
+	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) { has = has || HasLiteral(child); });
+	return has;
+}
+
+bool ReadsColumn(const Expression &expression) {
+	bool reads = false;
+	EachColumn(expression, [&](auto &) { reads = true; });
+	return reads;
+}
+
+const Expression &WithoutMarker(const Expression &condition) {
+	return IsCallOf(condition, POLICY_MARKER) ? *condition.Cast<BoundFunctionExpression>().children[0] : condition;
+}
+
+bool IsSorted(LogicalOperator &op) {
+	return op.type == LogicalOperatorType::LOGICAL_ORDER_BY ||
+	       (op.type == LogicalOperatorType::LOGICAL_PROJECTION && IsSorted(*op.children[0]));
+}
+
+// Whether rows that agree in these keys all pass the condition or all fail it.
+bool ReadsOnlyKeys(const LiftedCondition &condition, const vector<std::optional<Digest>> &keys) {
+	bool are_exact = true;
+	EachColumn(*condition.expression, [&](auto &column) { are_exact &= EqualsByBytes(column.return_type); });
+	auto is_key = [&](const Digest &column) { return std::count(keys.begin(), keys.end(), column) > 0; };
+	return are_exact && std::all_of(condition.columns.begin(), condition.columns.end(), is_key);
+}
+
+} // namespace
+
+const BoundColumnRefExpression *ComparedColumn(const Expression &marked) {
+	auto &condition = WithoutMarker(marked);
+	bool compares = condition.GetExpressionType() == ExpressionType::COMPARE_IN ||
+	                condition.GetExpressionClass() == ExpressionClass::BOUND_BETWEEN ||
+	                (condition.GetExpressionClass() == ExpressionClass::BOUND_COMPARISON &&
+	                 condition.GetExpressionType() != ExpressionType::COMPARE_NOTEQUAL);
+	vector<const Expression *> operands;
+	ExpressionIterator::EnumerateChildren(condition, [&](const Expression &child) {
+		if (compares && ReadsColumn(child)) {
+			operands.push_back(&child);
+		}
+	});
+	auto operand = operands.size() == 1 ? operands[0] : nullptr;
+	bool is_cast = operand && operand->GetExpressionClass() == ExpressionClass::BOUND_CAST;
+	return !operand ? nullptr : ColumnOf(is_cast ? *operand->Cast<BoundCastExpression>().child : *operand);
+}
+
+Description::Description(PlanKnowledge &plans, LogicalOperator &root, const string &settings)
+	: plans(plans), columns([this](const ColumnBinding &column) { return OfColumn(column); }) {
+	writer.Add(settings);
+	conditions = Visit(root);
+	// Only a dataset's version says when the rows are outdated.
+	key = inputs.empty() ? std::nullopt : writer.Finish();
+}
+
+Description::Conditions Description::Visit(LogicalOperator &op) {
+	if (!writer.is_complete) {
+		return {};
+	}
+	switch (op.type) {
+	case Op::LOGICAL_PROJECTION:
+		definitions[op.GetTableIndex()[0]] = {&op, operator_count};
+		return Visit(*op.children[0]);
+	case Op::LOGICAL_FILTER:
+		return VisitFilter(op);
+	case Op::LOGICAL_MATERIALIZED_CTE:
+		return Visit(*op.children[1]);
+	default:
+		break;
+	}
+	for (auto table : op.GetTableIndex()) {
+		definitions[table] = {&op, operator_count};
+	}
+	if (JoinTypeOf(op) == JoinType::MARK) {
+		definitions[op.Cast<LogicalJoin>().mark_index] = {&op, operator_count};
+	}
+	operator_count++;
+	writer.Add(uint64_t(op.type)).Add(uint64_t(op.children.size()));
+	switch (op.type) {
+	case Op::LOGICAL_AGGREGATE_AND_GROUP_BY:
+		return VisitAggregate(op.Cast<LogicalAggregate>());
+	case Op::LOGICAL_WINDOW:
+		return VisitWindow(op);
+	case Op::LOGICAL_UNNEST: {
+		auto own = Visit(*op.children[0]);
+		return AddExpressions(op), own;
+	}
+	default:
+		return JoinTypeOf(op) != JoinType::INVALID ? VisitJoin(op) : (VisitOther(op), Conditions());
+	}
+}
+
+void Description::VisitSealed(LogicalOperator &op) {
+	Seal(Visit(op));
+}
+
+// Rows that a policy has filtered would serve one user alone, and only until the policy changes.
+void Description::Seal(const Conditions &own) {
+	vector<std::optional<Digest>> digests;
+	for (auto &condition : own) {
+		digests.push_back(condition.is_policy ? std::nullopt : condition.digest);
+	}
+	writer.AddSet(std::move(digests));
+}
+
+Description::Conditions Description::Keep(Conditions own, const std::function<bool(LiftedCondition &)> &passes) {
+	Conditions kept, sealed;
+	for (auto &condition : own) {
+		(passes(condition) ? kept : sealed).push_back(std::move(condition));
+	}
+	Seal(sealed);
+	return kept;
+}
+
+// Conditions without a literal are those of joins, or never change. They go into the key with their place.
+Description::Conditions Description::VisitFilter(LogicalOperator &filter) {
+	auto number = operator_count;
+	auto own = Visit(*filter.children[0]);
+	Conditions fixed;
+	for (auto &expression : filter.expressions) {
+		LiftedCondition condition{&filter, expression.get(), DigestWriter().Add(*expression, columns).Finish()};
+		condition.is_policy = IsCallOf(*expression, POLICY_MARKER);
+		EachColumn(*expression, [&](auto &column) {
+			auto digest = OfColumn(column.binding);
+			writer.is_complete &= digest.has_value();
+			condition.columns.push_back(digest.value_or(Digest()));
+		});
+		bool lifts = condition.is_policy ? ScanOf(*filter.children[0]) != nullptr : HasLiteral(*expression);
+		(lifts ? own : fixed).push_back(std::move(condition));
+	}
+	if (!fixed.empty()) {
+		writer.Add(uint64_t(Op::LOGICAL_FILTER)).Add(number);
+		Seal(fixed);
+	}
+	return own;
+}
+
+Description::Conditions Description::VisitJoin(LogicalOperator &join) {
+	Conditions own;
+	for (idx_t side = 0; side < 2; side++) {
+		for (auto &condition : Keep(Visit(*join.children[side]), [&](auto &) { return KeepsRowsOf(join, side); })) {
+			own.push_back(std::move(condition));
+		}
+	}
+	writer.Add(uint64_t(JoinTypeOf(join)));
+	if (join.type == Op::LOGICAL_CROSS_PRODUCT || join.type == Op::LOGICAL_ANY_JOIN) {
+		return AddExpressions(join), own;
+	}
+	auto &pairs = join.Cast<LogicalComparisonJoin>();
+	writer.Add(uint64_t(pairs.conditions.size()));
+	for (auto &pair : pairs.conditions) {
+		writer.Add(uint64_t(pair.comparison)).Add(*pair.left, columns).Add(*pair.right, columns);
+	}
+	writer.is_complete &= !pairs.predicate && !pairs.delim_flipped;
+	// DuckDB finds the outer values of a dependent join again, and may number the rows for it.
+	for (idx_t i = 0; join.type == Op::LOGICAL_DELIM_JOIN && i < pairs.duplicate_eliminated_columns.size(); i++) {
+		writer.Add(*pairs.duplicate_eliminated_columns[i], columns);
+	}
+	if (join.type == Op::LOGICAL_DEPENDENT_JOIN) {
+		auto &subquery = join.Cast<LogicalDependentJoin>();
+		writer.Add(uint64_t(subquery.subquery_type)).Add(uint64_t(subquery.arbitrary_expressions.size()));
+		for (auto list : {&subquery.arbitrary_expressions, &subquery.expression_children}) {
+			for (auto &expression : *list) {
+				writer.Add(*expression, columns);
+			}
+		}
+		if (subquery.subquery_type == SubqueryType::ANY) {
+			writer.Add(uint64_t(subquery.comparison_type));
+			AddColumns(*join.children[1]);
+		}
+	}
+	return own;
+}
+
+Description::Conditions Description::VisitAggregate(LogicalAggregate &aggregate) {
+	auto number = operator_count;
+	auto own = Visit(*aggregate.children[0]);
+	if (!HasPlainGroups(aggregate)) {
+		Seal(own);
+		writer.Add(uint64_t(aggregate.groups.size())).Add(uint64_t(aggregate.grouping_sets.size()));
+		for (auto &group : aggregate.groups) {
+			writer.Add(*group, columns);
+		}
+		for (auto &set : aggregate.grouping_sets) {
+			writer.Add(uint64_t(set.size()));
+			std::for_each(set.begin(), set.end(), [&](idx_t group) { writer.Add(uint64_t(group)); });
+		}
+		return {};
+	}
+	vector<std::optional<Digest>> keys;
+	for (auto &group : aggregate.groups) {
+		keys.push_back(OfValue(*group, number));
+	}
+	auto written = keys;
+	own = Keep(std::move(own), [&](LiftedCondition &condition) {
+		if (ReadsOnlyKeys(condition, written)) {
+			return true;
+		}
+		// One value of the column leaves the same groups as there were.
+		auto &test = WithoutMarker(*condition.expression);
+		auto column = test.GetExpressionType() == ExpressionType::COMPARE_EQUAL ? ComparedColumn(test) : nullptr;
+		bool is_key = false;
+		ExpressionIterator::EnumerateChildren(test, [&](const Expression &side) {
+			is_key |= column && &WithoutIntegerWidening(side) == column && EqualsByBytes(side.return_type);
+		});
+		if (is_key) {
+			keys.push_back(condition.columns[0]);
+			condition.grouped_in.push_back(&aggregate);
+		}
+		return is_key;
+	});
+	writer.Add(UINT64_MAX).AddSet(std::move(keys));
+	return own;
+}
+
+Description::Conditions Description::VisitWindow(LogicalOperator &window) {
+	auto number = operator_count;
+	return Keep(Visit(*window.children[0]), [&](LiftedCondition &condition) {
+		return std::all_of(window.expressions.begin(), window.expressions.end(), [&](const Bound &call) {
+			vector<std::optional<Digest>> keys;
+			for (auto &key : call->Cast<BoundWindowExpression>().partitions) {
+				keys.push_back(OfValue(*key, number));
+			}
+			return ReadsOnlyKeys(condition, keys);
+		});
+	});
+}
+
+void Description::VisitGet(LogicalGet &get) {
+	if (auto scan = ScanOf(get)) {
+		auto &rows = scan->entry->relation.snapshot;
+		writer.is_complete &= rows && !rows->dataset.id.empty() && !rows->sharding && !rows->is_partial;
+		writer.Add(rows ? rows->dataset.id : "");
+		inputs.push_back(scan);
+		return;
+	}
+	writer.Add(get.function.name).Add(uint64_t(get.ordinality_idx.IsValid())).Add(uint64_t(get.parameters.size()));
+	for (auto &parameter : get.parameters) {
+		writer.Add(parameter);
+	}
+	// The binder has computed these arguments, perhaps from the clock. Another value gives another key.
+	writer.is_complete &= get.named_parameters.empty() && get.projected_input.empty();
+	for (auto &child : get.children) {
+		AddColumns(*child);
+	}
+}
+
+void Description::VisitItem(idx_t item) {
+	auto [found, is_new] = items.try_emplace(item, operator_count);
+	writer.Add(found->second);
+	if (is_new && plans.items.count(item)) {
+		VisitSealed(*plans.items[item]->children[0]);
+	} else if (is_new) {
+		writer.is_complete = false;
+	}
+}
+
+void Description::VisitOther(LogicalOperator &op) {
+	if (op.type == Op::LOGICAL_RECURSIVE_CTE) {
+		items[op.Cast<LogicalCTE>().table_index] = operator_count - 1;
+	}
+	for (auto &child : op.children) {
+		VisitSealed(*child);
+	}
+	AddExpressions(op);
+	switch (op.type) {
+	case Op::LOGICAL_GET:
+		return VisitGet(op.Cast<LogicalGet>());
+	case Op::LOGICAL_CTE_REF:
+		writer.Add(uint64_t(op.Cast<LogicalCTERef>().is_recurring));
+		return VisitItem(op.Cast<LogicalCTERef>().cte_index);
+	case Op::LOGICAL_EXPRESSION_GET:
+		writer.Add(uint64_t(op.Cast<LogicalExpressionGet>().expressions.size()));
+		return;
+	case Op::LOGICAL_ORDER_BY:
+		writer.Add(op.Cast<LogicalOrder>().orders, columns);
+		return;
+	case Op::LOGICAL_LIMIT:
+		for (auto bound : {&op.Cast<LogicalLimit>().limit_val, &op.Cast<LogicalLimit>().offset_val}) {
+			bool is_constant = bound->Type() == LimitNodeType::CONSTANT_VALUE;
+			writer.Add(uint64_t(bound->Type())).Add(uint64_t(is_constant ? bound->GetConstantValue() : 0));
+			writer.is_complete &= (is_constant || bound->Type() == LimitNodeType::UNSET) && IsSorted(*op.children[0]);
+		}
+		return;
+	case Op::LOGICAL_DISTINCT: {
+		auto &distinct = op.Cast<LogicalDistinct>();
+		writer.Add(uint64_t(distinct.distinct_type)).Add(uint64_t(distinct.distinct_targets.size()));
+		distinct.order_by ? writer.Add(distinct.order_by->orders, columns) : writer.Add(uint64_t(0));
+		writer.is_complete &= distinct.order_by || distinct.distinct_type == DistinctType::DISTINCT;
+		return;
+	}
+	case Op::LOGICAL_UNION:
+	case Op::LOGICAL_EXCEPT:
+	case Op::LOGICAL_INTERSECT:
+	case Op::LOGICAL_RECURSIVE_CTE:
+		writer.Add(uint64_t(op.type == Op::LOGICAL_RECURSIVE_CTE ? op.Cast<LogicalRecursiveCTE>().union_all
+		                                                         : op.Cast<LogicalSetOperation>().setop_all));
+		for (idx_t i = 0; !IsUnionAll(op) && i < op.children.size(); i++) {
+			AddColumns(*op.children[i]);
+		}
+		return;
+	default:
+		writer.is_complete &= op.type == Op::LOGICAL_DUMMY_SCAN || op.type == Op::LOGICAL_DELIM_GET;
+	}
+}
+
+void Description::AddExpressions(LogicalOperator &op) {
+	LogicalOperatorVisitor::EnumerateExpressions(op, [&](Bound *expression) { writer.Add(**expression, columns); });
+	writer.Add(UINT64_MAX);
+}
+
+void Description::AddColumns(LogicalOperator &op) {
+	for (auto &column : op.GetColumnBindings()) {
+		writer.Add(OfColumn(column));
+	}
+	writer.Add(UINT64_MAX);
+}
+
+std::optional<Digest> Description::OfValue(const Expression &value, idx_t number) {
+	return ColumnOf(value) ? OfColumn(ColumnOf(value)->binding)
+	                       : DigestWriter().Add(number).Add(value, columns).Finish();
+}
+
+// By its name, so that it outlasts a refresh that adds columns.
+Digest Description::OfScanColumn(const LogicalGet &scan, column_t column) const {
+	return *DigestWriter().Add(definitions.at(scan.table_index).number).Add(scan.names[column]).Finish();
+}
+
+std::optional<Digest> Description::OfColumn(const ColumnBinding &column) {
+	auto found = known.find(column);
+	return found != known.end() ? found->second : known[column] = Compute(column);
+}
+
+std::optional<Digest> Description::Compute(const ColumnBinding &column) {
+	auto found = definitions.find(column.table_index);
+	if (found == definitions.end()) {
+		return {};
+	}
+	auto &op = *found->second.op;
+	auto number = found->second.number, index = column.column_index;
+	DigestWriter own;
+	own.Add(UINT64_MAX).Add(number);
+	if (op.type == Op::LOGICAL_PROJECTION) {
+		return OfValue(*op.expressions[index], number);
+	} else if (op.type == Op::LOGICAL_GET) {
+		auto &ids = op.Cast<LogicalGet>().GetColumnIds();
+		bool is_plain = index < ids.size() && !ids[index].IsVirtualColumn() && !ids[index].HasChildren();
+		return is_plain ? std::optional(OfScanColumn(op.Cast<LogicalGet>(), ids[index].GetPrimaryIndex()))
+		                : std::nullopt;
+	} else if (op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY &&
+	           column.table_index != op.Cast<LogicalAggregate>().aggregate_index) {
+		auto &aggregate = op.Cast<LogicalAggregate>();
+		if (column.table_index != aggregate.group_index) {
+			return {};
+		}
+		return HasPlainGroups(op) ? OfValue(*aggregate.groups[index], number + 1) : own.Add(index).Finish();
+	} else if (op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY || op.type == Op::LOGICAL_WINDOW ||
+	           op.type == Op::LOGICAL_UNNEST) {
+		return own.Add(UINT64_MAX).Add(*op.expressions[index], columns).Finish();
+	} else if (op.type == Op::LOGICAL_CTE_REF && plans.items.count(op.Cast<LogicalCTERef>().cte_index)) {
+		auto &definition = *plans.items[op.Cast<LogicalCTERef>().cte_index]->children[0];
+		return own.Add(OfColumn(definition.GetColumnBindings()[index])).Finish();
+	}
+	for (idx_t i = 0; IsUnionAll(op) && i < op.children.size(); i++) {
+		own.Add(OfColumn(op.children[i]->GetColumnBindings()[index]));
+	}
+	return (IsUnionAll(op) ? own : own.Add(index)).Finish();
+}
+
+} // namespace lbx

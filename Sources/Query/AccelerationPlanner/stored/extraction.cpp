@@ -1,0 +1,205 @@
+// A subquery is built by binding a statement that has it, and keeping that part of the plan alone. So it means exactly
+// what it meant in the statement, and nothing needs to be serialized. Conditions that are not to be applied are taken
+// out, and the wanted columns are passed up through the projections that would have dropped them.
+#include "../aggregates/properties.hpp"
+#include "../normal_form/rules.hpp"
+#include "stored.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+using Op = LogicalOperatorType;
+
+class Extractor {
+public:
+	Extractor(const Extraction &extraction, Description &description)
+		: extraction(extraction), description(description),
+		  wanted(extraction.columns.begin(), extraction.columns.end()) {}
+
+	// The wanted columns that the plan gives afterwards.
+	using Columns = std::map<Digest, Bound>;
+
+	Columns Run(LogicalPlan &plan, ExtractedRows &rows) {
+		for (auto &condition : description.conditions) {
+			if (!condition.is_policy && condition.digest && extraction.conditions.count(*condition.digest)) {
+				rows.conditions.insert(*condition.digest);
+				continue;
+			}
+			lifted.insert(condition.expression);
+			wanted.insert(condition.columns.begin(), condition.columns.end());
+			for (auto aggregate : condition.grouped_in) {
+				added_keys[aggregate].insert(condition.columns[0]);
+			}
+		}
+		return Expose(plan);
+	}
+
+private:
+	void Offer(Columns &columns, const std::optional<Digest> &digest, const Expression &column) const {
+		if (digest && wanted.count(*digest)) {
+			columns.try_emplace(*digest, column.Copy());
+		}
+	}
+
+	Columns Expose(LogicalPlan &plan) {
+		auto &op = *plan;
+		Columns columns;
+		if (op.type == Op::LOGICAL_MATERIALIZED_CTE) {
+			return Expose(op.children[1]);
+		} else if (ScanOf(op)) {
+			AddScanColumns(op.Cast<LogicalGet>());
+		} else if (op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY) {
+			AddKeys(op.Cast<LogicalAggregate>());
+		} else if (op.type == Op::LOGICAL_PROJECTION) {
+			for (auto &[digest, column] : Expose(op.children[0])) {
+				op.expressions.push_back(std::move(column));
+			}
+		} else if (op.type == Op::LOGICAL_FILTER || op.type == Op::LOGICAL_WINDOW || op.type == Op::LOGICAL_UNNEST ||
+		           JoinTypeOf(op) != JoinType::INVALID) {
+			// The columns of a subquery that reads an outer row have their places.
+			bool is_correlated = op.type == Op::LOGICAL_DEPENDENT_JOIN || op.type == Op::LOGICAL_DELIM_JOIN;
+			for (idx_t side = 0; side < (is_correlated ? 1 : op.children.size()); side++) {
+				Expose(op.children[side]);
+			}
+		}
+		if (op.type == Op::LOGICAL_FILTER) {
+			auto is_lifted = [&](const Bound &condition) { return lifted.count(condition.get()) > 0; };
+			op.expressions.erase(std::remove_if(op.expressions.begin(), op.expressions.end(), is_lifted),
+			                     op.expressions.end());
+			if (op.expressions.empty()) {
+				plan = std::move(op.children[0]);
+			}
+		}
+		for (auto &column : ColumnsOfPlan(*plan)) {
+			Offer(columns, description.OfColumn(ColumnOf(*column)->binding), *column);
+		}
+		return columns;
+	}
+
+	void AddScanColumns(LogicalGet &scan) const {
+		auto &ids = scan.GetMutableColumnIds();
+		for (column_t column = 0; column < scan.names.size(); column++) {
+			if (wanted.count(description.OfScanColumn(scan, column)) &&
+			    !std::count(ids.begin(), ids.end(), ColumnIndex(column))) {
+				ids.emplace_back(column);
+			}
+		}
+	}
+
+	void AddKeys(LogicalAggregate &aggregate) {
+		if (!HasPlainGroups(aggregate)) {
+			return;
+		}
+		auto columns = Expose(aggregate.children[0]);
+		auto groups = std::move(aggregate.groups);
+		for (auto &key : added_keys[&aggregate]) {
+			if (!columns.count(key)) {
+				throw InternalException("the key of a lifted condition is not among the aggregate's inputs");
+			}
+			groups.push_back(std::move(columns[key]));
+		}
+		SetGroups(aggregate, std::move(groups));
+	}
+
+	const Extraction &extraction;
+	Description &description;
+	std::set<Digest> wanted;
+	std::set<const Expression *> lifted;
+	std::map<LogicalOperator *, std::set<Digest>> added_keys;
+};
+
+// The operators from the root down to the place, which is the last. Empty if it is not in the plan.
+bool FindPlace(LogicalPlan &plan, const LogicalOperator *place, vector<LogicalPlan *> &path) {
+	path.push_back(&plan);
+	auto leads_there = [&](LogicalPlan &child) { return FindPlace(child, place, path); };
+	if (plan.get() == place || std::any_of(plan->children.begin(), plan->children.end(), leads_there)) {
+		return true;
+	}
+	return path.pop_back(), false;
+}
+
+// With the WITH items that it may read.
+LogicalPlan WithItems(LogicalPlan plan, const vector<LogicalPlan *> &path) {
+	for (idx_t i = path.size() - 1; i-- > 0;) {
+		auto &op = **path[i];
+		if (op.type == Op::LOGICAL_MATERIALIZED_CTE && path[i + 1] == &op.children[1]) {
+			auto &item = op.Cast<LogicalMaterializedCTE>();
+			plan = make_uniq<LogicalMaterializedCTE>(item.ctename, item.table_index, item.column_count,
+			                                         std::move(item.children[0]), std::move(plan), item.materialize);
+		}
+	}
+	return plan;
+}
+
+void RemoveUnreadItems(LogicalPlan &plan) {
+	if (plan->type == Op::LOGICAL_MATERIALIZED_CTE) {
+		RemoveUnreadItems(plan->children[1]);
+		vector<LogicalPlan *> readers;
+		CollectReaders(plan->children[1], plan->Cast<LogicalCTE>().table_index, readers);
+		if (readers.empty()) {
+			plan = std::move(plan->children[1]);
+		}
+	}
+}
+
+// Short and unique. Rollups of the stored rows show it.
+string NameOf(LogicalOperator &plan, const Expression &column, idx_t index) {
+	auto origin = OriginOf(plan, column);
+	return (origin.scan ? origin.scan->names[origin.column] : "column") + "_" + std::to_string(index + 1);
+}
+
+} // namespace
+
+void ExtractSubquery(RuleContext &context, const Extraction &extraction, BoundStatement &statement) {
+	auto rows = make_shared_ptr<ExtractedRows>(ExtractedRows{extraction.key});
+	Extractor::Columns columns;
+	vector<LogicalPlan *> path;
+	EachCandidate(context, [&](LogicalPlan &place, Description &description, int32_t) {
+		if (path.empty() && *description.key == extraction.key) {
+			FindPlace(context.root, place.get(), path);
+			for (auto scan : description.inputs) {
+				rows->inputs.push_back(scan->entry->relation.snapshot);
+			}
+			columns = Extractor(extraction, description).Run(place, *rows);
+		}
+		return path.empty();
+	});
+	if (path.empty()) {
+		return;
+	}
+	if (extraction.is_sorted && !columns.count(extraction.columns[0])) {
+		throw InvalidInputException("the statement no longer has the subquery's time");
+	}
+	auto plan = std::move(*path.back());
+	auto list = make_uniq<LogicalProjection>(context.binder.GenerateTableIndex(), vector<Bound>());
+	statement.names.clear();
+	for (auto &digest : extraction.columns) {
+		if (auto column = columns.extract(digest)) {
+			statement.names.push_back(NameOf(*plan, *column.mapped(), rows->columns.size()));
+			rows->columns.push_back(digest);
+			list->expressions.push_back(std::move(column.mapped()));
+		}
+	}
+	// A relation has at least one column.
+	if (list->expressions.empty()) {
+		statement.names.push_back("present");
+		rows->columns.emplace_back();
+		list->expressions.push_back(make_uniq<BoundConstantExpression>(Value::BOOLEAN(true)));
+	}
+	PutAbove(plan, std::move(list));
+	plan->ResolveOperatorTypes();
+	statement.types = rows->types = plan->types;
+	if (extraction.is_sorted) {
+		vector<BoundOrderByNode> orders;
+		orders.emplace_back(OrderType::ASCENDING, OrderByNullType::NULLS_LAST, std::move(ColumnsOfPlan(*plan)[0]));
+		PutAbove(plan, make_uniq<LogicalOrder>(std::move(orders)));
+	}
+	context.root = WithItems(std::move(plan), path);
+	RemoveUnreadItems(context.root);
+	context.state.facts->extracted = std::move(rows);
+	context.state.facts->volatility = VolatilityOf(*context.root);
+}
+
+} // namespace lbx

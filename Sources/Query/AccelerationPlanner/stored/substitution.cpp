@@ -1,0 +1,245 @@
+// A stored subquery takes the place of one with its key if it was built from the same rows of the same datasets, has
+// every column that is read, and has applied no condition that the statement lacks. The others stand above it:
+//
+//   SELECT … FROM (SELECT * FROM stored WHERE lbx_policy(customer = 7)) WHERE day >= $1
+//
+// As over a dataset, a projection keeps the statement's conditions off the rows that a policy hides.
+#include "../normal_form/rules.hpp"
+#include "stored.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+using Op = LogicalOperatorType;
+
+// In rows that operators read. A correlated subquery or a costly expression takes several times as long for each.
+double WorkOf(RuleContext &context, LogicalOperator &op) {
+	double weight = op.type == Op::LOGICAL_DEPENDENT_JOIN || op.type == Op::LOGICAL_DELIM_JOIN ? 8 : 1;
+	if (op.type == Op::LOGICAL_PROJECTION || op.type == Op::LOGICAL_FILTER || op.type == Op::LOGICAL_MATERIALIZED_CTE) {
+		weight =
+			4 * std::count_if(op.expressions.begin(), op.expressions.end(), [](auto &own) { return !IsCheap(*own); });
+	} else if (op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY) {
+		weight += op.Cast<LogicalAggregate>().groups.size() / 4.0;
+	}
+	double work = weight > 0 && !op.children.empty() ? weight * RowsAtMost(context, *op.children[0]) : 0;
+	for (auto &child : op.children) {
+		work += WorkOf(context, *child);
+	}
+	return work;
+}
+
+// Whether a column of the plan's place is read from outside it, by each of its columns.
+vector<bool> ColumnsRead(LogicalOperator &root, LogicalOperator &place) {
+	column_binding_set_t read;
+	bool reads_all = false;
+	std::function<void(LogicalOperator &, bool)> visit = [&](LogicalOperator &op, bool is_by_position) {
+		if (&op == &place) {
+			reads_all = is_by_position;
+			return;
+		}
+		EachColumnRead(op, [&](auto &column) { read.insert(column.binding); });
+		bool renames = op.type == Op::LOGICAL_PROJECTION || op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY;
+		for (idx_t i = 0; i < op.children.size(); i++) {
+			bool is_body = op.type == Op::LOGICAL_MATERIALIZED_CTE && i == 1;
+			visit(*op.children[i], is_body ? is_by_position : ReadsByPosition(op) || (is_by_position && !renames));
+		}
+	};
+	visit(root, true);
+	vector<bool> are_read;
+	for (auto &column : place.GetColumnBindings()) {
+		are_read.push_back(reads_all || read.count(column));
+	}
+	return are_read;
+}
+
+class Substitution {
+public:
+	Substitution(RuleContext &context, LogicalPlan &place, Description &description)
+		: context(context), place(place), description(description), outputs(ColumnsOfPlan(*place)) {
+		auto are_read = ColumnsRead(*context.root, *place);
+		for (idx_t i = 0; i < outputs.size(); i++) {
+			// A constant of the select list needs no column, and may be another one in each statement.
+			if (place->type == Op::LOGICAL_PROJECTION && place->expressions[i]->IsScalar()) {
+				outputs[i] = place->expressions[i]->Copy();
+			} else if (!are_read[i]) {
+				outputs[i] = make_uniq<BoundConstantExpression>(Value(outputs[i]->return_type));
+			}
+		}
+	}
+
+	// Nothing if a column that is read cannot be stored.
+	std::optional<SubqueryFacts> Facts() {
+		SubqueryFacts facts{*description.key};
+		for (auto &output : outputs) {
+			auto digest = ColumnOf(*output) ? description.OfColumn(ColumnOf(*output)->binding) : std::nullopt;
+			if (ColumnOf(*output) && !digest) {
+				return {};
+			}
+			if (digest) {
+				facts.columns.push_back(*digest);
+			}
+		}
+		for (auto &condition : description.conditions) {
+			auto column = ComparedColumn(*condition.expression);
+			bool may_stay = condition.digest && !condition.is_policy;
+			bool is_of_time = column && TicksPerDay(column->return_type) > 0;
+			facts.conditions.push_back({{condition.digest.value_or(Digest()), may_stay, column != nullptr, is_of_time},
+			                            {condition.columns.begin(), condition.columns.end()}});
+		}
+		for (auto scan : description.inputs) {
+			facts.inputs.emplace_back(scan->entry->relation.snapshot->dataset.id, scan->name);
+		}
+		return facts;
+	}
+
+	bool Fits(const StoredSubquery &stored, const SubqueryFacts &facts) const {
+		auto &source = stored.source;
+		auto is_same = [](ScanBindData *scan, auto &rows) { return scan->entry->relation.snapshot == rows.lock(); };
+		if (!std::equal(description.inputs.begin(), description.inputs.end(), source.inputs.begin(),
+		                source.inputs.end(), is_same)) {
+			return false;
+		}
+		auto has = [&](const Digest &column) {
+			return std::count(source.columns.begin(), source.columns.end(), column) > 0;
+		};
+		auto missing = source.conditions;
+		bool has_columns = std::all_of(facts.columns.begin(), facts.columns.end(), has);
+		for (auto &condition : description.conditions) {
+			if (IsApplied(condition, source)) {
+				missing.erase(*condition.digest);
+			} else {
+				has_columns &= std::all_of(condition.columns.begin(), condition.columns.end(), has);
+			}
+		}
+		return has_columns && missing.empty();
+	}
+
+	bool HasPolicy() const {
+		auto &conditions = description.conditions;
+		return std::any_of(conditions.begin(), conditions.end(), [](auto &own) { return own.is_policy; });
+	}
+
+	// Returns what has left the plan.
+	LogicalPlan Replace(const StoredSubquery &stored) {
+		auto &binder = context.binder;
+		auto &conditions = description.conditions;
+		bool has_policy = HasPolicy();
+		LogicalPlan plan = Scan(stored, has_policy);
+		auto &scan = plan->Cast<LogicalGet>();
+		auto policies = make_uniq<LogicalFilter>(), others = make_uniq<LogicalFilter>();
+		auto table = has_policy ? binder.GenerateTableIndex() : scan.table_index;
+		for (auto &condition : conditions) {
+			if (!IsApplied(condition, stored.source)) {
+				auto copy = condition.expression->Copy();
+				ReadStored(copy, stored.source, scan, condition.is_policy ? scan.table_index : table);
+				(condition.is_policy ? policies : others)->expressions.push_back(std::move(copy));
+			}
+		}
+		for (auto &output : outputs) {
+			ReadStored(output, stored.source, scan, table);
+		}
+		if (scan.GetColumnIds().empty()) {
+			scan.AddColumnId(0);
+		}
+		if (has_policy) {
+			auto barrier = make_uniq<LogicalProjection>(table, ColumnsOfPlan(scan));
+			PutAbove(plan, std::move(policies));
+			PutAbove(plan, std::move(barrier));
+		}
+		if (!others->expressions.empty()) {
+			PutAbove(plan, std::move(others));
+		}
+		PutAbove(plan, make_uniq<LogicalProjection>(binder.GenerateTableIndex(), std::move(outputs)));
+		RenameColumns(*context.root, place->GetColumnBindings(), plan->GetColumnBindings(), place.get());
+		return std::exchange(place, std::move(plan));
+	}
+
+private:
+	static bool IsApplied(const LiftedCondition &condition, const ExtractedRows &source) {
+		return !condition.is_policy && condition.digest && source.conditions.count(*condition.digest);
+	}
+
+	unique_ptr<LogicalGet> Scan(const StoredSubquery &stored, bool has_policy) const {
+		auto &catalog = description.inputs[0]->entry->catalog.Cast<RelationCatalog>();
+		auto &entry = RelationTransaction::Get(context.context, catalog).Unlisted(catalog, stored.rows, has_policy);
+		unique_ptr<FunctionData> data;
+		auto function = entry.GetScanFunction(context.context, data);
+		return make_uniq<LogicalGet>(context.binder.GenerateTableIndex(), std::move(function), std::move(data),
+		                             stored.rows->types, stored.rows->names, entry.GetVirtualColumns());
+	}
+
+	// Adds the columns to the scan. `table` passes them on in the same order.
+	void ReadStored(Bound &expression, const ExtractedRows &source, LogicalGet &scan, idx_t table) {
+		ReplaceColumns(expression, [&](auto &column) {
+			auto digest = *description.OfColumn(column.binding);
+			ColumnIndex id(std::find(source.columns.begin(), source.columns.end(), digest) - source.columns.begin());
+			auto &ids = scan.GetMutableColumnIds();
+			idx_t index = std::find(ids.begin(), ids.end(), id) - ids.begin();
+			if (index == ids.size()) {
+				ids.push_back(id);
+			}
+			return make_uniq<BoundColumnRefExpression>(column.GetAlias(), column.return_type,
+			                                           ColumnBinding(table, index));
+		});
+	}
+
+	RuleContext &context;
+	LogicalPlan &place;
+	Description &description;
+	// Over the place's own columns.
+	vector<Bound> outputs;
+};
+
+} // namespace
+
+void UseStoredSubqueries(RuleContext &context, const StoredSet &set) {
+	auto &facts = *context.state.facts;
+	auto changes = set.changes->load();
+	vector<SubqueryFacts> found;
+	vector<LogicalPlan *> places;
+	// By the index of each candidate: its own in `found`, or that of the nearest one around it.
+	vector<int32_t> indexes;
+	vector<LogicalPlan> removed;
+	EachCandidate(context, [&](LogicalPlan &place, Description &description, int32_t parent) {
+		Substitution substitution(context, place, description);
+		auto own = substitution.Facts();
+		auto around = parent < 0 ? -1 : indexes[parent];
+		auto stored = own ? set.Find(own->key) : nullptr;
+		bool is_served = stored && substitution.Fits(*stored, *own);
+		// A build runs the statement's expressions and joins on all rows, and its size and statistics would tell of
+		// those that a policy hides. So such a statement only reads what others have taught.
+		bool is_noted = own && (is_served || !substitution.HasPolicy());
+		indexes.push_back(is_noted ? found.size() : around);
+		if (!is_noted) {
+			return true;
+		}
+		own->parent = around;
+		if (is_served) {
+			own->is_served = true;
+			removed.push_back(substitution.Replace(*stored));
+			context.NoteItems(*context.root);
+			NoteRewrite(context.context, "stored subquery");
+			facts.has_moved_conditions = true;
+		}
+		places.push_back(&place);
+		return !found.emplace_back(std::move(*own)).is_served;
+	});
+	if (found.empty()) {
+		return;
+	}
+	auto all = WorkOf(context, *context.root) + 1;
+	for (idx_t i = 0; i < found.size(); i++) {
+		found[i].share = WorkOf(context, **places[i]) / all;
+	}
+	facts.subqueries = make_shared_ptr<const vector<SubqueryFacts>>(std::move(found));
+	if (auto &dependencies = context.state.looked_up) {
+		std::tie(dependencies->watched, dependencies->watched_value) = std::tuple(set.changes, changes);
+	}
+	if (!removed.empty()) {
+		ApplyRules(context, RulePhase::BOUND);
+	}
+}
+
+} // namespace lbx

@@ -1,0 +1,10 @@
+// One translation unit for the rules of the normal form.
+#include "../normal_form/constant_relations.cpp"
+#include "../normal_form/filters.cpp"
+#include "../normal_form/inner_sorts.cpp"
+#include "../normal_form/outer_joins.cpp"
+#include "../normal_form/plan_walks.cpp"
+#include "../normal_form/rules.cpp"
+#include "../normal_form/subqueries.cpp"
+#include "../normal_form/unread.cpp"
+#include "../normal_form/with_items.cpp"

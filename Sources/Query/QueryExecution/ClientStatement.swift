@@ -1,0 +1,37 @@
+internal import Base
+internal import Columnar
+internal import DuckDBKit
+internal import StoredSubqueries
+
+/// A client's statement as stored subqueries are built from it: planned by an executor, with its session's settings.
+struct ClientStatement: SampleStatement {
+    let sql: String
+    let tenant: String
+    private let profile: ExecutionProfile
+    private let parameters: QueryParameters
+    private let caution: Caution
+
+    init(_ request: EngineRequest, tenant: String) {
+        var profile = request.profile
+        // The tenant's limit is on what one statement asks for, and a stored subquery has the rows of many.
+        profile.scanRowsMax = nil
+        (sql, self.tenant, self.profile) = (request.text.sql, tenant, profile)
+        (parameters, caution) = (request.parameters, request.caution)
+    }
+
+    func run(
+        on connection: Connection, admission: AggregateAdmission, start: (QueryFacts) throws(LeibrixError) -> Void,
+        consume: (Batch, [DataType.Field]) throws(LeibrixError) -> Void
+    ) throws(LeibrixError) -> [DataType.Field] {
+        let executor = Executor(number: 0, connection: connection, admission: admission)
+        try executor.apply(profile)
+        let plan = try executor.plan(sql, caution).plan
+        plan.prepared.needsValues()
+        guard let facts = try plan.bind(parameters, tableRows: 1, on: connection) else { throw .stalePlan }
+        try start(facts)
+        var result = try plan.prepared.execute()
+        let columns = result.columns
+        while let batch = try result.next() { try consume(batch, columns) }
+        return columns
+    }
+}

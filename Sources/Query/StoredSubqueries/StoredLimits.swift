@@ -1,0 +1,44 @@
+/// When a subquery is stored, and what it may cost. docs/dashboards.md states those that users meet.
+package struct StoredLimits: Sendable {
+    /// A statement must spend so much on a subquery to count. The fast paths have served the others well enough.
+    package var statementNanosMin: Int = 10_000_000
+    /// A subquery is stored once so many different statements have spent so much on it together.
+    package var statementsMin: Int = 2
+    package var creditNanosMin: Int = 100_000_000
+    /// A page's other tiles may want more columns, so a build waits for a pause, but not for ever.
+    package var quietSeconds: Double = 0.5
+    package var patienceSeconds: Double = 30
+    /// A build is stopped when it has cost so many times what statements have spent on the subquery, and at least this.
+    package var buildCostPerCredit: Int = 10
+    package var buildNanosMin: Int = 1_000_000_000
+
+    /// After a slower statement the pause is longer in proportion.
+    static let quickNanos: Double = 250_000_000
+    /// Rebuilding may take what stored subqueries have saved, and this part of the time of all observed statements.
+    static let upkeepShare: Double = 0.1
+    static let balanceNanosMax: Int = 600_000_000_000
+    /// After so many uses it must have saved this part of what those statements took before.
+    static let judgedHits: Int = 6
+    static let savedShareMin: Double = 0.15
+    /// What was dropped needs so many times the credit.
+    static let retryCreditFactor: Int = 2
+    /// From this replacement of current rows on, each further one needs that factor too.
+    static let freeReplacements: Int = 2
+    /// What was dropped is not tried again for so long.
+    static let droppedSeconds: Double = 600
+    static let benefitHalfLifeSeconds: Double = 3_600
+
+    /// Of one subquery's datasets before packing; and of all stored subqueries, of their tenant's datasets.
+    static let sizeFactorMax: Double = 1.5
+    static let bytesMin: Int = 8 << 20
+    /// Rollups, indexes and cached partials need the rest of the spare memory.
+    static let spareShare: Double = 0.5
+
+    static let subqueriesMax: Int = 256
+    static let columnsMax: Int = 128
+    static let shapesMax: Int = 64
+    static let statementBytesMax: Int = 256 << 10
+    static let watchMS: Int = 20
+
+    package init() {}
+}

@@ -1,0 +1,221 @@
+// Which subqueries to store, by what statements have measurably spent on them. No I/O and no clock: the caller reports
+// statements and builds, and removes the rows of the keys that it is given.
+//
+//   LEARNING ── enough credit ──> BUILDING ──> READY ── an input has changed ──> OUTDATED ── credit, and upkeep ──┐
+//                                    │  ▲        │ does not pay, or does not fit                                  │
+//                          it failed └──┼─> DROPPED ── after a pause, with more credit ──┐                        │
+//                                       └────────────────────────────────────────────────┴────────────────────────┘
+//
+// A statement's time is credited to each of its subqueries by their estimated shares of its work. So one that many
+// reports have wins over a larger one that few have, and of those that the same reports have, the largest wins.
+package import DuckDBKit
+
+/// One statement that has run to its end.
+package struct SubqueryUse: Sendable {
+    package var subqueries: [Subquery]
+    /// Hashes of its text without literals, and of these.
+    package var shape: Int
+    package var constants: Int
+    /// The CPU time of executing it.
+    package var nanos: Int
+
+    package init(_ subqueries: [Subquery], shape: Int, constants: Int, nanos: Int) {
+        (self.subqueries, self.shape, self.constants, self.nanos) = (subqueries, shape, constants, nanos)
+    }
+}
+
+struct BuildOrder<Statement: Sendable>: Sendable {
+    let number: Int
+    let statement: Statement
+    let inputs: [String]
+    let extraction: Extraction
+    let nanosMax: Int
+}
+
+enum BuildOutcome: Sendable, Equatable {
+    case built(rows: Int, bytes: Int)
+    /// The reason has no value of a row in it.
+    case failed(reason: String)
+}
+
+struct SubqueryAdvisor<Statement: Sendable>: Sendable {
+    typealias Record = SubqueryRecord<Statement>
+
+    let limits: StoredLimits
+    private(set) var records: [Subquery.Digest: Record] = [:]
+    /// What rebuilding may still take.
+    private var upkeepNanos: Int = 0
+    private var quietAt: Double = 0
+    private var recordCount: Int = 0
+
+    init(limits: StoredLimits) { self.limits = limits }
+
+    /// Returns the keys of stored subqueries that have turned out not to pay.
+    mutating func observe(_ use: SubqueryUse, of statement: Statement, at now: Double) -> [Subquery.Digest] {
+        earn(Int(Double(use.nanos) * StoredLimits.upkeepShare))
+        var useless: [Subquery.Digest] = []
+        let served = use.subqueries.count(where: \.isServed)
+        for (index, subquery) in use.subqueries.enumerated() {
+            let nanos = Int(Double(use.nanos) * subquery.share)
+            if subquery.isServed {
+                if !noteHit(subquery.key, use, among: served, at: now) { useless.append(subquery.key) }
+            } else if nanos >= limits.statementNanosMin {
+                noteDemand(index, use, nanos: nanos, statement, at: now)
+            }
+        }
+        return useless
+    }
+
+    private mutating func earn(_ nanos: Int) { upkeepNanos = min(upkeepNanos + nanos, StoredLimits.balanceNanosMax) }
+
+    /// Returns whether it still pays.
+    private mutating func noteHit(_ key: Subquery.Digest, _ use: SubqueryUse, among count: Int, at now: Double) -> Bool
+    {
+        guard var record = records[key], record.size != nil else { return true }
+        defer { records[key] = record }
+        record.hits += 1
+        let baseline = record.baselines[use.shape]
+        let saved = baseline.map { ($0 - use.nanos) / count } ?? 0
+        record.savedNanos += saved
+        record.see(addingNanos: saved, at: now)
+        earn(max(saved, 0))
+        guard let baseline, record.state == .ready else { return true }
+        let before = record.trial
+        record.trial = (before.hits + 1, before.baselineNanos + baseline / count, before.savedNanos + saved)
+        let isPaying =
+            Double(record.trial.savedNanos) >= StoredLimits.savedShareMin * Double(record.trial.baselineNanos)
+        guard record.trial.hits >= StoredLimits.judgedHits, !isPaying else { return true }
+        Self.drop(&record, "its statements were hardly faster with it", at: now)
+        return false
+    }
+
+    private mutating func noteDemand(
+        _ index: Int, _ use: SubqueryUse, nanos: Int, _ statement: Statement, at now: Double
+    ) {
+        let subquery = use.subqueries[index]
+        if records[subquery.key] == nil {
+            guard makeRoom() else { return }
+            recordCount += 1
+        }
+        var record =
+            records.removeValue(forKey: subquery.key)
+            ?? Record(number: recordCount, statement: statement, inputs: [:], neededCreditNanos: limits.creditNanosMin)
+        (record.statement, record.inputs) = (statement, subquery.inputs)
+        // The page's next tile is heard of only when it has ended, and may take as long as this one.
+        quietAt = max(quietAt, now + limits.quietSeconds * max(1, Double(use.nanos) / StoredLimits.quickNanos))
+        record.demand.add(subquery)
+        if record.demand.isTooWide {
+            record.demand = SubqueryDemand()
+            record.demand.add(subquery)
+        }
+        record.creditNanos += nanos
+        record.see(addingNanos: record.size == nil ? nanos : 0, at: now)
+        if record.statements.count < limits.statementsMin { record.statements.insert(use.constants) }
+        if record.baselines.count < StoredLimits.shapesMax || record.baselines[use.shape] != nil {
+            // The first run of a shape also pays for ids and indexes.
+            record.baselines[use.shape] = min(use.nanos, 2 * (record.baselines[use.shape] ?? use.nanos))
+        }
+        var parent = subquery.parent
+        while let outer = parent.map({ use.subqueries[$0] }) {
+            if records[outer.key] != nil {
+                record.relatives.insert(outer.key)
+                records[outer.key]?.relatives.insert(subquery.key)
+            }
+            parent = outer.parent
+        }
+        records[subquery.key] = record
+    }
+
+    /// A literal inside a subquery gives it a new key in each statement, and those records go first.
+    private mutating func makeRoom() -> Bool {
+        guard records.count >= StoredLimits.subqueriesMax else { return true }
+        func rank(_ record: Record) -> (Int, Double) {
+            (record.state == .learning && record.statements.count < limits.statementsMin ? 0 : 1, record.seenAt)
+        }
+        let idle = records.filter { $0.value.size == nil && $0.value.state != .building }
+        guard let (key, oldest) = idle.min(by: { rank($0.value) < rank($1.value) }) else { return false }
+        records[key] = nil
+        for relative in oldest.relatives { records[relative]?.relatives.remove(key) }
+        return true
+    }
+
+    /// The next build, if one is due and none is running. `buildEnded` must follow.
+    mutating func nextBuild(at now: Double) -> BuildOrder<Statement>? {
+        guard !records.values.contains(where: { $0.state == .building }) else { return nil }
+        let due = records.filter { isDue($0.value, at: now) }
+        for key in due.keys where records[key]?.dueSince == nil { records[key]?.dueSince = now }
+        let hasWaited = due.values.contains { now - ($0.dueSince ?? now) >= limits.patienceSeconds }
+        guard hasWaited || now >= quietAt,
+            let (key, record) = due.max(by: {
+                ($0.value.creditNanos, $1.value.number) < ($1.value.creditNanos, $0.value.number)
+            })
+        else { return nil }
+        if record.state == .outdated { upkeepNanos -= record.buildNanos }
+        records[key]?.state = .building
+        let invested = max(limits.buildNanosMin, record.creditNanos * limits.buildCostPerCredit, 2 * record.buildNanos)
+        return BuildOrder(
+            number: record.number, statement: record.statement, inputs: Array(record.inputs.keys),
+            extraction: record.demand.extraction(of: key), nanosMax: invested)
+    }
+
+    private func isDue(_ record: Record, at now: Double) -> Bool {
+        record.statements.count >= limits.statementsMin && record.creditNanos >= record.neededCreditNanos
+            && now >= record.pausedUntil && (record.state != .outdated || upkeepNanos >= record.buildNanos)
+    }
+
+    mutating func buildEnded(_ key: Subquery.Digest, _ outcome: BuildOutcome, nanos: Int, at now: Double) {
+        guard var record = records[key] else { return }
+        defer { records[key] = record }
+        record.spentNanos += nanos
+        switch outcome {
+        case .built(let rows, let bytes):
+            // Two statements may compute different columns from the same rows, and would take turns for ever.
+            record.replacements = record.size == nil ? 0 : record.replacements + 1
+            let isSettling = record.replacements < StoredLimits.freeReplacements
+            record.neededCreditNanos =
+                isSettling ? limits.creditNanosMin : max(record.creditNanos, nanos) * StoredLimits.retryCreditFactor
+            (record.state, record.reason, record.size, record.buildNanos) = (.ready, nil, (rows, bytes), nanos)
+            record.trial = (0, 0, 0)
+            record.forgetCredit()
+            for relative in record.relatives { records[relative]?.forgetCredit() }
+        case .failed(let reason):
+            (record.state, record.reason) = (record.size == nil ? .dropped : .ready, reason)
+            if !record.demand.appliesComparisons, record.demand.hasConstantComparison {
+                record.demand.appliesComparisons = true
+            } else {
+                record.neededCreditNanos = max(record.creditNanos, nanos) * StoredLimits.retryCreditFactor
+                record.dueSince = nil
+            }
+        }
+    }
+
+    /// Its inputs have changed.
+    mutating func markOutdated(_ key: Subquery.Digest) {
+        guard var record = records[key], record.size != nil else { return }
+        (record.size, record.reason) = (nil, "a dataset that it reads has changed")
+        if record.state != .building { record.state = .outdated }
+        records[key] = record
+    }
+
+    /// Returns the keys of the stored subqueries that must go for the others to fit, the least beneficial first.
+    mutating func evict(toBytes bytesMax: Int, at now: Double) -> [Subquery.Digest] {
+        let stored = records.filter { $0.value.size != nil }
+        var bytes = stored.values.reduce(0) { $0 + ($1.size?.bytes ?? 0) }
+        var evicted: [Subquery.Digest] = []
+        for (key, var record) in stored.sorted(by: { $0.value.benefit(at: now) < $1.value.benefit(at: now) }) {
+            guard bytes > bytesMax else { break }
+            bytes -= record.size?.bytes ?? 0
+            Self.drop(&record, "its memory was needed", at: now)
+            records[key] = record
+            evicted.append(key)
+        }
+        return evicted
+    }
+
+    private static func drop(_ record: inout Record, _ reason: String, at now: Double) {
+        if record.state != .building { record.state = .dropped }
+        (record.size, record.reason, record.pausedUntil) = (nil, reason, now + StoredLimits.droppedSeconds)
+        record.neededCreditNanos = max(record.neededCreditNanos, record.buildNanos) * StoredLimits.retryCreditFactor
+        record.forgetCredit()
+    }
+}

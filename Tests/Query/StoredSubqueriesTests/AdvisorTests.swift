@@ -1,0 +1,129 @@
+import DuckDBKit
+import Testing
+
+@testable import StoredSubqueries
+
+@Suite struct AdvisorTests {
+    private var advisor = SubqueryAdvisor<String>(limits: StoredLimits())
+    private var statements = 0
+
+    private func subquery(_ key: UInt128, share: Double = 1, parent: Int? = nil, served: Bool = false) -> Subquery {
+        var subquery = Subquery(key: key)
+        (subquery.share, subquery.parent, subquery.isServed) = (share, parent, served)
+        return subquery
+    }
+
+    @discardableResult
+    private mutating func observe(_ subqueries: Subquery..., ms: Int, at now: Double = 0) -> [UInt128] {
+        statements += 1
+        let use = SubqueryUse(subqueries, shape: 1, constants: statements, nanos: ms * 1_000_000)
+        return advisor.observe(use, of: "statement \(statements)", at: now)
+    }
+
+    private mutating func build(_ key: UInt128, bytes: Int = 100, ms: Int = 500, at now: Double = 1) {
+        for _ in 0..<2 { observe(subquery(key), ms: 200, at: now - 1) }
+        let order = advisor.nextBuild(at: now)
+        #expect(order?.extraction.key == key)
+        advisor.buildEnded(key, .built(rows: 1, bytes: bytes), nanos: ms * 1_000_000, at: now)
+    }
+
+    private mutating func nextKey(at now: Double) -> UInt128? { advisor.nextBuild(at: now)?.extraction.key }
+
+    @Test mutating func fastOrIdenticalStatementsStoreNothing() {
+        for _ in 0..<100 { observe(subquery(1), ms: 9) }
+        for _ in 0..<100 {
+            _ = advisor.observe(
+                SubqueryUse([subquery(2)], shape: 1, constants: 7, nanos: 900_000_000), of: "same", at: 0)
+        }
+        let key = nextKey(at: 100)
+        #expect(key == nil)
+    }
+
+    @Test mutating func aBuildWaitsForAPauseButNotForEver() {
+        var keys: [UInt128?] = []
+        for second in [0.0, 1, 20, 32] {
+            observe(subquery(1), ms: 200, at: second)
+            keys.append(nextKey(at: second))
+        }
+        #expect(keys == [nil, nil, nil, 1])
+    }
+
+    @Test mutating func statementsThatReplaceEachOthersRowsDoSoEverMoreSeldom() {
+        var builds = 0
+        for second in 1...200 {
+            observe(subquery(1), ms: 200, at: Double(second))
+            guard nextKey(at: Double(second) + 0.9) != nil else { continue }
+            advisor.buildEnded(1, .built(rows: 1, bytes: 1), nanos: 400_000_000, at: Double(second) + 0.9)
+            builds += 1
+        }
+        #expect((3...9).contains(builds))
+    }
+
+    @Test mutating func aSharedSubqueryWinsOverTheLargerOnesAroundIt() {
+        for outer: UInt128 in [2, 2, 3, 3] { observe(subquery(outer), subquery(1, share: 0.7, parent: 0), ms: 200) }
+        let first = nextKey(at: 1)
+        advisor.buildEnded(1, .built(rows: 1, bytes: 1), nanos: 1, at: 1)
+        let second = nextKey(at: 2)
+        #expect(first == 1 && second == nil)
+    }
+
+    @Test mutating func onlyConditionsThatNeverChangedAreApplied() throws {
+        for customer: UInt128 in [20, 21] {
+            var own = subquery(1)
+            own.columns = [customer + 100]
+            own.conditions = [
+                .init(digest: 10, columns: [5]), .init(digest: 11, columns: [6], isComparison: true),
+                .init(digest: customer, columns: [7]),
+                .init(digest: nil, columns: [9], isComparison: true, isOfTime: true),
+            ]
+            observe(own, ms: 200)
+        }
+        let first = advisor.nextBuild(at: 1)
+        #expect(
+            first?.extraction == Extraction(key: 1, conditions: [10], columns: [9, 6, 7, 120, 121], isSorted: true))
+        advisor.buildEnded(1, .failed(reason: "a cast"), nanos: 1, at: 1)
+        let second = advisor.nextBuild(at: 1)
+        #expect(
+            second?.extraction == Extraction(key: 1, conditions: [10, 11], columns: [9, 7, 120, 121], isSorted: true))
+        advisor.buildEnded(1, .failed(reason: "a cast"), nanos: 1, at: 1)
+        let third = nextKey(at: 1_000)
+        #expect(third == nil && advisor.records[1]?.state == .dropped)
+    }
+
+    @Test mutating func whatDoesNotPayIsDroppedAndNotTriedSoon() {
+        build(1)
+        var dropped: [[UInt128]] = []
+        for _ in 0..<6 { dropped.append(observe(subquery(1, served: true), ms: 190, at: 2)) }
+        for _ in 0..<20 { observe(subquery(1), ms: 200, at: 3) }
+        let (soon, later) = (nextKey(at: 500), nextKey(at: 700))
+        #expect(dropped == [[], [], [], [], [], [1]] && soon == nil && later == 1)
+    }
+
+    @Test mutating func aRebuildTakesOnlyWhatWasSavedAndATenth() {
+        build(1, ms: 1_000)
+        for _ in 0..<3 { observe(subquery(1, served: true), ms: 0, at: 2) }
+        advisor.markOutdated(1)
+        // 600 ms were saved, and statements have taken 400.
+        for _ in 0..<17 { observe(subquery(1), ms: 200, at: 3) }
+        let early = nextKey(at: 4)
+        observe(subquery(1), ms: 200, at: 4)
+        let due = nextKey(at: 5)
+        #expect(early == nil && due == 1)
+    }
+
+    @Test mutating func theLeastBenefitForEachByteGoesFirst() {
+        build(1, bytes: 100)
+        build(2, bytes: 1_000, at: 3)
+        build(3, bytes: 500, at: 5)
+        let evicted = advisor.evict(toBytes: 300, at: 6)
+        #expect(evicted == [2, 3] && advisor.records[1]?.state == .ready)
+    }
+
+    @Test mutating func subqueriesWithChangingLiteralsPushOutNoOthers() {
+        build(1)
+        for _ in 0..<2 { observe(subquery(2), ms: 20, at: 2) }
+        for key: UInt128 in 10..<1_000 { observe(subquery(key), ms: 200, at: 3) }
+        #expect(advisor.records.count == StoredLimits.subqueriesMax)
+        #expect(advisor.records[1] != nil && advisor.records[2] != nil)
+    }
+}
