@@ -314,6 +314,9 @@ let tests: [(path: String, uses: [String])] = [
     ("Query/DuckDBKitTests", ["DuckDBKit", "Columnar", "Base", "Platform"]),
     ("Query/ScanKernelsTests", ["ScanKernels", "CScanKernels", "Platform"]),
     ("Query/AccelerationTests", ["Acceleration", "DuckDBKit", "Columnar", "Base", "Platform"]),
+    ("Query/PlannerTests", [
+        "Acceleration", "Analyzer", "Base", "ColumnStore", "Columnar", "DuckDBKit", "Platform", "SQLSyntax", "StoredSubqueries",
+    ]),
     ("Query/StoredSubqueriesTests", ["StoredSubqueries", "DuckDBKit"]),
     ("Query/QueryChecksTests", ["QueryChecks", "DuckDBKit", "Columnar"]),
     ("Query/QueryRouterTests", ["QueryRouter", "Acceleration", "Doorway", "DuckDBKit", "Columnar", "Base", "Platform"]),
@@ -375,6 +378,7 @@ let tests: [(path: String, uses: [String])] = [
 let testData: [String: [String]] = [
     "StreamEngineTests": ["checkpoint-1", "checkpoint-2", "queries.jsonl", "queries.sql", "update.py"]
         .map { "Fixtures/\($0)" },
+    "PlannerTests": ["Cases"],
     "PostgresCatalogTests": ["Captures"],
     "SQLPlanningTests": ["Fixtures/queries.jsonl"],
     "DatasetEngineTests": ["flight_sql", "frontend", "iceberg_rest", "lake"].map { "Support/\($0).py" },

@@ -1,0 +1,101 @@
+// Runs the files of Cases/. CONTRIBUTING.md describes their blocks. With LEIBRIX_UPDATE set, each answer is written
+// anew from the reference mode.
+import Columnar
+import DuckDBKit
+import Foundation
+import StoredSubqueries
+import Testing
+
+@Suite struct CaseTests {
+    static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().path + "/Cases"
+    static let files = ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? [])
+        .filter { $0.hasSuffix(".plan") }.sorted()
+
+    @Test(arguments: files) func file(_ name: String) async throws {
+        try await CaseFile(name, try Instance()).run()
+    }
+
+    @Test func everyRuleHasACaseThatUsesIt() throws {
+        let lines = try Self.files.flatMap { try CaseFile.text(of: $0).components(separatedBy: "\n") }
+        let used = lines.filter { $0.hasPrefix("uses: ") }.flatMap { $0.dropFirst(6).components(separatedBy: ", ") }
+        #expect(PlannerOptions.ruleNames.count > 5 && Set(PlannerOptions.ruleNames).subtracting(used).isEmpty)
+    }
+}
+
+struct CaseFile {
+    private let name: String
+    private let instance: Instance
+
+    init(_ name: String, _ instance: Instance) { (self.name, self.instance) = (name, instance) }
+
+    static func text(of name: String) throws -> String {
+        try String(contentsOfFile: "\(CaseTests.folder)/\(name)", encoding: .utf8)
+    }
+
+    func run() async throws {
+        var blocks = try Self.text(of: name).trimmingCharacters(in: .newlines).components(separatedBy: "\n\n")
+        var hasChanged = false
+        for (index, block) in blocks.enumerated() {
+            let lines = block.components(separatedBy: "\n").drop { $0.hasPrefix("#") }
+            guard let words = lines.first?.components(separatedBy: " ") else { continue }
+            if let rows = try await perform(words, Array(lines.dropFirst())) {
+                blocks[index] = ([block.components(separatedBy: "\n----")[0], "----"] + rows).joined(separator: "\n")
+                hasChanged = hasChanged || blocks[index] != block
+            }
+        }
+        guard hasChanged else { return }
+        let text = blocks.joined(separator: "\n\n") + "\n"
+        try text.write(toFile: "\(CaseTests.folder)/\(name)", atomically: true, encoding: .utf8)
+    }
+
+    /// Returns the answer of a query if it is to be written.
+    private func perform(_ words: [String], _ lines: [String]) async throws -> [String]? {
+        let body = lines.joined(separator: "\n")
+        switch words[0] {
+        case "include": try await CaseFile(words[1], instance).run()
+        case "dataset":
+            let epochRows = words.count > 3 ? try #require(Int(words[3])) : 1_000
+            let time = words.count > 2 ? words[2] : nil
+            try instance.publish(dataset: words[1], timeColumn: time, epochRows: epochRows, body)
+        case "view": try instance.publish(view: words[1], body)
+        case "policy": instance.settings.policies[words[1]] = lines.isEmpty ? nil : body
+        case "zone": instance.settings.timeZone = words[1]
+        case "real-thresholds": instance.options = PlannerOptions()
+        case "teach":
+            for sql in body.components(separatedBy: ";\n") { _ = try instance.run(sql, teaches: true) }
+            try await instance.store.catchUp()
+        case "query": return try check(lines)
+        default: Issue.record("\(name): unknown block \(words[0])")
+        }
+        return nil
+    }
+
+    private func check(_ lines: [String]) throws -> [String]? {
+        let head = lines.prefix { $0 != "----" }
+        func listed(_ label: String) -> [String] {
+            head.filter { $0.hasPrefix(label) }.map { String($0.dropFirst(label.count)) }
+        }
+        func names(_ label: String) -> [String] { listed(label).flatMap { $0.components(separatedBy: ", ") } }
+        let labels = ["uses: ", "lacks: ", "declines: ", "spares: "]
+        let sql = head.filter { line in !labels.contains(where: line.hasPrefix) }.joined(separator: "\n")
+        let (answer, reference) = (try instance.run(sql), try instance.referenceRows(sql))
+        let reasons = instance.store.rows.compactMap(\.last).filter { $0 != .null }
+        let note: Comment =
+            "\(name): \(sql)\ntaken: \(answer.taken)\ndeclined: \(answer.declined)\nnot stored: \(reasons)"
+        #expect(answer.rows == reference, note)
+        #expect(try instance.run(sql).rows == reference, "with what the first run has cached; \(note)")
+        #expect(Set(names("uses: ")).isSubset(of: answer.taken), note)
+        #expect(Set(names("lacks: ")).isDisjoint(with: answer.taken), note)
+        #expect(Set(names("spares: ")).isDisjoint(with: answer.scanned), note)
+        for obstacle in listed("declines: ") { #expect(answer.declined.contains { $0.hasPrefix(obstacle) }, note) }
+        for rule in names("uses: ") where PlannerOptions.ruleNames.contains(rule) {
+            instance.options.disabledRules = [rule]
+            defer { instance.options.disabledRules = [] }
+            let without = try instance.run(sql)
+            #expect(without.rows == reference && !without.taken.contains(rule), "without \(rule); \(note)")
+        }
+        guard ProcessInfo.processInfo.environment["LEIBRIX_UPDATE"] == nil else { return reference }
+        #expect(reference == Array(lines.dropFirst(head.count + 1)), note)
+        return nil
+    }
+}
