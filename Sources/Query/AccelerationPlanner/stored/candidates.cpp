@@ -28,12 +28,17 @@ bool DoesWork(LogicalOperator &op) {
 }
 
 // Stored rows have no order.
-bool GivesOrder(LogicalOperator &op) {
+bool GivesOrder(const PlanKnowledge &plans, LogicalOperator &op) {
+	if (op.type == Op::LOGICAL_CTE_REF) {
+		auto item = plans.items.find(op.Cast<LogicalCTERef>().cte_index);
+		return item != plans.items.end() && item->second->type == Op::LOGICAL_MATERIALIZED_CTE &&
+		       GivesOrder(plans, *item->second->children[0]);
+	}
 	bool passes = IsTransparent(op) || op.type == Op::LOGICAL_LIMIT || op.type == Op::LOGICAL_DISTINCT ||
 	              op.type == Op::LOGICAL_WINDOW || op.type == Op::LOGICAL_UNNEST || IsUnionAll(op);
-	auto gives_order = [](auto &child) { return GivesOrder(*child); };
+	auto gives_order = [&](auto &child) { return GivesOrder(plans, *child); };
 	if (JoinTypeOf(op) != JoinType::INVALID) {
-		return GivesOrder(*op.children[0]);
+		return GivesOrder(plans, *op.children[0]);
 	}
 	return op.type == Op::LOGICAL_ORDER_BY ||
 	       (passes && std::any_of(op.children.begin(), op.children.end(), gives_order));
@@ -89,7 +94,7 @@ private:
 			return;
 		}
 		if (may_store && plan->type != Op::LOGICAL_MATERIALIZED_CTE && AnyOperator(*plan, DoesWork) &&
-		    !GivesOrder(*plan) && HasLargeScan(*plan)) {
+		    !GivesOrder(context, *plan) && HasLargeScan(*plan)) {
 			descriptions++;
 			Description description(context, *plan, settings);
 			if (description.key && (parent < 0 || !(keys[parent] == *description.key))) {
