@@ -5,6 +5,7 @@ package enum CheckLimits {
     static let distrustedShapesMax: Int = 4_096
     /// Rows of leibrix.query_shapes. The cheapest give way.
     static let totaledShapesMax: Int = 1_024
+    static let totaledTextLengthMax: Int = 4_096
     /// Sets of constants with a choice of their own, in a shape whose constants decide which plan is cheaper.
     static let variantsMax: Int = 32
     /// The first runs fill caches. This one is the first that is judged.

@@ -40,10 +40,12 @@ package final class ShapeRun: Sendable {
     package let origin: Origin
     /// False if it cannot run again, and for EXPLAIN.
     package let isObserved: Bool
+    /// As leibrix.queries shows it.
+    package let text: String
     private let state: Lock<(plan: ShapePlan, verdict: Verdict?)>
 
-    package init(_ statement: ShapedStatement, origin: Origin, plan: ShapePlan, isObserved: Bool) {
-        (self.statement, self.origin, self.isObserved) = (statement, origin, isObserved)
+    package init(_ statement: ShapedStatement, origin: Origin, text: String, plan: ShapePlan, isObserved: Bool) {
+        (self.statement, self.origin, self.text, self.isObserved) = (statement, origin, text, isObserved)
         state = Lock((plan, nil))
     }
 

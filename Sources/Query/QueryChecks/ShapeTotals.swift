@@ -21,24 +21,26 @@ package struct ShapeTotals: Sendable {
         var elapsedNanos: Int = 0
         var longestNanos: Int = 0
         var last: Run
+        /// The beginning of its first statement.
+        let text: String
     }
 
     package static let columns: [DataType.Field] = [
         .init("tenant", .varchar), .init("user", .varchar), .init("fingerprint", .varchar), .init("calls", .bigInt),
         .init("cpu_ms", .double), .init("mean_elapsed_ms", .double), .init("max_elapsed_ms", .double),
-        .init("route", .varchar), .init("obstacle", .varchar),
+        .init("route", .varchar), .init("obstacle", .varchar), .init("query", .varchar),
     ]
 
     private var totals: [ShapeRun.Origin: Total] = [:]
 
     package init() {}
 
-    package mutating func add(_ run: Run, of origin: ShapeRun.Origin) {
+    package mutating func add(_ run: Run, of origin: ShapeRun.Origin, text: String) {
         if totals.count >= CheckLimits.totaledShapesMax, totals[origin] == nil {
             // Many at once, so that a new shape has time to add up.
             for cheap in byCost.suffix(CheckLimits.totaledShapesMax / 8) { totals[cheap.key] = nil }
         }
-        var total = totals[origin] ?? Total(last: run)
+        var total = totals[origin] ?? Total(last: run, text: String(text.prefix(CheckLimits.totaledTextLengthMax)))
         (total.calls, total.cpuNanos, total.last) = (total.calls + 1, total.cpuNanos + run.cpuNanos, run)
         total.elapsedNanos += run.elapsedNanos
         total.longestNanos = max(total.longestNanos, run.elapsedNanos)
@@ -56,7 +58,7 @@ package struct ShapeTotals: Sendable {
             let nanos: [Int] = [total.cpuNanos, total.elapsedNanos / total.calls, total.longestNanos]
             let times: [Value] = nanos.map { .double(Double($0) / 1e6) }
             let last: [Value] = [.string(total.last.route), total.last.obstacle.map(Value.string) ?? .null]
-            return names + [Value.integer(Int64(total.calls))] + times + last
+            return names + [Value.integer(Int64(total.calls))] + times + last + [Value.string(total.text)]
         }
     }
 }

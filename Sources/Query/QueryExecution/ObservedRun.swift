@@ -58,7 +58,7 @@ final class ObservedRun: @unchecked Sendable {
         guard exchange(&isExecuting, with: false), routed.cached == nil else { return }
         let (nanos, elapsed) = (planningNanos + taskNanos, Int(Clock.system.monotonicNanos() - beganAt))
         let obstacle = run.plan.reason ?? routed.query?.declined
-        reruns.count(.init(cpuNanos: nanos, elapsedNanos: elapsed, route: route, obstacle: obstacle), of: run.origin)
+        reruns.count(.init(cpuNanos: nanos, elapsedNanos: elapsed, route: route, obstacle: obstacle), of: run)
         guard run.plan == .accelerated else { return reruns.ranPlain(run, nanos: nanos) }
         if let subqueries, let statement, let facts = routed.query, subqueries.wants(facts, nanos: taskNanos) {
             let (shape, constants) = (run.statement.shape.hashValue, run.statement.constants)

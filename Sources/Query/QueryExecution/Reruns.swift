@@ -83,7 +83,9 @@ package final class Reruns: Sendable {
 
     package var shapeTotals: ShapeTotals { totals.withLock { $0 } }
 
-    func count(_ run: ShapeTotals.Run, of origin: ShapeRun.Origin) { totals.withLock { $0.add(run, of: origin) } }
+    func count(_ cost: ShapeTotals.Run, of run: ShapeRun) {
+        totals.withLock { $0.add(cost, of: run.origin, text: run.text) }
+    }
 
     func mayRerun(_ run: ShapeRun, route: String) -> Bool {
         shapes.withLock { $0.mayRerun(run.statement, route: route, at: Self.now) }

@@ -6,7 +6,7 @@ import Testing
     private func add(_ totals: inout ShapeTotals, _ text: String, ms: Int, obstacle: String? = nil) {
         let run = ShapeTotals.Run(
             cpuNanos: 2_000_000 * ms, elapsedNanos: 1_000_000 * ms, route: "scan", obstacle: obstacle)
-        totals.add(run, of: .init(tenant: "acme", role: "ann", fingerprint: text))
+        totals.add(run, of: .init(tenant: "acme", role: "ann", fingerprint: text), text: "after \(ms) ms")
     }
 
     @Test func addsUpTheRunsOfAShapeAndKeepsItsLastObstacle() {
@@ -18,7 +18,7 @@ import Testing
         let expected: [Value] = [
             .integer(2), .double(80), .double(20), .double(30), .string("scan"), .string("second"),
         ]
-        #expect(Array(totals.rows[0][3...]) == expected)
+        #expect(Array(totals.rows[0][3..<9]) == expected && totals.rows[0][9] == .string("after 30 ms"))
     }
 
     @Test func manyCheapShapesDoNotPushOutACostlyOne() {

@@ -118,8 +118,8 @@ struct SystemColumns: Sendable {
                 """,
             owner: "query error route_reason subject fast_paths"),
         "query_shapes": .init(
-            all: "tenant user fingerprint calls cpu_ms mean_elapsed_ms max_elapsed_ms route", administrators: "obstacle"
-        ),
+            all: "tenant user fingerprint calls cpu_ms mean_elapsed_ms max_elapsed_ms route",
+            administrators: "obstacle query"),
         "rollups": .init(
             .dataset, all: "tenant dataset name origin state epochs rows bytes hits saved_ms",
             owner: "dimensions measures reason"),

@@ -30,7 +30,9 @@ struct StatementShapes {
         if case .plain = chosen, !canRerun || facts.relations.contains(where: \.isPartial) { chosen = .accelerated }
         let origin = ShapeRun.Origin(
             tenant: context.user.tenant, role: context.currentUserName, fingerprint: plan.parsed.shape)
-        return ShapeRun(statement, origin: origin, plan: chosen, isObserved: canRerun && plan.tag != "EXPLAIN")
+        return ShapeRun(
+            statement, origin: origin, text: plan.parsed.shownText, plan: chosen,
+            isObserved: canRerun && plan.tag != "EXPLAIN")
     }
 
     /// It has no effect, and reads only what can be read again as it was. A stream's view cannot.
