@@ -1,4 +1,5 @@
 #include "step_runner.hpp"
+#include "long_lists.hpp"
 
 #include "duckdb/common/exception/conversion_exception.hpp"
 #include "duckdb/planner/filter/constant_filter.hpp"
@@ -32,6 +33,7 @@ StepRunner::StepRunner(ClientContext &context, const EpochAggregate &aggregate, 
 		}
 	}
 	if (residual) {
+		residual = WithHashedLists(std::move(residual));
 		residual_executor.AddExpression(*residual);
 	}
 	vector<LogicalType> input_types, value_types;

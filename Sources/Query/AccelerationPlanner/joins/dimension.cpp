@@ -1,4 +1,5 @@
 #include "dimension.hpp"
+#include "../aggregates/long_lists.hpp"
 #include "join_conditions.hpp"
 #include "lookups.hpp"
 
@@ -81,7 +82,7 @@ public:
 		: executor(context), rows(rows) {
 		vector<LogicalType> types, result_types;
 		for (auto expression : given) {
-			ReplaceColumns(expressions.emplace_back(expression->Copy()), [&](auto &column) -> Bound {
+			ReplaceColumns(expressions.emplace_back(WithHashedLists(expression->Copy())), [&](auto &column) -> Bound {
 				idx_t slot = std::find(columns.begin(), columns.end(), column.binding.column_index) - columns.begin();
 				if (slot == columns.size()) {
 					columns.push_back(column.binding.column_index);

@@ -1,5 +1,6 @@
 // Runs the kernels within a query: on DuckDB's threads, under its memory limit, and with its expressions. No exception
 // passes through Swift: a call that fails keeps it and returns false, and it is thrown again at the end.
+#include "../aggregates/long_lists.hpp"
 #include "../rows/ordered_rows.hpp"
 
 #include "duckdb/parallel/task_executor.hpp"
@@ -29,7 +30,8 @@ private:
 
 // One worker's state of one expression.
 struct Evaluator {
-	Evaluator(ClientContext &context, const KernelPlan::Computed &computed) : executor(context, *computed.expression) {
+	Evaluator(ClientContext &context, const KernelPlan::Computed &computed)
+		: expression(WithHashedLists(computed.expression->Copy())), executor(context, *expression) {
 		if (!computed.operands.empty()) {
 			input.Initialize(context, computed.operand_types);
 		}
@@ -47,6 +49,7 @@ struct Evaluator {
 		return false;
 	}
 
+	const Bound expression;
 	ExpressionExecutor executor;
 	DataChunk input, output;
 	std::optional<std::tuple<size_t, size_t, size_t>> last;

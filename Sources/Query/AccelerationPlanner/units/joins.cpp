@@ -1,4 +1,5 @@
 // One translation unit for to-one joins.
+#include "../aggregates/long_lists.cpp"
 #include "../joins/dimension.cpp"
 #include "../joins/index_changes.cpp"
 #include "../joins/join_conditions.cpp"
