@@ -1,5 +1,5 @@
 // A WITH item hides its rows from its readers' filters and aggregates. So it takes the place of its only reader, and is
-// copied for several if it is cheap: constants, or a scan with filters and plain expressions.
+// copied for several if it is constants, or a scan with filters, and no two of them read the same costly expression.
 //
 //   WITH span AS (SELECT DATE '2026-01-01' AS first) SELECT (SELECT count(*) FROM orders, span WHERE day >= first), …
 //   SELECT (SELECT count(*) FROM orders, (SELECT DATE '2026-01-01' AS first) span WHERE day >= first), …
@@ -27,10 +27,34 @@ bool IsPlainItem(LogicalOperator &definition) {
 	return op->type == Op::LOGICAL_DUMMY_SCAN || (ScanOf(*op) && ScanOf(*op)->IsAccelerated());
 }
 
-// A filter is not costly: the kernels keep its rows for all readers.
-bool ComputesCostly(LogicalOperator &op) {
-	auto is_cheap = [](const Bound &value) { return IsCheap(*value); };
-	return op.type == Op::LOGICAL_PROJECTION && !std::all_of(op.expressions.begin(), op.expressions.end(), is_cheap);
+// Adds the columns that take a costly expression. A filter is not costly: the kernels keep its rows for all readers.
+void FindCostly(LogicalOperator &op, column_binding_set_t &costly) {
+	if (!op.children.empty()) {
+		FindCostly(*op.children[0], costly);
+	}
+	for (idx_t i = 0; op.type == Op::LOGICAL_PROJECTION && i < op.expressions.size(); i++) {
+		bool is_costly = !IsCheap(*op.expressions[i]);
+		EachColumn(*op.expressions[i], [&](auto &column) { is_costly |= costly.count(column.binding) > 0; });
+		if (is_costly) {
+			costly.emplace(op.Cast<LogicalProjection>().table_index, i);
+		}
+	}
+}
+
+// Whether several readers read the same costly column.
+bool RepeatsCostly(LogicalMaterializedCTE &item, const vector<Plan *> &readers) {
+	column_binding_set_t costly, read;
+	FindCostly(*item.children[0], costly);
+	EachOperator(*item.children[1],
+	             [&](LogicalOperator &op) { EachColumnRead(op, [&](auto &column) { read.insert(column.binding); }); });
+	auto columns = item.children[0]->GetColumnBindings();
+	for (idx_t i = 0; i < columns.size(); i++) {
+		auto reads = [&](Plan *reader) { return read.count(ColumnBinding((*reader)->GetTableIndex()[0], i)) > 0; };
+		if (costly.count(columns[i]) && std::count_if(readers.begin(), readers.end(), reads) > 1) {
+			return true;
+		}
+	}
+	return false;
 }
 
 // Adds the columns that are computed above a filter, by an expression that can fail. Returns whether there is a filter.
@@ -126,7 +150,7 @@ bool InlineItem(RuleContext &context, LogicalMaterializedCTE &item, const std::s
 	    readers.size() > ITEM_READERS_MAX || !std::all_of(readers.begin(), readers.end(), is_whole)) {
 		return false;
 	}
-	if (readers.size() > 1 && AnyOperator(definition, ComputesCostly)) {
+	if (readers.size() > 1 && RepeatsCostly(item, readers)) {
 		context.Decline(RuleObstacle::COSTLY_ITEM);
 		return false;
 	}
