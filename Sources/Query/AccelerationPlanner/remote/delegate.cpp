@@ -1,5 +1,6 @@
 // Cuts out of a plan what another engine can run. It works before DuckDB's optimiser, whose rewrites have no SQL, and borrows two of its passes.
 #include "SQL/DuckDBPostgres/functions/numeric/open_type.hpp"
+#include "SQL/DuckDBPostgres/optimizer/optimizer.hpp"
 #include "SQL/DuckDBPostgres/passes/aggregate_outputs.hpp"
 #include "lbx_remote.h"
 #include "remote.hpp"
@@ -208,14 +209,9 @@ void lbx_remote_set(duckdb_connection connection, lbx_remote_read read, void *co
 	auto &client = *reinterpret_cast<duckdb::Connection *>(connection)->context;
 	auto reader = client.registered_state->GetOrCreate<lbx::remote::Reader>(lbx::remote::FUNCTION_NAME);
 	// Once unused columns were removed, these passes go wrong: for EXISTS with an inequality, and a lateral unnest.
-	auto &disabled = duckdb::DBConfig::GetConfig(client).options.disabled_optimizers;
-	for (auto pass : {duckdb::OptimizerType::DELIMINATOR, duckdb::OptimizerType::UNNEST_REWRITER}) {
-		if (read) {
-			disabled.insert(pass);
-		} else {
-			disabled.erase(pass);
-		}
-	}
+	using Rules = std::set<duckdb::OptimizerType>;
+	lbx::SkipOptimizerRules(
+		client, read ? Rules{duckdb::OptimizerType::DELIMINATOR, duckdb::OptimizerType::UNNEST_REWRITER} : Rules());
 	reader->read = read;
 	reader->context = context;
 }

@@ -5,9 +5,8 @@
 //
 // Here such a join is estimated by the distinct values of its key, and turned around if its left input is the far
 // smaller one. Those rows' keys then filter the scan of the right input, which skips epochs and uses indexes.
+#include "SQL/DuckDBPostgres/optimizer/optimizer.hpp"
 #include "rows.hpp"
-
-#include "duckdb/optimizer/join_filter_pushdown_optimizer.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -127,7 +126,7 @@ bool BuildOnSmallerSides(Optimizer &optimizer, LogicalOperator &plan) {
 	SideChooser chooser(optimizer.context);
 	chooser.VisitOperator(plan);
 	if (chooser.has_turned) {
-		JoinFilterPushdownOptimizer(optimizer).VisitOperator(plan);
+		AddJoinFilters(optimizer, plan);
 	}
 	return chooser.has_turned;
 }

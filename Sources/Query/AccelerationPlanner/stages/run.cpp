@@ -3,15 +3,13 @@
 // aggregate needs no plan.
 #include "../aggregates/aggregate.hpp"
 #include "../reruns/reruns.hpp"
+#include "SQL/DuckDBPostgres/optimizer/optimizer.hpp"
 #include "stages.hpp"
 
 #include "duckdb/execution/operator/scan/physical_column_data_scan.hpp"
 #include "duckdb/execution/physical_plan_generator.hpp"
 #include "duckdb/main/client_config.hpp"
-#include "duckdb/optimizer/join_filter_pushdown_optimizer.hpp"
 #include "duckdb/optimizer/optimizer.hpp"
-#include "duckdb/optimizer/row_group_pruner.hpp"
-#include "duckdb/optimizer/topn_optimizer.hpp"
 #include "duckdb/parser/statement/logical_plan_statement.hpp"
 #include "duckdb/planner/binder.hpp"
 
@@ -82,7 +80,7 @@ void SkipTableIndexes(Binder &binder, LogicalOperator &plan) {
 }
 
 // Has the scan read the best row groups first, and skip those that cannot reach the top any more.
-void ReplanTopN(ClientContext &context, Plan &plan) {
+void ReplanTopN(Optimizer &optimizer, Plan &plan) {
 	constexpr idx_t ROWS_MAX = 5000;
 	auto &top = plan->Cast<LogicalTopN>();
 	if (top.offset > 0 || top.limit > ROWS_MAX) {
@@ -91,8 +89,10 @@ void ReplanTopN(ClientContext &context, Plan &plan) {
 	auto limit = make_uniq<LogicalLimit>(BoundLimitNode::ConstantValue(int64_t(top.limit)), BoundLimitNode());
 	limit->AddChild(make_uniq<LogicalOrder>(std::move(top.orders)));
 	limit->children[0]->children = std::move(top.children);
-	PlanLatestRows(context, *limit);
-	plan = TopN(context).Optimize(RowGroupPruner(context).Optimize(std::move(limit)));
+	PlanLatestRows(optimizer.context, *limit);
+	plan = std::move(limit);
+	RunOptimizerRule(optimizer, OptimizerType::ROW_GROUP_PRUNER, plan);
+	RunOptimizerRule(optimizer, OptimizerType::TOP_N, plan);
 }
 
 Plan ReadPlan(ClientContext &context, MemoryStream &stream) {
@@ -101,17 +101,18 @@ Plan ReadPlan(ClientContext &context, MemoryStream &stream) {
 	if (plan->type == LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY) {
 		ExportStates(plan->Cast<LogicalAggregate>());
 	}
-	if (plan->type == LogicalOperatorType::LOGICAL_TOP_N) {
-		ReplanTopN(context, plan);
-	}
 	auto binder = Binder::CreateBinder(context);
 	Optimizer optimizer(*binder, context);
+	GuardExpressionRewriter(optimizer, *plan);
+	if (plan->type == LogicalOperatorType::LOGICAL_TOP_N) {
+		ReplanTopN(optimizer, plan);
+	}
 	if (auto state = FactsState::Of(context); state && state->admit && IsPartial(*plan)) {
 		SkipTableIndexes(*binder, *plan);
 		state->facts = make_uniq<QueryFacts>();
 		MatchAggregates(optimizer, plan, *state);
 	}
-	JoinFilterPushdownOptimizer(optimizer).VisitOperator(*plan);
+	AddJoinFilters(optimizer, *plan);
 	plan->ResolveOperatorTypes();
 	return plan;
 }

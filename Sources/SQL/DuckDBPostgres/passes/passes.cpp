@@ -1,5 +1,6 @@
 // Every plan pass, in the order in which it runs. A pass is named after the file that defines it.
 #include "passes.hpp"
+#include "../optimizer/optimizer.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -11,31 +12,40 @@ struct Pass {
 	BindPass *after_binding;
 	PlanPass *before_optimizer;
 	PlanPass *after_optimizer;
+	// The answer is the same without it, so the reference mode leaves it out.
+	bool is_for_speed = false;
 };
+
+constexpr bool FOR_SPEED = true;
+
+void GuardRewriter(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	GuardExpressionRewriter(input.optimizer, *plan);
+}
 
 const Pass PASSES[] = {
 	// First: no other pass may see a scan without its policy.
 	{"row_policies", ApplyRowPolicies, nullptr, nullptr},
+	{"right_joins", ReplaceRightJoins, nullptr, nullptr},
 	{"outer_values", PlanCorrelatedSubqueries, nullptr, nullptr},
 	{"lost_digits", nullptr, RejectLostDigits, nullptr},
 	// Before other passes change the expressions that it compares.
-	{"term_plans", nullptr, UseGinTerms, nullptr},
-	{"json_texts", nullptr, SearchJsonTexts, nullptr},
+	{"term_plans", nullptr, UseGinTerms, nullptr, FOR_SPEED},
+	{"json_texts", nullptr, SearchJsonTexts, nullptr, FOR_SPEED},
 	{"keyed_plans", nullptr, CompareBySortKeys, KeyNestedBounds},
 	{"truncation", nullptr, RewriteTruncatedComparisons, nullptr},
 	{"moment_casts", nullptr, CastZonedTexts, nullptr},
-	{"buckets", nullptr, ComputeBucketsAsIntegers, nullptr},
-	{"zone_shifts", nullptr, AvoidCalendarCalls, nullptr},
-	{"wide_decimals", nullptr, UseNativeWideDecimals, nullptr},
-	{"packed_sums", nullptr, nullptr, PackSummedNumerics},
+	{"buckets", nullptr, ComputeBucketsAsIntegers, nullptr, FOR_SPEED},
+	{"zone_shifts", nullptr, AvoidCalendarCalls, nullptr, FOR_SPEED},
+	{"wide_decimals", nullptr, UseNativeWideDecimals, nullptr, FOR_SPEED},
+	{"packed_sums", nullptr, nullptr, PackSummedNumerics, FOR_SPEED},
 	{"labels", nullptr, CompareEnumLabels, nullptr},
 	{"equal_constants", nullptr, DistinguishEqualConstants, nullptr},
 	{"guards", nullptr, KeepGuardOrder, nullptr},
 	{"numbered_rows", nullptr, KeepRowOrder, nullptr},
-	{"far_places", nullptr, LimitTopNHeaps, nullptr},
 	{"row_policies", nullptr, GuardRowPolicies, nullptr},
-	{"kept_domains", nullptr, KeepSubqueryDomains, nullptr},
-	{"long_disjunctions", nullptr, FactorDisjunctions, nullptr},
+	// Before the planner of acceleration uses DuckDB's expression rewriter.
+	{"optimizer", nullptr, GuardRewriter, nullptr},
+	{"long_disjunctions", nullptr, FactorDisjunctions, nullptr, FOR_SPEED},
 	// Last: it hides expressions from the other passes.
 	{"effects", nullptr, OrderSideEffects, nullptr},
 };
@@ -43,9 +53,10 @@ const Pass PASSES[] = {
 // Runs one phase of all passes. A broken invariant is reported with the name of the pass that met it.
 template <auto PHASE, class Input, class Subject>
 void RunPhase(Input &input, Subject &subject) {
+	bool is_reference = IsReferenceMode(input.context);
 	for (auto &pass : PASSES) {
 		try {
-			if (pass.*PHASE) {
+			if (pass.*PHASE && !(is_reference && pass.is_for_speed)) {
 				(pass.*PHASE)(input, subject);
 			}
 		} catch (const InternalException &error) {
@@ -57,6 +68,7 @@ void RunPhase(Input &input, Subject &subject) {
 } // namespace
 
 void RegisterPasses(ClientContext &context) {
+	InstallOptimizer(context);
 	PlannerExtension planner;
 	planner.post_bind_function = RunPhase<&Pass::after_binding>;
 	PlannerExtension::Register(DBConfig::GetConfig(context), std::move(planner));

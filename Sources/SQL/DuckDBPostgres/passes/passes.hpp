@@ -11,6 +11,7 @@ using BindPass = void(duckdb::PlannerExtensionInput &input, duckdb::BoundStateme
 using PlanPass = void(duckdb::OptimizerExtensionInput &input, duckdb::unique_ptr<duckdb::LogicalOperator> &plan);
 
 BindPass ApplyRowPolicies;
+BindPass ReplaceRightJoins;
 BindPass PlanCorrelatedSubqueries;
 PlanPass RejectLostDigits;
 PlanPass UseGinTerms;
@@ -26,8 +27,6 @@ PlanPass CompareEnumLabels;
 PlanPass DistinguishEqualConstants;
 PlanPass KeepGuardOrder;
 PlanPass KeepRowOrder;
-PlanPass LimitTopNHeaps;
-PlanPass KeepSubqueryDomains;
 PlanPass FactorDisjunctions;
 PlanPass OrderSideEffects;
 PlanPass KeyNestedBounds;

@@ -18,5 +18,4 @@
 #include "../functions/numeric/regression.cpp"
 #include "../functions/time/truncation.cpp"
 #include "../functions/numeric/variance.cpp"
-#include "../passes/passes.cpp"
 #include "../passes/wide_decimals.cpp"

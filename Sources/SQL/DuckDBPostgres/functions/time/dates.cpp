@@ -4,6 +4,7 @@
 #include "../formatting/format.hpp"
 #include "moments.hpp"
 #include "../numeric/open_type.hpp"
+#include "statement_start.hpp"
 #include "time_buckets.hpp"
 #include "zones.hpp"
 
@@ -166,6 +167,7 @@ static void AddInterval(Functions &functions, const char *name, F body) {
 // now() is the beginning of the client's transaction; these two are not.
 static void AddClocks(Functions &functions) {
 	ScalarFunction statement("statement_timestamp", {}, LogicalType::TIMESTAMP_TZ, [](DataChunk &, ExpressionState &state, Vector &result) {
+		state.GetContext().registered_state->GetOrCreate<ClientContextState>(STATEMENT_START_READ_KEY);
 		result.Reference(Value::TIMESTAMPTZ(timestamp_tz_t(ConnectionState::Of(state.GetContext())->statement_start)));
 	});
 	statement.SetStability(FunctionStability::CONSISTENT_WITHIN_QUERY);

@@ -1,0 +1,102 @@
+// The guards of rules that simplify, copy or move expressions.
+#include "guards.hpp"
+
+#include "duckdb/optimizer/rule/equal_or_null_simplification.hpp"
+
+namespace lbx::optimizer {
+
+namespace {
+
+void SimplifyConjuncts(Rule &rule, LogicalOperator &op, unique_ptr<Expression> &condition) {
+	if (condition->GetExpressionType() == ExpressionType::CONJUNCTION_AND) {
+		for (auto &part : condition->Cast<BoundConjunctionExpression>().children) {
+			SimplifyConjuncts(rule, op, part);
+		}
+		return;
+	}
+	vector<reference<Expression>> matched{*condition};
+	bool has_changed = false;
+	if (auto simpler = rule.Apply(op, matched, has_changed, true)) {
+		condition = std::move(simpler);
+	}
+}
+
+LogicalAggregate *AggregateOf(LogicalOperator &op) {
+	return op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY ? &op.Cast<LogicalAggregate>() : nullptr;
+}
+
+bool SkipsVolatileRows(LogicalOperator &op) {
+	if (op.type != Op::LOGICAL_LIMIT || op.Cast<LogicalLimit>().offset_val.Type() == LimitNodeType::UNSET) {
+		return false;
+	}
+	for (auto below = op.children[0].get(); below->type == Op::LOGICAL_PROJECTION; below = below->children[0].get()) {
+		if (HasVolatileExpression(*below)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+} // namespace
+
+// The rule leaves the rewriter, and is applied only where NULL counts as false. There it makes a hash join possible.
+void RestrictEqualOrNull(Optimizer &optimizer, LogicalOperator &plan) {
+	auto &rules = optimizer.rewriter.rules;
+	auto is_it = [](auto &rule) { return dynamic_cast<EqualOrNullSimplification *>(rule.get()) != nullptr; };
+	rules.erase(std::remove_if(rules.begin(), rules.end(), is_it), rules.end());
+	EqualOrNullSimplification rule(optimizer.rewriter);
+	ForEachOperator(plan, [&](LogicalOperator &op) {
+		if (op.type == Op::LOGICAL_FILTER ||
+		    (op.type == Op::LOGICAL_ANY_JOIN && op.Cast<LogicalJoin>().join_type != JoinType::MARK)) {
+			LogicalOperatorVisitor::EnumerateExpressions(op, [&](auto own) { SimplifyConjuncts(rule, op, *own); });
+		}
+	});
+}
+
+// The rule moves no filter below an aggregate that has a grand total, so one is added meanwhile.
+void GuardVolatileGroups(Optimization &run, RuleBody *rule) {
+	std::set<idx_t> marked;
+	ForEachOperator(*run.plan, [&](LogicalOperator &op) {
+		auto aggregate = AggregateOf(op);
+		auto is_volatile = [](auto &key) { return key->IsVolatile(); };
+		if (aggregate && std::any_of(aggregate->groups.begin(), aggregate->groups.end(), is_volatile)) {
+			aggregate->grouping_sets.emplace_back();
+			marked.insert(aggregate->group_index);
+		}
+	});
+	rule(run);
+	ForEachOperator(*run.plan, [&](LogicalOperator &op) {
+		if (auto aggregate = AggregateOf(op); aggregate && marked.count(aggregate->group_index)) {
+			aggregate->grouping_sets.pop_back();
+		}
+	});
+}
+
+void GuardVolatileCTEFilters(Optimization &run, RuleBody *rule) {
+	auto is_volatile_filter = [](LogicalOperator &op) {
+		return op.type == Op::LOGICAL_FILTER && op.children[0]->type == Op::LOGICAL_CTE_REF &&
+		       HasVolatileExpression(op);
+	};
+	if (!AnyOperator(*run.plan, is_volatile_filter)) {
+		GuardVolatileGroups(run, rule);
+	}
+}
+
+void GuardVolatileOffsets(Optimization &run, RuleBody *rule) {
+	if (!AnyOperator(*run.plan, SkipsVolatileRows)) {
+		rule(run);
+	}
+}
+
+void GuardExtractedFields(Optimization &run, RuleBody *rule) {
+	auto extracts_field = [](LogicalOperator &op) {
+		auto columns = op.type == Op::LOGICAL_GET ? &op.Cast<LogicalGet>().GetColumnIds() : nullptr;
+		return columns &&
+		       std::any_of(columns->begin(), columns->end(), [](auto &id) { return id.IsPushdownExtract(); });
+	};
+	if (!AnyOperator(*run.plan, extracts_field)) {
+		rule(run);
+	}
+}
+
+} // namespace lbx::optimizer

@@ -1,0 +1,30 @@
+// DuckDB's optimizer rules are run from here and not by DuckDB, whose only switch for a rule is for the whole instance.
+// So a rule can be kept from the plans that it gets wrong (guard_table.cpp), and one statement can do without it.
+#pragma once
+#include "Query/DuckDBScan/engine.hpp"
+
+#include "duckdb/common/enums/optimizer_type.hpp"
+#include "duckdb/optimizer/optimizer.hpp"
+
+namespace lbx {
+
+// Once an instance. From then on Optimizer::Optimize runs the rules with their guards.
+void InstallOptimizer(ClientContext &context);
+
+// Runs one rule with its guard. Call this and not the rule's class.
+void RunOptimizerRule(duckdb::Optimizer &optimizer, duckdb::OptimizerType rule,
+                      unique_ptr<duckdb::LogicalOperator> &plan);
+
+// The same for JOIN_FILTER_PUSHDOWN, which replaces no operator.
+void AddJoinFilters(duckdb::Optimizer &optimizer, duckdb::LogicalOperator &plan);
+
+// Must precede any use of `optimizer.rewriter`. The passes do that for the optimizer of a statement.
+void GuardExpressionRewriter(duckdb::Optimizer &optimizer, duckdb::LogicalOperator &plan);
+
+// The connection's next plans do without these rules.
+void SkipOptimizerRules(ClientContext &context, std::set<duckdb::OptimizerType> rules);
+
+// Set by the variable lbx_reference_mode: only the passes and rules run that a statement cannot do without.
+bool IsReferenceMode(ClientContext &context);
+
+} // namespace lbx
