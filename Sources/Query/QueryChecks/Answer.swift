@@ -16,6 +16,24 @@ package enum Verdict: String, Sendable, CaseIterable {
     case mismatch
 }
 
+/// Which of two answers that differ agrees with that of the reference mode.
+package enum Ruling: String, Sendable {
+    case accelerated
+    case plain
+    case neither
+
+    /// nil if both do, as rounded values can that lie on either side of it.
+    package init?(accelerated: Answer, plain: Answer, reference: Answer, _ certainty: Certainty) {
+        func agrees(_ answer: Answer) -> Bool { answer.compared(with: reference, certainty) != .mismatch }
+        switch (agrees(accelerated), agrees(plain)) {
+        case (true, true): return nil
+        case (true, false): self = .accelerated
+        case (false, true): self = .plain
+        case (false, false): self = .neither
+        }
+    }
+}
+
 /// The rows of a query, as long as they are few.
 package struct Answer: Sendable {
     package private(set) var rowCount: Int = 0

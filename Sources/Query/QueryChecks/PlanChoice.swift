@@ -6,8 +6,12 @@
 package enum ShapePlan: Sendable, Equatable {
     case accelerated
     case plain(nanos: Int, acceleratedNanos: Int)
-    /// An accelerated answer was wrong.
+    /// An accelerated answer was wrong, or the reference mode could not tell.
     case distrusted
+    /// Neither the accelerated plan nor the plain one can be trusted.
+    case reference
+
+    package var followsMismatch: Bool { self == .distrusted || self == .reference }
 
     /// Why it is not accelerated.
     package var reason: String? {
@@ -16,6 +20,7 @@ package enum ShapePlan: Sendable, Equatable {
         case .plain(let nanos, let acceleratedNanos):
             "the plain plan of its shape took \(nanos / 1_000) µs of CPU, the accelerated one \(acceleratedNanos / 1_000)"
         case .distrusted: "an accelerated answer of its shape differed from the plain one"
+        case .reference: "its shape runs in the reference mode, since accelerated and plain answers differed from that"
         }
     }
 }

@@ -15,6 +15,8 @@ package struct RerunOrder: Sendable {
 
 package struct RerunOutcome: Sendable {
     package var verdict: Verdict?
+    /// After a mismatch. nil if the reference mode gave no answer.
+    package var ruling: Ruling?
     /// If it was stopped after it had cost more than the accelerated run: its cost until then.
     package var plainNanos: Int?
     /// With the comparison.
@@ -32,7 +34,7 @@ package struct ShapeTable: Sendable {
     private let choosesPlans: Bool
     private var records = LRUCache<Shape, ShapeRecord>(countMax: CheckLimits.shapesMax)
     /// Apart, so that other statements do not push them out.
-    private var distrusted = LRUCache<Shape, Bool>(countMax: CheckLimits.distrustedShapesMax)
+    private var distrusted = LRUCache<Shape, Distrust>(countMax: CheckLimits.distrustedShapesMax)
 
     package init(budget: RerunBudget, choosesPlans: Bool) { (self.budget, self.choosesPlans) = (budget, choosesPlans) }
 
@@ -40,7 +42,7 @@ package struct ShapeTable: Sendable {
 
     /// `constants` are nil before the parameters are known.
     package mutating func plan(of shape: Shape, constants: Int?) -> ShapePlan {
-        if distrusted.count > 0, distrusted.value(for: shape) != nil { return .distrusted }
+        if distrusted.count > 0, let distrust = distrusted.value(for: shape) { return distrust.plan }
         return records.value(for: shape)?[constants].plan ?? .accelerated
     }
 
@@ -73,12 +75,20 @@ package struct ShapeTable: Sendable {
         records.insert(record, for: statement.shape)
     }
 
-    package mutating func rerunEnded(_ order: RerunOrder, _ outcome: RerunOutcome, at now: UInt64) {
+    /// Returns whether a plan of the shape has lost its trust, so that cached results may be wrong.
+    @discardableResult
+    package mutating func rerunEnded(_ order: RerunOrder, _ outcome: RerunOutcome, at now: UInt64) -> Bool {
+        let shape = order.statement.shape
         budget.spend(outcome.spentNanos, at: now)
-        if outcome.verdict == .mismatch { distrusted.insert(true, for: order.statement.shape) }
-        guard var record = records.value(for: order.statement.shape) else { return }
-        record.rerunEnded(order, outcome)
-        records.insert(record, for: order.statement.shape)
+        if var record = records.value(for: shape) {
+            record.rerunEnded(order, outcome)
+            records.insert(record, for: shape)
+        }
+        guard outcome.verdict == .mismatch else { return false }
+        let before = distrusted.value(for: shape) ?? []
+        let after = before.union(Distrust(after: outcome.ruling))
+        distrusted.insert(after, for: shape)
+        return after != before
     }
 
     private func order(
@@ -95,6 +105,27 @@ package struct ShapeTable: Sendable {
         guard checks || measured != nil else { return nil }
         return RerunOrder(statement: statement, route: route, checks: checks, acceleratedNanos: measured)
     }
+}
+
+/// The plans of a shape that have given an answer which the reference mode did not confirm.
+private struct Distrust: OptionSet, Sendable {
+    static let accelerated = Distrust(rawValue: 1)
+    static let plain = Distrust(rawValue: 2)
+
+    let rawValue: UInt8
+
+    init(rawValue: UInt8) { self.rawValue = rawValue }
+
+    init(after ruling: Ruling?) {
+        switch ruling {
+        case .accelerated: self = .plain
+        case .plain, nil: self = .accelerated
+        case .neither: self = [.accelerated, .plain]
+        }
+    }
+
+    /// Whatever the plans cost.
+    var plan: ShapePlan { !contains(.accelerated) ? .accelerated : contains(.plain) ? .reference : .distrusted }
 }
 
 private struct ShapeRecord: Sendable {

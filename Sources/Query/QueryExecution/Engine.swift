@@ -62,7 +62,9 @@ package final class Engine: Sendable {
     ) throws(LeibrixError) -> Started {
         var (request, policy) = (request, QueryRetries())
         request.observed = ObservedRun(request.routed, reruns)
-        if let shape = request.routed?.shape, shape.plan != .accelerated { request.profile.accelerates = false }
+        if let shape = request.routed?.shape, shape.plan != .accelerated {
+            request.profile.setMode(accelerates: false, isReference: shape.plan == .reference)
+        }
         while true {
             do throws(LeibrixError) {
                 try control.check()

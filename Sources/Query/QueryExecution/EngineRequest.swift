@@ -20,6 +20,8 @@ package struct ExecutionProfile: Hashable, Sendable {
     package var drafts: Drafts?
     /// The setting `acceleration`.
     package var accelerates = true
+    /// The setting `reference_mode`: no optional pass or rule changes the plan. Never together with `accelerates`.
+    package private(set) var isReference: Bool = false
     /// Those of the session's user. They are part of `key`.
     package var rowPolicies: [RowPolicy] = []
     /// One spelling of everything that changes answers.
@@ -41,6 +43,10 @@ package struct ExecutionProfile: Hashable, Sendable {
             + (likeness.map { "\($0)" } ?? "")
     }
 
+    package mutating func setMode(accelerates: Bool, isReference: Bool) {
+        (self.accelerates, self.isReference) = (accelerates && !isReference, isReference)
+    }
+
     /// A template holds no condition of a row policy, so it serves all who have policies on the same relations.
     var forTemplates: ExecutionProfile {
         guard !rowPolicies.isEmpty else { return self }
@@ -53,6 +59,7 @@ package struct ExecutionProfile: Hashable, Sendable {
 
     package static func == (a: Self, b: Self) -> Bool {
         a._key == b._key && a.scanRowsMax == b.scanRowsMax && a.drafts === b.drafts && a.accelerates == b.accelerates
+            && a.isReference == b.isReference
     }
     package func hash(into hasher: inout Hasher) { hasher.combine(key) }
 }

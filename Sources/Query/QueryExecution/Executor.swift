@@ -56,6 +56,9 @@ package final class Executor: @unchecked Sendable {
                 profile.scanRowsMax.map { "SET VARIABLE lbx_scan_rows_max = \($0)::BIGINT" }
                     ?? "RESET VARIABLE lbx_scan_rows_max")
         }
+        if (applied?.isReference ?? false) != profile.isReference {
+            try connection.execute("SET VARIABLE lbx_reference_mode = \(profile.isReference)")
+        }
         connection.setDialect(profile.dialect, profile.dayOrder)
         connection.setLikeness(profile.likeness)
         connection.setDrafts(profile.drafts)

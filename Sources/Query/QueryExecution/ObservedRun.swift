@@ -18,7 +18,7 @@ final class ObservedRun: @unchecked Sendable {
     private var kept: RerunInput?
 
     init?(_ routed: RoutedQuery?, _ reruns: Reruns) {
-        guard let routed, let run = routed.shape, run.isObserved, run.plan != .distrusted,
+        guard let routed, let run = routed.shape, run.isObserved, !run.plan.followsMismatch,
             !routed.inputs.isDryRun
         else { return nil }
         (self.run, self.routed, self.reruns) = (run, routed, reruns)

@@ -1,5 +1,6 @@
-// One statement run again without acceleration, on a connection of its own. It passes no gate
-// and no log of the client's. It holds no dataset while it waits: if one was replaced meanwhile, there is no verdict.
+// One statement run again without acceleration, on a connection of its own, and in the reference mode if the answers
+// differ. It passes no gate and no log of the client's. It holds no dataset while it waits: if one was replaced
+// meanwhile, there is no verdict.
 internal import Base
 internal import Columnar
 internal import DuckDBKit
@@ -41,7 +42,26 @@ struct Rerun: Sendable {
         connection.collectFacts()
         connection.holdSnapshot(true)
         let executor = Executor(number: 0, connection: connection)
-        try executor.apply(input.profile)
+        let plain = try run(with: input.profile, on: executor)
+        guard order.checks else { return RerunOutcome(plainNanos: plain.nanos) }
+        let certainty = connection.certainty
+        var outcome = RerunOutcome(
+            verdict: input.answer.compared(with: plain.answer, certainty), plainNanos: plain.nanos)
+        guard outcome.verdict == .mismatch else { return outcome }
+        var profile = input.profile
+        profile.setMode(accelerates: false, isReference: true)
+        outcome.ruling = (try? run(with: profile, on: executor)).flatMap {
+            Ruling(accelerated: input.answer, plain: plain.answer, reference: $0.answer, certainty)
+        }
+        return outcome
+    }
+
+    /// The answer is empty unless it is to be checked.
+    private func run(with profile: ExecutionProfile, on executor: Executor) throws(LeibrixError) -> (
+        answer: Answer, nanos: Int
+    ) {
+        let connection = executor.connection
+        try executor.apply(profile)
         connection.setMoment(input.momentMicros)
         let began = CPUClock.threadNanos()
         let plan = try executor.plan(input.sql, input.caution).plan
@@ -58,9 +78,7 @@ struct Rerun: Sendable {
         while let batch = try result?.next() { if order.checks { answer.append(batch) } }
         result = nil
         guard MappedFile.damageCount == input.damageBefore else { throw .stalePlan }
-        let plainNanos = planningNanos + connection.takeTaskNanos()
-        let verdict = order.checks ? input.answer.compared(with: answer, connection.certainty) : nil
-        return RerunOutcome(verdict: verdict, plainNanos: plainNanos)
+        return (answer, planningNanos + connection.takeTaskNanos())
     }
 
     /// The connection holds the catalog as this bind found it.

@@ -102,7 +102,7 @@ package final class Reruns: Sendable {
             state.waiting.append(rerun)
             return true
         }
-        guard isQueued else { return shapes.withLock { $0.rerunEnded(order, RerunOutcome(), at: now) } }
+        guard isQueued else { return shapes.withLock { _ = $0.rerunEnded(order, RerunOutcome(), at: now) } }
         pool.start { self.performNext() }
     }
 
@@ -140,14 +140,15 @@ package final class Reruns: Sendable {
             "rerun.ended", .text("fingerprint", rerun.run.origin.fingerprint),
             .number("accelerated_us", (rerun.order.acceleratedNanos ?? 0) / 1_000),
             .number("plain_us", (outcome.plainNanos ?? 0) / 1_000))
-        shapes.withLock { [outcome] in $0.rerunEnded(rerun.order, outcome, at: Self.now) }
+        let hasLostTrust = shapes.withLock { [outcome] in $0.rerunEnded(rerun.order, outcome, at: Self.now) }
+        // Other shapes with the same bound plan share its entries.
+        if hasLostTrust || (outcome.verdict == .mismatch && outcome.ruling != .accelerated) { results.removeAll() }
         if outcome.verdict == .mismatch {
-            // Other shapes with the same bound plan share its entries.
-            results.removeAll()
             let origin = rerun.run.origin
             Log.error(
                 "answer.mismatch", .text("tenant", origin.tenant), .text("user", origin.role),
                 .text("fingerprint", origin.fingerprint), .text("route", rerun.order.route),
+                .text("reference_agrees_with", outcome.ruling?.rawValue ?? "no verdict"),
                 .text("fast_paths", FastPaths(rerun.input.facts.rewrites).taken.joined(separator: ", ")))
         }
         counters.count(outcome, isCheck: rerun.order.checks)
@@ -185,7 +186,7 @@ package final class Reruns: Sendable {
         watch(number, rerun.input.facts.dependencies, rerun.order.checks ? nil : enoughNanos)
         let finished = try? rerun.perform(on: connection)
         // DuckDB frees an interrupted query's memory when the next begins.
-        if finished == nil { try? connection.execute("SELECT 1") }
+        if finished == nil || finished?.verdict == .mismatch { try? connection.execute("SELECT 1") }
         let ended = state.withLock { $0.running.take() }
         let hasOverdrawn = ended?.hasOverdrawn == true
         let spent = connection.rerunCPUNanos

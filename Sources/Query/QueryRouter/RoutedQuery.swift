@@ -101,7 +101,7 @@ package final class RoutedQuery: @unchecked Sendable {
     package func found(shape: ShapeRun) {
         (self.shape, facts.planReason) = (shape, shape.plan.reason)
         // An accelerated run that is still on its way may yet cache a wrong answer.
-        if shape.plan == .distrusted, let reason = facts.planReason {
+        if shape.plan.followsMismatch, let reason = facts.planReason {
             facts.accelerates = false
             disableCache(reason)
         }

@@ -99,6 +99,26 @@ private struct Driver {
         #expect(plans == [.distrusted, .accelerated])
     }
 
+    @Test func aShapeRunsWithAPlanThatTheReferenceModeHasNotContradicted() throws {
+        let cases: [(rulings: [Ruling?], plan: ShapePlan, lossesOfTrust: Int)] = [
+            ([.accelerated, .accelerated], .accelerated, 1), ([.plain], .distrusted, 1), ([nil], .distrusted, 1),
+            ([.neither], .reference, 1), ([.accelerated, .plain], .reference, 2), ([.accelerated, nil], .reference, 2),
+        ]
+        for (rulings, plan, lossesOfTrust) in cases {
+            var driver = Driver()
+            let first = driver.order(ms: 1)
+            let order = try #require(first)
+            var losses = 0
+            for ruling in rulings {
+                var outcome = RerunOutcome(verdict: .mismatch)
+                outcome.ruling = ruling
+                if driver.table.rerunEnded(order, outcome, at: driver.now) { losses += 1 }
+            }
+            let chosen = driver.table.plan(of: driver.shape, constants: 7)
+            #expect(chosen == plan && losses == lossesOfTrust, "\(rulings)")
+        }
+    }
+
     @Test func aRerunThatOverdrewWaitsForTwiceAsMuch() throws {
         var driver = Driver(choosesPlans: false)
         driver.now = 0

@@ -40,10 +40,13 @@ VERDICTS = {
         "SELECT page, row_number() OVER (ORDER BY max(qty)) FROM visits GROUP BY 1",
         "SELECT device, sum(weight)::text, round(sum(weight) * 1e12) FROM visits GROUP BY 1",
         "SELECT id, ts FROM visits ORDER BY ts DESC LIMIT 50000",
+        "SELECT count(*), statement_timestamp() AS as_of FROM visits WHERE qty = 1",
     ],
     "open": [
         "SELECT page FROM visits GROUP BY 1 HAVING sum(weight) > 12000",
         f"SELECT count(*) FROM visits JOIN ({TOP} LIMIT 100) t USING (page) WHERE paid",
+        "SELECT at, (SELECT max(qty) FROM visits) "
+        "FROM generate_series(statement_timestamp(), now() + interval '1 hour', interval '1 day') s(at)",
     ],
 }
 
@@ -139,6 +142,7 @@ with Server(program, f"{folder}/server", *OPTIONS, "--plan-by-cost=true") as ser
         equal([metric(admin, name) for name in ("answer_mismatches_total", "result_cache_entries")], [1, 0])
         (line,) = [line for line in open(f"{server.folder}/log") if "answer.mismatch" in line]
         assert last_query(admin, "+ 7000000", "fingerprint")[0] in line and str(wrong[0][1]) not in line, line
+        assert "reference_agrees_with" in line and "plain" in line, line
         assert admin.execute(sql.format(7000000)).fetchall() != wrong
         told = visits.judge(admin, sql.format(1), "local")
         assert "differed" in told["no acceleration"] and "fast paths" not in told, told
@@ -164,6 +168,37 @@ with Server(program, f"{folder}/server", *OPTIONS, "--plan-by-cost=true") as ser
         assert "plain plan of its shape" in explain(admin, sql)["no acceleration"]
         equal([is_plain() for _ in range(8)], [True] * 7 + [False])
         equal(metric(admin, "plain_plans_total"), 8)
+
+
+# Without this guard, the plain plan loses the rows whose order is NULL.
+os.environ["LBX_UNGUARDED_RULES"] = "top_n_window_elimination"
+with Server(program, f"{folder}/unguarded", *OPTIONS) as server:
+    admin = server.connect()
+    admin.execute("CREATE TABLE sales AS SELECT i AS id, i % 50 AS shop, i % 3 AS items FROM range(1, 204000) r(i)")
+    BEST = (
+        "SELECT count(*) FROM (SELECT id, row_number() OVER (PARTITION BY shop ORDER BY 60 / nullif(items, 0)) AS n "
+        "FROM sales WHERE id <= 150) s WHERE n <= 3"
+    )
+
+    @checked
+    def plain_is_wrong():
+        """a shape stays accelerated if the reference mode agrees with that answer"""
+        equal(value(admin, BEST), 150)
+        equal(verdict(BEST), "mismatch")
+        (line,) = [line for line in open(f"{server.folder}/log") if "answer.mismatch" in line]
+        assert "accelerated" in line, line
+        equal([value(admin, BEST) for _ in range(3)], [150] * 3)
+
+    @checked
+    def reference_mode():
+        """the reference mode does without a faulty rule, for its own statements alone"""
+        with server.connect() as plain, server.connect() as reference:
+            for session in plain, reference:
+                session.execute("SET acceleration = off")
+            with reference.transaction():
+                reference.execute("SET LOCAL reference_mode = on")
+                equal([value(session, BEST) for session in (plain, reference, plain)], [100, 150, 100])
+            equal(value(reference, BEST), 100)
 
 
 done()

@@ -121,7 +121,8 @@ private:
 			auto found = input.columns.find(column->binding);
 			return found == input.columns.end() ? NewColumn(Level::OPEN) : found->second;
 		}
-		auto own = NewColumn(Level::EXACT);
+		// A rerun has the client's now(), but a start of its own.
+		auto own = NewColumn(FunctionName(expression) == "statement_timestamp" ? Level::OPEN : Level::EXACT);
 		vector<double> magnitudes;
 		ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) {
 			auto known = Evaluate(child, input);

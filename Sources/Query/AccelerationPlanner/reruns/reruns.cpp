@@ -1,6 +1,7 @@
 // The C interface of lbx_reruns.h.
 #include "reruns.hpp"
 #include "Query/DuckDBScan/rerun.hpp"
+#include "SQL/DuckDBPostgres/functions/time/statement_start.hpp"
 
 #include <pthread.h>
 #include <thread>
@@ -140,7 +141,10 @@ struct AllReruns {
 
 void NoteCertainty(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
 	if (auto state = RerunState::Of(input.context)) {
-		state->certainty = CertaintyOf(*plan);
+		// The binder computes LIMIT and the arguments of table functions, so the plan no longer shows such a call.
+		bool has_read_clock =
+			input.context.registered_state->Get<ClientContextState>(STATEMENT_START_READ_KEY) != nullptr;
+		state->certainty = has_read_clock ? Certainty() : CertaintyOf(*plan);
 	}
 }
 

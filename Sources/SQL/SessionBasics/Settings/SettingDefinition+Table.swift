@@ -72,6 +72,9 @@ extension SettingDefinition {
             "acceleration", .boolean, "on", "Statements",
             "Whether the result cache, partial aggregates and rollups may answer."),
         .init(
+            "reference_mode", .boolean, "off", "Statements",
+            "Whether statements run without acceleration and without optional optimizer rules, to check an answer."),
+        .init(
             "replica_reads", .boolean, "on", "Statements",
             "Whether queries on datasets may run at another worker of a cluster than the session's."),
         .init("transform_null_equals", .choice(["off"]), "off", "Statements", "x = NULL is NULL."),

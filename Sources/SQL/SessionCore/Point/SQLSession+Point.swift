@@ -46,7 +46,7 @@ extension SQLSession {
     ) throws(LeibrixError) -> PointAttempt {
         guard statement.version == planVersion, !statement.usesLocalTime || derived.isUTC, !statement.readsAllRows || readsFewRows else { return .declined }
         // A block with a snapshot takes it with its first query, whatever that is.
-        if statement.tables.isEmpty, transaction.holdsSnapshot { return .declined }
+        if statement.tables.isEmpty ? transaction.holdsSnapshot : derived.profile.isReference { return .declined }
         if !user.isAdministrator {
             try context.privileges.requirePrivileges(statement)
             if statement.tables.contains(where: { self.context.rowRules(on: $0.id) != nil }) { return .declined }

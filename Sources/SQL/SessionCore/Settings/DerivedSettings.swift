@@ -31,7 +31,7 @@ package final class DerivedSettings: Sendable {
             .restricted(by: access.profile)
         (accessVersion, hasVolatilePolicy) = (access.version, access.profile.isVolatile)
         tablePolicies = access.profile.tables
-        profile.accelerates = settings.isOn("acceleration")
+        profile.setMode(accelerates: settings.isOn("acceleration"), isReference: settings.isOn("reference_mode"))
         self.profile = profile
         searchSchemas = (temporary.map { [$0] } ?? []) + settings.schemas(user: user, tableSchemas)
         basis = PlanBasis(version: version, names: searchSchemas + [access.profile.key])
