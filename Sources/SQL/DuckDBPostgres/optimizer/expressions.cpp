@@ -1,11 +1,34 @@
 // The guards of rules that simplify, copy or move expressions.
 #include "guards.hpp"
 
+#include "duckdb/optimizer/rule/date_trunc_simplification.hpp"
 #include "duckdb/optimizer/rule/equal_or_null_simplification.hpp"
 
 namespace lbx::optimizer {
 
 namespace {
+
+// DuckDB's rule computes a wrong bound from infinity, and folds a comparison that cannot hold to false even for NULL.
+class GuardedDateTruncRule final : public DateTruncSimplificationRule {
+public:
+	using DateTruncSimplificationRule::DateTruncSimplificationRule;
+
+	unique_ptr<Expression> Apply(LogicalOperator &op, vector<reference<Expression>> &matched, bool &has_changed,
+	                             bool is_root) override {
+		auto comparison = matched[0].get().GetExpressionType();
+		auto &column = matched[3].get();
+		auto &bound = matched[4].get().Cast<BoundConstantExpression>().value;
+		if (!bound.IsNull() && StringUtil::EndsWith(bound.ToString(), "infinity")) {
+			return nullptr;
+		}
+		auto result = DateTruncSimplificationRule::Apply(op, matched, has_changed, is_root);
+		if (result && result->GetExpressionClass() == ExpressionClass::BOUND_CONSTANT &&
+		    (comparison == ExpressionType::COMPARE_EQUAL || comparison == ExpressionType::COMPARE_NOTEQUAL)) {
+			return ExpressionRewriter::ConstantOrNull(column.Copy(), result->Cast<BoundConstantExpression>().value);
+		}
+		return result;
+	}
+};
 
 void SimplifyConjuncts(Rule &rule, LogicalOperator &op, unique_ptr<Expression> &condition) {
 	if (condition->GetExpressionType() == ExpressionType::CONJUNCTION_AND) {
@@ -19,10 +42,6 @@ void SimplifyConjuncts(Rule &rule, LogicalOperator &op, unique_ptr<Expression> &
 	if (auto simpler = rule.Apply(op, matched, has_changed, true)) {
 		condition = std::move(simpler);
 	}
-}
-
-LogicalAggregate *AggregateOf(LogicalOperator &op) {
-	return op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY ? &op.Cast<LogicalAggregate>() : nullptr;
 }
 
 bool SkipsVolatileRows(LogicalOperator &op) {
@@ -39,9 +58,16 @@ bool SkipsVolatileRows(LogicalOperator &op) {
 
 } // namespace
 
-// The rule leaves the rewriter, and is applied only where NULL counts as false. There it makes a hash join possible.
-void RestrictEqualOrNull(Optimizer &optimizer, LogicalOperator &plan) {
+void ReplaceExpressionRules(Optimizer &optimizer, LogicalOperator &plan) {
 	auto &rules = optimizer.rewriter.rules;
+	for (auto &rule : rules) {
+		if (dynamic_cast<DateTruncSimplificationRule *>(rule.get()) &&
+		    !dynamic_cast<GuardedDateTruncRule *>(rule.get())) {
+			rule = make_uniq<GuardedDateTruncRule>(optimizer.rewriter);
+		}
+	}
+	// This one leaves the rewriter, and is applied only where NULL counts as false. There it makes a hash join
+	// possible.
 	auto is_it = [](auto &rule) { return dynamic_cast<EqualOrNullSimplification *>(rule.get()) != nullptr; };
 	rules.erase(std::remove_if(rules.begin(), rules.end(), is_it), rules.end());
 	EqualOrNullSimplification rule(optimizer.rewriter);

@@ -16,14 +16,24 @@ struct Guard {
 void Disable(Optimization &, RuleBody *) {}
 
 void GuardRewriter(Optimization &run, RuleBody *rule) {
-	RestrictEqualOrNull(run.optimizer, *run.plan);
+	ReplaceExpressionRules(run.optimizer, *run.plan);
 	rule(run);
 }
 
+void GuardStatistics(Optimization &run, RuleBody *rule) {
+	// It answers only aggregates without a key, so these get one that is in no set.
+	ForEachOperator(*run.plan, [](LogicalOperator &op) {
+		auto aggregate = AggregateOf(op);
+		if (aggregate && aggregate->groups.empty() && aggregate->grouping_sets.size() > 1) {
+			aggregate->groups.push_back(make_uniq<BoundConstantExpression>(Value::BOOLEAN(true)));
+		}
+	});
+	GuardAntiJoinStatistics(run, rule);
+}
+
 const Guard GUARDS[] = {
-	// `a = b OR a IS NULL AND b IS NULL` is false where it should be NULL. The comparisons of date_trunc (24368) are
-	// guarded by the pass `truncation`.
-	{"expression_rewriter", GuardRewriter, "commits bc32073585c and cc71908bf28"},
+	// `a = b OR a IS NULL AND b IS NULL` and comparisons of date_trunc are false where they should be NULL.
+	{"expression_rewriter", GuardRewriter, "24368, commits 95c1b047861, bc32073585c and cc71908bf28"},
 	// HAVING computes a volatile key a second time.
 	{"filter_pushdown", GuardVolatileGroups, "24207"},
 	// A volatile filter of a WITH query's readers is applied twice.
@@ -42,14 +52,16 @@ const Guard GUARDS[] = {
 	{"top_n", GuardTopN, "22963"},
 	// Fields of a struct are read from the wrong column.
 	{"late_materialization", GuardExtractedFields, "commits 61b836179a7 and 8ca33cd87e8"},
-	// An anti join whose condition always holds loses its rows although its right side is empty.
-	{"statistics_propagation", GuardAntiJoinStatistics, "test/sql/join/test_join_always_true_conditions.test"},
+	// An anti join whose condition always holds loses its rows although its right side is empty. A count that
+	// is read from statistics is one row, however many grouping sets there are.
+	{"statistics_propagation", GuardStatistics, "7219, test/sql/join/test_join_always_true_conditions.test"},
 	// row_number() <= n loses, invents and misplaces rows, or fails.
 	{"top_n_window_elimination", GuardTopNWindows, "22849, 23588, 23675, 23677, 23678, 24363, 24708"},
 	// A join's keys filter the input of a LIMIT or a DISTINCT ON.
 	{"join_filter_pushdown", GuardJoinFilters, "21757, 22924"},
-	// The choice of window operators confuses partitions, and ignores a frame or an order.
-	{"window_operators", GuardWindowOperators, "24629"},
+	// The choice of window operators confuses partitions, and ignores a frame or an order. A RANGE of intervals misses
+	// rows.
+	{"window_operators", GuardWindowOperators, "24629, 24631"},
 };
 
 // For tests: `all`, or names of rules between commas. These run as DuckDB has them.

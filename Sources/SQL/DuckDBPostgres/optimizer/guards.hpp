@@ -36,7 +36,7 @@ GuardBody GuardDeliminator, GuardJoinElimination, GuardAntiJoinStatistics;
 GuardBody GuardTopNWindows, GuardWindowSelfJoin, GuardWindowOperators;
 // expressions.cpp
 GuardBody GuardVolatileGroups, GuardVolatileCTEFilters, GuardVolatileOffsets, GuardExtractedFields;
-void RestrictEqualOrNull(Optimizer &optimizer, LogicalOperator &plan);
+void ReplaceExpressionRules(Optimizer &optimizer, LogicalOperator &plan);
 
 // Parents before their children.
 template <class Visit>
@@ -61,6 +61,16 @@ inline bool HasVolatileExpression(LogicalOperator &op) {
 	bool has = false;
 	LogicalOperatorVisitor::EnumerateExpressions(op, [&](auto expression) { has |= (*expression)->IsVolatile(); });
 	return has;
+}
+
+// A function that gives rows for each row of its input.
+inline bool MultipliesRows(LogicalOperator &op) {
+	return op.type == Op::LOGICAL_UNNEST || (op.type == Op::LOGICAL_GET && !op.children.empty());
+}
+
+// Null for any other operator.
+inline LogicalAggregate *AggregateOf(LogicalOperator &op) {
+	return op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY ? &op.Cast<LogicalAggregate>() : nullptr;
 }
 
 // Null for any other expression.

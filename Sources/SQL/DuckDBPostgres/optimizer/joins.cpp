@@ -26,10 +26,6 @@ bool IsRedundant(LogicalComparisonJoin &join, idx_t domain_side) {
 	return !join.predicate && (join.join_type == JoinType::INNER || domain_side == 1);
 }
 
-bool MultipliesRows(LogicalOperator &op) {
-	return op.type == Op::LOGICAL_UNNEST || (op.type == Op::LOGICAL_GET && !op.children.empty());
-}
-
 // The rule takes repeated rows to be invisible anywhere below a DISTINCT.
 bool CountsRowsBelowDistinct(LogicalOperator &op) {
 	return op.type == Op::LOGICAL_DISTINCT &&

@@ -188,9 +188,17 @@ double RowsAsWritten(ClientContext &context, LogicalOperator &op, double &larges
 // A plan over few rows runs as it is written. A larger one gets its joins, and reads no more than it needs.
 void RunReferenceRules(Optimization &run) {
 	constexpr double ROWS_AS_WRITTEN_MAX = 1'000'000;
+	// An endless recursion ends at its reader's LIMIT only if it is not materialized first.
+	if (Contains(*run.plan, {Op::LOGICAL_RECURSIVE_CTE})) {
+		StepOf(Type::CTE_INLINING).Run(run);
+	}
 	double largest = 1;
 	RowsAsWritten(run.optimizer.context, *run.plan, largest);
 	if (largest <= ROWS_AS_WRITTEN_MAX) {
+		// A function in FROM must not see the rows that WHERE rejects (passes/guards.cpp).
+		if (AnyOperator(*run.plan, MultipliesRows)) {
+			StepOf(Type::FILTER_PUSHDOWN).Run(run);
+		}
 		return;
 	}
 	// A join's key may be written in each branch of an OR.
@@ -279,7 +287,7 @@ void AddJoinFilters(Optimizer &optimizer, LogicalOperator &plan) {
 
 void GuardExpressionRewriter(Optimizer &optimizer, LogicalOperator &plan) {
 	if (optimizer::StepOf(OptimizerType::EXPRESSION_REWRITER).guard) {
-		optimizer::RestrictEqualOrNull(optimizer, plan);
+		optimizer::ReplaceExpressionRules(optimizer, plan);
 	}
 }
 

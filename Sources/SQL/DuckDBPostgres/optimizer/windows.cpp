@@ -25,6 +25,24 @@ void RemoveRepeatedPartitions(BoundWindowExpression &call) {
 	}
 }
 
+// DuckDB takes 1 month - 4 days for more than 26 days, so the key and the frame's bounds become microseconds.
+void CompareRangeAsNumbers(Optimizer &optimizer, BoundWindowExpression &call) {
+	auto is_range = [](WindowBoundary bound) {
+		return bound == WindowBoundary::EXPR_PRECEDING_RANGE || bound == WindowBoundary::EXPR_FOLLOWING_RANGE;
+	};
+	if ((!is_range(call.start) && !is_range(call.end)) ||
+	    call.orders[0].expression->return_type != LogicalType::INTERVAL) {
+		return;
+	}
+	for (auto value : {&call.orders[0].expression, &call.start_expr, &call.end_expr}) {
+		if (*value) {
+			*value = optimizer.BindScalarFunction("epoch_us", std::move(*value));
+		}
+	}
+	call.orders[0].stats = nullptr;
+	call.expr_stats.clear();
+}
+
 // The window below a filter and its projections, or null.
 LogicalOperator *FilteredWindow(LogicalOperator &op) {
 	auto below = op.type == Op::LOGICAL_FILTER ? op.children[0].get() : nullptr;
@@ -119,8 +137,9 @@ void GuardWindowSelfJoin(Optimization &run, RuleBody *rule) {
 }
 
 void GuardWindowOperators(Optimization &run, RuleBody *) {
-	ForEachWindowCall(*run.plan, [](BoundWindowExpression &call) {
+	ForEachWindowCall(*run.plan, [&](BoundWindowExpression &call) {
 		RemoveRepeatedPartitions(call);
+		CompareRangeAsNumbers(run.optimizer, call);
 		auto kind = call.GetExpressionType();
 		// Without an order, first_value is the first of all rows, whatever its frame. nth_value has no such shortcut.
 		bool has_first_row =

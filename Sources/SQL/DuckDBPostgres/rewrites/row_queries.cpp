@@ -83,9 +83,14 @@ static Tree HasRow(RowSource &source, Tree condition) {
 	return exists;
 }
 
+// The engine finds no row that is unequal in one column if another is NULL.
+static bool NeedsExists(SubqueryExpression &query) {
+	return query.comparison_type == ExpressionType::COMPARE_NOTEQUAL || ReadsOuterRow(*query.subquery->node);
+}
+
 void ShapeOuterMembership(Tree &expression) {
 	auto query = RowQueryOf(*expression, SubqueryType::ANY);
-	if (query && CallOf(*query->child, "row") && ReadsOuterRow(*query->subquery->node)) {
+	if (query && CallOf(*query->child, "row") && NeedsExists(*query)) {
 		ShapeRowMembership(expression);
 	}
 }
@@ -115,22 +120,24 @@ void ShapeRowMembership(Tree &expression) {
 		return ParsedExpressionIterator::EnumerateChildren(*expression, ShapeRowMembership);
 	}
 	auto query = RowQueryOf(*expression, SubqueryType::ANY);
-	auto row = query && query->comparison_type == ExpressionType::COMPARE_EQUAL ? CallOf(*query->child, "row") : nullptr;
+	auto type = query ? query->comparison_type : ExpressionType::INVALID;
+	bool tests_equality = type == ExpressionType::COMPARE_EQUAL || type == ExpressionType::COMPARE_NOTEQUAL;
+	auto row = tests_equality ? CallOf(*query->child, "row") : nullptr;
 	if (!row) {
 		return;
 	}
 	auto answer = make_uniq<CaseExpression>();
 	answer->SetAlias(expression->GetAlias());
 	Tree is_found;
-	if (ReadsOuterRow(*query->subquery->node)) {
+	if (NeedsExists(*query)) {
 		RowSource source(*query, row->children.size());
-		is_found = HasRow(source, source.Compared(ExpressionType::COMPARE_EQUAL, *row));
+		is_found = HasRow(source, source.Compared(type, *row));
 	}
 	answer->case_checks.push_back({std::move(is_found ? is_found : expression), make_uniq<ConstantExpression>(Value::BOOLEAN(true))});
 	// Every pair would be too many: each side's rows that have a NULL are held against the other side.
 	for (bool is_left : {true, false}) {
 		RowSource source(*query, row->children.size());
-		auto unknown = make_uniq<OperatorExpression>(ExpressionType::OPERATOR_IS_NULL, source.Compared(ExpressionType::COMPARE_EQUAL, *row));
+		auto unknown = make_uniq<OperatorExpression>(ExpressionType::OPERATOR_IS_NULL, source.Compared(type, *row));
 		auto condition = make_uniq<ConjunctionExpression>(ExpressionType::CONJUNCTION_AND, HasNull(is_left ? *row : *source.row), std::move(unknown));
 		answer->case_checks.push_back({HasRow(source, std::move(condition)), make_uniq<ConstantExpression>(Value())});
 	}
