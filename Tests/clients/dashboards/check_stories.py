@@ -40,11 +40,11 @@ VERDICTS = {
         "SELECT page, row_number() OVER (ORDER BY max(qty)) FROM visits GROUP BY 1",
         "SELECT device, sum(weight)::text, round(sum(weight) * 1e12) FROM visits GROUP BY 1",
         "SELECT id, ts FROM visits ORDER BY ts DESC LIMIT 50000",
-        "SELECT count(*), statement_timestamp() AS as_of FROM visits WHERE qty = 1",
     ],
     "open": [
         "SELECT page FROM visits GROUP BY 1 HAVING sum(weight) > 12000",
         f"SELECT count(*) FROM visits JOIN ({TOP} LIMIT 100) t USING (page) WHERE paid",
+        "SELECT count(*), statement_timestamp() AS as_of FROM visits WHERE qty = 1",
         "SELECT at, (SELECT max(qty) FROM visits) "
         "FROM generate_series(statement_timestamp(), now() + interval '1 hour', interval '1 day') s(at)",
     ],

@@ -21,6 +21,7 @@ TABLES = {
     "none": "SELECT 1 AS lot, 1 AS price WHERE false",
     "paces": "SELECT 1 AS club, pace::float8 FROM (VALUES ('4'), ('NaN'), ('3'), ('5'), (NULL), ('NaN'), "
     "('1')) v(pace)",
+    "ranks": "SELECT * FROM (VALUES (1, 1, NULL, 'a'), (2, 1, 1, 'b'), (3, 1, 5, NULL)) v(id, club, place, who)",
     "days": "SELECT at::timestamp FROM (VALUES ('2024-03-05 10:00'), (NULL), ('1969-12-31 23:00'), ('infinity'), "
     "('-infinity')) v(at)",
     "orders": "SELECT i AS id, (i * 7919) % 9000 AS place, (i - i % 9) AS buyer, 'shop ' || i % 10 AS shop "
@@ -186,6 +187,21 @@ FAULTS = [
         f"SELECT id FROM t_bids QUALIFY row_number(ORDER BY id DESC) OVER (PARTITION BY lot ORDER BY id {WHOLE}) <= 1",
         "SELECT max(id) FROM t_bids GROUP BY lot",
     ),
+    Fault(
+        "a sibling of 23677",
+        "top_n_window_elimination",
+        top(
+            "id, who",
+            "PARTITION BY club ORDER BY place",
+            "(SELECT id, club, upper(who) AS who, place FROM t_ranks) s",
+            "= 1",
+        ),
+    ),
+    Fault(
+        "a sibling of 23677", None, top("who, place", "PARTITION BY club ORDER BY id DESC NULLS LAST", "t_ranks", "= 1")
+    ),
+    Fault("a sibling of 23677", None, top("place", "PARTITION BY club ORDER BY id", "t_ranks", "<= 2")),
+    Fault("a sibling of 23677", None, top("id, who", "PARTITION BY club ORDER BY place", "t_ranks", "= 1")),
     # Other windows.
     Fault(
         "24629",
@@ -307,7 +323,9 @@ FAULTS = [
     Fault("7219", "statistics_propagation", "SELECT count(*) FROM t_bids GROUP BY GROUPING SETS ((), ())"),
     # What the reference mode cannot do without.
     Fault("none", None, "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) SELECT n FROM r LIMIT 3"),
-    Fault("none", None, "SELECT id, n FROM t_bids, unnest(ARRAY[6 / (id - 1)]) u(n) WHERE id = 3"),
+    Fault(
+        "none", None, "SELECT id, n FROM t_bids, unnest(ARRAY[6 / (id - 1)]) u(n) WHERE id = 3", is_postgres_only=True
+    ),
     # Expressions.
     Fault("commit bc32073585c", "expression_rewriter", f"SELECT id, l.lot, {SAME} FROM t_bids b, t_lots l"),
     Fault("commit cc71908bf28", "expression_rewriter", f"SELECT id, l.lot FROM t_bids b JOIN t_lots l ON NOT ({SAME})"),

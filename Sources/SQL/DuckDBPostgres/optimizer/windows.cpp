@@ -52,14 +52,6 @@ LogicalOperator *FilteredWindow(LogicalOperator &op) {
 	return below && below->type == Op::LOGICAL_WINDOW ? below : nullptr;
 }
 
-// The rule removes columns below the window, and does not mend the joins and WITH queries there.
-bool IsPlainInput(LogicalOperator &input) {
-	return !AnyOperator(input, [](LogicalOperator &op) {
-		return op.type != Op::LOGICAL_PROJECTION && op.type != Op::LOGICAL_FILTER && op.type != Op::LOGICAL_UNION &&
-		       op.type != Op::LOGICAL_AGGREGATE_AND_GROUP_BY && (op.type != Op::LOGICAL_GET || !op.children.empty());
-	});
-}
-
 // The rule shows a computed column as the one that it is computed from, and loses its place after a repeated one.
 bool ShowsEachColumnOnce(LogicalOperator &filter, LogicalOperator &window) {
 	for (auto op = filter.children[0].get(); op != &window; op = op->children[0].get()) {
@@ -73,8 +65,33 @@ bool ShowsEachColumnOnce(LogicalOperator &filter, LogicalOperator &window) {
 	return true;
 }
 
+// Whether this is a column of a scan whose statistics show no NULL. Only projections and filters may lie between: the
+// rule removes columns below the window, and does not adjust joins and WITH queries there.
+bool IsNeverNull(ClientContext &context, const Expression &value, LogicalOperator &input) {
+	auto column = BindingOf(value);
+	if (column && input.type == Op::LOGICAL_FILTER) {
+		return IsNeverNull(context, value, *input.children[0]);
+	}
+	if (column && input.type == Op::LOGICAL_PROJECTION) {
+		return IsNeverNull(context, *input.expressions[column->column_index], *input.children[0]);
+	}
+	if (!column || input.type != Op::LOGICAL_GET || !input.children.empty()) {
+		return false;
+	}
+	auto &scan = input.Cast<LogicalGet>();
+	auto &id = scan.GetColumnIds()[column->column_index];
+	unique_ptr<BaseStatistics> statistics;
+	if (scan.function.statistics_extended) {
+		TableFunctionGetStatisticsInput request(scan.bind_data.get(), id);
+		statistics = scan.function.statistics_extended(context, request);
+	} else if (scan.function.statistics) {
+		statistics = scan.function.statistics(context, scan.bind_data.get(), id.GetPrimaryIndex());
+	}
+	return statistics && !statistics->CanHaveNull();
+}
+
 // Whether the first rows of each partition can be found by arg_min or arg_max.
-bool SuitsAggregate(LogicalOperator &filter, LogicalOperator &window) {
+bool SuitsAggregate(ClientContext &context, LogicalOperator &filter, LogicalOperator &window) {
 	constexpr int64_t HEAP_ROWS_MAX = 1'000'000;
 	auto &call = window.expressions[0]->Cast<BoundWindowExpression>();
 	if (filter.expressions[0]->GetExpressionClass() != ExpressionClass::BOUND_COMPARISON || call.orders.size() != 1) {
@@ -86,10 +103,11 @@ bool SuitsAggregate(LogicalOperator &filter, LogicalOperator &window) {
 	}
 	auto &count = bound.Cast<BoundConstantExpression>().value;
 	auto &key = *call.orders[0].expression;
-	// Without a partition, the aggregate of no rows is a row. NaN is misplaced.
+	// Without a partition, the aggregate of no rows is a row. NaN is misplaced. After a NULL key,
+	// arg_min_nulls_last takes each row for the best.
 	return !count.IsNull() && count.GetValue<int64_t>() < HEAP_ROWS_MAX && !call.partitions.empty() &&
-	       call.arg_orders.empty() && BindingOf(key) && !key.return_type.IsFloating() && !key.return_type.IsNested() &&
-	       ShowsEachColumnOnce(filter, window) && IsPlainInput(*window.children[0]);
+	       call.arg_orders.empty() && !key.return_type.IsFloating() && !key.return_type.IsNested() &&
+	       ShowsEachColumnOnce(filter, window) && IsNeverNull(context, key, *window.children[0]);
 }
 
 } // namespace
@@ -100,7 +118,7 @@ void GuardTopNWindows(Optimization &run, RuleBody *rule) {
 	bool has_suitable = false;
 	ForEachOperator(*run.plan, [&](LogicalOperator &op) {
 		auto window = op.expressions.size() == 1 ? FilteredWindow(op) : nullptr;
-		if (window && SuitsAggregate(op, *window)) {
+		if (window && SuitsAggregate(run.optimizer.context, op, *window)) {
 			has_suitable = true;
 			// Its way to fetch the other columns by row id confuses them.
 			ForEachOperator(*window, [](LogicalOperator &below) {
