@@ -231,7 +231,7 @@ class Trees:
             self.distinct_on: 2,
             self.limit: 3,
             self.window: 2,
-            self.top_rows: 3,
+            self.top_rows: 4,
             self.set_operation: 2,
             self.shared_branches: 1,
             self.unnesting: 1,
@@ -312,15 +312,19 @@ class Trees:
 
     def top_rows(self, depth: int, outer: list[Value]) -> Query:
         """Rows that tie in the order look the same: it is by all that is shown, or by the id of the table shown."""
-        if self.chance(0.4):
+        if self.chance(0.55):
             first = self.table()
             source = self.join(depth, first) if self.chance(0.5) else first
             keys, shown = first.columns[:1], self.some(first.columns, 4)
+            if self.chance(0.6) and " FULL " not in source.sql and " RIGHT " not in source.sql:
+                # One id becomes NULL. An outer join's NULL would tie with it.
+                keys = [Value(f"nullif({keys[0].sql}, {self.draw.randint(1, 6)})", "int")]
         else:
-            source = self.filtered(depth, outer)
-            keys = shown = [self.value(source.columns, 0.4) for _ in range(self.draw.choice([1, 1, 1, 2]))]
+            source = self.filtered(depth, outer) if self.chance(0.5) else self.table()
+            keys = shown = [self.value(source.columns, 0.5) for _ in range(self.draw.choice([1, 1, 1, 2]))]
         partition = self.some(source.columns, 2) if self.chance(0.7) else []
-        over = (f"PARTITION BY {listed(partition)} " if partition else "") + self.order([key.sql for key in keys])
+        order = f"ORDER BY {listed(keys)}" if self.chance(0.6) else self.order([key.sql for key in keys])
+        over = (f"PARTITION BY {listed(partition)} " if partition else "") + order
         values = [*partition, *shown, Value(f"row_number() OVER ({over})", "int")]
         ranked = self.named(select(values, source.sql, source.rows_max))
         rest = f"{ranked.sql} WHERE {ranked.columns[-1].sql} {self.draw.choice(['= 1', '<= 1', '<= 2', '< 4', '= 2'])}"

@@ -166,10 +166,12 @@ static void AddInterval(Functions &functions, const char *name, F body) {
 
 // now() is the beginning of the client's transaction; these two are not.
 static void AddClocks(Functions &functions) {
-	ScalarFunction statement("statement_timestamp", {}, LogicalType::TIMESTAMP_TZ, [](DataChunk &, ExpressionState &state, Vector &result) {
-		state.GetContext().registered_state->GetOrCreate<ClientContextState>(STATEMENT_START_READ_KEY);
-		result.Reference(Value::TIMESTAMPTZ(timestamp_tz_t(ConnectionState::Of(state.GetContext())->statement_start)));
-	});
+	ScalarFunction statement(
+		"statement_timestamp", {}, LogicalType::TIMESTAMP_TZ, [](DataChunk &, ExpressionState &state, Vector &result) {
+			state.GetContext().registered_state->GetOrCreate<ClientContextState>(STATEMENT_START_READ_KEY);
+			result.Reference(
+				Value::TIMESTAMPTZ(timestamp_tz_t(ConnectionState::Of(state.GetContext())->statement_start)));
+		});
 	statement.SetStability(FunctionStability::CONSISTENT_WITHIN_QUERY);
 	functions.Add(statement);
 	ScalarFunction clock("clock_timestamp", {}, LogicalType::TIMESTAMP_TZ, [](DataChunk &input, ExpressionState &, Vector &result) {
