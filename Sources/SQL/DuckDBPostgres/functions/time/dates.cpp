@@ -4,6 +4,7 @@
 #include "../formatting/format.hpp"
 #include "moments.hpp"
 #include "../numeric/open_type.hpp"
+#include "statement_start.hpp"
 #include "time_buckets.hpp"
 #include "zones.hpp"
 
@@ -167,6 +168,7 @@ static void AddInterval(Functions &functions, const char *name, F body) {
 static void AddClocks(Functions &functions) {
 	ScalarFunction statement(
 		"statement_timestamp", {}, LogicalType::TIMESTAMP_TZ, [](DataChunk &, ExpressionState &state, Vector &result) {
+			state.GetContext().registered_state->GetOrCreate<ClientContextState>(STATEMENT_START_READ_KEY);
 			result.Reference(
 				Value::TIMESTAMPTZ(timestamp_tz_t(ConnectionState::Of(state.GetContext())->statement_start)));
 		});
