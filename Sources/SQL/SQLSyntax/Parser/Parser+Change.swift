@@ -15,18 +15,25 @@ extension Parser {
         }
     }
 
-    private mutating func withClause() throws(LeibrixError) -> Range<Int> {
-        let start = token.start
+    /// The token with which the statement after a WITH clause begins. MERGE, UPDATE and the like are not reserved: an
+    /// item of WITH, or a column in its SEARCH or CYCLE clause, may have such a name.
+    func mainKeyword(from first: Int) -> Int? {
+        let keywords = ["select", "values", "table", "from", "insert", "update", "delete", "merge"]
+        let beforeNames = ["with", "recursive", "by", "set", "cycle", "using", "for"]
         var depth = 0
-        while !isAtEnd {
-            switch token.kind {
-            case .leftParen: depth += 1
-            case .rightParen: depth -= 1
-            default: break
-            }
-            if depth == 0, ["insert", "update", "delete", "merge"].contains(where: { isAt($0) }) { break }
-            advance()
+        for place in text.tokens.indices.dropFirst(first + 1) {
+            let (token, before) = (text.tokens[place], text.tokens[place - 1])
+            if token.kind == .leftParen { depth += 1 }
+            if token.kind == .rightParen { depth -= 1 }
+            guard depth == 0, keywords.contains(where: { text.isWord(token, $0) }) else { continue }
+            if before.kind != .comma, !beforeNames.contains(where: { text.isWord(before, $0) }) { return place }
         }
+        return nil
+    }
+
+    private mutating func withClause() throws(LeibrixError) -> Range<Int> {
+        let (start, end) = (token.start, mainKeyword(from: index))
+        while !isAtEnd, index != end { advance() }
         return start..<text.token(at: index - 1).end
     }
 

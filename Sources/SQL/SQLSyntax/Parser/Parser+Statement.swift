@@ -60,6 +60,7 @@ extension Parser {
     /// WITH may stand before INSERT, UPDATE, DELETE and MERGE; SELECT … INTO makes a table; FOR UPDATE locks.
     private mutating func query(_ word: String) throws(LeibrixError) -> Statement {
         var depth = 0
+        let main = word == "with" ? mainKeyword(from: 0) : nil
         if word == "with" {
             var reader = self
             if let combined = try? reader.combined(), combined.items.contains(where: \.isLocking) { return .combined(combined) }
@@ -70,7 +71,7 @@ extension Parser {
             case .rightParen: depth -= 1
             case .word where token.end - token.start == 6 || token.end - token.start == 5:
                 guard word == "with", ["insert", "update", "delete", "merge"].contains(where: { text.isWord(token, $0) }) else { continue }
-                if depth == 0 { return .change(try change()) }
+                if depth == 0, index == main { return .change(try change()) }
                 if depth == 1, index > 1, text.token(at: index - 1).kind == .leftParen,
                     text.isWord(text.token(at: index - 2), "as") || text.isWord(text.token(at: index - 2), "materialized")
                 {
