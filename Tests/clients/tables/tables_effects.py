@@ -1,4 +1,7 @@
 """How often, and in which order, calls with side effects are made. Runs on PostgreSQL, too."""
+import concurrent.futures
+import time
+
 from check import check, checked, done
 from statements import Client
 
@@ -55,6 +58,26 @@ def unread_lock():
     with Client() as holder:
         holder.run("BEGIN; WITH l AS (SELECT pg_advisory_xact_lock(77)) SELECT 1 FROM l")
         db.gives("SELECT pg_try_advisory_xact_lock(77)", False)
+
+
+@checked
+def restarted_locks():
+    """a query that starts again, because its table was altered, holds its locks once"""
+    db.run("""CREATE TABLE altered (id int); INSERT INTO altered VALUES (1);
+        CREATE FUNCTION at_gate() RETURNS int LANGUAGE plpgsql AS
+        $$BEGIN PERFORM pg_advisory_lock(81); PERFORM pg_advisory_unlock(81); RETURN 1; END$$""")
+    with Client() as worker, concurrent.futures.ThreadPoolExecutor() as pool:
+        db.run("SELECT pg_advisory_lock(81)")
+        worker.run("SELECT pg_advisory_lock(82), pg_advisory_lock(82)")
+        query = pool.submit(worker.run, "SELECT pg_advisory_lock(80), pg_advisory_unlock(82), at_gate() FROM altered")
+        while not query.done() and not db.column("SELECT 1 FROM pg_locks WHERE objid = 81 AND NOT granted"):
+            time.sleep(0.01)
+        db.run("ALTER TABLE altered ADD COLUMN note text")
+        db.run("SELECT pg_advisory_unlock(81)")
+        query.result()
+        for key in 80, 82:
+            worker.gives(f"SELECT pg_advisory_unlock({key})", True)
+            worker.gives(f"SELECT pg_advisory_unlock({key})", False)
 
 
 @checked

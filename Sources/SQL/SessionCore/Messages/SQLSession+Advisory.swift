@@ -7,47 +7,30 @@ internal import DuckDBKit
 internal import Platform
 internal import Synchronization
 
-/// Written on the engine's thread while the session waits for it.
-struct AdvisoryState {
-    /// Until they are given back, or the session ends.
-    var session: [AdvisoryRequest] = []
-    /// Until the transaction ends.
-    var transaction: [AdvisoryRequest] = []
-    /// Taken by the running statement.
-    fileprivate var taken: [AdvisoryRequest] = []
-    /// Taken by a run that had to wait: the next run's calls find them here.
-    fileprivate var carried: [AdvisoryRequest] = []
-    fileprivate var wanted: AdvisoryRequest?
-
-    var isEmpty: Bool { session.isEmpty && transaction.isEmpty }
-
-    mutating func takeWanted() -> AdvisoryRequest? { wanted.take() }
-}
-
 extension SQLSession {
     /// Between two runs of a query, the first of which has found a lock taken.
     func carryLocks(waitingFor request: AdvisoryRequest, _ control: StatementControl) async throws(LeibrixError) {
-        advisory.carried += advisory.taken
-        advisory.taken = []
+        advisory.carryTaken()
         try await wait(for: request, control)
         advisory.carried.append(request)
     }
 
     /// What a run has carried over and its successor did not ask for again goes back.
     func settleLocks() {
-        for request in advisory.carried { giveBack(request) }
-        advisory.carried = []
-        advisory.taken = []
-        advisory.wanted = nil
+        for request in advisory.carried { _ = server.advisoryLocks.release(request, cancelKey.processID) }
+        (advisory.carried, advisory.taken, advisory.wanted) = ([], [], nil)
     }
 
-    private func giveBack(_ request: AdvisoryRequest) {
-        if let place = advisory.session.lastIndex(of: request) {
-            advisory.session.remove(at: place)
-        } else if let place = advisory.transaction.lastIndex(of: request) {
-            advisory.transaction.remove(at: place)
+    /// Undoes what a statement has locked and unlocked. False if another session has taken a lock that it gave back.
+    func restoreLocks(to earlier: AdvisoryState) -> Bool {
+        endTransactionLocks(downTo: earlier.transaction.count)
+        let (gained, lost) = advisory.sessionChanges(since: earlier)
+        for request in gained { _ = unlockAdvisory(request) }
+        for request in lost {
+            guard (try? server.advisoryLocks.take(request, cancelKey.processID)) == true else { return false }
+            advisory.session.append(request)
         }
-        _ = server.advisoryLocks.release(request, cancelKey.processID)
+        return true
     }
 
     private func wait(for request: AdvisoryRequest, _ control: StatementControl) async throws(LeibrixError) {
@@ -86,7 +69,7 @@ extension SQLSession {
                 throw LeibrixError(.lockNotAvailable, "an advisory lock is taken")
             }
         }
-        advisory.taken.append(request)
+        advisory.taken.append((request, isOfTransaction))
         if isOfTransaction { advisory.transaction.append(request) } else { advisory.session.append(request) }
         return true
     }

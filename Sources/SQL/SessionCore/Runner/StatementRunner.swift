@@ -2,7 +2,7 @@
 // between a query's planning and its snapshot, or between the snapshot and the scan.
 //
 //   cause             restarts                                          after
-//   relationChanged   a query under READ COMMITTED                      undoing its functions' writes; a new snapshot
+//   relationChanged   a query under READ COMMITTED                      undoing its writes and locks; a new snapshot
 //   columnsChanged    any statement whose client lacks the columns yet  the same, and a new plan
 internal import Base
 internal import Columnar
@@ -30,6 +30,7 @@ struct StatementRunner {
     mutating func run(_ first: Step<SQLExecution>) async throws(LeibrixError) -> SQLExecution {
         let mark = session.tables?.mark() ?? .start
         let (notifications, began) = (session.work.notifications.mark, session.server.clock.monotonicNanos())
+        let locks = session.advisory
         var restarts = 0
         while true {
             do throws(LeibrixError) {
@@ -39,7 +40,7 @@ struct StatementRunner {
                 return execution
             } catch {
                 guard let cause = RestartCause(of: error), restarts < Self.restartsMax, !session.transaction.isFailed,
-                    try await prepareRestart(cause, mark)
+                    try await prepareRestart(cause, mark), session.restoreLocks(to: locks)
                 else { throw error }
                 session.work.notifications.rollBack(to: notifications)
                 try requireTime(since: began)
