@@ -55,6 +55,10 @@ final class DatasetService: DatasetDefinitions {
         try await engine.tables(tenant: tenant, catalog: catalog, in: namespace, check: check)
     }
 
+    func enums(of catalog: String) async throws(LeibrixError) -> [SourceEnum] {
+        try await engine.enums(tenant: tenant, catalog: catalog, check: check)
+    }
+
     func dropCatalog(_ name: String) async throws(LeibrixError) { try await engine.dropCatalog(tenant: tenant, name: name) }
 
     func createDataset(_ name: String, source: [String], options: [SpecOption], tenant _: String) async throws(LeibrixError) {

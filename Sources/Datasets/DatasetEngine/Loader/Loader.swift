@@ -70,7 +70,7 @@ final class Loader: Sendable {
     }
 
     /// One question that needs no reading of rows.
-    private func ask(_ catalog: CatalogSpec, _ request: JSON, _ call: LoaderCall = LoaderCall())
+    func ask(_ catalog: CatalogSpec, _ request: JSON, _ call: LoaderCall = LoaderCall())
         throws(LeibrixError) -> JSON
     {
         try configuration.check(catalog)

@@ -83,6 +83,7 @@ final class LoaderService: Sendable {
                 ]
             case "poll": return Self.json(try adapter.poll(table, pinned: request["snapshot"]?.string, wanted: request["wanted"]?.string, connection))
             case "polls": return ["polls": .array(try adapter.poll(all: request["tables"]?.all { $0.all(\.string) } ?? [], connection).map(Self.json))]
+            case "enums": return ["enums": .array(try (adapter as? ServerAdapter)?.enums(connection) ?? [])]
             case "check": return try check(request, adapter, table, connection)
             case "load": return try LoadWork(service: self, request: request, adapter: adapter.negotiated(connection), table: table, connection: connection).run()
             default: throw Self.unknown(request)

@@ -31,6 +31,7 @@ struct DatasetImport {
         var pending = try plan.items(
             tables, limitTo: request.limitTo.map { $0.parts.map(\.name) },
             except: request.except.map { $0.parts.map(\.name) })
+        let enums = Dictionary(grouping: try await datasets.enums(of: catalog), by: \.table)
         var report: [[String?]] = []
         while !pending.isEmpty {
             try control.check()
@@ -38,7 +39,12 @@ struct DatasetImport {
             let names: [String?] = [([catalog] + table).joined(separator: "."), name.description]
             do throws(LeibrixError) {
                 let exists = datasets.definition(of: name.key)?.source == [catalog] + table
-                if !exists { try await create(name, from: table) }
+                if !exists {
+                    try await create(name, from: table)
+                    for type in enums[table.count == 1 ? ["public"] + table : table] ?? [] {
+                        try await create(type, beside: name)
+                    }
+                }
                 let spec = datasets.definition(of: name.key)
                 report.append(
                     names + [exists ? "EXISTS" : "CREATED", spec?.timeColumn, spec?.granularity?.description, nil])
@@ -56,6 +62,19 @@ struct DatasetImport {
             }
         }
         return report
+    }
+
+    /// Queries can then cast to it. If its name is taken, the dataset's column has only the labels.
+    private func create(_ type: SourceEnum, beside dataset: DatasetName) async throws(LeibrixError) {
+        let known = context.tableCatalog
+        let schema = type.schema != type.table[0] && known.hasSchema(type.schema) ? type.schema : dataset.schema
+        let name = type.name.lowercased()
+        guard !known.types.contains(where: { $0.schema == schema && $0.name.lowercased() == name }),
+            known.lookup(schema: schema, name: type.name) == nil, !type.labels.contains(""),
+            (try? ColumnType(TypeName(name: name, position: request.source.position))) == nil
+        else { return }
+        let labels = type.labels.map(sqlString).joined(separator: ", ")
+        try await context.run(["CREATE TYPE \(sqlIdentifier(schema)).\(sqlIdentifier(type.name)) AS ENUM (\(labels))"])
     }
 
     private func create(_ name: DatasetName, from table: [String]) async throws(LeibrixError) {

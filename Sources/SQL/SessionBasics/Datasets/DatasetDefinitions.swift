@@ -1,5 +1,6 @@
 public import Base
 public import Catalog
+public import DatasetEngine
 
 /// What `DatasetStatement` asks of the engine, for one tenant. Datasets go by their keys (`DatasetName`).
 public protocol DatasetDefinitions: DatasetAdministration {
@@ -7,6 +8,8 @@ public protocol DatasetDefinitions: DatasetAdministration {
     /// Without its secrets.
     func catalog(_ name: String) -> CatalogSpec?
     func tables(of catalog: String, in namespace: [String]) async throws(LeibrixError) -> [[String]]
+    /// Those that columns of the catalog's tables have.
+    func enums(of catalog: String) async throws(LeibrixError) -> [SourceEnum]
     func alterCatalog(_ name: String, options: [SpecOption], replacesAll: Bool) async throws(LeibrixError)
     /// Creates it, and picks the epochs of a large table unless the options do.
     func importDataset(_ name: String, source: [String], options: [SpecOption]) async throws(LeibrixError)
