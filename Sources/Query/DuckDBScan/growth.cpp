@@ -26,12 +26,18 @@ using namespace duckdb;
 
 // Bytes that one call may put into a plan.
 static constexpr double CONSTANT_BYTES_MAX = 16 << 20;
+// The same for all calls of a statement.
+static constexpr double STATEMENT_CONSTANT_BYTES_MAX = 64 << 20;
 // Below, nobody looks.
 static constexpr double UNNOTICED_BYTES = 64 << 10;
 
 // Bytes of such constants that were computed for the plans of a connection.
 struct PlanConstants : public ClientContextState {
 	std::atomic<uint64_t> bytes {0};
+	// Of the statement that is being planned, which has a transaction of its own.
+	std::atomic<uint64_t> statement_bytes{0};
+
+	void TransactionBegin(MetaTransaction &, ClientContext &) override { statement_bytes = 0; }
 
 	static shared_ptr<PlanConstants> Of(ClientContext &context) {
 		return context.registered_state->GetOrCreate<PlanConstants>("lbx_plan_constants");
@@ -57,10 +63,12 @@ static void Admit(ExpressionState &state, double bytes) {
 		throw InterruptException();
 	}
 	if (IsPlanning(context)) {
-		if (bytes > CONSTANT_BYTES_MAX) {
+		auto constants = PlanConstants::Of(context);
+		if (bytes > CONSTANT_BYTES_MAX || bytes + constants->statement_bytes > STATEMENT_CONSTANT_BYTES_MAX) {
 			throw InvalidInputException("a constant of %llu bytes is too large for a plan", (unsigned long long)bytes);
 		}
-		PlanConstants::Of(context)->bytes += uint64_t(bytes);
+		constants->bytes += uint64_t(bytes);
+		constants->statement_bytes += uint64_t(bytes);
 	}
 	auto &memory = BufferManager::GetBufferManager(context);
 	auto room = double(memory.GetMaxMemory()) - double(memory.GetUsedMemory());
@@ -162,6 +170,22 @@ static double PairedBytes(DataChunk &args) {
 static double Parted(const Numbers &text, const Numbers &separator, const Numbers &, idx_t row) {
 	// Shorter texts are not held to the worst that they might be.
 	return text[row] < UNNOTICED_BYTES ? 0 : text[row] / std::max(separator[row], 1.0) * Numbers::LIST_VALUE_BYTES;
+}
+
+// All arguments one after the other, with the first between them if it is a separator.
+static double JoinedBytes(DataChunk &args, bool has_separator) {
+	// Many rows are counted when they are allocated (large_values.cpp). Constants and the steps of list_reduce are not.
+	static constexpr idx_t FEW_ROWS = 64;
+	idx_t rows = args.AllConstant() ? 1 : args.size();
+	double sum = 0;
+	for (idx_t column = 0; rows <= FEW_ROWS && column < args.ColumnCount(); column++) {
+		Numbers sizes(args, column);
+		auto type = args.data[column].GetType().InternalType();
+		for (idx_t row = 0; row < rows && (type == PhysicalType::VARCHAR || type == PhysicalType::LIST); row++) {
+			sum += sizes[row] * (has_separator && column == 0 ? args.ColumnCount() : 1);
+		}
+	}
+	return args.AllConstant() || sum > CONSTANT_BYTES_MAX ? sum : 0;
 }
 
 // The widths in the templates of printf and format.
@@ -367,6 +391,10 @@ void LimitGrowth(ClientContext &context) {
 			Limit(context, schema, name, Parted);
 		}
 		Limit(context, schema, "replace", nullptr, ReplacedBytes);
+		for (auto name : {"||", "concat", "list_concat", "list_cat", "array_concat", "array_cat", "lbx_array_cat"}) {
+			Limit(context, schema, name, nullptr, [](DataChunk &args) { return JoinedBytes(args, false); });
+		}
+		Limit(context, schema, "concat_ws", nullptr, [](DataChunk &args) { return JoinedBytes(args, true); });
 	}
 }
 

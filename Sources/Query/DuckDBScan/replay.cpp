@@ -1,4 +1,5 @@
 #include "replay.hpp"
+#include "growth.hpp"
 
 #include "connection.hpp"
 #include "lbx_dialect.h"
@@ -196,6 +197,8 @@ char *lbx_session_functions_seal(duckdb_connection connection) {
 	using namespace lbx;
 	auto &context = *reinterpret_cast<Connection *>(connection)->context;
 	try {
+		// Here, and not with the dialect: loaders have that too, and their readers' buffers have limits of their own.
+		CountLargeValues(*context.db);
 		context.RunFunctionInTransaction([&] {
 			auto &schema = Catalog::GetSystemCatalog(context).GetSchema(context, DEFAULT_SCHEMA);
 			schema.Scan(CatalogType::SCALAR_FUNCTION_ENTRY, [](CatalogEntry &entry) { EachOverload(entry, Seal); });

@@ -14,6 +14,7 @@
 #include "../snapshot.cpp"
 // behind it: uses what it has
 #include "../caller.cpp"
+#include "../large_values.cpp"
 #include "../named.cpp"
 #include "../paths.cpp"
 #include "../user_aggregate.cpp"

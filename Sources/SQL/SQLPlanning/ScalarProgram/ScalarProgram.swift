@@ -26,6 +26,9 @@ public struct ScalarContext: Sendable {
     public var nowMicros: Int64
     /// Seconds that the session's zone is east of UTC at `nowMicros`.
     public var zoneOffsetSeconds: Int
+    /// Work on large texts throws `limitExceeded`: for a caller that can leave it to the engine, which counts its
+    /// memory and can be interrupted.
+    public var declinesLargeTexts = false
 
     public init(parameters: [Scalar] = [], nowMicros: Int64 = 0, zoneOffsetSeconds: Int = 0) {
         self.parameters = parameters
@@ -125,6 +128,11 @@ extension ScalarProgram {
             case .jumpUnlessTrue(let source, let target): if !frame.registers[source].isTrue { index = target - 1 }
             case .jumpIfNull(let source, let target): if frame.registers[source].isNull { index = target - 1 }
             case .jumpUnlessNull(let source, let target): if !frame.registers[source].isNull { index = target - 1 }
+            case .concatenate(let a, let b), .like(let a, let b, _):
+                if context.declinesLargeTexts {
+                    try Self.requireSmall(frame.registers[a], frame.registers[b], code[index])
+                }
+                frame.registers[index] = try compute(code[index], frame.registers)
             default: frame.registers[index] = try compute(code[index], frame.registers)
             }
             index += 1
@@ -150,6 +158,18 @@ extension ScalarProgram {
         case .local: .integer(local)
         case .day: .integer(Temporals.floorDivide(local, Temporals.microsPerDay))
         }
+    }
+
+    /// Steps of one `||` or LIKE at worst: about a millisecond.
+    private static let textStepsMax = 1 << 20
+
+    private static func requireSmall(_ a: Scalar, _ b: Scalar, _ instruction: Instruction) throws(LeibrixError) {
+        guard case .string(let left) = a, case .string(let right) = b else { return }
+        let steps =
+            if case .like = instruction { left.utf8.count * right.utf8.count } else {
+                left.utf8.count + right.utf8.count
+            }
+        if steps > textStepsMax { throw LeibrixError(.limitExceeded, "the texts are too large to be computed by key") }
     }
 
     /// Everything that yields a value from registers.

@@ -15,7 +15,7 @@ enum PointAttempt {
     case answered(SQLExecution)
     /// It was not begun.
     case declined
-    /// More rows than an index should fetch.
+    /// More rows than an index should fetch, or larger values than are computed here.
     case tooManyRows
     /// Another transaction is in the way; nil: it changed the rows.
     case blocked(by: TransactionID?)
@@ -54,7 +54,8 @@ extension SQLSession {
         if statement.hasFixedLengths, parameters.contains(where: \.endsWithBlank) { return .declined }
         guard let scalars = statement.scalars(parameters) else { return .declined }
         let start = PointStart(micros: server.clock.wallMicros(), nanos: server.clock.monotonicNanos())
-        let context = ScalarContext(parameters: scalars, nowMicros: transaction.moment(start.micros))
+        var context = ScalarContext(parameters: scalars, nowMicros: transaction.moment(start.micros))
+        context.declinesLargeTexts = true
         guard case .select(let plan) = statement.plan else { return try attemptWrite(statement, context, start, shown) }
         let tenant = currentTenant
         guard isAdmitted || !tenant.limitsConcurrency else { return .declined }
@@ -70,6 +71,7 @@ extension SQLSession {
             note(statement, shown, start, rows: batch.rowCount, bytes: batch.compactBytes)
             return .answered(SQLExecution(columns: statement.columns, batches: [batch], tag: .rows("SELECT")))
         } catch {
+            if error.code == .limitExceeded { return .tooManyRows }
             note(statement, shown, start, rows: 0, bytes: 0, error: error)
             throw error
         }
@@ -88,6 +90,7 @@ extension SQLSession {
             attempt = try statement.change(tables, context)
         } catch {
             tables.rollBack(to: mark)
+            if error.code == .limitExceeded { return .tooManyRows }
             let error = self.context.planner.explained(error)
             note(statement, shown, start, rows: 0, bytes: 0, error: error)
             throw error
