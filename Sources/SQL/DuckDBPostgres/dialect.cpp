@@ -1,6 +1,7 @@
 #include "dialect.hpp"
 #include "views.hpp"
 #include "Query/DuckDBScan/named.hpp"
+#include "rewrites/expansion.hpp"
 #include "rewrites/shapes.hpp"
 
 #include "duckdb/catalog/catalog_entry/view_catalog_entry.hpp"
@@ -78,6 +79,17 @@ static DatasetTraits TraitsOf(ClientContext &context, BaseTableRef &table) {
 }
 
 DatasetTraits TraitsOf(ClientContext &context, QueryNode &node) {
+	// Looking a view up comes here again, for each of the views behind it as often as they are named.
+	static thread_local idx_t depth = 0, queries = 0;
+	queries = depth == 0 ? 0 : queries + 1;
+	StopIfInterrupted(context);
+	if (queries > STATEMENT_GROWTH_MAX / RELATION_NODES) {
+		FailExpansion();
+	}
+	struct Nested {
+		Nested() { depth++; }
+		~Nested() { depth--; }
+	} nested;
 	DatasetTraits all;
 	Names names;
 	names.Visit(node);
@@ -118,6 +130,10 @@ public:
 
 private:
 	void Visit(unique_ptr<ParsedExpression> &expression) {
+		// Some shapes copy their operands, which are visited afterwards.
+		if (++visited > STATEMENT_GROWTH_MAX + source.size()) {
+			FailExpansion();
+		}
 		Unqualify(*expression);
 		if (expression->GetExpressionClass() == ExpressionClass::FUNCTION) {
 			ShapeSymmetric(expression);
@@ -183,6 +199,7 @@ private:
 			ShapeFieldsTest(expression);
 		}
 		if (is_postgres && !keeps_sets && expression->GetExpressionClass() == ExpressionClass::CAST) {
+			ShapeReal(*expression);
 			ShapeDimensions(expression);
 		}
 		if (!keeps_sets) {
@@ -521,6 +538,7 @@ private:
 	// The expressions of the query at hand were visited.
 	bool is_visited = false;
 	idx_t sets = 0;
+	idx_t visited = 0;
 };
 
 } // namespace
@@ -548,6 +566,9 @@ bool Translate(ClientContext &context, SQLStatement &statement, lbx_dialect dial
 		return dialect == LBX_DIALECT_POSTGRES || dialect == LBX_DIALECT_TRANSLATED;
 	}
 	RefuseRepetition(context, *node);
+	if (!keeps_sets) {
+		RefuseExpansion(context, *node);
+	}
 	auto traits = keeps_sets && dialect != LBX_DIALECT_AUTO ? DatasetTraits() : TraitsOf(context, *node);
 	bool is_postgres = dialect == LBX_DIALECT_POSTGRES || (dialect == LBX_DIALECT_AUTO && !traits.duckdb_dialect);
 	Translator(is_postgres, order, &context, keeps_sets, is_exact, statement.query).Visit(*node);

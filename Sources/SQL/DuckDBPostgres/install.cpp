@@ -1,8 +1,11 @@
 // The C interface of lbx_dialect.h. No C++ exception leaves this file.
 #include "dialect.hpp"
 #include "functions/functions.hpp"
+#include "functions/long_calls.hpp"
 #include "functions/text/like.hpp"
+#include "functions/text/wildcards.hpp"
 #include "functions/time/zone_shifts.hpp"
+#include "functions/time/zoned_steps.hpp"
 #include "passes/passes.hpp"
 #include "rewrites/shapes.hpp"
 #include "Query/DuckDBScan/growth.hpp"
@@ -26,6 +29,7 @@ using namespace lbx;
 using namespace duckdb;
 
 static void AddAll(ClientContext &context, Functions &functions) {
+	BoundWildcards(context);
 	SpeedUpCaseFolding(context);
 	SpeedUpZones(context);
 	AddConstants(functions);
@@ -85,17 +89,20 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	AddJsonb(functions);
 	AddValues(functions);
 	AddJsonPath(functions);
+	AddCopyBarrier(functions);
 }
 
 char *lbx_dialect_install(duckdb_connection connection) {
-	return InTransaction(connection, [&](ClientContext &context, Catalog &catalog) {
+	auto error = InTransaction(connection, [&](ClientContext &context, Catalog &catalog) {
 		Functions functions;
 		AddAll(context, functions);
 		RegisterPasses(context);
 		functions.Install(context, catalog);
+		StepByLocalTime(context);
 		LimitGrowth(context);
 		ReplayVolatile(context);
 	});
+	return error ? error : InTransaction(connection, LimitLongCalls);
 }
 
 // An expression is read as the list of a query.
@@ -230,6 +237,8 @@ duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_caut
 		if (wrapper->statement->HasError() && wrapper->statement->GetErrorObject().Type() == ExceptionType::INTERNAL) {
 			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), caution, true);
 		}
+	} catch (const InterruptException &error) {
+		wrapper->statement = Refusal(error);
 	} catch (const TooComplex &error) {
 		wrapper->statement = Refusal(error);
 	} catch (const std::exception &error) {

@@ -5,6 +5,7 @@
 #include "../functions/functions.hpp"
 #include "../functions/binding.hpp"
 #include "../functions/numeric/numeric.hpp"
+#include "../rewrites/expansion.hpp"
 #include "../rewrites/shapes.hpp"
 
 #include "duckdb/main/config.hpp"
@@ -71,6 +72,8 @@ bool LosesDigits(ClientContext &context, const SelectStatement &query) {
 		auto copy = query.Copy();
 		return LosesDigits(*Binder::CreateBinder(context)->Bind(*copy).plan);
 	} catch (const std::exception &) {
+		// A view keeps this answer.
+		StopIfInterrupted(context);
 		return false; // Who reads it is told what is wrong.
 	}
 }

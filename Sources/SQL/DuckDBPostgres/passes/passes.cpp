@@ -36,6 +36,9 @@ const Pass PASSES[] = {
 	{"row_policies", nullptr, GuardRowPolicies, nullptr},
 	{"kept_domains", nullptr, KeepSubqueryDomains, nullptr},
 	{"long_disjunctions", nullptr, FactorDisjunctions, nullptr},
+	{"coalesce_guards", nullptr, GuardCoalesce, nullptr},
+	{"open_ranges", nullptr, JoinOpenRanges, nullptr},
+	{"copy_barriers", nullptr, PlaceCopyBarriers, nullptr},
 	// Last: it hides expressions from the other passes.
 	{"effects", nullptr, OrderSideEffects, nullptr},
 };

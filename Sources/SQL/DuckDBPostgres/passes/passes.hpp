@@ -29,10 +29,15 @@ PlanPass KeepRowOrder;
 PlanPass LimitTopNHeaps;
 PlanPass KeepSubqueryDomains;
 PlanPass FactorDisjunctions;
+PlanPass GuardCoalesce;
+PlanPass JoinOpenRanges;
+PlanPass PlaceCopyBarriers;
 PlanPass OrderSideEffects;
 PlanPass KeyNestedBounds;
 PlanPass PackSummedNumerics;
 
+class Functions;
+void AddCopyBarrier(Functions &functions);
 void RegisterPasses(ClientContext &context);
 
 } // namespace lbx

@@ -263,6 +263,16 @@ static bool ShapeBits(Tree &expression) {
 	return true;
 }
 
+// The binder takes 0.1::real for the same as a 0.1 that it has cast by itself, which PostgreSQL compares as double
+// precision, and computes two aggregates that differ so as one. Its cast of a decimal also rounds more than once.
+void ShapeReal(ParsedExpression &expression) {
+	auto &cast = expression.Cast<CastExpression>();
+	if (cast.child->GetExpressionClass() != ExpressionClass::PARAMETER && !ConstantText(*cast.child) &&
+	    KnownType(cast.cast_type).id() == LogicalTypeId::FLOAT) {
+		cast.child = Wrapped("lbx_before_real", std::move(cast.child));
+	}
+}
+
 void ShapeCast(Tree &expression, lbx_day_order order) {
 	auto &cast = expression->Cast<CastExpression>();
 	if (cast.try_cast) {
@@ -300,7 +310,10 @@ void ShapeCast(Tree &expression, lbx_day_order order) {
 			children.push_back(make_uniq<ConstantExpression>(Value::BIGINT(*length)));
 			expression = make_uniq<FunctionExpression>("left", std::move(children));
 			// Blanks at the end of a character(n) mean nothing.
-			expression = is_char ? Wrapped("rtrim", std::move(expression)) : std::move(expression);
+			if (is_char) {
+				expression = Wrapped("rtrim", std::move(expression));
+				expression->Cast<FunctionExpression>().children.push_back(Text(" "));
+			}
 			expression->SetAlias(alias);
 		}
 		return;

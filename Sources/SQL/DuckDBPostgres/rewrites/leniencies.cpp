@@ -2,6 +2,7 @@
 // dialect keeps its answer.
 #include "../functions/binding.hpp"
 #include "../functions/json/json.hpp"
+#include "expansion.hpp"
 #include "shapes.hpp"
 
 #include "duckdb/parser/expression/list.hpp"
@@ -96,6 +97,8 @@ static bool Binds(ClientContext &context, QueryNode &node) {
 		binder->Bind(static_cast<SQLStatement &>(trial));
 		return true;
 	} catch (const std::exception &error) {
+		// A view keeps this answer.
+		StopIfInterrupted(context);
 		return ErrorData(error).Type() != ExceptionType::BINDER;
 	}
 }

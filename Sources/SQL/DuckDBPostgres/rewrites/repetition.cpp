@@ -109,8 +109,9 @@ private:
 
 } // namespace
 
-TooComplex::TooComplex()
-	: InvalidInputException("%s", "LBX-3006/54001: the statement is nested too deep to be planned\nCompute the inner parts as columns of a WITH, and name them.") {}
+TooComplex::TooComplex(const string &reason)
+	: InvalidInputException("%s", "LBX-3006/54001: " + reason +
+                                      "\nCompute the inner parts as columns of a WITH, and name them.") {}
 
 void RefuseRepetition(ClientContext &context, QueryNode &node) {
 	RepetitionCounter(context).Of(node);

@@ -15,7 +15,7 @@ using Tree = duckdb::unique_ptr<duckdb::ParsedExpression>;
 
 // Thrown where planning a query would take minutes or all memory.
 struct TooComplex : duckdb::InvalidInputException {
-	TooComplex();
+	explicit TooComplex(const string &reason = "the statement is nested too deep to be planned");
 };
 void RefuseRepetition(ClientContext &context, duckdb::QueryNode &node);
 
@@ -35,6 +35,8 @@ void ShapeAnchoredCalls(duckdb::SelectNode &node, ClientContext &context, vector
 void ShapeHiddenTables(duckdb::QueryNode &node, ClientContext &context);
 // Constants of dates, intervals, booleans and arrays as PostgreSQL reads them; lengths of varchar(n); numeric without a precision.
 void ShapeCast(Tree &expression, lbx_day_order order);
+// x::real of an exact number, once its children were visited.
+void ShapeReal(duckdb::ParsedExpression &cast);
 // An array keeps its dimensions through a cast, whatever number of them the type is written with. Once its children were visited.
 void ShapeDimensions(Tree &expression);
 // x = ANY (array): elements of a constant take the type of x, and an unknown array gives an unknown answer.

@@ -28,8 +28,17 @@ namespace {
 template <bool AT_START, bool AT_END>
 string TrimmedBytes(const Row &row) {
 	auto bytes = row.Text(0);
-	bytes.remove_prefix(AT_START ? std::min(bytes.find_first_not_of(row.Text(1)), bytes.size()) : 0);
-	return string(AT_END ? bytes.substr(0, bytes.find_last_not_of(row.Text(1)) + 1) : bytes);
+	bool is_trimmed[256] = {};
+	for (auto byte : row.Text(1)) {
+		is_trimmed[uint8_t(byte)] = true;
+	}
+	while (AT_START && !bytes.empty() && is_trimmed[uint8_t(bytes.front())]) {
+		bytes.remove_prefix(1);
+	}
+	while (AT_END && !bytes.empty() && is_trimmed[uint8_t(bytes.back())]) {
+		bytes.remove_suffix(1);
+	}
+	return string(bytes);
 }
 
 // A value as the protocol's binary format has it.

@@ -1,5 +1,6 @@
 #include "format.hpp"
 #include "../time/zones.hpp"
+#include "../running_call.hpp"
 
 #include "duckdb/common/types/date.hpp"
 
@@ -66,6 +67,7 @@ vector<FormatItem> ReadTemplate(std::string_view text) {
 	vector<FormatItem> items;
 	bool fills = true;
 	for (idx_t at = 0; at < text.size();) {
+		CheckRunningCall(items.size() * sizeof(FormatItem));
 		if (Matches(text, at, "FM") || Matches(text, at, "FX") || Matches(text, at, "TM")) {
 			fills = fills && !Matches(text, at, "FM");
 			at += 2;

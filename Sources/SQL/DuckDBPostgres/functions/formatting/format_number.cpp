@@ -1,5 +1,6 @@
 // to_char of numbers: 9 and 0 for digits, . D , G for what stands between them, S MI PL SG PR for the sign, FM, TH, V, RN, EEEE.
 #include "format.hpp"
+#include "../running_call.hpp"
 
 namespace lbx {
 
@@ -26,6 +27,7 @@ NumberTemplate ReadNumber(std::string_view text) {
 	NumberTemplate made;
 	bool is_shifted = false;
 	for (idx_t at = 0; at < text.size();) {
+		CheckRunningCall(made.items.size() * sizeof(string));
 		string found;
 		for (auto word : words) {
 			if (StringUtil::Upper(string(text.substr(at, strlen(word)))) == word) {

@@ -1,4 +1,5 @@
 #include "json_text.hpp"
+#include "../running_call.hpp"
 
 #include <algorithm>
 #include <forward_list>
@@ -555,6 +556,7 @@ string Json::ToPretty(idx_t depth) const {
 			result += ": ";
 		}
 		result += items[i].ToPretty(depth + 1);
+		CheckRunningCall(result.size());
 	}
 	return result + "\n" + string(depth * 4, ' ') + (kind == ARRAY ? "]" : "}");
 }

@@ -1,4 +1,5 @@
 #include "json_text.hpp"
+#include "../running_call.hpp"
 
 namespace lbx {
 
@@ -46,6 +47,7 @@ bool JsonContainment::Covers(std::string_view value, const Json &wanted) {
 	ForEachPart(value, [&](std::string_view part) { parts.push_back(part); });
 	bool has_all = true;
 	for (idx_t i = 0; i < wanted.items.size() && has_all; i++) {
+		CheckRunningCall();
 		has_all = is_array ? HasElement(first, wanted.items[i]) : HasMember(first, wanted.keys[i], wanted.items[i]);
 	}
 	parts.resize(first);

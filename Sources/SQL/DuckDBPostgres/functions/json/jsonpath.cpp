@@ -3,6 +3,7 @@
 #include "jsonpath.hpp"
 
 #include "../numeric/open_numeric.hpp"
+#include "../running_call.hpp"
 
 #include <cmath>
 
@@ -77,6 +78,7 @@ public:
 		}
 		Items found;
 		for (auto &item : Query(*node.left, current)) {
+			CheckRunningCall(found.size() * sizeof(Json));
 			Step(node, item, found);
 		}
 		return found;
@@ -132,6 +134,7 @@ private:
 		bool has_unknown = false;
 		bool is_found = false;
 		for (auto &a : left) {
+			CheckRunningCall();
 			for (auto &b : right) {
 				auto truth = Pair(node, a, b);
 				if (truth == Truth::YES && !is_strict) {

@@ -66,7 +66,10 @@ static unique_ptr<FunctionData> BindNumbers(ClientContext &, ScalarFunction &fun
 	std::lock_guard<std::mutex> guard(known_lock);
 	auto &wanted = Known()[function.name][rank];
 	if (wanted) {
+		// It watches for interrupts (expansion.cpp).
+		auto watch = function.GetBindExpressionCallback();
 		Become(function, *wanted);
+		function.SetBindExpressionCallback(watch);
 	}
 	return nullptr;
 }
@@ -258,7 +261,7 @@ void AddArithmetic(ClientContext &context, Functions &functions) {
 			auto result = function.GetReturnType().id();
 			auto takes = [&](const LogicalType &type) { return std::count(types.begin(), types.end(), type) > 0; };
 			bool is_of_calendar = result == LogicalTypeId::INTERVAL || result == LogicalTypeId::TIMESTAMP;
-			if (is_of_calendar && takes(LogicalType::INTERVAL) && !takes(LogicalType::DOUBLE)) {
+			if (is_of_calendar && takes(LogicalType::INTERVAL) && !takes(LogicalType::DOUBLE) && !takes(INT8)) {
 				functions.Replace(WithinCalendar(function));
 			}
 			if (types.size() != 2 || types[0].id() != LogicalTypeId::DECIMAL || types[1].id() != LogicalTypeId::DECIMAL) {

@@ -121,6 +121,11 @@ void AddDivision(Functions &functions) {
 	                                 ScalarFunction::BinaryFunction<interval_t, double, interval_t, IntervalProduct>));
 	functions.Replace(ScalarFunction("*", {LogicalType::DOUBLE, LogicalType::INTERVAL}, LogicalType::INTERVAL,
 	                                 ScalarFunction::BinaryFunction<double, interval_t, interval_t, ProductInterval>));
+	// The engine's own take a bigint, and refuse one beyond 32 bits.
+	functions.Replace(ScalarFunction("*", {LogicalType::INTERVAL, INT8}, LogicalType::INTERVAL,
+	                                 ScalarFunction::BinaryFunction<interval_t, int64_t, interval_t, IntervalProduct>));
+	functions.Replace(ScalarFunction("*", {INT8, LogicalType::INTERVAL}, LogicalType::INTERVAL,
+	                                 ScalarFunction::BinaryFunction<int64_t, interval_t, interval_t, ProductInterval>));
 	for (auto name : {"%", "mod"}) {
 		AddWholes<Remainder>(functions, name);
 		AddOf<float, FloatRemainder>(functions, name, LogicalType::FLOAT);

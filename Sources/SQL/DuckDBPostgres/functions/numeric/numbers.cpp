@@ -53,6 +53,16 @@ void AddNumbers(Functions &functions) {
 		return CastTo(input.context, std::move(input.children[0]), type.IsNumeric() || IsOpen(type) ? LogicalType(LogicalType::DOUBLE) : type);
 	});
 	functions.Add(inexact);
+	// An exact number in a type that holds it, and whose cast to real rounds once.
+	functions.Add(Planned("lbx_before_real", 1, [](FunctionBindExpressionInput &input) {
+		auto type = input.children[0]->return_type;
+		if (type.IsNumeric() && !type.IsFloating()) {
+			bool is_small = type.IsIntegral() && GetTypeIdSize(type.InternalType()) <= sizeof(int32_t);
+			type = is_small ? LogicalType(LogicalType::DOUBLE) : OpenType();
+		}
+		return type.id() == LogicalTypeId::UNKNOWN ? std::move(input.children[0])
+		                                           : CastTo(input.context, std::move(input.children[0]), type);
+	}));
 	functions.Macro("\"|/\"(x) AS sqrt(x)");
 	functions.Macro("\"||/\"(x) AS cbrt(x)");
 	functions.Macro("\"`~\"(a, b) AS xor(a, b)");

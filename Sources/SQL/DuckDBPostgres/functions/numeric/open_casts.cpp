@@ -193,18 +193,36 @@ static double NearestDouble(const SmallNumeric &number) {
 	return nearest;
 }
 
+// `nearest` is the double that is nearest to the numeric. Rounding it again errs only where it lies halfway between two
+// reals, and then the digits decide.
+template <class T>
+static T Narrowed(double nearest, const string_t &number) {
+	if constexpr (std::is_same_v<T, float>) {
+		constexpr uint64_t DROPPED_BITS = (1 << 29) - 1, HALF = 1 << 28;
+		bool is_tiny = nearest != 0 && std::abs(nearest) < std::numeric_limits<float>::min();
+		if (is_tiny || (Load<uint64_t>(const_data_ptr_cast(&nearest)) & DROPPED_BITS) == HALF) {
+			SmallNumeric small;
+			char digits[48];
+			auto text = ReadSmall(number, small) ? string(digits, small.Write(digits)) : Stored(number).Text();
+			return std::strtof(text.c_str(), nullptr);
+		}
+	}
+	return static_cast<T>(nearest);
+}
+
 template <class T>
 static bool ToFloat(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
 	return CastEach<string_t, T>(source, result, count, parameters, [&](string_t text) {
 		if (SmallNumeric small; ReadSmall(text, small)) {
-			return static_cast<T>(NearestDouble(small));
+			return Narrowed<T>(NearestDouble(small), text);
 		}
 		auto value = Stored(text);
 		auto number = value.Double();
-		if (value.IsFinite() && (std::abs(number) > std::numeric_limits<T>::max() || (number == 0 && !value.IsZero()))) {
+		auto narrowed = Narrowed<T>(number, text);
+		if (value.IsFinite() && (std::isinf(narrowed) || (narrowed == 0 && !value.IsZero()))) {
 			Fail(failures::OUT_OF_RANGE, "22003", "\"" + text.GetString() + "\" is out of range for type " + (sizeof(T) == 8 ? "double precision" : "real"));
 		}
-		return static_cast<T>(number);
+		return narrowed;
 	});
 }
 

@@ -1,5 +1,6 @@
 // Texts into lexemes. One pattern finds the tokens; words of letters alone are stemmed or are stop words, all others are only put into lower case.
 #include "search.hpp"
+#include "../running_call.hpp"
 
 #include <libstemmer.h>
 #define PCRE2_CODE_UNIT_WIDTH 8
@@ -89,6 +90,7 @@ vector<string> Lexemes(std::string_view configuration, std::string_view text, ve
 	auto bounds = pcre2_get_ovector_pointer(match.get());
 	vector<string> lexemes;
 	for (size_t at = 0; at < text.size(); at = bounds[1]) {
+		CheckRunningCall();
 		auto count = pcre2_match(TokenPattern(), reinterpret_cast<PCRE2_SPTR>(text.data()), text.size(), at, PCRE2_NO_UTF_CHECK, match.get(), nullptr);
 		if (count == PCRE2_ERROR_NOMATCH) {
 			break;

@@ -4,6 +4,7 @@
 #include "../text/characters.hpp"
 #include "../../dialect.hpp"
 #include "../rows.hpp"
+#include "../running_call.hpp"
 
 #include "duckdb/planner/expression/bound_comparison_expression.hpp"
 #include "duckdb/planner/expression/bound_constant_expression.hpp"
@@ -131,6 +132,7 @@ vector<Trigram> TrigramsOf(std::string_view text, bool is_pattern) {
 		}
 	};
 	for (idx_t byte = 0; byte <= text.size(); byte = NextCharacter(text, byte)) {
+		CheckRunningCall(all.size() * sizeof(Trigram));
 		if (int size = 0; byte < text.size() && IsWord(text, byte)) {
 			last = length++ ? last : TRIGRAM_BLANK << TRIGRAM_BITS | TRIGRAM_BLANK;
 			add(Utf8Proc::CodepointToLower(Utf8Proc::UTF8ToCodepoint(text.data() + byte, size)));

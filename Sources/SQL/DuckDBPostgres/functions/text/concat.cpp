@@ -85,9 +85,13 @@ static Bound BindLists(FunctionBindExpressionInput &input) {
 	if (!IsList(*input.children[0])) {
 		return nullptr;
 	}
-	// The engine copies no subquery.
-	if (input.children[0]->HasSubquery() || input.children[1]->HasSubquery()) {
-		return EngineCall(input.context, "list_concat", std::move(input.children));
+	// The engine copies no subquery, and in a chain the copies would double with each operand.
+	auto is_copied = [](const Bound &side) {
+		return !side->HasSubquery() && side->GetExpressionClass() != ExpressionClass::BOUND_CASE &&
+		       !IsCallOf(*side, "lbx_array_cat");
+	};
+	if (!is_copied(Uncast(input.children[0])) || !is_copied(Uncast(input.children[1]))) {
+		return EngineCall(input.context, "lbx_array_cat", std::move(input.children));
 	}
 	auto is_null = make_uniq<BoundOperatorExpression>(ExpressionType::OPERATOR_IS_NULL, LogicalType::BOOLEAN);
 	is_null->children.push_back(input.children[0]->Copy());
@@ -97,7 +101,32 @@ static Bound BindLists(FunctionBindExpressionInput &input) {
 	return make_uniq<BoundCaseExpression>(std::move(is_null), std::move(other), std::move(joined));
 }
 
+// list_concat, but NULL where both arrays are.
+static void AddArrayCat(ClientContext &context, Functions &functions) {
+	auto own = Catalog::GetEntry<ScalarFunctionCatalogEntry>(context, SYSTEM_CATALOG, DEFAULT_SCHEMA, "list_concat")
+	               .functions.functions[0];
+	own.name = "lbx_array_cat";
+	own.SetStatisticsCallback(nullptr);
+	own.SetFunctionCallback(
+		[joined = own.GetFunctionCallback()](DataChunk &input, ExpressionState &state, Vector &result) {
+			joined(input, state, result);
+			Row row(input);
+			for (row.row = 0; row.row < input.size(); row.row++) {
+				if (row.IsNull(0) && row.IsNull(1)) {
+					result.Flatten(input.size());
+					FlatVector::SetNull(result, row.row, true);
+				}
+			}
+			if (input.AllConstant()) {
+				result.SetVectorType(VectorType::CONSTANT_VECTOR);
+			}
+		});
+	functions.Overload(own);
+}
+
 void AddConcatenation(ClientContext &context, Functions &functions) {
+	AddArrayCat(context, functions);
+	functions.Macro("lbx_trimmed_items(items) AS list_transform(items, lambda lbx_item: rtrim(lbx_item, ' '))");
 	auto entry = Catalog::GetEntry(context, SYSTEM_CATALOG, DEFAULT_SCHEMA,
 	                               EntryLookupInfo(CatalogType::SCALAR_FUNCTION_ENTRY, "||"), OnEntryNotFound::THROW_EXCEPTION);
 	auto own = entry->Cast<ScalarFunctionCatalogEntry>().functions.functions[0];

@@ -2,6 +2,7 @@
 #include "citext.hpp"
 #include "../binding.hpp"
 #include "regex.hpp"
+#include "../running_call.hpp"
 
 namespace lbx {
 
@@ -96,6 +97,7 @@ void Append(string &result, const Search &search, const Match &match, std::strin
 			result += replacement[i];
 			continue;
 		}
+		CheckRunningCall(result.size());
 		auto next = replacement[++i];
 		idx_t group = next == '&' ? 0 : next - '0';
 		if (next == '&' || (next >= '1' && next <= '9')) {
@@ -114,6 +116,7 @@ string Replaced(const Search &search, std::string_view replacement, idx_t wanted
 		if (wanted != 0 && i + 1 != wanted) {
 			continue;
 		}
+		CheckRunningCall(result.size());
 		auto &match = search.matches[i];
 		result += search.text.substr(copied, match[0].begin - copied);
 		Append(result, search, match, replacement);

@@ -1,9 +1,20 @@
 #include "regex_syntax.hpp"
+#include "../running_call.hpp"
 
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
 
 #include <list>
+
+namespace duckdb_re2 {
+// Of the library, which does not ship RE2's header. Its public search for all matches cannot be interrupted.
+class RE2 {
+public:
+	enum Anchor { UNANCHORED };
+};
+bool RegexSearchInternal(const char *text, size_t size, Match &match, const RE2 &regex, RE2::Anchor anchor,
+                         size_t start, size_t end);
+} // namespace duckdb_re2
 
 namespace lbx {
 
@@ -91,6 +102,15 @@ struct SecondEngine {
 	pcre2_match_context_8 *context;
 };
 
+bool SearchFrom(std::string_view text, idx_t at, duckdb_re2::Match &found, const duckdb_re2::Regex &regex) {
+	return duckdb_re2::RegexSearchInternal(text.empty() ? "" : text.data(), text.size(), found, regex.GetRegex(),
+	                                       duckdb_re2::RE2::UNANCHORED, at, text.size());
+}
+
+idx_t BytesOfMatches(const vector<Match> &matches) {
+	return matches.empty() ? 0 : matches.size() * (sizeof(Match) + matches[0].size() * sizeof(Span));
+}
+
 idx_t AfterEmpty(std::string_view text, idx_t at) {
 	return at < text.size() ? NextCharacter(text, at) : at + 1;
 }
@@ -119,6 +139,7 @@ vector<Match> Pattern::FindSecond(std::string_view text, idx_t from, idx_t count
 	pcre2_set_match_limit_8(engine.context, STEPS_MAX / (1 + pcre2_get_ovector_count_8(data.get()) / 16));
 	vector<Match> matches;
 	while (from <= text.size() && matches.size() < count_max) {
+		CheckRunningCall(BytesOfMatches(matches));
 		auto count = pcre2_match_8(second.get(), reinterpret_cast<PCRE2_SPTR8>(text.data()), text.size(), from, PCRE2_NO_UTF_CHECK, data.get(), engine.context);
 		if (count == PCRE2_ERROR_NOMATCH) {
 			break;
@@ -169,17 +190,11 @@ vector<Match> Pattern::Find(std::string_view text, idx_t from, idx_t count_max) 
 	if (needs_second) {
 		return FindSecond(text, from, count_max);
 	}
-	string copy(text);
-	vector<duckdb_re2::Match> found;
-	if (count_max == 1 && from == 0) {
-		found.emplace_back();
-		found.resize(duckdb_re2::RegexSearch(copy, found[0], *first));
-	} else {
-		found = duckdb_re2::RegexFindAll(copy, *first);
-	}
 	vector<Match> matches;
-	for (idx_t i = 0; i < found.size() && matches.size() < count_max; i++) {
-		auto match = SpansOf(found[i]);
+	duckdb_re2::Match found;
+	for (idx_t at = 0; matches.size() < count_max && SearchFrom(text, at, found, *first); at = matches.back()[0].end) {
+		CheckRunningCall(BytesOfMatches(matches));
+		auto match = SpansOf(found);
 		// Matches that begin earlier may hide others, which only the second engine can begin behind them. The first one misses an empty match at the end.
 		if (!match || (count_max > 1 && (*match)[0].begin == (*match)[0].end) || (*match)[0].begin < static_cast<int64_t>(from) ||
 		    LongestEnd(text, (*match)[0].begin) > (*match)[0].end) {

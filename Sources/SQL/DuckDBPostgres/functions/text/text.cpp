@@ -3,6 +3,7 @@
 #include "../binding.hpp"
 #include "characters.hpp"
 #include "../rows.hpp"
+#include "../running_call.hpp"
 
 #include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
 #include "duckdb/common/extension_type_info.hpp"
@@ -20,6 +21,8 @@ using namespace duckdb;
 Value TextList(const vector<std::optional<string>> &items) {
 	vector<Value> values;
 	for (auto &item : items) {
+		// The list, a copy of it, and what each value allocates for its text.
+		CheckRunningCall(values.size() * 3 * sizeof(Value));
 		values.push_back(item ? Value(*item) : Value(LogicalType::VARCHAR));
 	}
 	return Value::LIST(LogicalType::VARCHAR, std::move(values));
@@ -115,6 +118,7 @@ static vector<std::optional<string>> Split(std::string_view text, const std::opt
 	}
 	if (!separator) {
 		for (idx_t byte = 0; byte < text.size();) {
+			CheckRunningCall(items.size() * sizeof(items[0]));
 			auto next = NextCharacter(text, byte);
 			items.emplace_back(string(text.substr(byte, next - byte)));
 			byte = next;
@@ -289,6 +293,7 @@ static string Format(const Row &row) {
 		choose(position);
 		auto value = FormatArgument(row, next++, pattern[at]);
 		auto missing = std::max<int64_t>(width - CountCharacters(value), 0);
+		CheckRunningCall(result.size() + value.size() + missing);
 		result += is_left ? value + string(missing, ' ') : string(missing, ' ') + value;
 	}
 	return result;

@@ -8,6 +8,7 @@
 #include "hstore.hpp"
 #include "../json/json.hpp"
 #include "../numeric/open_type.hpp"
+#include "../running_call.hpp"
 
 #include <charconv>
 #include <cmath>
@@ -209,6 +210,7 @@ std::optional<string> WrittenText(const LogicalType &type, const Values &values,
 		auto &inner = ListType::GetChildType(type);
 		for (idx_t i = 0; i < entry.length; i++) {
 			result += i == 0 ? "" : ",";
+			CheckRunningCall(result.size());
 			auto item = WrittenText(inner, values.children[0], entry.offset + i);
 			if (!item || inner.id() == LogicalTypeId::LIST) {
 				result += item ? *item : "NULL";
@@ -254,6 +256,7 @@ string WrittenJson(const LogicalType &type, const Values &values, idx_t row, con
 	if (type.id() == LogicalTypeId::LIST) {
 		auto entry = UnifiedVectorFormat::GetData<list_entry_t>(values.unified)[place];
 		for (idx_t i = 0; i < entry.length; i++) {
+			CheckRunningCall(result.size());
 			result += (i == 0 ? "" : comma) + WrittenJson(ListType::GetChildType(type), values.children[0], entry.offset + i);
 		}
 		return "[" + result + "]";
@@ -267,6 +270,8 @@ string WrittenJson(const LogicalType &type, const Values &values, idx_t row, con
 		return "{" + result + "}";
 	}
 	auto text = Filled(type, Leaf(values, place));
+	// Quotes and backslashes become twice as many.
+	CheckRunningCall(2 * text.size());
 	if (IsJson(type)) {
 		return text;
 	}
@@ -309,6 +314,7 @@ static void Run(DataChunk &input, Vector &result, const vector<LogicalType> &typ
 	}
 	result.SetVectorType(VectorType::FLAT_VECTOR);
 	for (idx_t row = 0; row < count; row++) {
+		CheckRunningCall();
 		Store(result, row, body(types, values, row));
 	}
 	if (is_constant) {
@@ -330,7 +336,10 @@ static unique_ptr<FunctionData> Bind(ClientContext &, ScalarFunction &function, 
 		types.push_back(type);
 		function.arguments.push_back(WrittenType(type));
 	}
-	function.SetFunctionCallback([types](DataChunk &input, ExpressionState &, Vector &result) { Run(input, result, types, BODY); });
+	function.SetFunctionCallback([types](DataChunk &input, ExpressionState &state, Vector &result) {
+		RunningCall call(state);
+		Run(input, result, types, BODY);
+	});
 	return nullptr;
 }
 
@@ -476,7 +485,8 @@ static std::optional<string> JoinedWith(const vector<LogicalType> &types, const 
 	std::optional<string> result;
 	for (idx_t i = 1; i < values.size() && separator; i++) {
 		if (auto text = WrittenText(types[i], values[i], row)) {
-			result = result ? *result + *separator + *text : *text;
+			result = result ? std::move(*result) + *separator + *text : *text;
+			CheckRunningCall(result->size());
 		}
 	}
 	return separator ? result.value_or("") : std::optional<string>();
@@ -493,6 +503,7 @@ static bool AppendJoined(string &result, bool is_first, const LogicalType &type,
 			continue;
 		}
 		auto item = WrittenText(inner, values.children[0], entry.offset + i);
+		CheckRunningCall(result.size());
 		if (item || null) {
 			result += (is_first ? "" : separator) + (item ? *item : *null);
 			is_first = false;

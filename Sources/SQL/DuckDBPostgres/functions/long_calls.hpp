@@ -1,0 +1,10 @@
+#pragma once
+#include "functions.hpp"
+
+namespace lbx {
+
+// Keeps the calls of all functions from outlasting a timeout, while they are bound and over large values. After they
+// are committed.
+void LimitLongCalls(ClientContext &context, duckdb::Catalog &catalog);
+
+} // namespace lbx

@@ -1,0 +1,139 @@
+"""Statements that are short to write and long to run: they are refused, or end at their timeout or memory limit.
+
+  statement_limits.py LEIBRIX FOLDER
+
+Without its limit each of these would run for hours, so none needs a clock.
+"""
+import sys
+
+from check import check, checked, done, equal
+from own_server import Server, refusal
+
+program, folder = sys.argv[1:]
+
+
+def fails(sql, state):
+    error = refusal(server.connect(), sql)
+    equal((error.sqlstate, str(error)[:200]), (state, str(error)[:200]))
+    assert state == "57014" or error.diag.message_hint, f"no hint: {error}"
+
+
+def chain(count, item):
+    return ", ".join(f"{item.format(f'c{i}')} AS c{i + 1}" for i in range(count))
+
+
+def peak_megabytes():
+    peaks = [line for process in server.family() for line in open(f"/proc/{process}/status") if "VmHWM" in line]
+    return max(int(line.split()[1]) for line in peaks) // 1024
+
+
+with Server(program, folder, "--memory", "256MB", "--threads", "1") as server:
+    server.execute("CREATE TABLE t (id int PRIMARY KEY, note text); INSERT INTO t VALUES (1, 'a'), (2, 'b')")
+
+    @checked
+    def _():
+        """large values count against memory before they are made"""
+        before = peak_megabytes()
+        doubled = "".join(f", s{i + 1} AS (SELECT v || v AS v FROM s{i})" for i in range(32))
+        for sql in [
+            f"WITH s0 AS (SELECT note AS v FROM t){doubled} SELECT length(v) FROM s32",
+            "WITH RECURSIVE s(v) AS (SELECT 'x' UNION ALL SELECT v || v FROM s) SELECT max(length(v)) FROM s",
+            f"SELECT repeat(note, 1000000) AS c0, {chain(10, '{0} || {0}')} FROM t",
+            f"SELECT length({' || '.join(['repeat(chr(120), 10000000)'] * 100)})",
+            f"SELECT length(concat({', '.join(['v'] * 200)})) FROM (SELECT repeat(note, 10000000) AS v FROM t) s",
+            f"SELECT length({'upper(lower(' * 40}repeat(note, 15000000){'))' * 40}) FROM t",
+            "SELECT max(length(repeat('x', 1000000) || i)) FROM generate_series(1, 2000) i",
+            "SELECT length(regexp_replace(repeat(note, 100000), '.', repeat('b', 100000), 'g')) FROM t",
+            "SELECT length(array_to_string(array_fill(id, ARRAY[100000]), repeat(note, 100000))) FROM t",
+            "SELECT length(format(repeat('%1$s', 100000), repeat(note, 100000))) FROM t",
+        ]:
+            fails(sql, "53200")
+        assert peak_megabytes() - before < 400, f"{before} MB, and then {peak_megabytes()} MB"
+        equal(server.execute("SELECT length(repeat(note, 10000000) || note) FROM t").fetchall(), [(10000001,)] * 2)
+
+    for item in ["{0} + {0}", "coalesce({0}, {0})", "CASE WHEN {0} > 0 THEN {0} END", "({0} BETWEEN 1 AND 2)::int"]:
+        check(f"aliases: {item}", lambda item=item: fails(f"SELECT id AS c0, {chain(40, item)} FROM t", "54001"))
+
+    @checked
+    def _():
+        """aliases that come later, or name each other"""
+        items = ", ".join(f"c{i + 1} + c{i + 1} AS c{i}" for i in range(40))
+        fails(f"SELECT {items}, id AS c40 FROM t WHERE c0 > 0", "54001")
+        total = " + ".join(f"c{i}" for i in range(20))
+        fails(f"SELECT {', '.join(f'{total} AS c{i}' for i in range(20))} FROM t WHERE c0 > 0", "54001")
+
+    @checked
+    def _():
+        """a few aliases, columns with the names of aliases, and long lists are no expansion"""
+        equal(server.execute(f"SELECT id AS c0, {chain(8, '{0} + {0}')} FROM t WHERE id = 1").fetchone()[-1], 256)
+        server.execute(f"CREATE TABLE wide AS SELECT {', '.join(f'1 AS c{i}' for i in range(41))}")
+        for source in ["wide", "(SELECT * FROM wide) w"]:
+            equal(server.execute(f"SELECT {chain(40, '{0} + {0}')} FROM {source}").fetchone(), (2,) * 40)
+        listed = ", ".join(map(str, range(2, 110_000)))
+        equal(server.execute(f"SELECT id FROM t WHERE id + 0 IN ({listed})").fetchall(), [(2,)])
+
+    @checked
+    def _():
+        """views that each read the one before twice"""
+        server.execute("CREATE VIEW v0 AS SELECT id FROM t")
+        for i in range(7):
+            server.execute(f"CREATE VIEW v{i + 1} AS SELECT id FROM v{i} UNION ALL SELECT id FROM v{i}")
+        equal(server.execute("SELECT count(*) FROM v7").fetchall(), [(256,)])
+        fails(" UNION ALL ".join(["SELECT id FROM v7"] * 20), "54001")
+
+    @checked
+    def _():
+        """items of WITH that each use the one before several times are not copied"""
+        for step in ["CASE WHEN x > 1 THEN x ELSE x END AS x FROM s{0}", "a.x FROM s{0} a JOIN s{0} b USING (x)"]:
+            steps = "".join(f", s{i + 1} AS (SELECT {step.format(i)})" for i in range(24))
+            sql = f"WITH s0 AS (SELECT id AS x FROM t){steps} SELECT x FROM s24 WHERE x > 1 LIMIT 5"
+            equal(server.execute(sql).fetchall(), [(2,)])
+
+    @checked
+    def _():
+        """an outer join on a key and a bound that may be NULL is a hash join"""
+        sql = "EXPLAIN SELECT * FROM t a LEFT JOIN t b ON a.note = b.note AND (a.id < b.id + 1 OR b.id + 1 IS NULL)"
+        plan = str(server.execute(sql).fetchall()).upper().replace("_", " ")
+        assert "HASH JOIN" in plan, plan
+
+    @checked
+    def _():
+        """functions that each use their argument twice"""
+        server.execute("CREATE FUNCTION twice(n int) RETURNS int LANGUAGE sql IMMUTABLE RETURN n + n")
+        equal(server.execute("SELECT twice(twice(twice(id))) FROM t WHERE id = 1").fetchall(), [(8,)])
+        fails(f"SELECT {'twice(' * 40}id{')' * 40} FROM t", "54001")
+
+    LONG = "(SELECT CASE WHEN i > 0 THEN repeat('ä', 4000000) END AS v, i FROM generate_series(1, 10000000) i) s"
+    for sql in [
+        f"SELECT max(md5(v)) FROM {LONG}", f"SELECT max(length(v)) FROM {LONG}",
+        "SELECT max(strpos(repeat('1', 8000000), 'x' || i)) FROM generate_series(1, 10000000) i",
+        "SELECT bool_or(repeat('a', 8000000) LIKE '%' || repeat('a_', 400) || i) FROM generate_series(1, 10000) i",
+        "SELECT regexp_count(repeat(note, 3000000), 'a*x|a') FROM t",
+        "SELECT to_jsonb(a) @> to_jsonb(list_reverse(a)) FROM (SELECT range(id, 300000) AS a FROM t) s",
+    ]:
+        check(f"timeout: {sql[:60]}", lambda sql=sql: fails(f"SET statement_timeout = 100; {sql}", "57014"))
+
+    @checked
+    def _():
+        """a chunk that is computed in slices has the same values"""
+        sql = """SELECT count(*), count(h), count(*) FILTER (WHERE h = md5(repeat('x', 10000 + i))) FROM
+            (SELECT i, md5(CASE WHEN i % 7 > 0 THEN repeat('x', 10000 + i) END) h FROM generate_series(1, 700) i) s"""
+        equal(server.execute(sql).fetchall(), [(700, 600, 600)])
+
+    @checked
+    def _():
+        """two long texts are not searched in each other"""
+        fails("SELECT strpos(repeat(note, 8000000), repeat(note, 4000000) || 'x') FROM t", "54000")
+        fails("SELECT jaro_similarity(repeat(note, 8000000), repeat(note, 4000000)) FROM t", "54000")
+
+    @checked
+    def _():
+        """GLOB has DuckDB's meaning, and does not backtrack"""
+        connection = server.connect()
+        connection.execute("SET sql_dialect = duckdb")
+        for pattern, wanted in [
+            ("*a" * 30 + "*b", False), ("a*[!b]", True), ("*[]a]?", True), ("[a-c]*\\a", True), ("*[a", False),
+        ]:
+            equal(connection.execute(f"SELECT repeat('a', 200) GLOB '{pattern}'").fetchall(), [(wanted,)])
+
+done()
