@@ -4,6 +4,7 @@ internal import SQLSyntax
 extension EngineWriter {
     func expression(_ value: ExpressionSyntax) -> Phrase {
         guard !isDeclined else { return "" }
+        let value = value.trimmed(by: text.notes.meanings)
         let phrase = constant(value) ?? operand(value) ?? predicate(value) ?? container(value)
         return "\(at: value.position)\(phrase)"
     }

@@ -39,6 +39,8 @@ package struct Namespace: Sendable {
         return table.map { ($0.columnNames($0.primaryKey?.columns ?? []), $0.columns.map(\.name)) }
     }
 
+    func isTable(_ relation: UInt32) -> Bool { catalog.table(TableID(rawValue: relation)) != nil }
+
     private func defined(_ schema: String, _ name: String) -> [AnalyzedColumn]? {
         guard let id = catalog.lookup(schema: schema, name: name)?.id else { return nil }
         if let table = catalog.table(id) {

@@ -38,19 +38,22 @@ extension QueryAnalyzer {
             if names.count == 1 { wholeRow(names, at: expression.position, scope) }
             return Typed(nil, .own(nil))
         case .cast(let operand, let type): return cast(operand, type, scope)
-        case .operation(let name, let left, let right): return operation(name, [self.expression(left, scope), self.expression(right, scope)])
+        case .operation(let name, let left, let right):
+            let values = expressions([left, right], scope)
+            if Self.comparisons.contains(name) { ignoreBlanks([left, right], values, at: expression.position) }
+            return operation(name, values)
         case .prefix(let name, let operand): return operation(name, [self.expression(operand, scope)])
         case .call(let names, let arguments, let clauses): return call(names, arguments, clauses, scope)
-        case .subquery(let use, let query): return subquery(use, query, scope)
+        case .subquery(let use, let query): return subquery(use, query, scope, at: expression.position)
         case .bits: return Typed(oid: nil)
         case .defaultValue, .other:
             uses?.isWhole = false
             return Typed(oid: nil)
         case .collated(let operand, _): return self.expression(operand, scope)
         case .quantified, .among, .distinct, .between, .and, .or, .not, .nullTest, .truthTest:
-            predicate(expression.kind, scope)
+            predicate(expression.kind, scope, at: expression.position)
             return Typed(oid: PostgresOID.bool)
-        case .nullIf, .choice, .cases, .grouping: return choice(expression.kind, scope)
+        case .nullIf, .choice, .cases, .grouping: return choice(expression.kind, scope, at: expression.position)
         case .array, .row, .groupingSet, .element, .field, .fields: return container(expression.kind, scope)
         }
     }
@@ -87,11 +90,14 @@ extension QueryAnalyzer {
         for inner in items { cast(inner, toArrayOf: element, scope) }
     }
 
-    private mutating func predicate(_ kind: ExpressionSyntax.Kind, _ scope: Scope) {
+    private mutating func predicate(_ kind: ExpressionSyntax.Kind, _ scope: Scope, at position: Int) {
         switch kind {
         case .quantified(let name, let left, let right, _):
             let (value, array) = (expression(left, scope), expression(right, scope))
             let element = array.untyped == nil ? array.type.flatMap { rules.element(of: $0.oid) } : PostgresOID.unknown
+            if Self.comparisons.contains(name) {
+                ignoreBlanks([left, right], [value, Typed(oid: element)], at: position, hasArray: true)
+            }
             guard let own = value.type, let element, let found = rules.operation(name, [own.oid, element]).overload else { return }
             coerce(value, to: found.actual.arguments[0])
             coerce(array, to: rules.array(of: found.actual.arguments[1]))
@@ -101,12 +107,20 @@ extension QueryAnalyzer {
             }
         case .among(let left, let others, _):
             let values = expressions([left] + others, scope)
+            ignoreBlanks([left] + others, values, at: position)
             let hasCommonType = others.count > 1 && values[0].fields == nil && unify(values, writing: .none) != nil
             for other in values.dropFirst() where !hasCommonType || other.isRounded(beside: values[0]) { _ = operation("=", [values[0], other]) }
-        case .distinct(let left, let right, _): _ = operation("=", expressions([left, right], scope))
+        case .distinct(let left, let right, _):
+            let values = expressions([left, right], scope)
+            ignoreBlanks([left, right], values, at: position)
+            _ = operation("=", values)
         case .between(let left, let bounds, _, _):
-            let value = expression(left, scope)
-            for bound in bounds { _ = operation("<=", [value, expression(bound, scope)]) }
+            var values = [expression(left, scope)]
+            for bound in bounds {
+                values.append(expression(bound, scope))
+                _ = operation("<=", [values[0], values[values.count - 1]])
+            }
+            ignoreBlanks([left] + bounds, values, at: position)
         case .and(let items), .or(let items): conditions(items, scope)
         case .not(let operand), .truthTest(let operand, _, _): conditions([operand], scope)
         case .nullTest(let operand, _): _ = expression(operand, scope)
@@ -114,10 +128,11 @@ extension QueryAnalyzer {
         }
     }
 
-    private mutating func choice(_ kind: ExpressionSyntax.Kind, _ scope: Scope) -> Typed {
+    private mutating func choice(_ kind: ExpressionSyntax.Kind, _ scope: Scope, at position: Int) -> Typed {
         switch kind {
         case .nullIf(let left, let right):
             let values = expressions([left, right], scope)
+            ignoreBlanks([left, right], values, at: position)
             // It has the type that the comparison makes of the first.
             let compared = overload("=", values)?.actual.arguments[0]
             return Typed(compared == nil || compared == values[0].type?.oid ? values[0].type : compared.map { SQLType($0) }, .own("nullif"))
@@ -127,10 +142,18 @@ extension QueryAnalyzer {
             return Typed(oid: PostgresOID.int4, .own("grouping"))
         case .cases(let subject, let branches, let otherwise):
             let compared = subject.map { expression($0, scope) }
-            var values: [Typed] = []
+            var (values, tests): ([Typed], [Typed]) = ([], [])
             for (condition, value) in branches {
-                if let compared { _ = operation("=", [compared, expression(condition, scope)]) } else { conditions([condition], scope) }
+                if let compared {
+                    tests.append(expression(condition, scope))
+                    _ = operation("=", [compared, tests[tests.count - 1]])
+                } else {
+                    conditions([condition], scope)
+                }
                 values.append(expression(value, scope))
+            }
+            if let subject, let compared {
+                ignoreBlanks([subject] + branches.map(\.condition), [compared] + tests, at: position)
             }
             // ELSE is asked first for the type.
             let last = otherwise.map { expression($0, scope) } ?? Typed(.null(-1))
@@ -174,7 +197,8 @@ extension QueryAnalyzer {
         row.fields ?? row.type.flatMap { rules.fields(of: $0.oid) }?.map { Typed(namespace.type(of: $0), .own($0.name)) }
     }
 
-    private mutating func subquery(_ use: SubqueryUse, _ query: QuerySyntax, _ scope: Scope) -> Typed {
+    private mutating func subquery(_ use: SubqueryUse, _ query: QuerySyntax, _ scope: Scope, at position: Int) -> Typed
+    {
         let columns = columns(of: self.query(query, scope))
         switch use {
         case .exists: return Typed(oid: PostgresOID.bool, .own("exists"))
@@ -186,6 +210,10 @@ extension QueryAnalyzer {
             return value
         case .compared(let left, _, _):
             let value = expression(left, scope)
+            if let column = columns?.first {
+                let item = query.onlyItem ?? ExpressionSyntax(kind: .other)
+                ignoreBlanks([left, item], [value, Typed(column)], at: position)
+            }
             for (own, other) in zip(value.fields ?? [value], columns ?? []) { _ = operation("=", [own, Typed(other)]) }
             return Typed(oid: PostgresOID.bool)
         }

@@ -77,7 +77,8 @@ struct RowTree {
             guard case .cast(let name)? = meanings[syntax.position] else { return Expression(constant) }
             return Self.type(TypeSyntax(names: [name])).map { Expression(.cast(Expression(constant), $0, isTry: false)) }
         }
-        return (operand(syntax.kind) ?? predicate(syntax.kind) ?? computation(syntax.kind)).map { Expression($0) }
+        let kind = syntax.trimmed(by: meanings).kind
+        return (operand(kind) ?? predicate(kind) ?? computation(kind)).map { Expression($0) }
     }
 
     private static func constant(_ kind: ExpressionSyntax.Kind) -> Expression.Kind? {

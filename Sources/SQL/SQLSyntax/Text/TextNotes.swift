@@ -16,6 +16,8 @@ package enum TokenMeaning: Sendable, Hashable {
     case row(columns: [String]?)
     /// A star stands for these, where USING has changed their order.
     case columns([StarPart])
+    /// A comparison is one of char(n) values: these operands, counted from 0, lose their trailing blanks.
+    case trimmed(operands: Set<Int>)
 
     package enum StarPart: Sendable, Hashable {
         case column([String], cast: String?)

@@ -1,0 +1,93 @@
+// A comparison with a char(n) ignores trailing blanks, unless the other side is of type text. A char(n) is stored
+// without them, so only the other operands are trimmed, and scans still filter by the bare column:
+//
+//   mode = 'air   '    ->  mode = 'air'
+//   mode IN ($1, tag)  ->  mode IN (rtrim($1, ' '), rtrim(tag, ' '))
+internal import Catalog
+internal import SQLSyntax
+
+extension QueryAnalyzer {
+    /// The first operand is compared with each of the others. With `hasArray` the last is an array, and its value
+    /// stands for an element.
+    mutating func ignoreBlanks(
+        _ operands: [ExpressionSyntax], _ values: [Typed], at position: Int, hasArray: Bool = false
+    ) {
+        func isChar(_ value: Typed) -> Bool { value.type?.oid == PostgresOID.bpchar }
+        guard position >= 0,
+            let char = isChar(values[0]) || values.dropFirst().allSatisfy(isChar) ? values.first(where: isChar) : nil
+        else { return }
+        // The engine knows a table's char(n), and trims a parameter beside it without losing the index.
+        let isOfTable = char.origin.map { namespace.isTable($0.relation) } ?? false
+        let places = operands.indices.filter { place in
+            switch operands[place].kind {
+            case .string(let text): hasArray && place > 0 ? text.utf8.contains(0x20) : text.utf8.last == 0x20
+            // A client's varchar is not told apart from its text.
+            case .parameter:
+                !isOfTable
+                    && values[place].type.map { rules.category($0.oid) == "S" || $0.oid == PostgresOID.unknown } ?? true
+            case .cast where isChar(values[place]): (values[place].type?.modifier ?? -1) < 0
+            case .other: false
+            default: values[place].type?.oid == PostgresOID.varchar
+            }
+        }
+        if !places.isEmpty { require(.trimmed(operands: Set(places)), at: position) }
+    }
+}
+
+extension QuerySyntax {
+    /// Of a SELECT whose list has one expression.
+    var onlyItem: ExpressionSyntax? {
+        guard case .select(let select) = body, select.targets.count == 1 else { return nil }
+        if case .star = select.targets[0].value.kind { return nil }
+        return select.targets[0].value
+    }
+}
+
+extension ExpressionSyntax {
+    /// The comparison with the operands trimmed that the analyzer has noted.
+    func trimmed(by meanings: [Int: TokenMeaning]) -> ExpressionSyntax {
+        guard case .trimmed(let places)? = meanings[position] else { return self }
+        func operand(_ value: ExpressionSyntax, _ place: Int) -> ExpressionSyntax {
+            places.contains(place) ? value.withoutTrailingBlanks : value
+        }
+        func others(_ values: [ExpressionSyntax]) -> [ExpressionSyntax] {
+            values.enumerated().map { operand($1, $0 + 1) }
+        }
+        var made = self
+        switch kind {
+        case .operation(let name, let left, let right):
+            made.kind = .operation(name, operand(left, 0), operand(right, 1))
+        case .nullIf(let left, let right): made.kind = .nullIf(operand(left, 0), operand(right, 1))
+        case .distinct(let left, let right, let isNegated):
+            made.kind = .distinct(operand(left, 0), operand(right, 1), isNegated: isNegated)
+        case .among(let left, let items, let isNegated):
+            made.kind = .among(operand(left, 0), others(items), isNegated: isNegated)
+        case .between(let left, let bounds, let isNegated, let isSymmetric):
+            made.kind = .between(operand(left, 0), others(bounds), isNegated: isNegated, isSymmetric: isSymmetric)
+        case .quantified(let name, let left, let array, let isAll):
+            let texts = ExpressionSyntax(kind: .cast(array, TypeSyntax(names: ["_text"])))
+            let items = places.contains(1) ? ExpressionSyntax(kind: .call(["lbx_trimmed_items"], [texts])) : array
+            made.kind = .quantified(name, operand(left, 0), items, isAll: isAll)
+        case .cases(let subject?, let branches, let otherwise):
+            let tests = zip(others(branches.map(\.condition)), branches).map { (condition: $0, value: $1.value) }
+            made.kind = .cases(subject: operand(subject, 0), tests, otherwise: otherwise)
+        case .subquery(.compared(let left, let name, let isAll), var query):
+            if places.contains(1), case .select(var select) = query.body {
+                select.targets[0].value = select.targets[0].value.withoutTrailingBlanks
+                query.body = .select(select)
+            }
+            made.kind = .subquery(.compared(operand(left, 0), by: name, isAll: isAll), query)
+        default: break
+        }
+        return made
+    }
+
+    private var withoutTrailingBlanks: ExpressionSyntax {
+        guard case .string(let text) = kind else {
+            return ExpressionSyntax(kind: .call(["rtrim"], [self, ExpressionSyntax(kind: .string(" "))]))
+        }
+        var bytes = text.utf8[...]
+        while bytes.last == 0x20 { bytes = bytes.dropLast() }
+        return ExpressionSyntax(kind: .string(String(Substring(bytes))), position: position)
+    }
+}
