@@ -28,10 +28,15 @@ PlanPass DistinguishEqualConstants;
 PlanPass KeepGuardOrder;
 PlanPass KeepRowOrder;
 PlanPass FactorDisjunctions;
+PlanPass GuardCoalesce;
+PlanPass JoinOpenRanges;
+PlanPass PlaceCopyBarriers;
 PlanPass OrderSideEffects;
 PlanPass KeyNestedBounds;
 PlanPass PackSummedNumerics;
 
+class Functions;
+void AddCopyBarrier(Functions &functions);
 void RegisterPasses(ClientContext &context);
 
 } // namespace lbx
