@@ -46,7 +46,9 @@ package enum LakeConnector {
         let storage = try LakeStorage(
             s3: s3, extensions: extensions, checkPlace: context.checkPlace,
             memory: try context.reserveBuffer(LakeStorage.memoryBytes, for: spec))
-        if isREST { return IcebergTable(try RESTCatalog(&options, s3: s3, storage, context.clock), storage) }
+        if isREST {
+            return IcebergTable(try RESTCatalog(&options, s3: s3, isSink: isSink, storage, context.clock), storage)
+        }
         let path = try storage.resolve(try options.required("path", of: kind, example: "s3://bucket/sales/orders"))
         if kind == "DELTA" { return DeltaTable(path, storage) }
         let owner = isSink ? ManagingCatalog.ignored : try ManagingCatalog(&options, isNew: context.isNew)

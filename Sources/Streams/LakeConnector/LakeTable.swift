@@ -72,6 +72,8 @@ extension LakeTable {
 struct SchemaWish {
     /// Their ids mean nothing.
     var schema: TableSchema
+    /// The input's own types, in the schema's order. A field that has one already keeps it.
+    var inputTypes: [DataType]
     /// See `ConnectorContext.columnOrigins`.
     var origins: [String: String]
     /// Empty for a sink that appends. One with a key is about to write every row again.

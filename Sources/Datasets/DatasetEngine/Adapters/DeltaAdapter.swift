@@ -12,6 +12,7 @@ struct DeltaAdapter: SourceAdapter {
     private static let scannedTailMax: Int64 = 100
 
     let catalog: CatalogSpec
+    let lakes: LakeContext
     private var root: String { SourceAdapters.path(catalog["uri"] ?? "") }
 
     var extensions: [String] { ["delta"] }
@@ -77,17 +78,17 @@ struct DeltaAdapter: SourceAdapter {
     func explained(_ error: LeibrixError, _ table: [String], _ connection: Connection) -> LeibrixError {
         error.namingFile(connection) { () throws(LeibrixError) in
             let poll = try poll(table, pinned: nil, connection)
-            return try Self.state(poll, connection).files.map { $0.location(in: poll.location) }
+            return try self.state(poll, connection).files.map { $0.location(in: poll.location) }
         }
     }
 
-    private static func state(_ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> DeltaState {
-        try DeltaLog(table: poll.location, LoaderFiles(connection))
+    private func state(_ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> DeltaState {
+        try DeltaLog(table: poll.location, LoaderFiles(catalog, lakes, connection))
             .state(at: Int64(poll.snapshotID ?? "0") ?? 0, keeping: [.add, .metaData, .protocol])
     }
 
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
-        let state = try Self.state(poll, connection)
+        let state = try self.state(poll, connection)
         let schema = try DeltaSchema(state)
         let scan = "delta_scan(\(sqlString(poll.location)), version := \(state.version)"
         let reader = DeltaReader(folder: poll.location, state, schema, connection)
@@ -100,12 +101,15 @@ struct DeltaAdapter: SourceAdapter {
         }
         let hasLongTail =
             state.version - state.checkpointVersion > Self.scannedTailMax && reader != nil && !schema.isMappedByID
-        let avoidsScan = isAzure || hasLongTail || schema.type?.hasVoid == true
+        // With a reader, the only unknown feature is one that no column which is read has.
+        let isShredded = reader != nil && !state.unknownReaderFeatures.isEmpty
+        let avoidsScan = isAzure || hasLongTail || isShredded || schema.type?.hasVoid == true
         let relation = (avoidsScan ? reader?.empty : nil) ?? scan + ")"
         var table = SourceTable(
             snapshotID: poll.snapshotID, mark: poll.mark, relation: relation,
-            columns: try SourceAdapters.columns(of: relation, connection), rowsTotalOrigin: "the table's log",
+            columns: try Self.columns(of: relation, state, connection), rowsTotalOrigin: "the table's log",
             origins: schema.origins)
+        table.refuse(schema.refusedColumns)
         let live = state.files.map { ($0, $0.readStatistics()) }
         table.files = live.map { file, statistics in
             Self.sourceFile(file, statistics, use.timeColumn.map(schema.stored))
@@ -130,6 +134,18 @@ struct DeltaAdapter: SourceAdapter {
             try reader.relation(part.compactMap { files[$0.mark] }, scan: isByID || part.count == files.count ? whole : nil)
         }
         return table
+    }
+
+    /// delta_scan knows a few features more than `DeltaReader` does, and refuses the rest in its library's words.
+    private static func columns(of relation: String, _ state: DeltaState, _ connection: Connection)
+        throws(LeibrixError) -> [ColumnDefinition]
+    {
+        do throws(LeibrixError) { return try SourceAdapters.columns(of: relation, connection) } catch {
+            guard let feature = state.unknownReaderFeatures.first, error.code != .cancelled else { throw error }
+            throw LeibrixError(
+                .notSupported, "the Delta table needs a reader that supports \(feature)", detail: error.message,
+                hint: "Drop the feature at the source, or load a copy that was written without it.")
+        }
     }
 
     /// `timeColumn` as the data files know it.

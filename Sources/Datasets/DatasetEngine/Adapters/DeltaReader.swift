@@ -16,7 +16,9 @@ struct DeltaReader: Sendable {
 
     /// nil for a table with a feature or a type that is not known here.
     init?(folder: String, _ state: DeltaState, _ schema: DeltaSchema, _ connection: Connection) {
-        guard state.unknownReaderFeature == nil, case .structure(let fields)? = schema.type else { return nil }
+        guard state.unknownReaderFeatures.allSatisfy({ $0 == DeltaSchema.shredding }),
+            case .structure(let fields)? = schema.type, !fields.isEmpty
+        else { return nil }
         self.folder = folder
         self.fields = fields
         self.connection = connection

@@ -5,6 +5,9 @@ internal import Catalog
 internal import LakeFormats
 
 struct DeltaSchema: Sendable {
+    /// A reader feature that concerns variant columns alone.
+    static let shredding = "variantShredding"
+
     /// By the column's folded name: the name that data files have.
     private var stored: [String: String] = [:]
     /// With column mapping: what each column is known by, those inside it included.
@@ -16,6 +19,8 @@ struct DeltaSchema: Sendable {
     private(set) var isMappedByID = false
     /// Of a row; nil where some column's is not known here.
     private(set) var type: DeltaType?
+    /// These are not in `type`.
+    private(set) var refusedColumns: [RefusedColumn] = []
 
     init(_ state: DeltaState) throws(LeibrixError) {
         isMapped = state.columnMapping != nil
@@ -23,8 +28,17 @@ struct DeltaSchema: Sendable {
         isMappedByID = state.columnMapping == .id
         guard let text = state.metadata["schemaString"]?.string else { return }
         let document = try JSON.parse(text)
-        type = DeltaType.make(document, isMapped: isMapped)
+        let isShredded = state.requirements["readerFeatures"]?.array?.contains(.string(Self.shredding)) == true
+        var fields: [JSON] = []
         for field in document["fields"]?.array ?? [] {
+            if let feature = Self.refusedFeature(field, isShredded: isShredded) {
+                refusedColumns.append(RefusedColumn(name: field["name"]?.string ?? "", feature: feature))
+            } else {
+                fields.append(field)
+            }
+        }
+        type = DeltaType.make(["fields": .array(fields)], isMapped: isMapped)
+        for field in fields {
             guard let name = field["name"]?.string else { continue }
             let folded = ColumnDefinition.folded(name)
             stored[folded] = name
@@ -32,6 +46,15 @@ struct DeltaSchema: Sendable {
             if isMapped { stored[folded] = id }
             origins[folded] = ColumnOrigin(id: id + Self.inner(field["type"]))
         }
+    }
+
+    /// Of a field or a type, with all that is inside it. Text with a collation would be compared without it.
+    private static func refusedFeature(_ node: JSON, isShredded: Bool) -> String? {
+        if node.string == "variant" { return isShredded ? "shredded variants" : nil }
+        let collations = (node["metadata"]?["__COLLATIONS"]?.members ?? []).compactMap(\.value.string)
+        if let name = collations.first(where: { !$0.hasSuffix("UTF8_BINARY") }) { return "the collation \(name)" }
+        let inner = ["type", "elementType", "keyType", "valueType"].compactMap { node[$0] } + (node["fields"]?.array ?? [])
+        return inner.compactMap { refusedFeature($0, isShredded: isShredded) }.first
     }
 
     /// The name that a column has in the data files and in their statistics.

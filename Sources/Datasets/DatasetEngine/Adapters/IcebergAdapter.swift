@@ -10,6 +10,7 @@ internal import Platform
 
 struct IcebergAdapter: SourceAdapter {
     let catalog: CatalogSpec
+    let lakes: LakeContext
 
     var extensions: [String] { ["avro", "iceberg"] }
     var readsInTransaction: Bool { false }
@@ -18,11 +19,11 @@ struct IcebergAdapter: SourceAdapter {
 
 
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
-        try IcebergWarehouse(catalog: catalog).tables(connection)
+        try IcebergWarehouse(catalog: catalog, lakes: lakes).tables(connection)
     }
 
     func poll(_ table: [String], pinned: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
-        let location = try IcebergWarehouse(catalog: catalog).metadataLocation(table, connection)
+        let location = try IcebergWarehouse(catalog: catalog, lakes: lakes).metadataLocation(table, connection)
         guard try SourceFiles.exists(location, connection) else { throw SourceFiles.missing(location) }
         return SourcePoll(mark: location + (pinned.map { "@\($0)" } ?? ""), snapshotID: pinned, location: location)
     }
@@ -67,12 +68,13 @@ struct IcebergAdapter: SourceAdapter {
         {
             changes = changes.merging(["format-version": 1])
         }
+        changes = changes.merging(IcebergTypes.changes(to: document.json))
         return document.isRepaired || changes != [:] ? try copy(document.json.merging(changes), connection) : nil
     }
 
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
         let document = try IcebergMetadata(JSON.parse(SourceFiles.read(poll.location, connection)), path: poll.location)
-        let (metadata, snapshots) = (document.json, document.snapshots)
+        let (metadata, snapshots) = (document.json.merging(IcebergTypes.changes(to: document.json)), document.snapshots)
         let current = metadata["current-snapshot-id"]?.integer.flatMap { $0 < 0 ? nil : String($0) }
         let snapshot = poll.snapshotID ?? current
         if let pinned = poll.snapshotID, !snapshots.contains(where: { $0["snapshot-id"]?.integer.map(String.init) == pinned }) {
@@ -80,8 +82,8 @@ struct IcebergAdapter: SourceAdapter {
                 .undefinedSourceTable, "the table has no snapshot \(pinned)", hint: "Its current snapshot is \(current ?? "none").")
         }
         let entry = snapshots.first { $0["snapshot-id"]?.integer.map(String.init) == snapshot } ?? .null
-        let list = try IcebergManifestList(of: entry, in: document, LoaderFiles(connection))
-        if let list { try IcebergManifestGuard.check(list, in: document, connection) }
+        let list = try IcebergManifestList(of: entry, in: document, LoaderFiles(catalog, lakes, connection))
+        if let list { try IcebergManifestGuard.check(list, in: document, LoaderFiles(catalog, lakes, connection)) }
         let isPinned = poll.snapshotID != nil
         let location = try Self.readable(document, entry, list, connection) ?? poll.location
         var manifests = IcebergManifests(metadata: document, location: location, snapshot: snapshot, isPinned: isPinned)
@@ -90,6 +92,7 @@ struct IcebergAdapter: SourceAdapter {
         let extract = IcebergExtract(metadata, snapshot: entry, whole, isPinned: isPinned, connection)
         if let extract { manifests.footprints = try IcebergFootprints(extract, schema: IcebergSchema.number(metadata, snapshot: poll.snapshotID), connection) }
         var table = try manifests.table(mark: poll.mark, timeColumn: use.timeColumn, connection)
+        table.refuse(IcebergTypes.refusedColumns(document.json, snapshot: poll.snapshotID))
         table.origins = IcebergSchema.origins(metadata, snapshot: poll.snapshotID)
         table.partitionColumns = IcebergSchema.partitionColumns(metadata)
         table.identifierColumns = IcebergSchema.identifierColumns(metadata, snapshot: poll.snapshotID)

@@ -14,14 +14,14 @@ enum IcebergManifestGuard {
     private static let sound = Lock<Set<String>>([])
 
     /// Looks at the manifests of a snapshot that were not looked at before. Throws `notSupported`.
-    static func check(_ list: IcebergManifestList, in metadata: IcebergMetadata, _ connection: Connection)
+    static func check(_ list: IcebergManifestList, in metadata: IcebergMetadata, _ lake: LoaderFiles)
         throws(LeibrixError)
     {
-        let paths = try connection.rows("SELECT manifest_path FROM \(list.relation)")
+        let paths = try lake.connection().rows("SELECT manifest_path FROM \(list.relation)")
             .compactMap { $0[0].text.map(metadata.location) }
         let new = sound.withLock { sound in paths.filter { !sound.contains($0) } }
         for path in new {
-            guard let schema = try AvroHeader(of: path, LoaderFiles(connection))["avro.schema"] else { continue }
+            guard let schema = try AvroHeader(of: path, lake)["avro.schema"] else { continue }
             guard lacksIDs(schema) else { continue }
             throw LeibrixError(
                 .notSupported, "the manifest \(path) has maps without field ids, which the format asks for",

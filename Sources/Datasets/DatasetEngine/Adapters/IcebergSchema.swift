@@ -54,7 +54,7 @@ enum IcebergSchema {
         return metadata["schemas"]?.array?.first { $0["schema-id"]?.integer == wanted } ?? metadata["schema"]
     }
 
-    private static func fields(_ metadata: JSON, snapshot: String?) -> [JSON] {
+    static func fields(_ metadata: JSON, snapshot: String?) -> [JSON] {
         schema(metadata, snapshot: snapshot)?["fields"]?.array ?? []
     }
 

@@ -8,6 +8,7 @@ internal import Platform
 /// Finds tables and their current metadata file in a warehouse.
 struct IcebergWarehouse {
     let catalog: CatalogSpec
+    let lakes: LakeContext
 
     /// The folder that tables lie in; of a catalog given by its database file, that file's folder.
     private var root: String {

@@ -10,6 +10,7 @@ internal import Platform
 
 struct ParquetAdapter: SourceAdapter {
     let catalog: CatalogSpec
+    let lakes: LakeContext
     private var root: String { SourceAdapters.path(catalog["uri"] ?? "") }
 
     var extensions: [String] { [] }
@@ -20,9 +21,11 @@ struct ParquetAdapter: SourceAdapter {
 
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
         try SourceAdapters.requireFolder(root, catalog)
-        let all = try SourceFiles.list(below: root, connection)
-        var names: Set<String> = []
-        for (name, files) in Dictionary(grouping: all, by: { SourceFiles.steps(to: $0.uri, from: root)[0] }) {
+        let listing = try FolderListing(below: root, LoaderFiles(catalog, lakes, connection))
+        if let table = listing.firstTable, table.folder == root { throw table.format.refusal(root) }
+        // A table of another format is listed, so that its import says why it is not read.
+        var names = Set(listing.formats.keys.compactMap { SourceFiles.steps(to: $0, from: root).first }.map(Self.tableName))
+        for (name, files) in Dictionary(grouping: listing.files, by: { SourceFiles.steps(to: $0.uri, from: root)[0] }) {
             if try !parquet(files, connection).isEmpty { names.insert(Self.tableName(name)) }
         }
         return names.sorted().map { [$0] }
@@ -41,6 +44,7 @@ struct ParquetAdapter: SourceAdapter {
         try SourceAdapters.refuseSnapshot(pinned, catalog)
         let files = try files(of: table, connection)
         guard !files.isEmpty else { throw try SourceAdapters.noTable(table, catalog, tables(connection)) }
+        try TableFormat.refuseDuckLake(files)
         let mark = MarkHash.of(files.map(\.mark))
         return SourcePoll(mark: mark, snapshotID: mark, files: files)
     }
@@ -63,8 +67,11 @@ struct ParquetAdapter: SourceAdapter {
         try SourceAdapters.requireFolder(root, catalog)
         let base = ([root] + table).joined(separator: "/")
         if let file = try SourceFiles.file(base + ".parquet", connection) { return [file] }
+        let lake = LoaderFiles(catalog, lakes, connection)
         for folder in [base, base + ".parquet"] {
-            let files = try parquet(SourceFiles.list(below: folder, connection), connection)
+            let listing = try FolderListing(below: folder, lake)
+            if let table = listing.firstTable { throw table.format.refusal(table.folder) }
+            let files = try parquet(listing.committedFiles(lake), connection)
             if !files.isEmpty { return files }
         }
         let parent = ([root] + table.dropLast()).joined(separator: "/")
@@ -76,7 +83,19 @@ struct ParquetAdapter: SourceAdapter {
         error.namingFile(connection) { () throws(LeibrixError) in try poll(table, pinned: nil, connection).files.map(\.uri) }
     }
 
+    /// Throws for a folder that is only a part of a table with a format, such as one of its partitions.
+    private func refusePart(_ table: [String], _ files: [SourceFile], _ connection: Connection) throws(LeibrixError) {
+        let folder = ([root] + table).joined(separator: "/")
+        guard files.contains(where: { $0.uri.hasPrefix(folder + "/") }) else { return }
+        for count in table.indices {
+            let parent = ([root] + table.prefix(count)).joined(separator: "/")
+            let formats = try FolderListing.formats(of: parent, LoaderFiles(catalog, lakes, connection))
+            if let format = formats.min() { throw format.refusal(parent) }
+        }
+    }
+
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
+        try refusePart(table, poll.files, connection)
         let paths = poll.files.map(\.uri)
         var files = poll.files
         let footers = try ParquetFooters(files, connection)
@@ -92,13 +111,16 @@ struct ParquetAdapter: SourceAdapter {
         // Columns can be had without a copy, unless it is the schema that needs one.
         var columns = (try? SourceAdapters.columns(of: open(examples), connection)) ?? []
         if columns.isEmpty { columns = try SourceAdapters.columns(of: open(footers.readable(examples)), connection) }
+        let guessed = columns
+        try PartitionDates(examples.map { $0.dropFirst(rootLength) }).correct(&columns, served: use.columns)
         if let time = columns.first(where: { $0.foldedName == use.timeColumn.map(ColumnDefinition.folded) }),
             folders.contains(time.foldedName) || ![.date, .timestamp, .timestampTZ].contains(time.type)
         {
             for index in files.indices { files[index].times = nil }
         }
         if !isUniform { try footers.refuseRounding(to: columns) }
-        let reader = ParquetReader(footers: footers, columns: columns, folders: folders, isUniform: isUniform)
+        let reader = ParquetReader(
+            footers: footers, columns: columns, folders: folders, isUniform: isUniform, isRetyped: columns != guessed)
         return SourceTable(
             snapshotID: poll.snapshotID, mark: poll.mark, relation: reader.empty, columns: columns, files: files,
             part: { files throws(LeibrixError) in try reader.relation(files.map(\.uri)) }, isReadByParts: true,
@@ -123,6 +145,8 @@ private struct ParquetReader: Sendable {
     /// Folded names of the columns that folders name.
     let folders: Set<String>
     let isUniform: Bool
+    /// Some folder's column has another type than DuckDB would give it.
+    let isRetyped: Bool
 
     var empty: String { "(SELECT \(columns.map { "NULL::\($0.type) AS \(sqlIdentifier($0.name))" }.joined(separator: ", ")) WHERE false)" }
 
@@ -136,7 +160,7 @@ private struct ParquetReader: Sendable {
 
     private func scan(_ paths: [String], isUniform: Bool) throws(LeibrixError) -> String {
         let types = columns.filter { folders.contains($0.foldedName) }.map { "\(sqlIdentifier($0.name)): \(sqlString("\($0.type)"))" }
-        let hive = types.isEmpty || paths.count == footers.forms.count ? "" : ", hive_types = {\(types.joined(separator: ", "))}"
+        let hive = types.isEmpty || paths.count == footers.forms.count && !isRetyped ? "" : ", hive_types = {\(types.joined(separator: ", "))}"
         return "read_parquet(\(SQLText.files(try footers.readable(paths))), union_by_name = \(!isUniform), hive_partitioning = \(!folders.isEmpty)\(hive))"
     }
 }

@@ -28,6 +28,7 @@ struct RESTAdapter: SourceAdapter {
 
     func poll(_ table: [String], pinned: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
         let response = try loadTable(table, connection)
+        try IcebergRESTClient.requireReadable(response, table)
         let metadata = try IcebergMetadata(response["metadata"] ?? .null).json
         // The newest snapshot may be a branch's, or have been rolled back.
         let current = metadata["current-snapshot-id"]?.integer.flatMap { $0 < 0 ? nil : String($0) }
@@ -71,7 +72,7 @@ struct RESTAdapter: SourceAdapter {
         let path = try IcebergAdapter.copy(poll.response?["metadata"] ?? .null, connection)
         // A snapshot that is named is read with its own schema.
         let copy = SourcePoll(mark: poll.mark, snapshotID: poll.hasNewerSchema ? nil : poll.snapshotID, location: path)
-        return try IcebergAdapter(catalog: catalog).describe(table, copy, for: use, connection)
+        return try IcebergAdapter(catalog: catalog, lakes: lakes).describe(table, copy, for: use, connection)
     }
 
     /// Asks the catalog for the table again, and returns its answer.

@@ -8,10 +8,10 @@ enum SourceAdapters {
     static func make(_ catalog: CatalogSpec, _ configuration: DatasetEngineConfiguration) -> any SourceAdapter {
         let lakes = configuration.lakes ?? LakeContext(configuration)
         return switch catalog.type {
-        case .parquet: ParquetAdapter(catalog: catalog)
+        case .parquet: ParquetAdapter(catalog: catalog, lakes: lakes)
         case .files: FilesAdapter(catalog: catalog, lakes: lakes)
-        case .iceberg: catalog.isREST ? RESTAdapter(catalog: catalog, lakes: lakes) : IcebergAdapter(catalog: catalog)
-        case .delta: DeltaAdapter(catalog: catalog)
+        case .iceberg: catalog.isREST ? RESTAdapter(catalog: catalog, lakes: lakes) : IcebergAdapter(catalog: catalog, lakes: lakes)
+        case .delta: DeltaAdapter(catalog: catalog, lakes: lakes)
         case .postgres: ServerAdapter(catalog: catalog, dialect: .postgres)
         case .starrocks where catalog.tenant == TenantRecord.defaultName:
             ServerAdapter(catalog: catalog, dialect: .mysql, flightDriverDirectory: configuration.extensionDirectory)

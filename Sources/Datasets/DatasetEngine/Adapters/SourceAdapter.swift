@@ -196,6 +196,14 @@ struct SourceTable: Sendable {
     var sheets = SheetBindings()
     /// The columns that the table's metadata says identify a row.
     var identifierColumns: [String] = []
+    /// Columns that cannot be read right. They are not among `columns`.
+    var refusedColumns: [RefusedColumn] = []
+}
+
+struct RefusedColumn: Sendable {
+    var name: String
+    /// Such as "the type geography".
+    var feature: String
 }
 
 /// How many rows there are of each combination of partition values, by the source's metadata.

@@ -104,7 +104,7 @@ extension FilesAdapter {
             notes = membership.notes + poll.files.compactMap { membership.strangers[$0.uri] }
             poll.files.removeAll { membership.strangers[$0.uri] != nil }
         }
-        var found = try ParquetAdapter(catalog: catalog).describe(table, poll, for: use, connection)
+        var found = try ParquetAdapter(catalog: catalog, lakes: lakes).describe(table, poll, for: use, connection)
         found.fileNotes = notes
         return found
     }

@@ -16,7 +16,7 @@ struct FilesAdapter: SourceAdapter {
     var root: String { SourceAdapters.path(catalog["uri"] ?? "") }
     /// What the catalog's own file or folder is called as a table.
     private var rootTable: [String] { [DataFileName(root.fileName).stem] }
-    private var warehouse: IcebergWarehouse { IcebergWarehouse(catalog: catalog) }
+    private var warehouse: IcebergWarehouse { IcebergWarehouse(catalog: catalog, lakes: lakes) }
 
     var extensions: [String] { [] }
     var readsInTransaction: Bool { false }
@@ -50,7 +50,7 @@ struct FilesAdapter: SourceAdapter {
         var skipped: [SourceFile] = []
         for folder in try folders(of: namespace) {
             let tree = try tree(folder, connection)
-            skipped += tree.skipped.lazy.filter { !tree.isInTableFormat($0) }.prefix(Self.skippedFilesMax)
+            skipped += tree.skipped.prefix(Self.skippedFilesMax)
             let all = namespace.isEmpty ? tree.allFiles : []
             let hasSheets = all.allSatisfy(\.isWorkbook) && all.contains { !sheets($0).isEmpty }
             if namespace.isEmpty, tree.isOneTable, !hasSheets { return ([rootTable], skipped) }
@@ -107,12 +107,15 @@ struct FilesAdapter: SourceAdapter {
             + (path.count > 1 ? ["\(parent).db/\(name)"] : [])
     }
 
-    private func tree(_ folder: String, _ connection: Connection) throws(LeibrixError) -> FolderTree {
-        let files = try SourceFiles.list(below: folder, keeping: FolderTree.deltaLog, connection).filter {
-            !$0.uri.hasPrefix(lakes.configuration.dataDirectory + "/") && $0.name != "_last_checkpoint"
-        }
+    /// With `isRead`, the files are to be loaded, so the logs of Spark's streams are followed.
+    private func tree(_ folder: String, isRead: Bool = false, _ connection: Connection) throws(LeibrixError)
+        -> FolderTree
+    {
+        let (lake, own) = (LoaderFiles(catalog, lakes, connection), lakes.configuration.dataDirectory + "/")
+        let listing = try FolderListing(below: folder, lake)
+        let files = try (isRead ? listing.committedFiles(lake) : listing.files).filter { !$0.uri.hasPrefix(own) }
         let data = try DataFileName.dataFiles(files, connection)
-        var tree = FolderTree(folder, data)
+        var tree = FolderTree(folder, data, formats: listing.formats.filter { !$0.key.hasPrefix(own) })
         guard data.count < files.count else { return tree }
         let paths = Set(data.map(\.uri))
         tree.skipped = files.filter { !paths.contains($0.uri) && $0.bytes != 0 && !$0.name.hasPrefix("~$") }
@@ -129,8 +132,8 @@ struct FilesAdapter: SourceAdapter {
             return icebergPoll(try warehouse.metadataLocation(table, connection), pinned)
         }
         for folder in try folders(of: table) {
-            if let found = try poll(tableFormatIn: folder, pinned, connection) { return found }
-            let tree = try tree(folder, connection)
+            let tree = try tree(folder, isRead: true, connection)
+            if let found = try poll(tableFormatOf: tree, pinned, connection) { return found }
             guard !tree.containsTableFormat else { throw Self.severalTables(table, catalog) }
             if case let files = tree.allFiles, !files.isEmpty { return try poll(files, skipped: tree.skipped, pinned) }
             let (name, named) = (folder.fileName, try self.files(namedLike: folder, connection))
@@ -142,8 +145,9 @@ struct FilesAdapter: SourceAdapter {
         }
         if let book = try workbook(table.dropLast(), connection) { return try poll([book], sheet: table.last, pinned) }
         if table == rootTable {
-            if let found = try poll(tableFormatIn: root, pinned, connection) { return found }
-            if case let tree = try tree(root, connection), tree.isOneTable {
+            let tree = try tree(root, isRead: true, connection)
+            if let found = try poll(tableFormatOf: tree, pinned, connection) { return found }
+            if tree.isOneTable, tree.tableFormat == nil {
                 return try poll(tree.allFiles, skipped: tree.skipped, pinned)
             }
         }
@@ -154,6 +158,7 @@ struct FilesAdapter: SourceAdapter {
         throws(LeibrixError) -> SourcePoll
     {
         try SourceAdapters.refuseSnapshot(pinned, catalog)
+        if files.first?.uri != root { try TableFormat.refuseDuckLake(files) }
         // A table in a format that is not read is worth a new report, and a writer's temporary file is not.
         let tables = skipped.filter { DataFileName($0.name).mayBeTable }.prefix(Self.skippedFilesMax).map(\.uri)
         // The marks of releases that kept no sheet's name differ, so their datasets are loaded once more, and get one.
@@ -162,16 +167,19 @@ struct FilesAdapter: SourceAdapter {
         return SourcePoll(mark: mark, snapshotID: mark, files: files, sheet: sheet, skippedFiles: tables)
     }
 
-    private func poll(tableFormatIn folder: String, _ pinned: String?, _ connection: Connection) throws(LeibrixError)
-        -> SourcePoll?
+    private func poll(tableFormatOf tree: FolderTree, _ pinned: String?, _ connection: Connection)
+        throws(LeibrixError) -> SourcePoll?
     {
-        guard try SourceFiles.names(in: "\(folder)/\(FolderTree.deltaLog)", suffix: ".json", connection).isEmpty else {
-            let path = SourceFiles.steps(to: folder, from: root)
-            var poll = try DeltaAdapter(catalog: catalog).poll(path, pinned: pinned, connection)
+        guard let format = tree.tableFormat else { return nil }
+        switch format {
+        case .delta:
+            var poll = try adapter(.delta).poll(SourceFiles.steps(to: tree.path, from: root), pinned: pinned, connection)
             poll.format = .delta
             return poll
+        case .iceberg:
+            return try warehouse.locationByFolder(tree.path + "/metadata", connection).map { icebergPoll($0, pinned) }
+        case .hudi, .paimon, .sparkStream: throw format.refusal(tree.path)
         }
-        return try warehouse.locationByFolder(folder + "/metadata", connection).map { icebergPoll($0, pinned) }
     }
 
     private func icebergPoll(_ location: String, _ pinned: String?) -> SourcePoll {
@@ -179,7 +187,7 @@ struct FilesAdapter: SourceAdapter {
     }
 
     private func adapter(_ format: CatalogType) -> any SourceAdapter {
-        format == .delta ? DeltaAdapter(catalog: catalog) : IcebergAdapter(catalog: catalog)
+        format == .delta ? DeltaAdapter(catalog: catalog, lakes: lakes) : IcebergAdapter(catalog: catalog, lakes: lakes)
     }
 
     func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError)

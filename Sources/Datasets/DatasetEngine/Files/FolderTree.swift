@@ -3,18 +3,24 @@ internal import Catalog
 
 /// The files below a folder, and which tables they make up.
 struct FolderTree {
-    static let deltaLog = "_delta_log"
-
     let path: String
     /// Directly in it.
     private(set) var files: [SourceFile] = []
     private(set) var folders: [String: FolderTree] = [:]
 
+    /// Of a table whose metadata says which of its files count. The tree has none of them.
+    private(set) var tableFormat: TableFormat?
+
     /// Of the top folder alone: the files below it that hold no data.
     var skipped: [SourceFile] = []
 
-    init(_ path: String, _ all: [SourceFile] = []) {
+    init(_ path: String, _ all: [SourceFile] = [], formats: [String: Set<TableFormat>] = [:]) {
         self.path = path
+        for (folder, found) in formats {
+            if let format = found.filter(\.endsListing).min() {
+                add(format, SourceFiles.steps(to: folder, from: path)[...])
+            }
+        }
         for file in all { add(file, SourceFiles.steps(to: file.uri, from: path).dropLast()) }
     }
 
@@ -24,13 +30,16 @@ struct FolderTree {
         folders[name, default: FolderTree(child)].add(file, steps.dropFirst())
     }
 
-    var allFiles: [SourceFile] { files + folders.sorted { $0.key < $1.key }.flatMap(\.value.allFiles) }
-
-    /// Of a table whose metadata says which of its files count.
-    var tableFormat: CatalogType? {
-        if folders[Self.deltaLog] != nil { return .delta }
-        return folders["metadata"]?.files.contains { $0.name.contains(".metadata.json") } == true ? .iceberg : nil
+    private mutating func add(_ format: TableFormat, _ steps: ArraySlice<String>) {
+        guard let name = steps.first else {
+            tableFormat = format
+            return
+        }
+        let child = "\(path)/\(name)"
+        folders[name, default: FolderTree(child)].add(format, steps.dropFirst())
     }
+
+    var allFiles: [SourceFile] { files + folders.sorted { $0.key < $1.key }.flatMap(\.value.allFiles) }
 
     var containsTableFormat: Bool { tableFormat != nil || folders.values.contains(where: \.containsTableFormat) }
 
@@ -50,13 +59,7 @@ struct FolderTree {
     private var withoutStrayWorkbooks: FolderTree {
         let (all, others) = (allFiles, allFiles.filter { !$0.isWorkbook })
         let isTable = others.count > 1 || others.contains { DataFileName($0.name).isPart }
-        return isTable && others.count < all.count ? FolderTree(path, others) : self
-    }
-
-    /// Whether a file lies in a Delta or Iceberg table.
-    func isInTableFormat(_ file: SourceFile) -> Bool {
-        let name = SourceFiles.steps(to: file.uri, from: path).first ?? ""
-        return tableFormat != nil || folders[name]?.isInTableFormat(file) == true
+        return isTable && others.count < all.count && !containsTableFormat ? FolderTree(path, others) : self
     }
 
     /// The tables inside it. A file goes by its whole name where its stem would also mean something else.

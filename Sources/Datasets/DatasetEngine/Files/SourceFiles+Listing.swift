@@ -22,8 +22,6 @@ extension String {
 }
 
 extension SourceFiles {
-    private static let depthMax = 32
-
     /// Files directly in a folder, whose names have this beginning and this text after it.
     static func list(
         in folder: String, prefix: String = "", containing text: String = "", _ connection: Connection
@@ -50,35 +48,12 @@ extension SourceFiles {
         return try matching(path.hasPrefix("http") ? path : pattern, connection).first
     }
 
-    /// Every file below a folder, in order of path, without hidden files and folders but for the one named `keeping`.
-    static func list(
-        below folder: String, keeping: String? = nil, depth: Int = 0, _ connection: Connection
-    ) throws(LeibrixError) -> [SourceFile] {
-        func isVisible(_ name: String) -> Bool { !isHidden(name) || name == keeping }
-        guard SourceAdapters.isLocal(folder) else {
-            return try matching(SQLText.pattern(folder) + "/**", connection).filter {
-                steps(to: $0.uri, from: folder).allSatisfy(isVisible)
-            }
-        }
-        guard depth < depthMax, Files.status(folder)?.isDirectory == true else { return [] }
-        var found: [SourceFile] = []
-        for entry in try Files.list(folder) where isVisible(entry.name) {
-            let path = folder + "/" + entry.name
-            if entry.isDirectory {
-                found += try list(below: path, keeping: keeping, depth: depth + 1, connection)
-            } else if let file = try file(path, connection) {
-                found.append(file)
-            }
-        }
-        return found
-    }
-
     /// The names of the folders and of the file.
     static func steps(to path: String, from folder: String) -> [String] {
         String(decoding: path.utf8.dropFirst(folder.utf8.count), as: UTF8.self).parts(between: "/")
     }
 
-    private static func matching(_ pattern: String, _ connection: Connection) throws(LeibrixError) -> [SourceFile] {
+    static func matching(_ pattern: String, _ connection: Connection) throws(LeibrixError) -> [SourceFile] {
         let sql = "SELECT filename, size, epoch_us(last_modified) FROM read_blob(\(sqlString(pattern))) ORDER BY 1"
         return try connection.rows(sql).compactMap { row in
             guard let uri = row[0].text, let size = row[1].int64 else { return nil }

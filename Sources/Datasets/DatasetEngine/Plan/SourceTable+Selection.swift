@@ -3,12 +3,24 @@ internal import Catalog
 internal import Columnar
 
 extension SourceTable {
-    /// The columns that a dataset asks for, in the types that segments hold. Throws `undefinedColumn`.
+    /// The columns that a dataset asks for, in the types that segments hold. Throws `undefinedColumn`, `notSupported`.
     func columns(selectedBy spec: DatasetSpec) throws(LeibrixError) -> [ColumnDefinition] {
+        let wanted = Set(spec.selection.columns.map(ColumnDefinition.folded))
+        for column in refusedColumns where wanted.isEmpty || wanted.contains(ColumnDefinition.folded(column.name)) {
+            throw LeibrixError(
+                .notSupported, "column \"\(column.name)\" of \(spec.sourceName) has \(column.feature), which is not read",
+                hint: "List the other columns: CREATE DATASET name (column, …) FROM \(spec.sourceName).")
+        }
         let listed = try spec.selection.columns.map { name throws(LeibrixError) in try EpochKeys.column(name, columns) }
         return (listed.isEmpty ? columns : listed).map { column in
             column.storedForm.map { ColumnDefinition(column.name, $0.type) } ?? column
         }
+    }
+
+    mutating func refuse(_ refused: [RefusedColumn]) {
+        let names = Set(refused.map { ColumnDefinition.folded($0.name) })
+        columns.removeAll { names.contains($0.foldedName) }
+        refusedColumns = refused
     }
 
     /// A file's bounds of numbers or texts are not bounds in time.

@@ -35,9 +35,11 @@ package struct DeltaState {
     }
 
     /// What the table asks of its readers and is not known here.
-    package var unknownReaderFeature: String? {
-        if let version = requirements["minReaderVersion"]?.integer, version > 3 { return "reader version \(version)" }
-        return requirements["readerFeatures"]?.array?.compactMap(\.string).first { !Self.readerFeatures.contains($0) }
+    package var unknownReaderFeatures: [String] {
+        if let version = requirements["minReaderVersion"]?.integer, version > 3 { return ["reader version \(version)"] }
+        return (requirements["readerFeatures"]?.array ?? []).compactMap(\.string).filter {
+            !Self.readerFeatures.contains($0)
+        }
     }
 
     package func transactionVersion(of application: String) -> Int64? {

@@ -17,6 +17,11 @@ package struct IcebergMetadata: Sendable {
 
     /// `path` is the metadata file's, where it was read from one.
     package init(_ written: JSON, path: String? = nil) throws(LeibrixError) {
+        if let version = written["format-version"]?.integer, version > 3 {
+            throw LeibrixError(
+                .notSupported, "the Iceberg table has format version \(version)",
+                hint: "Versions 1 to 3 are read. Write a copy in one of them, or read it through Trino.")
+        }
         json = written
         let parts = path?.split(separator: "/", omittingEmptySubsequences: false) ?? []
         let isMoved = written["location"]?.string.map(Self.isRelative) == true && parts.dropLast().last == "metadata"

@@ -58,6 +58,17 @@ package final class IcebergRESTClient: Sendable {
         return try transport.request(try path(of: table), fields: fields, expecting: 404)
     }
 
+    /// Throws for a loaded table whose files may be read only under conditions that the catalog sets.
+    package static func requireReadable(_ response: JSON, _ table: [String]) throws(LeibrixError) {
+        let restrictions = response["read-restrictions"]?.members ?? []
+        let isRestricted = restrictions.contains { !$0.value.isNull && $0.value.array?.isEmpty != true }
+        guard isRestricted || response["config"]?["scan-planning-mode"]?.string == "server" else { return }
+        let condition = isRestricted ? "with row filters or column masks" : "through its own scan planning"
+        throw LeibrixError(
+            .notSupported, "the catalog lets \(table.joined(separator: ".")) be read only \(condition)",
+            hint: "Sign in as a principal that may read the whole table, and restrict it with grants and row policies.")
+    }
+
     /// Does nothing where the table exists.
     package func create(_ table: [String], _ definition: JSON) throws(LeibrixError) {
         let body = definition.merging(["name": .optional(table.last)])

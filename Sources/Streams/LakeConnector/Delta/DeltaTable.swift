@@ -106,7 +106,7 @@ final class DeltaTable: LakeTable {
     }
 
     private func readable(_ files: [DeltaFile]) throws(LeibrixError) -> [LakeFile] {
-        if let feature = head.unknownReaderFeature { throw unreadable("it uses the feature \"\(feature)\"") }
+        if let feature = head.unknownReaderFeatures.first { throw unreadable("it uses the feature \"\(feature)\"") }
         let names = columns.map { (own: $0.name, stored: $0.mappedNames?.first ?? $0.name) }
         return try files.map { (file) throws(LeibrixError) in
             let constants = names.filter { file.partitionValues?[$0.stored] != .none }

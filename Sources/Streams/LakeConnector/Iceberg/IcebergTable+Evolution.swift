@@ -20,11 +20,18 @@ extension IcebergTable {
         var (fields, shown) = ([JSON](), [JSON.Member]())
         for (place, spelled) in (wanted.schema.json["fields"]?.array ?? []).enumerated() {
             let column = wanted.schema.fields[place]
-            var field = places[place].flatMap { Self.field(old[$0], of: known[$0].type, as: column, spelled) }
+            var field = places[place].flatMap { found -> JSON? in
+                if known[found].type == wanted.inputTypes[place] {
+                    return old[found].merging(["name": .string(column.name)])
+                }
+                return Self.field(old[found], of: known[found].type, as: column, spelled)
+            }
             if field == .none {
                 // Old rows are NULL in a new field, and deletes by it would miss them.
                 let isKey = wanted.key.contains(column.name)
-                if isKey ? !wanted.replacesRows : places[place] != nil && wanted.key.isEmpty {
+                // Nor does the sink write again the rows of another writer's field.
+                let isForeign = places[place].map { origins["\(known[$0].fieldID ?? 0)"] == .none } ?? false
+                if (isKey || isForeign) && !wanted.replacesRows || places[place] != nil && wanted.key.isEmpty {
                     throw refusal("it cannot give column \"\(column.name)\" the type \(column.type) and keep its rows")
                 }
                 lastID += 1

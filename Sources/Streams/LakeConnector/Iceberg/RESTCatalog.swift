@@ -15,9 +15,10 @@ final class RESTCatalog: IcebergCatalog {
     private let table: [String]
     private let storage: LakeStorage
     private let usesVendedCredentials: Bool
+    private let isSink: Bool
 
     /// `s3` has the object store's options, whose keys also sign requests to AWS's catalogs.
-    init(_ options: inout OptionReader, s3: [String: String], _ storage: LakeStorage, _ clock: Clock)
+    init(_ options: inout OptionReader, s3: [String: String], isSink: Bool, _ storage: LakeStorage, _ clock: Clock)
         throws(LeibrixError)
     {
         table = try options.required("table", of: "a REST catalog", example: "sales.orders").parts(between: ".")
@@ -35,12 +36,14 @@ final class RESTCatalog: IcebergCatalog {
         // A sink's own keys may be allowed to write where vended ones are not.
         if settings["access_delegation"] == nil, s3["key"] != nil { settings["access_delegation"] = "none" }
         client = try IcebergRESTClient(settings, environment: [], clock: clock)
+        self.isSink = isSink
         (self.storage, usesVendedCredentials) = (storage, settings["access_delegation"] != "none")
     }
 
     /// Every load renews the vended credentials.
     func load() throws(LeibrixError) -> IcebergMetadata? {
         guard let response = try client.load(table), let metadata = response["metadata"] else { return nil }
+        if !isSink { try IcebergRESTClient.requireReadable(response, table) }
         if usesVendedCredentials {
             try storage.use(VendedCredentials(response), at: metadata["location"]?.string ?? "")
         }
@@ -79,6 +82,7 @@ final class RESTCatalog: IcebergCatalog {
         let requirements: JSON = [
             ["type": "assert-table-uuid", "uuid": metadata["table-uuid"] ?? .null],
             ["type": "assert-current-schema-id", "current-schema-id": metadata["current-schema-id"] ?? 0],
+            ["type": "assert-last-assigned-field-id", "last-assigned-field-id": metadata["last-column-id"] ?? 0],
         ]
         return try client.commit(table, requirements: requirements, updates: .array(updates))
     }

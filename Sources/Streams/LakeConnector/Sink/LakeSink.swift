@@ -109,7 +109,8 @@ final class LakeSink: ReplacingSink {
 
     private func evolve() throws(LeibrixError) {
         let wish = SchemaWish(
-            schema: try ownSchema(), origins: origins, key: key.map { columns[$0].name }, replacesRows: replacesRows)
+            schema: try ownSchema(), inputTypes: columns.map(\.type.base), origins: origins,
+            key: key.map { columns[$0].name }, replacesRows: replacesRows)
         try committing { () throws(LeibrixError) in
             try table.requireExisting()
             if let obstacle = table.writeObstacle { throw refusal(obstacle) }

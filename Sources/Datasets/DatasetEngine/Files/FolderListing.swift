@@ -1,0 +1,93 @@
+// What lies below a folder: plain files, and the folders of tables that have a format. Every reader of a folder's files
+// begins here, so none can overlook a format. The files of such a table are left out, and where possible never listed.
+internal import Base
+internal import DuckDBKit
+internal import Platform
+
+struct FolderListing {
+    static let depthMax = 32
+
+    let folder: String
+    /// Whether folders such as `_raw` are entered.
+    let includesHidden: Bool
+    /// In the order of their paths.
+    private(set) var files: [SourceFile] = []
+    /// By the path of the table's folder.
+    private(set) var formats: [String: Set<TableFormat>] = [:]
+
+    init(below folder: String, includesHidden: Bool = false, _ lake: LoaderFiles) throws(LeibrixError) {
+        (self.folder, self.includesHidden) = (folder, includesHidden)
+        guard !SourceAdapters.isLocal(folder) else {
+            if Files.status(folder)?.isDirectory == true { try addLocal(folder, depth: 0, lake) }
+            return
+        }
+        for file in try SourceFiles.matching(SQLText.pattern(folder) + "/**", lake.connection()) { add(file) }
+        dropContentsOfTables()
+    }
+
+    /// The formats of one folder, without a look at its data.
+    static func formats(of folder: String, _ lake: LoaderFiles) throws(LeibrixError) -> Set<TableFormat> {
+        var found: Set<TableFormat> = []
+        for format in TableFormat.allCases {
+            let names = try SourceFiles.names(in: "\(folder)/\(format.metadataFolder)", suffix: "", lake.connection())
+            if names.contains(where: format.isShown) { found.insert(format) }
+        }
+        return found
+    }
+
+    /// The paths, relative to `folder`, of the tables that have this format.
+    func tables(of format: TableFormat) -> [[String]] {
+        formats.filter { $0.value.contains(format) }.keys.sorted().map { SourceFiles.steps(to: $0, from: folder) }
+    }
+
+    /// The first table whose files cannot be read as plain ones.
+    var firstTable: (folder: String, format: TableFormat)? {
+        formats.sorted { $0.key < $1.key }.lazy.compactMap { path, formats in
+            formats.filter(\.endsListing).min().map { (folder: path, format: $0) }
+        }.first
+    }
+
+    func isVisible(_ name: String) -> Bool { includesHidden || !SourceFiles.isHidden(name) }
+
+    private mutating func addLocal(_ path: String, depth: Int, _ lake: LoaderFiles) throws(LeibrixError) {
+        let entries = try Files.list(path)
+        var found = try Self.formats(of: path, lake)
+        found.formUnion(entries.compactMap { TableFormat(path: [$0.name]) })
+        if !found.isEmpty { formats[path] = found }
+        guard !found.contains(where: \.endsListing) else { return }
+        for entry in entries where isVisible(entry.name) {
+            let child = path + "/" + entry.name
+            if entry.isDirectory {
+                if depth + 1 < Self.depthMax { try addLocal(child, depth: depth + 1, lake) }
+            } else if let file = try SourceFiles.file(child, lake.connection()) {
+                files.append(file)
+            }
+        }
+    }
+
+    private mutating func add(_ file: SourceFile) {
+        let steps = SourceFiles.steps(to: file.uri, from: folder)
+        for length in [1, 2] where length <= steps.count {
+            let parents = steps.dropLast(length)
+            guard let format = TableFormat(path: steps.suffix(length)), parents.allSatisfy(isVisible) else { continue }
+            formats[([folder] + parents).joined(separator: "/"), default: []].insert(format)
+        }
+        if steps.allSatisfy(isVisible) { files.append(file) }
+    }
+
+    private mutating func dropContentsOfTables() {
+        let tables = Set(formats.filter { $0.value.contains(where: \.endsListing) }.keys)
+        guard !tables.isEmpty else { return }
+        let folder = folder
+        func isInTable(_ path: String) -> Bool {
+            var parent = folder
+            for step in SourceFiles.steps(to: path, from: folder) {
+                if tables.contains(parent) { return true }
+                parent += "/" + step
+            }
+            return false
+        }
+        files.removeAll { isInTable($0.uri) }
+        formats = formats.filter { !isInTable($0.key) }
+    }
+}
