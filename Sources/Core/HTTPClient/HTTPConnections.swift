@@ -52,7 +52,9 @@ final class CurlHandle: @unchecked Sendable {
         let bytes = unsafe Array(UnsafeBufferPointer(start: start, count: count))
         let mayHaveRepeated = unsafe lbx_curl_may_have_repeated(client)
         return HTTPService.Response(
-            status: status, body: bytes, location: field("Location"), mayHaveRepeated: mayHaveRepeated)
+            status: status, body: bytes, location: field("Location"), mayHaveRepeated: mayHaveRepeated,
+            entityTag: field("ETag"), retryAfterSeconds: field("Retry-After").flatMap { Int($0) },
+            bucketRegion: field("x-amz-bucket-region"))
     }
 
     private func field(_ name: String) -> String? {

@@ -9,6 +9,11 @@ package struct HTTPService: Sendable {
         package let location: String?
         /// A kept connection broke, so the server may have had the request twice.
         package let mayHaveRepeated: Bool
+        package let entityTag: String?
+        /// Where Retry-After is a number.
+        package let retryAfterSeconds: Int?
+        /// S3 names it when it turns away a request that was signed for another.
+        package let bucketRegion: String?
     }
 
     package let host: String

@@ -19,11 +19,16 @@ package struct AWSSigner: Sendable {
     }
 
     /// The header fields to add. `path` and `query` are escaped as they are sent, and the query is sorted by name.
-    package func fields(_ method: String, host: String, path: String, query: String, body: [UInt8]) -> [String] {
+    /// `hasChecksum` adds the body's checksum, which a bucket with Object Lock requires.
+    package func fields(
+        _ method: String, host: String, path: String, query: String, body: [UInt8], hasChecksum: Bool = false
+    ) -> [String] {
         let digits = MomentText.timestamp(Clock.system.wallMicros(), .signed).filter(\.isNumber)
         let time = "\(digits.prefix(8))T\(digits.dropFirst(8).prefix(6))Z"
-        let hash = Value.hexadecimal(Digest.sha256(body))
+        let digest = Digest.sha256(body)
+        let hash = Value.hexadecimal(digest)
         var signed = [("host", host), ("x-amz-content-sha256", hash), ("x-amz-date", time)]
+        if hasChecksum { signed.insert(("x-amz-checksum-sha256", Base64.encode(digest)), at: 1) }
         if let sessionToken { signed.append(("x-amz-security-token", sessionToken)) }
         let (names, lines) = (signed.map(\.0).joined(separator: ";"), signed.map { "\($0):\($1)" })
         // Every service but S3 escapes the path a second time.

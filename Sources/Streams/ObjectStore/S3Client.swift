@@ -11,6 +11,8 @@ package struct S3Client: Sendable {
 
     package static let options = ["key", "secret", "session_token", "region", "endpoint", "url_style", "use_ssl"]
 
+    private static let listPagesMax = 100_000
+
     private let signer: AWSSigner
     private let endpoint: HTTPService
     private let style: Style
@@ -81,10 +83,19 @@ package struct S3Client: Sendable {
             service = try HTTPService("\(endpoint.isSecure ? "https" : "http")://\(bucket).\(endpoint.authority)")
             path.removeFirst(bucket.count + 1)
         }
-        return try service.response(
-            method, query.isEmpty ? path : path + "?" + query,
-            fields: fields + signer.fields(method, host: service.hostField, path: path, query: query, body: body),
-            body: body, environment, connections: connections)
+        func send(hasChecksum: Bool) throws(LeibrixError) -> HTTPService.Response {
+            let proof = signer.fields(
+                method, host: service.hostField, path: path, query: query, body: body, hasChecksum: hasChecksum)
+            return try service.response(
+                method, query.isEmpty ? path : path + "?" + query, fields: fields + proof, body: body, environment,
+                connections: connections)
+        }
+        let response = try send(hasChecksum: method == "PUT")
+        // A store that does not know the field says so.
+        let isRejected =
+            method == "PUT" && [400, 501].contains(response.status)
+            && String(decoding: response.body, as: UTF8.self).contains("x-amz-checksum")
+        return isRejected ? try send(hasChecksum: false) : response
     }
 
     private static func hint(_ method: String, status: Int) -> String {
@@ -93,21 +104,19 @@ package struct S3Client: Sendable {
         return "Check the keys. They also need s3:ListBucket, without which a missing object is answered with 403."
     }
 
-    /// The names below s3://bucket/folder. Neither they nor the folder may have characters that XML escapes.
+    /// The names below s3://bucket/folder.
     package func names(in folder: String) throws(LeibrixError) -> [String] {
         let parts = folder.parts(between: "/")
         let prefix = parts.dropFirst(2).map { $0 + "/" }.joined()
-        var keys: [String] = []
-        while true {
-            var query = ["list-type": "2", "prefix": prefix]
-            query["start-after"] = keys.last
+        var (names, query) = ([String](), ["list-type": "2", "prefix": prefix])
+        for _ in 0..<Self.listPagesMax {
             let body = try request("GET", "s3://\(parts[1])/", query: query, expected: []) ?? []
-            let elements = String(decoding: body, as: UTF8.self).parts(between: "<")
-            keys += elements.filter { $0.hasPrefix("Key>") }.map { String($0.dropFirst(4)) }
-            guard elements.contains("IsTruncated>true") else { return keys.map { String($0.dropFirst(prefix.count)) } }
-            guard keys.last != query["start-after"] else {
-                throw LeibrixError(.sourceUnavailable, "the listing of \(folder) does not advance", hint: "Try again.")
-            }
+            guard let page = S3ListPage(body) else { break }
+            names += page.objects.map { String($0.key.dropFirst(prefix.count)) }
+            guard page.isTruncated else { return names }
+            guard let next = page.query(after: query) else { break }
+            query = next
         }
+        throw LeibrixError(.sourceUnavailable, "the listing of \(folder) does not advance", hint: "Try again.")
     }
 }

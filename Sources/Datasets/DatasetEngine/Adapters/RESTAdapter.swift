@@ -22,12 +22,25 @@ struct RESTAdapter: SourceAdapter {
         }
     }
 
-    func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
-        try ask { (client) throws(LeibrixError) in try client.tables(isNested: catalog["nested_namespaces"] == "true") }
+    func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] { try tables(in: [], connection) }
+
+    func tables(in namespace: [String], _ connection: Connection) throws(LeibrixError) -> [[String]] {
+        if let tables = try permittedTables(in: namespace) { return tables }
+        throw LeibrixError(
+            .permissionDenied,
+            "the Iceberg catalog answered 403 to a listing of \(([catalog.name] + namespace).joined(separator: "."))",
+            hint: "A table that was granted can still be read: CREATE DATASET name FROM \(catalog.name).namespace.table.")
+    }
+
+    /// nil where the principal may not list them.
+    func permittedTables(in namespace: [String]) throws(LeibrixError) -> [[String]]? {
+        try ask { (client) throws(LeibrixError) in
+            try client.tables(in: namespace, isNested: catalog["nested_namespaces"] == "true")
+        }
     }
 
     func poll(_ table: [String], pinned: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
-        let response = try loadTable(table, connection)
+        let response = try loadTable(table, renewsCredentials: false)
         try IcebergRESTClient.requireReadable(response, table)
         let metadata = try IcebergMetadata(response["metadata"] ?? .null).json
         // The newest snapshot may be a branch's, or have been rolled back.
@@ -50,17 +63,22 @@ struct RESTAdapter: SourceAdapter {
     }
 
     /// The table's metadata as the catalog's server gives it now.
-    private func loadTable(_ table: [String], _ connection: Connection) throws(LeibrixError) -> JSON {
-        let path = table.dropLast().flatMap { $0.parts(between: ".") } + table.suffix(1)
-        if path.count > 1, let response = try ask({ (client) throws(LeibrixError) in try client.load(path) }) {
-            return response
+    private func loadTable(_ table: [String], renewsCredentials: Bool) throws(LeibrixError) -> JSON {
+        func load(_ path: [String]) throws(LeibrixError) -> JSON? {
+            try ask { (client) throws(LeibrixError) in try client.load(path, renewsCredentials: renewsCredentials) }
         }
+        let path = table.dropLast().flatMap { $0.parts(between: ".") } + table.suffix(1)
+        if path.count > 1, let response = try load(path) { return response }
         // SQL folds the case of names that are not quoted.
-        let known = try tables(connection)
+        let known = try permittedTables(in: []) ?? []
         let alike = known.filter { $0.map { $0.lowercased() } == path.map { $0.lowercased() } }
-        guard alike.count == 1, let response = try ask({ (client) throws(LeibrixError) in try client.load(alike[0]) })
-        else { throw SourceAdapters.noTable(table, catalog, known) }
-        return response
+        if alike.count == 1, let response = try load(alike[0]) { return response }
+        guard path.count > 1, try lakes.client(catalog).hasView(path) else {
+            throw SourceAdapters.noTable(table, catalog, known)
+        }
+        throw LeibrixError(
+            .notSupported, "\"\(table.joined(separator: "."))\" of catalog \"\(catalog.name)\" is a view",
+            hint: "Load its tables as datasets and define the view here, or read it through Trino.")
     }
 
     func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
@@ -77,7 +95,7 @@ struct RESTAdapter: SourceAdapter {
 
     /// Asks the catalog for the table again, and returns its answer.
     func renewCredentials(_ table: [String], _ connection: Connection) throws(LeibrixError) -> JSON {
-        let response = try loadTable(table, connection)
+        let response = try loadTable(table, renewsCredentials: true)
         try installCredentials(of: response, connection)
         return response
     }

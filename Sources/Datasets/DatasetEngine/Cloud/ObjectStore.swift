@@ -3,6 +3,7 @@ internal import Catalog
 internal import Columnar
 internal import DuckDBKit
 internal import LakeFormats
+internal import ProcessLink
 internal import Synchronization
 
 /// The address and the credentials of S3, Google Cloud Storage or Azure, as secrets of a loader's instance.
@@ -110,9 +111,35 @@ struct ObjectStore {
         settings["use_ssl"].map { $0 == "true" } ?? (settings["endpoint"]?.hasPrefix("http://") != true)
     }
 
+    /// With what the environment adds. The delta extension reads the secret alone.
+    private func effectiveSettings(_ kind: Kind) -> [String: String] {
+        var settings = settings
+        if let endpoint = settings["endpoint"], settings["url_style"] == nil, Self.lacksSubdomains(endpoint) {
+            settings["url_style"] = "path"
+        }
+        guard kind == .s3 else { return settings }
+        func variable(_ name: String) -> String? {
+            let found = ChildProcess.environment.first { $0.hasPrefix(name + "=") }?.dropFirst(name.count + 1)
+            return found.flatMap { $0.isEmpty ? nil : String($0) }
+        }
+        settings["region"] = settings["region"] ?? variable("AWS_REGION") ?? variable("AWS_DEFAULT_REGION")
+        if settings["key"] == nil, catalog.tenant == TenantRecord.defaultName, let key = variable("AWS_ACCESS_KEY_ID") {
+            (settings["key"], settings["secret"]) = (key, variable("AWS_SECRET_ACCESS_KEY"))
+            settings["session_token"] = variable("AWS_SESSION_TOKEN")
+        }
+        return settings
+    }
+
+    static func host(of endpoint: String) -> Substring { withoutScheme(endpoint).prefix { $0 != ":" && $0 != "/" } }
+
+    static func lacksSubdomains(_ endpoint: String) -> Bool {
+        host(of: endpoint) == "localhost" || !host(of: endpoint).contains(where: \.isLetter)
+    }
+
     /// Of CREATE SECRET.
     private func parameters(_ kind: Kind) throws(LeibrixError) -> String {
         if kind == .azure { return "TYPE azure, CONNECTION_STRING \(sqlString(try azureConnection()))" }
+        let settings = effectiveSettings(kind)
         var values = ["REGION": settings["region"], "URL_STYLE": settings["url_style"]]
         // DuckDB takes from the environment whatever a secret leaves out: the server's session token, for one.
         if settings["key"] != nil || kind == .gcs || catalog.tenant != TenantRecord.defaultName {
@@ -121,11 +148,6 @@ struct ObjectStore {
         if kind == .gcs { values["BEARER_TOKEN"] = settings["bearer_token"] }
         if let endpoint = settings["endpoint"].map({ SourceAdapters.path(Self.withoutScheme($0)) }) {
             values["ENDPOINT"] = endpoint
-            // Such a host has no subdomain for each bucket.
-            let host = endpoint.prefix { $0 != ":" && $0 != "/" }
-            if host == "localhost" || !host.contains(where: \.isLetter) {
-                values["URL_STYLE"] = settings["url_style"] ?? "path"
-            }
         }
         var parts = values.compactMap { name, value in value.map { "\(name) \(sqlString($0))" } }
         if settings["use_ssl"] != nil || !isEncrypted { parts.append("USE_SSL \(isEncrypted)") }
@@ -148,5 +170,19 @@ struct ObjectStore {
                 hint: "Give account, and account_key or sas_token, without semicolons.")
         }
         return values.map { "\($0)=\($1);" }.sorted().joined()
+    }
+}
+
+extension CatalogSpec {
+    /// An endpoint means path style, as for sinks, unless its service requires a subdomain for each bucket. The style is
+    /// stored as an option, because a stored catalog without one has subdomains, and keeps them while its endpoint stays.
+    func withURLStyle(replacing old: CatalogSpec?) -> CatalogSpec {
+        guard let endpoint = self["endpoint"], self["url_style"] == nil, self["account"] == nil,
+            !ObjectStore.lacksSubdomains(endpoint), old?["endpoint"] != endpoint || old?["url_style"] != nil,
+            ![".amazonaws.com", ".aliyuncs.com", ".myqcloud.com"].contains(where: ObjectStore.host(of: endpoint).hasSuffix)
+        else { return self }
+        var spec = self
+        spec.options["url_style"] = "path"
+        return spec
     }
 }

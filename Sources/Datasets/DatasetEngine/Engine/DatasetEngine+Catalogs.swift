@@ -12,11 +12,12 @@ extension DatasetEngine {
         tenant: String, name: String, options: [SpecOption],
         check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
     ) async throws(LeibrixError) {
-        let spec = try CatalogSpec.make(tenant: tenant, name: name, options: options)
+        let spec = try CatalogSpec.make(tenant: tenant, name: name, options: options).withURLStyle(replacing: nil)
         guard catalog(spec.key) == nil else {
             throw LeibrixError(.duplicateObject, "catalog \"\(name)\" already exists", hint: "DROP CATALOG takes it away.")
         }
-        _ = try await loader.call(check: check) { [loader] (call) throws(LeibrixError) in try loader.tables(spec, call)
+        _ = try await loader.call(check: check) { [loader] (call) throws(LeibrixError) in
+            try loader.tables(spec, isProbe: true, call)
         }
         try await ddlPool.run { [self] () throws(LeibrixError) in
             try committing { () throws(LeibrixError) in
@@ -34,8 +35,9 @@ extension DatasetEngine {
         check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
     ) async throws(LeibrixError) {
         let old = try requireCatalog(TenantName(tenant, name))
-        let spec =
+        let given =
             try replacesAll ? CatalogSpec.make(tenant: tenant, name: name, options: options) : old.altered(by: options)
+        let spec = given.withURLStyle(replacing: old)
         guard spec.type == old.type else {
             throw LeibrixError(
                 .invalidOption, "the type of catalog \"\(name)\" cannot be changed",
@@ -45,7 +47,7 @@ extension DatasetEngine {
             // Loaders keep connections and tokens: none may answer with the old ones, or keep rejected ones.
             loader.forget(tenant: tenant)
             defer { loader.forget(tenant: tenant) }
-            return try loader.tables(spec, call)
+            return try loader.tables(spec, isProbe: true, call)
         }
         try await ddlPool.run { [self] () throws(LeibrixError) in
             defer { loader.forget(tenant: tenant) }

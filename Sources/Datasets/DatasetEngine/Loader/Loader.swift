@@ -146,10 +146,14 @@ final class Loader: Sendable {
 }
 
 extension Loader {
-    func tables(_ catalog: CatalogSpec, in namespace: [String] = [], _ call: LoaderCall)
+    /// With `isProbe` it matters only that the source accepts the catalog's options.
+    func tables(_ catalog: CatalogSpec, in namespace: [String] = [], isProbe: Bool = false, _ call: LoaderCall)
         throws(LeibrixError) -> [[String]]
     {
-        let request: JSON = ["do": "tables", "catalog": catalog.json, "table": .array(namespace.map { .string($0) })]
+        let request: JSON = [
+            "do": "tables", "catalog": catalog.json, "table": .array(namespace.map { .string($0) }),
+            "probes": .bool(isProbe),
+        ]
         let answer = try ask(catalog, request, call)
         let tables = answer["tables"]?.all { $0.all(\.string) } ?? []
         if namespace.isEmpty {

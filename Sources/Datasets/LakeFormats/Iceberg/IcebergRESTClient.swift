@@ -13,49 +13,109 @@ package final class IcebergRESTClient: Sendable {
     ]
     private static let pagesMax = 10_000
     private static let namespaceDepthMax = 16
+    private static let loadedBytesMax = 32 << 20
+    /// How long a table's response is reused at most; and one with credentials that do not say when they expire.
+    private static let loadedMS: Int64 = 600_000
+    private static let undatedCredentialsMS: Int64 = 60_000
+    private static let addressSettings: Set = ["s3.endpoint", "s3.region", "client.region", "s3.path-style-access"]
 
     private struct Routes {
         var root: String
         /// Between the parts of a namespace.
         var separator: String
+        /// The object store's settings for all tables.
+        var storage: JSON
+    }
+
+    private struct Loaded {
+        var entityTag: String
+        var response: JSON
+        var bytes: Int
+        /// From then on it is fetched whole, for its vended credentials.
+        var staleMS: Int64
     }
 
     private let transport: RESTTransport
     private let warehouse: String?
     private let asksForCredentials: Bool
+    private let hasOwnKeys: Bool
+    private let clock: Clock
     private let routes = Lock<Routes?>(nil)
+    private let loaded = Lock<[[String]: Loaded]>([:])
 
     /// `settings` are by the names of a catalog's options. `environment` may name proxies and certificate authorities.
     package init(_ settings: [String: String], environment: [String], clock: Clock) throws(LeibrixError) {
         transport = try RESTTransport(settings, HTTPEnvironment(environment), clock)
         warehouse = settings["warehouse"].flatMap { $0.isEmpty ? nil : $0 }
         asksForCredentials = settings["access_delegation"] != "none"
+        (hasOwnKeys, self.clock) = (settings["key"] != nil, clock)
     }
 
-    /// The namespace's parts and the name of every table. Without `isNested`, only of the top namespaces.
-    package func tables(isNested: Bool) throws(LeibrixError) -> [[String]] {
+    /// The namespace's parts and the name of every table in `start`, or else in the top namespaces; with `isNested`
+    /// also in those below. Namespaces that the principal may not list are left out. nil if that is true of the first.
+    package func tables(in start: [String], isNested: Bool) throws(LeibrixError) -> [[String]]? {
         let routes = try configured()
-        var (tables, parents, seen): ([[String]], [[String]], Set<[String]>) = ([], [[]], [])
-        while let parent = parents.popLast() {
-            let query = parent.isEmpty ? [:] : ["parent": parent.joined(separator: routes.separator)]
-            for listed in try list("namespaces", at: routes.root + "/namespaces", query) {
-                let namespace = listed.array?.compactMap(\.string) ?? []
-                // A catalog without nested namespaces may ignore `parent`.
-                guard !namespace.isEmpty, seen.insert(namespace).inserted else { continue }
-                let names = try list("identifiers", at: try tablesPath(namespace), [:]).compactMap {
-                    $0["name"]?.string
+        var (tables, pending, seen): ([[String]], [[String]], Set<[String]>) = ([], [start], [start])
+        while let namespace = pending.popLast() {
+            if !namespace.isEmpty {
+                let found = try list("identifiers", at: try tablesPath(namespace), [:])
+                if found == nil {
+                    if namespace == start { return nil }
+                    Log.warning("catalog.forbidden", .text("namespace", namespace.joined(separator: ".")))
                 }
-                tables += names.map { namespace + [$0] }
-                if isNested, namespace.count < Self.namespaceDepthMax { parents.append(namespace) }
+                tables += (found ?? []).compactMap { $0["name"]?.string }.map { namespace + [$0] }
+                guard isNested, namespace.count < Self.namespaceDepthMax else { continue }
+            }
+            let query = namespace.isEmpty ? [:] : ["parent": namespace.joined(separator: routes.separator)]
+            let children = try list("namespaces", at: routes.root + "/namespaces", query)
+            if children == nil, namespace.isEmpty { return nil }
+            for child in (children ?? []).map({ $0.array?.compactMap(\.string) ?? [] }) {
+                // A catalog without nested namespaces may ignore `parent`.
+                if child.starts(with: start), seen.insert(child).inserted { pending.append(child) }
             }
         }
         return tables.sorted { $0.lexicographicallyPrecedes($1) }
     }
 
-    /// The response, with `metadata` and what `VendedCredentials` reads; nil where there is no such table.
-    package func load(_ table: [String]) throws(LeibrixError) -> JSON? {
-        let fields = asksForCredentials ? ["X-Iceberg-Access-Delegation: vended-credentials"] : []
-        return try transport.request(try path(of: table), fields: fields, expecting: 404)
+    /// The response, with `metadata` and what `VendedCredentials` reads; nil where there is no such table. Unless
+    /// `renewsCredentials`, a catalog that has ETags may answer that the last response still holds.
+    package func load(_ table: [String], renewsCredentials: Bool = false) throws(LeibrixError) -> JSON? {
+        let nowMS = clock.wallMicros() / 1_000
+        let known = loaded.withLock { $0.removeValue(forKey: table) }.flatMap {
+            renewsCredentials || nowMS >= $0.staleMS ? nil : $0
+        }
+        var fields = asksForCredentials ? ["X-Iceberg-Access-Delegation: vended-credentials"] : []
+        if let known { fields.append("If-None-Match: " + known.entityTag) }
+        let answer = try transport.response(
+            try path(of: table), fields: fields, expecting: known == nil ? [404] : [304, 404])
+        if answer.status == 404 { return .none }
+        if answer.status == 304, let known {
+            remember(known, table)
+            return known.response
+        }
+        var response = try JSON.parse(utf8: answer.body)
+        response = response.merging(["config": try configured().storage.merging(response["config"] ?? [:])])
+        if let tag = answer.entityTag {
+            let vended = VendedCredentials(response)
+            let undated = vended.hasKeys ? Self.undatedCredentialsMS : Self.loadedMS
+            let lifeMS = min(vended.expiryMS.map { ($0 - nowMS) / 2 } ?? undated, Self.loadedMS)
+            remember(Loaded(entityTag: tag, response: response, bytes: answer.body.count, staleMS: nowMS + lifeMS), table)
+        }
+        return response
+    }
+
+    private func remember(_ response: Loaded, _ table: [String]) {
+        loaded.withLock { loaded in
+            let bytes = loaded.values.reduce(response.bytes) { $0 + $1.bytes }
+            if bytes > Self.loadedBytesMax { loaded = [:] }
+            loaded[table] = response
+        }
+    }
+
+    package func hasView(_ view: [String]) -> Bool {
+        guard let tables = try? tablesPath(view.dropLast()) else { return false }
+        let path = String(tables.dropLast("tables".count)) + "views/" + HTTPService.escaped(view.last ?? "")
+        return (try? transport.request(path))?["metadata"]?["view-uuid"]?.string != nil
     }
 
     /// Throws for a loaded table whose files may be read only under conditions that the catalog sets.
@@ -86,9 +146,12 @@ package final class IcebergRESTClient: Sendable {
         let config = try transport.request("/v1/config", query: warehouse.map { ["warehouse": $0] } ?? [:])
         func value(_ name: String) -> String? { (config?["overrides"]?[name] ?? config?["defaults"]?[name])?.string }
         let prefix = HTTPService.escaped(value("prefix") ?? "", keeping: "/%")
+        let storage = ((config?["defaults"] ?? [:]).merging(config?["overrides"] ?? [:]).members ?? []).filter {
+            Self.addressSettings.contains($0.name) || !hasOwnKeys && $0.name.hasPrefix("s3.")
+        }
         let found = Routes(
             root: prefix.isEmpty ? "/v1" : "/v1/" + prefix,
-            separator: Place.unescaped(value("namespace-separator") ?? "%1F"))
+            separator: Place.unescaped(value("namespace-separator") ?? "%1F"), storage: .object(storage))
         routes.withLock { $0 = found }
         return found
     }
@@ -102,14 +165,16 @@ package final class IcebergRESTClient: Sendable {
         try tablesPath(table.dropLast()) + "/" + HTTPService.escaped(table.last ?? "")
     }
 
-    /// A list's items from all of its pages. A namespace that was dropped meanwhile has none.
-    private func list(_ member: String, at path: String, _ query: [String: String]) throws(LeibrixError) -> [JSON] {
+    /// A list's items from all of its pages. A namespace that was dropped meanwhile has none. nil: forbidden.
+    private func list(_ member: String, at path: String, _ query: [String: String]) throws(LeibrixError) -> [JSON]? {
         var (items, query) = ([JSON](), query)
         let isRoot = member == "namespaces" && query.isEmpty
         for _ in 0..<Self.pagesMax {
-            let page = try transport.request(path, query: query, expecting: isRoot ? nil : 404)
-            items += page?[member]?.array ?? []
-            guard let token = page?["next-page-token"]?.string, !token.isEmpty else { return items }
+            let response = try transport.response(path, query: query, expecting: isRoot ? [403] : [403, 404])
+            guard response.status == 200 else { return response.status == 403 ? nil : items }
+            let page = try JSON.parse(utf8: response.body)
+            items += page[member]?.array ?? []
+            guard let token = page["next-page-token"]?.string, !token.isEmpty else { return items }
             query["pageToken"] = token
         }
         throw LeibrixError(

@@ -21,6 +21,13 @@ package struct VendedCredentials: Sendable {
     /// The places that have credentials of their own.
     package var prefixes: [String] { scoped.map(\.prefix) }
 
+    /// Whether it has credentials, and not only an address.
+    var hasKeys: Bool {
+        ([config] + scoped.map(\.config)).flatMap { $0?.members ?? [] }.contains {
+            $0.name.contains("access-key") || $0.name.contains("token")
+        }
+    }
+
     /// When the first of them expires.
     package var expiryMS: Int64? {
         ([config] + scoped.map(\.config)).flatMap { $0?.members ?? [] }.filter { $0.name.contains("expires-at") }

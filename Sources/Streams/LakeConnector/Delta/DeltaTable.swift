@@ -200,8 +200,8 @@ final class DeltaTable: LakeTable {
                 "engineInfo": "Leibrix", "leibrixSink": .string(writer.identity),
             ]
         ]
-        return try storage.write(
-            log.path(of: version + 1), ([information] + actions).flatMap { ($0.text() + "\n").utf8 })
+        return try storage.commit(
+            log.path(of: version + 1), ([information] + actions).flatMap { ($0.text() + "\n").utf8 }, toTable: location)
     }
 }
 

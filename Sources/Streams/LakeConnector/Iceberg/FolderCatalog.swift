@@ -166,7 +166,7 @@ final class FolderCatalog: IcebergCatalog {
     private func write(_ metadata: JSON) throws(LeibrixError) -> Bool {
         let next = Self.number(current?.name ?? "") + 1
         let (name, bytes) = ("v\(next).metadata.json", Array(metadata.text().utf8))
-        guard try storage.write("\(folder)/\(name)", bytes) else { return false }
+        guard try storage.commit("\(folder)/\(name)", bytes, toTable: location) else { return false }
         current = (name, bytes, try IcebergMetadata(metadata))
         written.insert("\(folder)/\(name)")
         try storage.write(folder + "/version-hint.text", Array("\(next)".utf8), replacing: true)

@@ -17,6 +17,7 @@ final class LakeStorage: LakeFiles {
     /// With vended ones.
     private var settings: [String: String]
     private var s3: S3Client?
+    private var hasTestedConditions = false
     private let extensions: String
     private let checkPlace: PlaceCheck?
     private var engine: (connection: Connection, relations: RelationCatalog)?
@@ -108,6 +109,22 @@ final class LakeStorage: LakeFiles {
         }
         try Files.syncDirectory(of: path)
         return true
+    }
+
+    /// Creates the file that makes a version, as only one writer may. Returns false where another was faster.
+    func commit(_ location: String, _ bytes: [UInt8], toTable table: String) throws(LeibrixError) -> Bool {
+        if !hasTestedConditions, client(for: try resolve(table)) != nil {
+            let probe = "\(table)/.leibrix-probe-\(Value.hexadecimal(Random.bytes(8)))"
+            try write(probe, [1])
+            defer { try? remove(probe) }
+            guard try !write(probe, [2]) else {
+                throw LeibrixError(
+                    .streamConnector, "the store of \(table) ignores If-None-Match, so a commit could overwrite another",
+                    hint: "Use a store with conditional writes, or write Iceberg through a REST catalog.")
+            }
+            hasTestedConditions = true
+        }
+        return try write(location, bytes)
     }
 
     /// A file that is gone already is no error.
