@@ -134,7 +134,7 @@ let rooms: [Room] = [
     ]),
     Room(3, "Datasets/DatasetEngine", uses: [
         "Backoff",
-        "Confinement", "RemoteCalls", "LakeFormats",
+        "Confinement", "RemoteCalls", "LakeFormats", "AWSSigning",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog",
         "Coordination", "ControlStore", "TextFiles", "Acceleration", "Residency", "Caching",
     ]),

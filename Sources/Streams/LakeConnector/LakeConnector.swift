@@ -44,7 +44,7 @@ package enum LakeConnector {
         // Only a catalog can vend the keys that go with the other options.
         let s3 = isREST || options.has("key") ? try options.texts(S3Client.options) : [:]
         let storage = try LakeStorage(
-            s3: s3, extensions: extensions, checkPlace: context.checkPlace,
+            s3: s3, extensions: extensions, readsAvro: kind == "ICEBERG", checkPlace: context.checkPlace,
             memory: try context.reserveBuffer(LakeStorage.memoryBytes, for: spec))
         if isREST {
             return IcebergTable(try RESTCatalog(&options, s3: s3, isSink: isSink, storage, context.clock), storage)

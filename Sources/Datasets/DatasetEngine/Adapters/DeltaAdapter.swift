@@ -15,7 +15,7 @@ struct DeltaAdapter: SourceAdapter {
     let lakes: LakeContext
     private var root: String { SourceAdapters.path(catalog["uri"] ?? "") }
 
-    var extensions: [String] { ["delta"] }
+    var extensions: [String] { [] }
     var readsInTransaction: Bool { false }
     var mayChangeWhileReading: Bool { false }
     var marksAreExact: Bool { true }
@@ -23,9 +23,8 @@ struct DeltaAdapter: SourceAdapter {
 
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
         guard SourceAdapters.isLocal(root) else {
-            let rows = try connection.rows("SELECT DISTINCT file FROM glob(\(sqlString(root + "/**/_delta_log/*.json")))")
-            let paths = rows.compactMap { $0[0].text?.dropFirst(root.count + 1).split(separator: "/").dropLast(2).map(String.init) }
-            return Set(paths).sorted { $0.joined() < $1.joined() }
+            return try FolderListing(below: root, includesHidden: true, LoaderFiles(catalog, lakes, connection))
+                .tables(of: .delta)
         }
         guard Files.status(root)?.isDirectory == true else { throw SourceAdapters.unavailable(catalog, "there is no folder \(root)") }
         return try Self.tableFolders(root, [])
@@ -46,6 +45,11 @@ struct DeltaAdapter: SourceAdapter {
             throw SourceAdapters.unavailable(catalog, "there is no folder \(root)")
         }
         let folder = ([root] + table).joined(separator: "/")
+        if pinned == nil, let bucket = lakes.bucket(at: folder, tenant: catalog.tenant),
+            let found = Self.poll(folder, commits: try bucket.files(in: folder + "/_delta_log"))
+        {
+            return found
+        }
         let versions = try SourceFiles.names(in: folder + "/_delta_log", suffix: ".json", connection).compactMap(Self.version)
         guard let newest = versions.max() else { throw try SourceAdapters.noTable(table, catalog, tables(connection)) }
         let version = try pinned.map { text throws(LeibrixError) in try Self.pinned(text, newest) } ?? newest
@@ -55,6 +59,26 @@ struct DeltaAdapter: SourceAdapter {
     func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
         guard let version = Int64(mark.drop { !$0.isNumber }.prefix(while: \.isNumber)) else { return nil }
         return try poll(newest.location, version, isPinned: false, connection)
+    }
+
+    /// One request lists the known commit and all after it. If that commit is another or gone, so may the table be.
+    func poll(_ table: [String], since mark: String, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
+        let folder = ([root] + table).joined(separator: "/")
+        guard mark.hasPrefix("version "), let version = Int(mark.dropFirst("version ".count).prefix(while: \.isNumber)),
+            let bucket = lakes.bucket(at: folder, tenant: catalog.tenant)
+        else { return nil }
+        let commits = try bucket.files(in: folder + "/_delta_log", after: padded(version, 20))
+        let known = commits.filter { Self.version($0.name) == Int64(version) }
+        return Self.poll(folder, commits: known)?.mark == mark ? Self.poll(folder, commits: commits) : nil
+    }
+
+    /// Of the newest commit in a bucket's listing. Its time has whole seconds, like the object's own Last-Modified.
+    private static func poll(_ folder: String, commits: [SourceFile]) -> SourcePoll? {
+        guard let newest = commits.last(where: { version($0.name) != nil }), let number = version(newest.name) else {
+            return nil
+        }
+        let mark = "version \(number)|\(newest.bytes ?? 0)|\(newest.age / 1_000_000 * 1_000_000)"
+        return SourcePoll(mark: mark, snapshotID: String(number), location: folder)
     }
 
     private func poll(_ folder: String, _ version: Int64, isPinned: Bool, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
@@ -72,7 +96,7 @@ struct DeltaAdapter: SourceAdapter {
 
     private static func version(_ name: String) -> Int64? {
         let digits = name.dropLast(5)
-        return digits.count == 20 ? Int64(digits) : nil
+        return digits.count == 20 && name.hasSuffix(".json") ? Int64(digits) : nil
     }
 
     func explained(_ error: LeibrixError, _ table: [String], _ connection: Connection) -> LeibrixError {
@@ -88,6 +112,7 @@ struct DeltaAdapter: SourceAdapter {
     }
 
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
+        try lakes.load(["delta"], for: catalog, connection)
         let state = try self.state(poll, connection)
         let schema = try DeltaSchema(state)
         let scan = "delta_scan(\(sqlString(poll.location)), version := \(state.version)"

@@ -12,7 +12,7 @@ struct IcebergAdapter: SourceAdapter {
     let catalog: CatalogSpec
     let lakes: LakeContext
 
-    var extensions: [String] { ["avro", "iceberg"] }
+    var extensions: [String] { [] }
     var readsInTransaction: Bool { false }
     var mayChangeWhileReading: Bool { false }
     var marksAreExact: Bool { true }
@@ -26,6 +26,12 @@ struct IcebergAdapter: SourceAdapter {
         let location = try IcebergWarehouse(catalog: catalog, lakes: lakes).metadataLocation(table, connection)
         guard try SourceFiles.exists(location, connection) else { throw SourceFiles.missing(location) }
         return SourcePoll(mark: location + (pinned.map { "@\($0)" } ?? ""), snapshotID: pinned, location: location)
+    }
+
+    func poll(_ table: [String], since mark: String, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
+        let warehouse = IcebergWarehouse(catalog: catalog, lakes: lakes)
+        guard warehouse.findsByFolder(table, mark) else { return nil }
+        return try warehouse.location(since: mark, connection).map { SourcePoll(mark: $0, location: $0) }
     }
 
     func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
@@ -54,7 +60,7 @@ struct IcebergAdapter: SourceAdapter {
         _ document: IcebergMetadata, _ snapshot: JSON, _ list: IcebergManifestList?, _ connection: Connection
     ) throws(LeibrixError) -> String? {
         var changes: JSON = [:]
-        if let list, list.path == nil {
+        if let list, list.path == nil || list.isRewritten {
             let path = try list.write(where: "true", connection)
             let listed = snapshot.merging(["manifest-list": .string(path)])
             changes = ["snapshots": [listed], "snapshot-log": [], "refs": [:]]
@@ -73,7 +79,9 @@ struct IcebergAdapter: SourceAdapter {
     }
 
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
-        let document = try IcebergMetadata(JSON.parse(SourceFiles.read(poll.location, connection)), path: poll.location)
+        try lakes.load(["avro", "iceberg"], for: catalog, connection)
+        let lake = LoaderFiles(catalog, lakes, connection)
+        let document = try IcebergMetadata(JSON.parse(utf8: lake.read(poll.location) ?? []), path: poll.location)
         let (metadata, snapshots) = (document.json.merging(IcebergTypes.changes(to: document.json)), document.snapshots)
         let current = metadata["current-snapshot-id"]?.integer.flatMap { $0 < 0 ? nil : String($0) }
         let snapshot = poll.snapshotID ?? current
@@ -82,8 +90,7 @@ struct IcebergAdapter: SourceAdapter {
                 .undefinedSourceTable, "the table has no snapshot \(pinned)", hint: "Its current snapshot is \(current ?? "none").")
         }
         let entry = snapshots.first { $0["snapshot-id"]?.integer.map(String.init) == snapshot } ?? .null
-        let list = try IcebergManifestList(of: entry, in: document, LoaderFiles(catalog, lakes, connection))
-        if let list { try IcebergManifestGuard.check(list, in: document, LoaderFiles(catalog, lakes, connection)) }
+        let list = try lakes.manifests.list(of: entry, in: document, lake)
         let isPinned = poll.snapshotID != nil
         let location = try Self.readable(document, entry, list, connection) ?? poll.location
         var manifests = IcebergManifests(metadata: document, location: location, snapshot: snapshot, isPinned: isPinned)

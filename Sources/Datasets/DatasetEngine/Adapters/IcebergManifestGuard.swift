@@ -1,9 +1,6 @@
 // Some writers leave the field ids out of a manifest's maps. DuckDB's extension then fails in a thread of its own, which ends the
 // process: such manifests are refused by name before it reads them.
 internal import Base
-internal import Catalog
-internal import Columnar
-internal import DuckDBKit
 internal import LakeFormats
 internal import Platform
 internal import Synchronization
@@ -13,12 +10,8 @@ enum IcebergManifestGuard {
     /// Manifests never change under their names.
     private static let sound = Lock<Set<String>>([])
 
-    /// Looks at the manifests of a snapshot that were not looked at before. Throws `notSupported`.
-    static func check(_ list: IcebergManifestList, in metadata: IcebergMetadata, _ lake: LoaderFiles)
-        throws(LeibrixError)
-    {
-        let paths = try lake.connection().rows("SELECT manifest_path FROM \(list.relation)")
-            .compactMap { $0[0].text.map(metadata.location) }
+    /// Looks at the manifests that were not looked at before. Throws `notSupported`.
+    static func check(_ paths: [String], _ lake: LoaderFiles) throws(LeibrixError) {
         let new = sound.withLock { sound in paths.filter { !sound.contains($0) } }
         for path in new {
             guard let schema = try AvroHeader(of: path, lake)["avro.schema"] else { continue }

@@ -1,6 +1,5 @@
 internal import Base
 internal import Catalog
-internal import Columnar
 internal import DuckDBKit
 internal import LakeFormats
 internal import Platform
@@ -30,6 +29,12 @@ struct IcebergWarehouse {
         throw try SourceAdapters.noTable(table, catalog, tables(connection))
     }
 
+    /// Whether the table's current metadata is found in the folder that this file is in, and not by a database.
+    func findsByFolder(_ table: [String], _ location: String) -> Bool {
+        table.count >= 2 && !SourceAdapters.isLocal(SourceAdapters.path(catalog["uri"] ?? ""))
+            && folders(of: table).contains { location == "\($0)/metadata/\(location.fileName)" }
+    }
+
     /// The tables of the warehouse's SQL catalogs.
     func registeredTables() throws(LeibrixError) -> Set<[String]> {
         var names: Set<[String]> = []
@@ -52,11 +57,8 @@ struct IcebergWarehouse {
             let found = try Self.tableFolders(root, [], depth: 0)
             names.formUnion(found.filter { !folders(of: $0).allSatisfy { Self.isDropped($0, besides: registered) } })
         } else {
-            let found = try connection.rows("SELECT file FROM glob(\(sqlString(root + "/**/metadata/*.metadata.json")))")
-            for row in found {
-                guard let path = row[0].text?.dropFirst(root.count + 1) else { continue }
-                names.insert(path.split(separator: "/").dropLast(2).map { Self.namespace(String($0)) })
-            }
+            let listing = try FolderListing(below: root, includesHidden: true, LoaderFiles(catalog, lakes, connection))
+            names.formUnion(listing.tables(of: .iceberg).map { $0.map(Self.namespace) })
         }
         return names.sorted { $0.joined(separator: ".") < $1.joined(separator: ".") }
     }
@@ -113,13 +115,57 @@ struct IcebergWarehouse {
     /// By version-hint.text and the versions after it, since the hint is written last; else the metadata file of the highest version, of
     /// equal versions the last by name.
     func locationByFolder(_ folder: String, _ connection: Connection) throws(LeibrixError) -> String? {
-        let files = try SourceFiles.list(in: folder, containing: ".metadata.json", connection)
-            .filter { $0.uri.hasSuffix(".metadata.json") || $0.uri.hasSuffix(".metadata.json.gz") }
+        let files = try LoaderFiles(catalog, lakes, connection).files(in: folder, containing: ".metadata.json")
+        return try location(among: files.filter { TableFormat.iceberg.isShown(by: $0.name) }, in: folder, connection)
+    }
+
+    /// The same in a bucket, by two listings near a file that was current: the folder also has all manifests. nil where
+    /// they do not tell.
+    func location(since known: String, _ connection: Connection) throws(LeibrixError) -> String? {
+        let (name, folder) = (known.fileName, String(known.dropLast(known.fileName.count + 1)))
+        guard TableFormat.iceberg.isShown(by: name), let version = IcebergMetadata.version(ofFile: name),
+            let bucket = lakes.bucket(at: folder, tenant: catalog.tenant)
+        else { return nil }
+        func list(_ prefix: String, after start: String? = nil) throws(LeibrixError) -> [SourceFile] {
+            try bucket.files(in: folder, prefix: prefix, after: start).filter { TableFormat.iceberg.isShown(by: $0.name) }
+        }
+        var files: [SourceFile]
+        if name.hasPrefix("v") {
+            // The versions of its hundred, and of the next.
+            let hundred = version / 100
+            files = try list(hundred == 0 ? "v" : "v\(hundred)")
+            if hundred > 0 {
+                files += try list("v\(hundred + 1)")
+                files.removeAll { Self.version($0.name) < version }
+            }
+            guard files.allSatisfy({ Self.version($0.name) < (hundred + 1) * 100 + 50 }) else { return nil }
+        } else {
+            // A table that is created again begins at version 0. Few manifests begin with a version's first digit.
+            let (digits, later) = (String(name.prefix(while: \.isNumber)), padded(version + 100, 5))
+            guard digits.count == later.count, digits.first == later.first else { return nil }
+            files = try list(String(digits.prefix(1)), after: digits)
+            if version > 0 { files += try list("00000-") }
+            guard files.allSatisfy({ padded(Self.version($0.name) + 100, 5).first == digits.first }) else { return nil }
+        }
+        guard let own = files.first(where: { $0.uri == known }) else { return nil }
+        let isIdle = files.allSatisfy { $0.uri == known || Self.version($0.name) < version && $0.age <= own.age }
+        return isIdle ? known : try location(among: files, in: folder, connection)
+    }
+
+    private func hint(in folder: String, _ connection: Connection) throws(LeibrixError) -> String? {
+        let path = folder + "/version-hint.text"
+        if let bucket = lakes.bucket(at: folder, tenant: catalog.tenant) {
+            return try bucket.read(path).map { String(decoding: $0, as: UTF8.self) }
+        }
+        return try SourceFiles.exists(path, connection) ? try SourceFiles.read(path, connection) : nil
+    }
+
+    private func location(among files: [SourceFile], in folder: String, _ connection: Connection) throws(LeibrixError)
+        -> String?
+    {
         let names = files.map(\.name)
         guard !names.isEmpty else { return nil }
-        let hint = folder + "/version-hint.text"
-        if try SourceFiles.exists(hint, connection) {
-            let version = try SourceFiles.read(hint, connection).filter { !$0.isWhitespace }
+        if let version = try hint(in: folder, connection)?.filter({ !$0.isWhitespace }) {
             if var named = names.first(where: { $0 == version }) ?? Self.name(of: version, names) {
                 var next = Int(version).map { $0 + 1 }
                 while let number = next, let later = Self.name(of: String(number), names) {

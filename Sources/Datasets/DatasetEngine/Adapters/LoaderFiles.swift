@@ -8,19 +8,35 @@ struct LoaderFiles: LakeFiles {
     private let tenant: String
     private let lakes: LakeContext
     private let own: Connection
+    /// By a file's location: a local copy, which DuckDB reads in its place.
+    var copies: [String: String] = [:]
 
     init(_ catalog: CatalogSpec, _ lakes: LakeContext, _ connection: Connection) {
         (tenant, self.lakes, own) = (catalog.tenant, lakes, connection)
     }
 
-    /// Throws where the file does not exist: a loader reads only those that it has listed.
-    func read(_ location: String) throws(LeibrixError) -> [UInt8]? { Array(try SourceFiles.read(location, own).utf8) }
+    /// nil where only DuckDB reaches the place.
+    func bucket(at path: String) -> BucketClient? { lakes.bucket(at: path, tenant: tenant) }
 
-    func names(in folder: String, containing text: String) throws(LeibrixError) -> [String] {
-        try SourceFiles.list(in: folder, containing: text, own).map(\.name)
+    /// Throws where the file does not exist: a loader reads only those that it has listed.
+    func read(_ location: String) throws(LeibrixError) -> [UInt8]? {
+        guard !location.hasSuffix(".gz"), !location.hasSuffix(".gz.metadata.json"), let bucket = bucket(at: location)
+        else { return Array(try SourceFiles.read(location, own).utf8) }
+        guard let bytes = try bucket.read(location) else { throw missing(location) }
+        return bytes
     }
 
-    func scanPath(_ location: String) -> String { SQLText.pattern(SourceAdapters.path(location)) }
+    /// The files directly in a folder that have a text in their names.
+    func files(in folder: String, containing text: String) throws(LeibrixError) -> [SourceFile] {
+        guard let bucket = bucket(at: folder) else { return try SourceFiles.list(in: folder, containing: text, own) }
+        return try bucket.files(in: folder).filter { text.isEmpty || $0.name.contains(text) }
+    }
+
+    func names(in folder: String, containing text: String) throws(LeibrixError) -> [String] {
+        try files(in: folder, containing: text).map(\.name)
+    }
+
+    func scanPath(_ location: String) -> String { SQLText.pattern(SourceAdapters.path(copies[location] ?? location)) }
     func connection() -> Connection { own }
     func missing(_ location: String) -> LeibrixError { SourceFiles.missing(SourceAdapters.path(location)) }
 }

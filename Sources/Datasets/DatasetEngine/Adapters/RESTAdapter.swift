@@ -10,7 +10,7 @@ struct RESTAdapter: SourceAdapter {
     let catalog: CatalogSpec
     let lakes: LakeContext
 
-    var extensions: [String] { ["avro", "iceberg"] }
+    var extensions: [String] { [] }
     var readsInTransaction: Bool { false }
     var mayChangeWhileReading: Bool { false }
     var marksAreExact: Bool { true }
@@ -86,6 +86,7 @@ struct RESTAdapter: SourceAdapter {
     }
 
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
+        try ObjectStore(catalog, lakes).install(connection)
         try installCredentials(of: poll.response, connection)
         let path = try IcebergAdapter.copy(poll.response?["metadata"] ?? .null, connection)
         // A snapshot that is named is read with its own schema.

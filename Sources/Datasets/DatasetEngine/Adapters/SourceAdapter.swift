@@ -8,7 +8,7 @@ internal import Platform
 /// One catalog, as a type of source. Calls block and use the given connection of the loader's instance.
 protocol SourceAdapter: Sendable {
     var catalog: CatalogSpec { get }
-    /// Extension files to load before anything else, in order.
+    /// Extension files to load before anything else, in order. Those that only rows need are loaded by `describe`.
     var extensions: [String] { get }
     /// Statements that make secrets and attachments; idempotent.
     func setup(table: [String]) -> [String]
@@ -20,6 +20,8 @@ protocol SourceAdapter: Sendable {
     func poll(_ table: [String], pinned: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll
     /// What an earlier poll with this mark said, if the source can still be read so. `newest` is what it says now.
     func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll?
+    /// What the source says now, where the mark of an earlier poll makes that cheaper to find; otherwise nil.
+    func poll(_ table: [String], since mark: String, _ connection: Connection) throws(LeibrixError) -> SourcePoll?
     /// The same of many tables at their newest; nil for one that is to be asked alone.
     func poll(all tables: [[String]], _ connection: Connection) throws(LeibrixError) -> [SourcePoll?]
     /// One snapshot in full.
@@ -41,14 +43,17 @@ protocol SourceAdapter: Sendable {
 }
 
 extension SourceAdapter {
-    /// The state with the wanted mark where the source still has it, otherwise the newest.
-    func poll(_ table: [String], pinned: String?, wanted: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
-        let newest = try poll(table, pinned: pinned, connection)
+    /// The state with the wanted mark where the source still has it, otherwise the newest. `last` is the dataset's mark.
+    func poll(_ table: [String], pinned: String?, wanted: String?, last: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
+        var known: SourcePoll?
+        if let last, pinned == nil { known = try poll(table, since: last, connection) }
+        let newest = if let known { known } else { try poll(table, pinned: pinned, connection) }
         guard let wanted, wanted != newest.mark, let earlier = try? poll(table, again: wanted, newest: newest, connection), earlier.mark == wanted else { return newest }
         return earlier
     }
 
     func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll? { nil }
+    func poll(_ table: [String], since mark: String, _ connection: Connection) throws(LeibrixError) -> SourcePoll? { nil }
     func tables(in namespace: [String], _ connection: Connection) throws(LeibrixError) -> [[String]] {
         try tables(connection).filter { $0.dropLast().starts(with: namespace) }
     }

@@ -23,6 +23,13 @@ final class LakeContext: Sendable {
     /// By profile.
     private let credentials = Lock<[String?: (settings: [String: String], untilNanos: UInt64)]>([:])
 
+    let manifests = ManifestCopies()
+    private let bucketSession = BucketClient.Session()
+    /// The settings of the current request's S3 secrets, by their scopes without a scheme.
+    private let bucketSettings = Lock<[String: [String: String]]>([:])
+    /// What confined instances are opened with, and whether that has grown since they were.
+    private let confined = Lock<(extensions: Set<String>, hasGrown: Bool)>(([], false))
+
     private let engine: EngineLine?
 
     init(_ configuration: DatasetEngineConfiguration, engine: EngineLine? = nil) {
@@ -36,10 +43,50 @@ final class LakeContext: Sendable {
         if let engine { try engine.ask(["check_catalog": named.json]) } else { try configuration.check(named) }
     }
 
-    /// A confined instance has its extensions, and can load no more.
-    func load(_ extensions: [String], for catalog: CatalogSpec, _ connection: Connection) throws(LeibrixError) {
-        if configuration.access(catalog.tenant)?.directories == nil { try load(extensions, connection) }
+    /// nil forgets all.
+    func useBucketSettings(_ settings: [String: String]?, scope: String = "") {
+        bucketSettings.withLock { if let settings { $0[scope] = settings } else { $0 = [:] } }
     }
+
+    /// With the keys that DuckDB would use. nil for other stores, and for a place that DuckDB has to judge.
+    func bucket(at path: String, tenant: String) -> BucketClient? {
+        guard ObjectStore.Kind(uri: path) == .s3, !path.unicodeScalars.contains("?"),
+            !path.parts(between: "/").contains(where: { $0 == "." || $0 == ".." })
+        else { return nil }
+        if let directories = configuration.access(tenant)?.directories,
+            !directories.flatMap(ObjectStore.spellings).contains(where: { TenantPlaces.isBelow(path, $0) })
+        {
+            return nil
+        }
+        let place = ObjectStore.withoutScheme(path)
+        let found = bucketSettings.withLock { all in
+            all.filter { (place + "/").hasPrefix($0.key) }.max { $0.key.count < $1.key.count }?.value
+        }
+        return found.map { BucketClient(settings: $0, session: bucketSession) }
+    }
+
+    /// Loading one takes up to a second, so each is loaded when it is first needed. A confined instance can load no more:
+    /// then this throws, and `LoaderService` answers the request again with a new instance.
+    func load(_ extensions: [String], for catalog: CatalogSpec, _ connection: Connection) throws(LeibrixError) {
+        guard configuration.access(catalog.tenant)?.directories != nil else { return try load(extensions, connection) }
+        guard expect(extensions) else { return }
+        throw LeibrixError(.internal, "the loader's instance lacks the extensions \(extensions.joined(separator: ", "))")
+    }
+
+    /// Confined instances are to have these too. Returns whether that is news.
+    @discardableResult
+    func expect(_ extensions: [String]) -> Bool {
+        confined.withLock { confined in
+            guard !confined.extensions.isSuperset(of: extensions) else { return false }
+            confined = (confined.extensions.union(extensions), true)
+            return true
+        }
+    }
+
+    var expectedExtensions: Set<String> { confined.withLock { $0.extensions } }
+
+    /// Whether more extensions are expected than at the last call.
+    func takeGrowth() -> Bool { confined.withLock { exchange(&$0.hasGrown, with: false) } }
 
     private func load(_ extensions: [String], _ connection: Connection) throws(LeibrixError) {
         for name in extensions {

@@ -82,6 +82,7 @@ struct ObjectStore {
         let path = Self.withoutScheme(place).prefix { !"*?[{".contains($0) }
         context.hasSecrets.store(true, ordering: .relaxed)
         for scope in Set(isDefault ? [path, path.prefix { $0 != "/" }, ""] : [path]) {
+            if kind == .s3, let bucketSettings { context.useBucketSettings(bucketSettings, scope: String(scope)) }
             let scopes = kind.schemes.map { $0 + scope }
             try connection.execute(
                 """
@@ -103,7 +104,7 @@ struct ObjectStore {
         Kind(uri: place)?.schemes.map { $0 + withoutScheme(place) } ?? [place]
     }
 
-    private static func withoutScheme(_ uri: String) -> String {
+    static func withoutScheme(_ uri: String) -> String {
         uri.firstRange(of: "://").map { String(uri[$0.upperBound...]) } ?? uri
     }
 
@@ -127,6 +128,14 @@ struct ObjectStore {
             (settings["key"], settings["secret"]) = (key, variable("AWS_SECRET_ACCESS_KEY"))
             settings["session_token"] = variable("AWS_SESSION_TOKEN")
         }
+        return settings
+    }
+
+    /// For `BucketClient`; nil where the environment has settings that DuckDB alone reads.
+    private var bucketSettings: [String: String]? {
+        guard !ChildProcess.environment.contains(where: { $0.hasPrefix("DUCKDB_S3_") }) else { return nil }
+        var settings = effectiveSettings(.s3)
+        settings["endpoint"] = settings["endpoint"].map { (isEncrypted ? "https://" : "http://") + Self.withoutScheme($0) }
         return settings
     }
 

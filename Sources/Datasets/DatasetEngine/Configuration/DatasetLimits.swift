@@ -34,6 +34,10 @@ public enum DatasetLimits {
     /// Polls at the same time, in all and of one catalog.
     static let pollsMax = 24
     static let pollsPerCatalogMax = 8
+    /// Listings and reads of metadata that one loader has under way at an object store.
+    static let storeRequestsMax = 16
+    /// Iceberg manifests that a loader remembers.
+    static let manifestBytesMax = 128 << 20
     /// How long a load may do nothing but wait for its source.
     static let stallMS: Int64 = 900_000
     /// Loaders kept for the next request, and how long.

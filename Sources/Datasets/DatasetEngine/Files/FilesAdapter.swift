@@ -154,6 +154,22 @@ struct FilesAdapter: SourceAdapter {
         throw try SourceAdapters.noTable(table, catalog, tables(connection))
     }
 
+    func poll(_ table: [String], since mark: String, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
+        let all = try folders(of: table) + (table == rootTable ? [root] : [])
+        if mark.hasSuffix("@"), case let known = String(mark.dropLast()) {
+            guard all.contains(where: { known == "\($0)/metadata/\(known.fileName)" }) else { return nil }
+            return try warehouse.location(since: known, connection).map { icebergPoll($0, nil) }
+        }
+        // The usual places of a Delta table.
+        for folder in [all[0], all[all.count - 1]] {
+            guard var poll = try adapter(.delta).poll(SourceFiles.steps(to: folder, from: root), since: mark, connection)
+            else { continue }
+            poll.format = .delta
+            return poll
+        }
+        return nil
+    }
+
     private func poll(_ files: [SourceFile], sheet: String? = nil, skipped: [SourceFile] = [], _ pinned: String?)
         throws(LeibrixError) -> SourcePoll
     {
@@ -201,10 +217,7 @@ struct FilesAdapter: SourceAdapter {
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection)
         throws(LeibrixError) -> SourceTable
     {
-        if let adapter = poll.format.map(adapter) {
-            try lakes.load(adapter.extensions, for: catalog, connection)
-            return try adapter.describe(table, poll, for: use, connection)
-        }
+        if let adapter = poll.format.map(adapter) { return try adapter.describe(table, poll, for: use, connection) }
         return try describeFiles(table, poll, use, connection)
     }
 

@@ -21,12 +21,20 @@ struct FolderListing {
             if Files.status(folder)?.isDirectory == true { try addLocal(folder, depth: 0, lake) }
             return
         }
-        for file in try SourceFiles.matching(SQLText.pattern(folder) + "/**", lake.connection()) { add(file) }
+        if let bucket = lake.bucket(at: folder) {
+            try addLevels(of: bucket)
+        } else {
+            for file in try SourceFiles.matching(SQLText.pattern(folder) + "/**", lake.connection()) { add(file) }
+        }
         dropContentsOfTables()
     }
 
     /// The formats of one folder, without a look at its data.
     static func formats(of folder: String, _ lake: LoaderFiles) throws(LeibrixError) -> Set<TableFormat> {
+        if let bucket = lake.bucket(at: folder) {
+            let level = try bucket.page(in: folder)
+            return try BucketLevel.formats(of: folder, among: level.next == nil ? level.folders : nil, bucket)
+        }
         var found: Set<TableFormat> = []
         for format in TableFormat.allCases {
             let names = try SourceFiles.names(in: "\(folder)/\(format.metadataFolder)", suffix: "", lake.connection())
@@ -47,7 +55,7 @@ struct FolderListing {
         }.first
     }
 
-    func isVisible(_ name: String) -> Bool { includesHidden || !SourceFiles.isHidden(name) }
+    private func isVisible(_ name: String) -> Bool { includesHidden || !SourceFiles.isHidden(name) }
 
     private mutating func addLocal(_ path: String, depth: Int, _ lake: LoaderFiles) throws(LeibrixError) {
         let entries = try Files.list(path)
@@ -63,6 +71,21 @@ struct FolderListing {
                 files.append(file)
             }
         }
+    }
+
+    private mutating func addLevels(of bucket: BucketClient) throws(LeibrixError) {
+        var pending = [folder]
+        for _ in 0..<Self.depthMax where !pending.isEmpty {
+            let levels = try SideBySide.map(pending) { [includesHidden] (path) throws(LeibrixError) in
+                try BucketLevel(path, includesHidden: includesHidden, bucket)
+            }
+            for level in levels {
+                if !level.formats.isEmpty { formats[level.folder, default: []].formUnion(level.formats) }
+                for file in level.files { add(file) }
+            }
+            pending = levels.flatMap { level in level.rest.map { "\(level.folder)/\($0)" } }
+        }
+        files.sort { $0.uri < $1.uri }
     }
 
     private mutating func add(_ file: SourceFile) {

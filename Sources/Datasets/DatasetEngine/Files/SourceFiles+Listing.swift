@@ -8,6 +8,10 @@ extension SourceFile {
     var name: String { uri.fileName }
     var isWorkbook: Bool { format == "xlsx" }
 
+    init(object uri: String, bytes: Int64, micros: Int64) {
+        self.init(uri: uri, bytes: bytes, mark: "\(uri)|\(bytes)|\(micros)", age: micros)
+    }
+
     fileprivate init(_ path: String, _ status: Files.Status) {
         let mark = "\(path)|\(status.size)|\(status.modifiedNanos)|\(status.inode)"
         self.init(uri: path, bytes: Int64(status.size), mark: mark, age: status.modifiedNanos)
@@ -57,8 +61,7 @@ extension SourceFiles {
         let sql = "SELECT filename, size, epoch_us(last_modified) FROM read_blob(\(sqlString(pattern))) ORDER BY 1"
         return try connection.rows(sql).compactMap { row in
             guard let uri = row[0].text, let size = row[1].int64 else { return nil }
-            return SourceFile(
-                uri: uri, bytes: size, mark: "\(uri)|\(size)|\(row[2].int64 ?? 0)", age: row[2].int64 ?? 0)
+            return SourceFile(object: uri, bytes: size, micros: row[2].int64 ?? 0)
         }
     }
 }

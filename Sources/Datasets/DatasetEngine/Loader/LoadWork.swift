@@ -18,7 +18,7 @@ struct LoadWork {
         guard let record = request["dataset"].flatMap({ DatasetRecord(json: $0) }), let nowMS = request["now_ms"]?.integer,
             let ready = request["ready"]?.all({ EpochRecord(json: $0) })
         else { throw LoaderService.unknown(request) }
-        let poll = try adapter.poll(table, pinned: record.spec.snapshot, wanted: request["wanted"]?.string, connection)
+        let poll = try adapter.poll(table, pinned: record.spec.snapshot, wanted: request["wanted"]?.string, last: record.polledMark, connection)
         let renewal = CredentialRenewal(adapter, table, poll, service.database)
         defer { renewal?.stop() }
         if adapter.readsInTransaction { try connection.execute("BEGIN TRANSACTION READ ONLY") }
@@ -100,7 +100,7 @@ struct LoadWork {
 
     /// Whether what was read is still there, where a source does not keep it for us.
     private func recheck(_ found: SourceTable, _ poll: SourcePoll, _ record: DatasetRecord) throws(LeibrixError) {
-        guard adapter.mayChangeWhileReading || found.looseIsolation != nil else { return }
+        guard adapter.mayChangeWhileReading && poll.format == nil || found.looseIsolation != nil else { return }
         let now = try adapter.poll(table, pinned: record.spec.snapshot, connection)
         if let level = found.looseIsolation {
             guard !poll.isSettled || now.location != poll.location else { return }

@@ -5,27 +5,29 @@
 internal import Base
 internal import Catalog
 internal import DuckDBKit
-internal import Platform
 
 extension LoaderDatabase {
-    static let forFiles = ["httpfs", "avro", "iceberg", "delta", "sqlite_scanner"]
-    static let forServers = ["httpfs", "postgres_scanner", "mysql_scanner"]
+    static let forFiles = ["httpfs", "azure", "avro", "iceberg", "delta"]
+    static let forServers = ["httpfs", "azure", "postgres_scanner", "mysql_scanner"]
 
-    /// Loads the extensions that are installed, then shuts the instance in.
+    /// Loads those of the `wanted` extensions that such an instance may have, then shuts the instance in.
     static func confine(
-        _ database: Database, to directories: [String], isForServers: Bool, extensions folder: String
+        _ database: Database, to directories: [String], isForServers: Bool, wanted: Set<String>,
+        extensions folder: String
     ) throws(LeibrixError) {
         let connection = try database.connect()
-        let azure = directories.contains { ObjectStore.Kind(uri: $0) == .azure } ? ["azure"] : []
-        for name in (isForServers ? forServers : forFiles) + azure
-        where Files.exists("\(folder)/\(name).duckdb_extension") {
-            try connection.loadExtension(path(name, folder))
+        let kinds = directories.compactMap { ObjectStore.Kind(uri: $0) }
+        // A local table's metadata may name files in a bucket.
+        let isRemote = kinds.contains { $0 != .azure } && !wanted.isDisjoint(with: ["iceberg", "delta"])
+        let names = (isForServers ? forServers : forFiles).filter {
+            (wanted.contains($0) || $0 == "httpfs" && isRemote) && ($0 != "azure" || kinds.contains(.azure))
         }
+        for name in names { try connection.loadExtension(path(name, folder)) }
         connection.refuseAddressOptions()
         // Keys are the catalogs' own; those in the home directory of who runs the server are not the tenant's.
         try connection.execute("SET allow_persistent_secrets = false")
         // Nor are those that httpfs has copied from the environment.
-        if Files.exists("\(folder)/httpfs.duckdb_extension") {
+        if names.contains("httpfs") {
             for name in ["access_key_id", "secret_access_key", "session_token"] {
                 try connection.execute("SET GLOBAL s3_\(name) = ''")
             }
@@ -33,7 +35,7 @@ extension LoaderDatabase {
         if isForServers {
             try connection.execute("SET disabled_filesystems = 'LocalFileSystem'")
             // Without a default secret in memory, ATTACH looks for a persistent one, and fails since there are none.
-            for type in ["postgres", "mysql"] where Files.exists("\(folder)/\(type)_scanner.duckdb_extension") {
+            for type in ["postgres", "mysql"] where names.contains("\(type)_scanner") {
                 try connection.execute("CREATE TEMPORARY SECRET IF NOT EXISTS (TYPE \(type))")
             }
         } else {

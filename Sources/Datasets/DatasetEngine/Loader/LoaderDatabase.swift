@@ -69,7 +69,9 @@ final class LoaderDatabase: Sendable {
         connection.installRemoteTables()
         connection.installFilePruning()
         if let directories = access(tenant)?.directories {
-            try Self.confine(made, to: directories, isForServers: isForServers, extensions: extensionDirectory)
+            try Self.confine(
+                made, to: directories, isForServers: isForServers, wanted: lakes.expectedExtensions,
+                extensions: extensionDirectory)
         }
         return made
     }
@@ -105,8 +107,17 @@ final class LoaderDatabase: Sendable {
         return try found.get()
     }
 
+    /// Gives up the instances if a request has asked for an extension that they can no longer load.
+    @discardableResult
+    func closeOutgrown() -> Bool {
+        guard lakes.takeGrowth() else { return false }
+        withExtendedLifetime(instances.withLock { exchange(&$0, with: Instances()) }) {}
+        return true
+    }
+
     /// A connection that can read the adapter's source.
     func connect(for adapter: any SourceAdapter, table: [String]) throws(LeibrixError) -> Connection {
+        if isConfined(adapter.catalog.tenant), lakes.expect(adapter.extensions) { closeOutgrown() }
         let connection = try connect(tenant: adapter.catalog.tenant, isOwn: needsOwnInstance(adapter))
         try prepare(connection, for: adapter, table: table)
         return connection
@@ -116,6 +127,7 @@ final class LoaderDatabase: Sendable {
     func connect(tenant: String, isOwn: Bool) throws(LeibrixError) -> Connection {
         let connection = try isOwn ? ownConnection(of: tenant) : sharedDatabase(of: tenant).connect()
         try connection.execute("SET TimeZone = 'UTC'")
+        lakes.useBucketSettings(nil)
         if !isOwn, lakes.hasSecrets.exchange(false, ordering: .relaxed) { try ObjectStore.dropSecrets(connection) }
         return connection
     }
@@ -127,7 +139,8 @@ final class LoaderDatabase: Sendable {
 
     func prepare(_ connection: Connection, for adapter: any SourceAdapter, table: [String]) throws(LeibrixError) {
         try lakes.load(adapter.extensions, for: adapter.catalog, connection)
-        if adapter.catalog.isLake { try ObjectStore(adapter.catalog, lakes).install(connection) }
+        // A REST catalog's store is reached only when a table is described.
+        if adapter.catalog.isLake, !adapter.catalog.isREST { try ObjectStore(adapter.catalog, lakes).install(connection) }
         do throws(LeibrixError) {
             for statement in adapter.setup(table: table) { try connection.execute(statement) }
         } catch {

@@ -5,7 +5,7 @@
 //   do       with                                     answer
 //   greet                                             {}
 //   tables   catalog                                  tables; of files also skipped
-//   poll     catalog, table, snapshot                 mark, certain
+//   poll     catalog, table, snapshot, last           mark, certain
 //   polls    catalog, tables                          polls: the same of each, or null
 //   check    catalog, spec, suggests                  schema; time_column and granularity, for a large table
 //   load     catalog, dataset, ready, now_ms, all     plan; bytes if the engine says `estimate`; then it says `write` with a folder, or ends the request;
@@ -42,12 +42,15 @@ final class LoaderService: Sendable {
     /// Answers until the link ends.
     func run() {
         while let request = try? link.receive() {
-            let answer: JSON
-            do throws(LeibrixError) {
-                answer = try AddressGuard.reportingRefusals { () throws(LeibrixError) in try self.answer(request) }
-            } catch { answer = ["error": error.asMessage] }
-            running.withLock { $0 = nil }
-            database.clear()
+            var answer: JSON
+            repeat {
+                do throws(LeibrixError) {
+                    answer = try AddressGuard.reportingRefusals { () throws(LeibrixError) in try self.answer(request) }
+                } catch { answer = ["error": error.asMessage] }
+                running.withLock { $0 = nil }
+                database.clear()
+                // Extensions are asked for before the engine hears of a plan, so the request can begin again.
+            } while database.closeOutgrown()
             guard (try? link.send(answer)) != nil else { return }
         }
     }
@@ -82,7 +85,7 @@ final class LoaderService: Sendable {
                 let rest = request["probes"]?.bool == true ? adapter as? RESTAdapter : nil
                 let tables = if let rest { try rest.permittedTables(in: []) ?? [] } else { try adapter.tables(in: table, connection) }
                 return ["tables": .array(tables.map { .array($0.map { .string($0) }) })]
-            case "poll": return Self.json(try adapter.poll(table, pinned: request["snapshot"]?.string, wanted: request["wanted"]?.string, connection))
+            case "poll": return Self.json(try adapter.poll(table, pinned: request["snapshot"]?.string, wanted: request["wanted"]?.string, last: request["last"]?.string, connection))
             case "polls": return ["polls": .array(try adapter.poll(all: request["tables"]?.all { $0.all(\.string) } ?? [], connection).map(Self.json))]
             case "check": return try check(request, adapter, table, connection)
             case "load": return try LoadWork(service: self, request: request, adapter: adapter.negotiated(connection), table: table, connection: connection).run()

@@ -35,7 +35,7 @@ struct SourceAnswer {
         /// A partial dataset asks for the snapshot of its epochs, and gets the newest if that is gone.
         func poll(_ connection: Connection) throws(LeibrixError) -> SourcePoll {
             let wanted = epochs == nil ? nil : record.polledMark
-            return try adapter.poll(table, pinned: record.spec.snapshot, wanted: wanted, connection)
+            return try adapter.poll(table, pinned: record.spec.snapshot, wanted: wanted, last: record.polledMark, connection)
         }
 
         func key(_ poll: SourcePoll) -> SourceQueries.Key {

@@ -12,7 +12,10 @@ package struct IcebergManifestList: Sendable {
     /// nil for a snapshot of version 1 that names its manifests itself.
     package let path: String?
     /// A FROM item with those of `fields` that the list has.
-    package let relation: String
+    package private(set) var relation: String
+    /// Whether `relation` names other files than the one at `path` does.
+    package private(set) var isRewritten = false
+    private var absentFields: [String] = []
     /// False for a list of version 1, which an upgraded table keeps until its next commit.
     package let hasAllFields: Bool
 
@@ -32,6 +35,29 @@ package struct IcebergManifestList: Sendable {
         let list = cells.isEmpty ? "*" : cells.joined(separator: ", ")
         relation = "(SELECT \(list) FROM read_avro(\(try files.scanList([path]))))"
         hasAllFields = cells.count == Self.fields.count
+        absentFields = Self.fields.map { $0.key }.filter { name in !cells.contains { $0.hasSuffix(" AS \(name)") } }
+    }
+
+    /// Names copies of the manifests, by their paths. What version 1 lacks gets the specification's default.
+    package mutating func use(copies: [String: String]) {
+        let pairs = JSON.array(copies.sorted { $0.key < $1.key }.map { ["path": .string($0.key), "copy": .string($0.value)] })
+        let cells = Self.fields.map { name, _ -> String in
+            if name == "manifest_path" { return "c.copy AS manifest_path" }
+            guard absentFields.contains(name) else { return "l.\(name)" }
+            return "\(name.hasSuffix("_count") ? "NULL" : "0")::\(Self.type(of: name)) AS \(name)"
+        }
+        let structure = sqlString(#"[{"path": "VARCHAR", "copy": "VARCHAR"}]"#)
+        relation = """
+            (SELECT \(cells.joined(separator: ", ")) FROM \(relation) l
+            JOIN (SELECT unnest(from_json(\(sqlString(pairs.text())), \(structure)), recursive := true)) c
+            ON c.path = l.manifest_path)
+            """
+        isRewritten = true
+    }
+
+    private static func type(of field: String) -> String {
+        let isInt = ["partition_spec_id", "content"].contains(field) || field.hasSuffix("_files_count")
+        return field == "manifest_path" ? "VARCHAR" : isInt ? "INTEGER" : "BIGINT"
     }
 
     /// What a list would say of these manifests. Their counts are not known, and all pass for the snapshot's own.
@@ -48,10 +74,7 @@ package struct IcebergManifestList: Sendable {
                 "min_sequence_number": 0, "added_snapshot_id": snapshot["snapshot-id"] ?? 0,
             ]
         }
-        let types = fields.map { name, _ in
-            let isInt = ["partition_spec_id", "content"].contains(name) || name.hasSuffix("_files_count")
-            return JSON.Member(name, name == "manifest_path" ? "VARCHAR" : isInt ? "INTEGER" : "BIGINT")
-        }
+        let types = fields.map { name, _ in JSON.Member(name, .string(type(of: name))) }
         let structure = JSON.array([.object(types)]).text()
         return
             "(SELECT unnest(from_json(\(sqlString(JSON.array(rows).text())), \(sqlString(structure))), recursive := true))"

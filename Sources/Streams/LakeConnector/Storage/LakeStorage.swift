@@ -19,16 +19,18 @@ final class LakeStorage: LakeFiles {
     private var s3: S3Client?
     private var hasTestedConditions = false
     private let extensions: String
+    private let readsAvro: Bool
     private let checkPlace: PlaceCheck?
     private var engine: (connection: Connection, relations: RelationCatalog)?
 
     /// `s3` has the options of `S3Client` that the user gave.
     init(
-        s3 settings: [String: String], extensions: String, checkPlace: PlaceCheck?, memory: ConnectorMemory.Reservation
+        s3 settings: [String: String], extensions: String, readsAvro: Bool, checkPlace: PlaceCheck?,
+        memory: ConnectorMemory.Reservation
     )
         throws(LeibrixError)
     {
-        (self.extensions, self.checkPlace, self.memory) = (extensions, checkPlace, memory)
+        (self.extensions, self.readsAvro, self.checkPlace, self.memory) = (extensions, readsAvro, checkPlace, memory)
         (ownSettings, self.settings, s3) = (settings, settings, try Self.client(settings))
     }
 
@@ -203,7 +205,7 @@ final class LakeStorage: LakeFiles {
             DatabaseConfiguration(threads: 1, memoryLimit: memory.bytes, settings: settings)
         ).connect()
         try connection.execute("SET TimeZone = 'UTC'; SET temp_directory = ''")
-        try connection.loadExtension("\(extensions)/avro.duckdb_extension")
+        if readsAvro { try connection.loadExtension("\(extensions)/avro.duckdb_extension") }
         try configureS3(connection)
         engine = (connection, try RelationCatalog(attachingTo: connection, name: "stream"))
         return connection

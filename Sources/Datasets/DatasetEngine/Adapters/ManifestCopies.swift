@@ -1,0 +1,82 @@
+// DuckDB's extension reads a table's manifests one after another, several times for one load. Those in an object store are
+// fetched here instead, side by side and once, since they never change. The extension gets a list that names local copies.
+internal import Base
+internal import Columnar
+internal import DuckDBKit
+internal import LakeFormats
+internal import Platform
+
+final class ManifestCopies: Sendable {
+    /// Manifests that are in memory at once while they are fetched.
+    private static let batchMax = 128
+
+    private let known = Lock<(files: [String: [UInt8]], bytes: Int)>(([:], 0))
+
+    /// A snapshot's list, whose manifests the extension can read. nil for a snapshot without manifests.
+    func list(of snapshot: JSON, in metadata: IcebergMetadata, _ lake: LoaderFiles) throws(LeibrixError)
+        -> IcebergManifestList?
+    {
+        var lake = lake
+        // The extension resolves relative paths by itself.
+        let isMoved = metadata.movedFolder != nil
+        if !isMoved {
+            let named = (snapshot["manifests"]?.array ?? []) + [snapshot["manifest-list"] ?? .null]
+            try copy(named.compactMap(\.string), of: metadata, &lake)
+        }
+        guard var list = try IcebergManifestList(of: snapshot, in: metadata, lake) else { return nil }
+        let paths = try lake.connection().rows("SELECT manifest_path FROM \(list.relation)").compactMap { $0[0].text }
+        if !isMoved { try copy(paths, of: metadata, &lake) }
+        try IcebergManifestGuard.check(paths.map(metadata.location), lake)
+        let copies = lake.copies
+        if paths.contains(where: { copies[$0] != nil }) {
+            list.use(copies: Dictionary(paths.map { ($0, copies[$0] ?? $0) }) { first, _ in first })
+        }
+        return list
+    }
+
+    private func copy(_ paths: [String], of metadata: IcebergMetadata, _ lake: inout LoaderFiles) throws(LeibrixError) {
+        let remote = paths.filter { ObjectStore.Kind(uri: $0) != nil && lake.copies[$0] == nil }
+        guard !remote.isEmpty else { return }
+        // Two stores may have the same path.
+        let (folder, table) = (try LoaderDatabase.notes(of: lake.connection()), metadata.json["table-uuid"]?.string ?? "")
+        for start in stride(from: 0, to: remote.count, by: Self.batchMax) {
+            let batch = Array(remote[start...].prefix(Self.batchMax))
+            var found: [String: [UInt8]] = [:]
+            for path in batch { found[path] = known.withLock { $0.files[table + path] } }
+            for (path, bytes) in try Self.fetch(batch.filter { found[$0] == nil }, lake) {
+                found[path] = bytes
+                remember(bytes, as: table + path)
+            }
+            for path in batch {
+                guard let bytes = found[path] else { throw lake.missing(path) }
+                let copy = "\(folder)/\(MarkHash.of([table, path])).manifest.avro"
+                try SourceFiles.write(bytes, to: copy)
+                lake.copies[path] = copy
+            }
+        }
+    }
+
+    private func remember(_ bytes: [UInt8], as key: String) {
+        known.withLock { known in
+            if known.bytes + bytes.count > DatasetLimits.manifestBytesMax { known = ([:], 0) }
+            known.files[key] = bytes
+            known.bytes += bytes.count
+        }
+    }
+
+    /// Without those that do not exist.
+    private static func fetch(_ paths: [String], _ lake: LoaderFiles) throws(LeibrixError) -> [String: [UInt8]] {
+        let direct = paths.compactMap { path in lake.bucket(at: path).map { (path: path, bucket: $0) } }
+        let contents = try SideBySide.map(direct) { (file) throws(LeibrixError) -> [[UInt8]] in
+            try file.bucket.read(file.path).map { [$0] } ?? []
+        }
+        var found: [String: [UInt8]] = [:]
+        for (file, bytes) in zip(direct, contents) { found[file.path] = bytes.first }
+        let others = Set(paths).subtracting(direct.map { $0.path }).sorted()
+        guard !others.isEmpty else { return found }
+        for row in try lake.connection().rows("SELECT filename, content FROM read_blob(\(SQLText.files(others)))") {
+            if let path = row[0].text, case .blob(let bytes) = row[1] { found[path] = bytes }
+        }
+        return found
+    }
+}

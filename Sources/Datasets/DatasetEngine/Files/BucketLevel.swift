@@ -1,0 +1,81 @@
+// A bucket is listed level by level, many folders side by side, and not below a table's folder. Where folders are small,
+// as partitions often are, a recursive listing has several on each page, and is used for as long as that holds.
+internal import Base
+
+/// What one folder of a bucket adds to a listing.
+struct BucketLevel: Sendable {
+    private static let foldersPerPageMin = 8
+    private static let probeKeys = 100
+
+    let folder: String
+    private(set) var formats: Set<TableFormat> = []
+    /// Also from the folders in it that are not among `rest`.
+    private(set) var files: [SourceFile] = []
+    /// The names of the folders that have yet to be listed.
+    private(set) var rest: [String] = []
+
+    init(_ folder: String, includesHidden: Bool, _ bucket: BucketClient) throws(LeibrixError) {
+        self.folder = folder
+        var level = try bucket.page(in: folder)
+        // A table may have many pages of data files before its metadata.
+        formats = try Self.formats(of: folder, among: level.next == nil ? level.folders : nil, bucket)
+        guard !formats.contains(where: \.endsListing) else { return }
+        level = try bucket.completed(level, in: folder)
+        files = level.files
+        // In the order of their keys.
+        rest = level.folders.filter { includesHidden || !SourceFiles.isHidden($0) }
+        if rest.count > 1 { try listSmallFolders(bucket) }
+    }
+
+    /// `folders` are the names of all folders in it, where they are known.
+    static func formats(of folder: String, among folders: [String]?, _ bucket: BucketClient) throws(LeibrixError)
+        -> Set<TableFormat>
+    {
+        var found: Set<TableFormat> = []
+        for format in TableFormat.allCases where folders?.contains(format.metadataFolder) ?? !found.contains(.delta) {
+            let isSure = folders != nil && SourceFiles.isHidden(format.metadataFolder)
+            if try isSure || shows(format, "\(folder)/\(format.metadataFolder)", bucket) { found.insert(format) }
+        }
+        return found
+    }
+
+    private static func shows(_ format: TableFormat, _ folder: String, _ bucket: BucketClient) throws(LeibrixError)
+        -> Bool
+    {
+        func shows(_ page: BucketClient.Page) -> Bool { page.files.contains { format.isShown(by: $0.name) } }
+        let first = try bucket.page(in: folder, count: probeKeys)
+        if shows(first) || first.next == nil { return shows(first) }
+        // v1.metadata.json comes after all manifests.
+        if shows(try bucket.page(in: folder, prefix: "v", count: probeKeys)) { return true }
+        return shows(try bucket.completed(try bucket.page(in: folder), in: folder))
+    }
+
+    private mutating func listSmallFolders(_ bucket: BucketClient) throws(LeibrixError) {
+        var page = try bucket.page(in: folder, after: rest[0], isRecursive: true)
+        var (found, names): ([SourceFile], Set<String>) = ([], [])
+        while true {
+            var (onPage, last): (Set<String>, String?) = ([], nil)
+            for file in page.files {
+                let steps = SourceFiles.steps(to: file.uri, from: folder)
+                last = steps.count > 1 ? steps[0] : nil
+                guard let last else { continue }
+                found.append(file)
+                onPage.insert(last)
+            }
+            names.formUnion(onPage)
+            guard let next = page.next else {
+                files += found
+                rest = []
+                return
+            }
+            if onPage.count < Self.foldersPerPageMin {
+                // The page ends inside a folder, which is listed again by itself.
+                let unfinished = last.map { "\(folder)/\($0)/" }
+                files += found.filter { file in unfinished.map { !file.uri.hasPrefix($0) } ?? true }
+                rest.removeAll { names.contains($0) && $0 != last }
+                return
+            }
+            page = try bucket.page(in: folder, next)
+        }
+    }
+}
