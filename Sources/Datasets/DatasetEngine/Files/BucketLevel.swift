@@ -52,9 +52,9 @@ struct BucketLevel: Sendable {
 
     private mutating func listSmallFolders(_ bucket: BucketClient) throws(LeibrixError) {
         var page = try bucket.page(in: folder, after: rest[0], isRecursive: true)
-        var (found, names): ([SourceFile], Set<String>) = ([], [])
+        var (found, names, last): ([SourceFile], Set<String>, String?) = ([], [], nil)
         while true {
-            var (onPage, last): (Set<String>, String?) = ([], nil)
+            var onPage: Set<String> = []
             for file in page.files {
                 let steps = SourceFiles.steps(to: file.uri, from: folder)
                 last = steps.count > 1 ? steps[0] : nil

@@ -42,17 +42,21 @@ final class LoaderService: Sendable {
     /// Answers until the link ends.
     func run() {
         while let request = try? link.receive() {
-            var answer: JSON
-            repeat {
-                do throws(LeibrixError) {
-                    answer = try AddressGuard.reportingRefusals { () throws(LeibrixError) in try self.answer(request) }
-                } catch { answer = ["error": error.asMessage] }
-                running.withLock { $0 = nil }
-                database.clear()
-                // Extensions are asked for before the engine hears of a plan, so the request can begin again.
-            } while database.closeOutgrown()
+            var answer = attempt(request)
+            // Extensions are asked for before the engine hears of a plan, so the request can begin again.
+            while database.closeOutgrown(), answer["error"]?.isNull == false { answer = attempt(request) }
             guard (try? link.send(answer)) != nil else { return }
         }
+    }
+
+    private func attempt(_ request: JSON) -> JSON {
+        defer {
+            running.withLock { $0 = nil }
+            database.clear()
+        }
+        do throws(LeibrixError) {
+            return try AddressGuard.reportingRefusals { () throws(LeibrixError) in try self.answer(request) }
+        } catch { return ["error": error.asMessage] }
     }
 
     /// Ends what runs, for a service that shares its process with the engine.

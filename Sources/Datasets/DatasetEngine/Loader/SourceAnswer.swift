@@ -38,8 +38,8 @@ struct SourceAnswer {
             return try adapter.poll(table, pinned: record.spec.snapshot, wanted: wanted, last: record.polledMark, connection)
         }
 
-        func key(_ poll: SourcePoll) -> SourceQueries.Key {
-            .init(catalog: adapter.catalog, record: record, mark: poll.mark)
+        func key(_ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourceQueries.Key {
+            .init(catalog: adapter.catalog, record: record, mark: poll.mark, notes: try LoaderDatabase.notes(of: connection))
         }
     }
 
@@ -66,7 +66,7 @@ struct SourceAnswer {
             try asking(read) { () throws(LeibrixError) in
                 try service.database.prepare(connection, for: read.adapter, table: read.table)
                 let poll = try read.adapter.poll(read.table, pinned: read.record.spec.snapshot, connection)
-                if let known = service.queries[read.key(poll)] {
+                if let known = service.queries[try read.key(poll, connection)] {
                     return shapes.append([
                         "name": .string(read.record.spec.name), "columns": .array(known.columns.map(\.json)),
                     ])
@@ -157,7 +157,11 @@ struct SourceAnswer {
     ) {
         try service.database.prepare(connection, for: read.adapter, table: read.table)
         let poll = try read.poll(connection)
-        if let known = service.queries[read.key(poll)] { return (known.pruned(on: connection), poll.mark, nil) }
+        let key = try read.key(poll, connection)
+        if let known = service.queries[key] {
+            try known.restoreNotes()
+            return (known.pruned(on: connection), poll.mark, nil)
+        }
         let found = try read.adapter.describe(read.table, poll, for: SourceUse(read.record, delegates: delegates), connection)
         let planner = LoadPlanner(record: read.record, ready: [], nowMS: service.configuration.clock.wallMicros() / 1_000, reloadsAll: false)
         if let rows = try found.remote?.rows(of: read.record.spec, nowMS: planner.nowMS, connection) {
@@ -169,10 +173,12 @@ struct SourceAnswer {
         let plan = try planner.plan(read.adapter.fetched(found, read.table, poll, connection), connection)
         let query = try SourceQueries.Query(plan)
         let sql = query.pruned(on: connection)
-        // Temporary tables and files go with the request, and a retention window moves with the clock.
-        let isPassing = ["__lbx", "temp.", "/notes"].contains { sql.contains($0) } || read.record.spec.retain != nil
+        // Temporary tables and vended keys go with the request, and a retention window moves with the clock.
+        let isPassing =
+            ["__lbx", "temp."].contains { sql.contains($0) } || read.adapter.catalog.isREST
+            || read.record.spec.retain != nil
         if read.adapter.marksAreExact, poll.isSettled, !isPassing {
-            service.queries.keep(query, for: read.key(poll))
+            try service.queries.keep(query, for: key)
         }
         return (sql, poll.mark, nil)
     }
