@@ -195,6 +195,10 @@ final class DatasetService: DatasetDefinitions {
         await cluster?.awaitReplicas(of: TenantName(tenant, name))
     }
 
+    func requireFullRefresh(of name: String) throws(LeibrixError) {
+        try engine.requireFullRefresh(tenant: tenant, name: name)
+    }
+
     /// The leader refuses a load that another replica has overtaken.
     private func refreshOwnCopy(_ name: String, attempts: Int = 5) async throws(LeibrixError) {
         do throws(LeibrixError) { try await engine.refreshDataset(tenant: tenant, name: name, check: check) } catch {

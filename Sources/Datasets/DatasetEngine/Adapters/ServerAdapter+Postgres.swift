@@ -117,6 +117,10 @@ extension ServerAdapter {
             table.relation = "postgres_query(\(sqlString(attached)), \(sqlString(query)))"
             let known = Set(expressions.map(\.column))
             expressions += try restored(table, except: known, connection)
+            table.server?.filtered = { [attached, expressions] condition in
+                let part = "postgres_query(\(sqlString(attached)), \(sqlString("\(query) WHERE \(condition)")))"
+                return Self.replacing(expressions, in: part)
+            }
         }
         table.relation = Self.replacing(expressions, in: table.relation)
         if !casts.isEmpty || !expressions.isEmpty { table.columns = try SourceAdapters.columns(of: table.relation, connection) }

@@ -112,6 +112,7 @@ struct ServerAdapter: SourceAdapter {
         var found = SourceTable(
             snapshotID: poll.snapshotID, mark: poll.mark, relation: relation, columns: try SourceAdapters.columns(of: relation, connection),
             rowsTotalOrigin: "count(*) at the server", sharedMark: poll.mark)
+        found.server = ServerTable(adapter: self, name: "\(spelled(schema)).\(spelled(name))")
         switch dialect {
         case .postgres: try describePostgres(&found, schema, name, use, connection)
         case .mysql: try describeMySQL(&found, schema, name, use, connection)

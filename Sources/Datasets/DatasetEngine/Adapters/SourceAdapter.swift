@@ -201,6 +201,8 @@ struct SourceTable: Sendable {
     var sheets = SheetBindings()
     /// The columns that the table's metadata says identify a row.
     var identifierColumns: [String] = []
+    /// Of a table of PostgreSQL or MySQL.
+    var server: ServerTable?
     /// Columns that cannot be read right. They are not among `columns`.
     var refusedColumns: [RefusedColumn] = []
 }

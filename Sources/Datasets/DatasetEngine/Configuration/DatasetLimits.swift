@@ -10,6 +10,8 @@ public enum DatasetLimits {
     static let threadBytesPerColumn = 8 * 2_048 * 16
     /// What extensions may take in a loader beyond DuckDB's memory: metadata, connections, threads' stacks.
     static let extensionBytesMax = 2 << 30
+    /// Statements into which a refresh may split its read of a database's table, to skip unchanged periods.
+    static let databaseScansMax: Int64 = 20
     /// Epochs that one COPY may write at once.
     static let groupEpochsMax = 512
     /// A source that fails is asked again after this long, doubling up to the maximum, with jitter.

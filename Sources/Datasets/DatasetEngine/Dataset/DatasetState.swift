@@ -25,6 +25,8 @@ struct DatasetState: Sendable {
     var isReread = false
     /// When it may be read anew, by the steady clock.
     var rereadDueMS: Int64 = 0
+    /// Counts of REFRESH … FULL. While they differ, a refresh reads everything.
+    var fullRefreshes = (asked: 0, done: 0)
     var residency = ResidencyPolicy()
     var rebalanceDueMS: Int64 = 0
     /// A READY set whose files were damaged or missing: nothing is served until a load has made it whole.
@@ -56,6 +58,7 @@ struct DatasetState: Sendable {
         return periods
     }
 
+    var needsFullRefresh: Bool { fullRefreshes.asked != fullRefreshes.done }
     var spec: DatasetSpec { record.spec }
     var ready: [EpochRecord] { epochs.values.filter { $0.machine.state == .ready }.map(\.record) }
 }

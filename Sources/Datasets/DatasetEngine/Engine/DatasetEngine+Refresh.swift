@@ -1,6 +1,6 @@
 // When a dataset is refreshed: by the clock, by REFRESH, at its creation. The poll runs on one pool, the load on another,
 // so that a long load does not keep other sources from being asked.
-internal import Base
+package import Base
 internal import Catalog
 internal import DuckDBKit
 internal import Platform
@@ -50,6 +50,17 @@ extension DatasetEngine {
                 }
             }
         }
+    }
+
+    /// Refreshes of the dataset read all of its source, until one that began after this call has succeeded.
+    package func requireFullRefresh(tenant: String, name: String) throws(LeibrixError) {
+        let key = TenantName(tenant, name)
+        guard try requireDataset(key).spec.sharding == nil else {
+            throw LeibrixError(
+                .notSupported, "a sharded or spread dataset has no REFRESH … FULL",
+                hint: "Leave FULL out: its REFRESH reads all rows of a database's table.")
+        }
+        state.withLock { $0.datasets[key]?.fullRefreshes.asked += 1 }
     }
 
     func request(_ key: TenantName, isForced: Bool, waiter: RefreshLane.Waiter?) {

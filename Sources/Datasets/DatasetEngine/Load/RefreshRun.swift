@@ -22,7 +22,7 @@ struct RefreshRun: Sendable {
         // Kept epochs are sound, and damaged ones are loaded again.
         _ = engine.verifyRecovered(key)
         let dataset = try engine.requireDataset(key, generation: generation)
-        if replacement != nil || dataset.record.isOutdated { return true }
+        if replacement != nil || dataset.record.isOutdated || dataset.needsFullRefresh { return true }
         if dataset.spec.isSpread { return try needsSpreadLoad(dataset) }
         if engine.wantedEvictions(dataset) != dataset.evictedStarts { return true }
         let poll = if let known { known } else { try engine.loader.poll(dataset.spec, catalog, wanted: wantedMark(dataset), last: dataset.record.polledMark) }
@@ -80,10 +80,15 @@ struct RefreshRun: Sendable {
         }
         var planned: [PlannedEpoch] = []
         do throws(LeibrixError) {
-            let reloadsAll = isForced && !SourceAdapters.make(catalog, engine.configuration).marksAreExact
-            if try load(dataset, loadID, reloadsAll: reloadsAll || isRedefined, &planned) { return }
-            // An epoch that was kept may hold what an older version misread.
-            _ = try load(dataset, loadID, reloadsAll: true, &planned)
+            // A database's rows are compared instead, where one worker has them all.
+            let isExact = SourceAdapters.make(catalog, engine.configuration).marksAreExact
+            let reloadsAll = isExact ? dataset.needsFullRefresh : isForced && dataset.spec.sharding != nil
+            if try !load(dataset, loadID, reloadsAll: reloadsAll || isRedefined, &planned) {
+                // An epoch that was kept may hold what an older version misread.
+                _ = try load(dataset, loadID, reloadsAll: true, &planned)
+            }
+            let asked = dataset.fullRefreshes.asked
+            engine.state.withLock { $0.datasets[key]?.fullRefreshes.done = asked }
         } catch {
             recordFailure(error, planned: planned, loadID: loadID)
             throw error
@@ -117,6 +122,7 @@ struct RefreshRun: Sendable {
         let ready = dataset.ready.filter { $0.eviction == nil || evictions.containsStart(of: $0.range) }
         let options: JSON = [
             "partial": .bool(isPartial), "all": .bool(reloadsAll), "wanted": .optional(wantedMark(dataset)),
+            "forced": .bool(isForced), "full": .bool(dataset.needsFullRefresh),
         ]
         return try load(dataset, loadID, ready: ready, options: options, &planned) {
             (plan, loader) throws(LeibrixError) in

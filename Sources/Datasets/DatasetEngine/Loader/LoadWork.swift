@@ -30,6 +30,8 @@ struct LoadWork {
         var planner = LoadPlanner(
             record: record, ready: ready, nowMS: nowMS, reloadsAll: request["all"]?.bool ?? false, dataDirectory: service.configuration.dataDirectory)
         planner.mayAppend = request["partial"]?.bool != true
+        planner.isFull = request["full"]?.bool == true
+        planner.trustsMarks = adapter.marksAreExact || request["forced"]?.bool != true && !planner.isFull
         planner.followed = request["followed"]?.string.map { SpreadMark($0) }
         var plan = try planner.plan(found, connection)
         try service.link.send(["plan": plan.outline.json])

@@ -173,6 +173,11 @@ extension Loader {
             throw LeibrixError(
                 .invalidOption, "option \"\(name)\" needs a catalog of type files", hint: "Leave it out.")
         }
+        guard spec.selection.refreshWindow == nil || [.postgres, .mysql].contains(catalog.type) else {
+            throw LeibrixError(
+                .invalidOption, "option \"refresh_window\" needs a catalog of type postgres or mysql",
+                hint: "Leave it out.")
+        }
         let answer = try use(catalog.tenant, dataset: spec.name) { worker throws(LeibrixError) in
             try call.ask(
                 worker,

@@ -74,7 +74,7 @@ extension LoadPlan {
         for epoch in loads.sorted(by: { $0.key < $1.key }) where epoch.expected.rows > 0 {
             let own = min(epoch.expected.rows, Int64(threads) * rowGroupRows) * width
             let isFull = rows >= DatasetLimits.groupRowsMin && !sharesFiles(groups.last?.last, epoch)
-            if groups.isEmpty || isFull || staged + own > stagedBytesMax
+            if groups.isEmpty || isFull || skipsRows(groups.last?.last, epoch) || staged + own > stagedBytesMax
                 || groups[groups.count - 1].count >= DatasetLimits.groupEpochsMax
             {
                 groups.append([])
@@ -86,6 +86,14 @@ extension LoadPlan {
             staged += own
         }
         return groups
+    }
+
+    /// Whether one statement for both would have a database send a good part of its table in vain.
+    private func skipsRows(_ earlier: PlannedEpoch?, _ later: PlannedEpoch) -> Bool {
+        guard table.server != nil, let start = later.slot.range?.startMS, let earlier else { return false }
+        let end = earlier.slot.range?.endMS ?? .min
+        let between = kept.filter { $0.range.map { $0.startMS >= end && $0.endMS <= start } ?? false }
+        return between.reduce(0) { $0 + $1.rows } > (table.rowsTotal ?? 0) / DatasetLimits.databaseScansMax
     }
 
     /// Whether some file holds rows of both, so that loading them apart would read it twice.
@@ -131,6 +139,11 @@ extension LoadPlan {
     private func relation(of group: [PlannedEpoch]) throws(LeibrixError) -> String {
         let table = append?.table ?? table
         let ranges = group.compactMap(\.slot.range)
+        if let filtered = table.server?.filtered, keys.timeColumn != nil, keys.encodedTime == nil,
+            ranges.count == group.count
+        {
+            return filtered(keys.predicate(from: ranges.map(\.startMS).min(), to: ranges.map(\.endMS).max()))
+        }
         guard let part = table.part, keys.timeColumn != nil, ranges.count == group.count else { return try table.whole() }
         let touching = table.files.filter { file in
             let bounds = file.times.map(TimeBounds.init(micros:)) ?? file.timeBounds

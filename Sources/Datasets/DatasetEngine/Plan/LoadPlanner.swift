@@ -14,6 +14,10 @@ struct LoadPlanner {
     var dataDirectory = ""
     /// False where the rows of `ready` may not be in their segments.
     var mayAppend = true
+    /// False where an equal mark does not prove that the source's rows are the same.
+    var trustsMarks = true
+    /// Disregard the dataset's refresh window.
+    var isFull = false
     /// The state of a spread dataset that another worker has loaded. At that snapshot its window is this one's too.
     var followed: SpreadMark?
 
@@ -26,7 +30,7 @@ struct LoadPlanner {
         let append =
             reloadsAll || widened || !mayAppend ? nil : Append(table, keys, ready: ready, dataDirectory: dataDirectory)
         let survey =
-            if let append { try append.survey(keys, connection) } else { try Survey.take(table, keys, known: widened ? [:] : known(table, keys), connection) }
+            if let append { try append.survey(keys, connection) } else { try self.survey(table, keys, widened: widened, connection) }
         try survey.check(against: table)
         let cutoff =
             if let followed, followed.source == table.mark { followed.sinceMS } else { cutoffMS(of: survey, keys) }
@@ -38,9 +42,30 @@ struct LoadPlanner {
         var plan = LoadPlan(
             dataset: spec.key, table: table, keys: keys, columns: columns, loads: [], kept: [], retired: [], append: append)
         assign(wanted, survey, widened, cutoff, &plan)
+        // Without files there are no marks for single epochs.
+        if table.files.isEmpty, mayAppend, !reloadsAll, !widened {
+            try EpochComparison(dataDirectory: dataDirectory).keepEqual(&plan, connection)
+        }
         // Not the cutoff itself, which may move without dropping an epoch.
         if spec.isSpread, let cutoff { plan.sinceMS = wanted.first?.slot.range?.startMS ?? cutoff }
         return plan
+    }
+
+    private func survey(_ table: SourceTable, _ keys: EpochKeys, widened: Bool, _ connection: Connection)
+        throws(LeibrixError) -> Survey
+    {
+        if let recentMS, let counted = try table.server?.survey(table, keys, recentMS: recentMS, connection) {
+            return counted
+        }
+        return try Survey.take(table, keys, known: widened ? [:] : known(table, keys), connection)
+    }
+
+    /// Where the refresh window begins, by the newest rows that are served; nil where every period is read.
+    private var recentMS: Int64? {
+        guard let window = spec.selection.refreshWindow, !isFull, !reloadsAll,
+            let newest = ready.filter({ $0.rows > 0 }).compactMap({ $0.range?.endMS }).max()
+        else { return nil }
+        return Self.cutoff(window, granularity: spec.granularity, newestEndMS: newest, nowMS: nowMS)
     }
 
     /// READY epochs by key that nothing at the source touched since: their rows need not be counted again.
@@ -119,10 +144,13 @@ struct LoadPlanner {
         _ wanted: [PlannedEpoch], _ survey: Survey, _ widened: Bool, _ cutoff: Int64?, _ plan: inout LoadPlan
     ) {
         var old = Dictionary(ready.map { ($0.epochID, $0) }, uniquingKeysWith: { $0.version > $1.version ? $0 : $1 })
+        let recentMS = recentMS
         for epoch in wanted {
             let existing = old.removeValue(forKey: epoch.slot.epochID)
+            let isOld = recentMS.map { (epoch.slot.range?.endMS ?? Int64.min) <= $0 } ?? false
             if let existing, !reloadsAll, !widened, existing.rows == epoch.expected.rows,
-                plan.table.isUnchanged(existing, epoch.slot.range, isWhole: plan.keys.timeColumn == nil)
+                isOld && existing.has(plan.columns)
+                    || trustsMarks && plan.table.isUnchanged(existing, epoch.slot.range, isWhole: plan.keys.timeColumn == nil)
             {
                 plan.kept.append(existing)
             } else {

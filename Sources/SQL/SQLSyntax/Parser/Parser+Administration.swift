@@ -17,8 +17,9 @@ extension Parser {
             }
             guard accept("dataset") else { throw unexpected(oneOf: ["dataset", "materialized"]) }
             let name = try objectName("a dataset")
+            let isFull = accept("full")
             try expectEnd()
-            return .administration(.refreshDataset(name))
+            return .administration(.refreshDataset(name, isFull: isFull))
         default: return .administration(try grant(verb))
         }
     }

@@ -81,9 +81,11 @@ struct AdministrationHandler: StatementWork {
             try PolicyGuard(context).refuse(dropOf: dataset)
             try await datasets.dropDataset(dataset.key)
             return DatasetReaders(context: context, dataset: dataset).dropWarning
-        case .refreshDataset(let name):
+        case .refreshDataset(let name, let isFull):
             try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
-                try await datasets.stoppable(by: check).refreshDataset(context.names.requireDataset(name).key)
+                let key = try context.names.requireDataset(name).key
+                if isFull { try (datasets as? any DatasetDefinitions)?.requireFullRefresh(of: key) }
+                try await datasets.stoppable(by: check).refreshDataset(key)
             }
             return try (datasets as? any DatasetDefinitions)?.fileNotice(of: context.names.requireDataset(name).key)
         default: break

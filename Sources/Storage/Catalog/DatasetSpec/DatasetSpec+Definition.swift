@@ -12,7 +12,7 @@ extension DatasetSpec {
             ("dimensions", lists.isEmpty ? nil : JSON.object(lists).text()), ("snapshot", snapshot),
             ("refresh", refreshMS.map { CalendarDuration(months: 0, milliseconds: $0).description }),
             ("retain", retain?.description), ("shard_by", hashSharding?.column), ("tail", tail?.text),
-            ("spread", sharding?.spread),
+            ("spread", sharding?.spread), ("refresh_window", selection.refreshWindow?.description),
         ]
         var options = (texts + FileOptions.names.map { ($0, selection.files.values[$0]) }).compactMap { name, text in
             text.map { "\(name) = \(sqlString($0))" }
@@ -58,6 +58,7 @@ extension DatasetSpec {
             "columns": selection.columns.isEmpty ? .null : .array(selection.columns.map { .string($0) }),
             "where": .optional(selection.filter), "time_format": .optional(selection.timeFormat),
             "files": selection.files.values.isEmpty ? .null : CatalogSpec.json(selection.files.values),
+            "refresh_window": .optional(selection.refreshWindow?.description),
             "widens_columns": selection.widensColumns ? .bool(true) : .null,
             "comments": comments.isEmpty ? .null : CatalogSpec.json(comments),
             "revision": revision == 0 ? .null : .integer(revision), "tail": .optional(tail?.text),
@@ -71,6 +72,7 @@ extension DatasetSpec {
         selection.columns = (json["columns"]?.array ?? []).compactMap(\.string)
         selection.filter = json["where"]?.string
         selection.timeFormat = json["time_format"]?.string
+        selection.refreshWindow = json["refresh_window"]?.string.flatMap { CalendarDuration($0) }
         selection.files = FileOptions(CatalogSpec.strings(json["files"]))
         selection.widensColumns = json["widens_columns"]?.bool ?? false
         comments = CatalogSpec.strings(json["comments"])

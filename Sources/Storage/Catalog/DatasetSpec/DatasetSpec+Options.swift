@@ -100,6 +100,7 @@ extension DatasetSpec {
             retain = try reader.duration("retain")
         }
         if let count = try reader.integer("replicas", in: 1...Int64(CatalogLimits.replicasMax)) {
+            guard count == 1 || selection.refreshWindow == nil else { throw SourceSelection.refreshWindowRefusal }
             replicas = Int(count)
         }
         if let flag = try reader.boolean("fallback") { fallback = flag }

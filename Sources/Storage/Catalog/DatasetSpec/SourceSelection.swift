@@ -3,7 +3,7 @@ internal import Columnar
 
 /// Which columns and rows of its source a dataset has, and how they are read.
 public struct SourceSelection: Sendable, Hashable {
-    static let optionNames = ["columns", "where", "time_format"] + FileOptions.names
+    static let optionNames = ["columns", "where", "time_format", "refresh_window"] + FileOptions.names
     private static let filterBytesMax = 16_384
     private static let unixUnits: [String: Int64] = ["unix": 1_000_000, "unix_ms": 1_000, "unix_us": 1]
 
@@ -13,6 +13,8 @@ public struct SourceSelection: Sendable, Hashable {
     public var filter: String?
     /// Of a time column that holds numbers or text: a Unix unit, or a pattern of strptime.
     public var timeFormat: String?
+    /// Of a database's table: older periods are read again only when their row count has changed.
+    public var refreshWindow: CalendarDuration?
     public var files = FileOptions()
     /// Whether columns of text files get exact decimals, and widen when later values need it. False in the definitions
     /// of earlier releases, which keep their types.
@@ -20,6 +22,12 @@ public struct SourceSelection: Sendable, Hashable {
 
     /// Microseconds in one unit of a numeric time column; nil when `timeFormat` is a pattern.
     public var unixUnitMicros: Int64? { Self.unixUnits[timeFormat ?? "unix"] }
+
+    static var refreshWindowRefusal: LeibrixError {
+        LeibrixError(
+            .invalidOption, "option \"refresh_window\" needs a time column, and no replicas, shards or spread",
+            hint: "Give time_column and granularity, or leave it out.")
+    }
 
     init() {}
 
@@ -47,6 +55,11 @@ public struct SourceSelection: Sendable, Hashable {
             throw OptionReader.invalid(
                 SpecOption("time_format", .string(timeFormat)),
                 takes: "'unix', 'unix_ms', 'unix_us' or a pattern such as '%d/%m/%Y', together with time_column")
+        }
+        refreshWindow = try reader.duration("refresh_window")
+        // Copies that were loaded at different times would have different old rows.
+        guard refreshWindow == nil || spec.timeColumn != nil && spec.sharding == nil && spec.replicas == 1 else {
+            throw Self.refreshWindowRefusal
         }
         var values: [String: String] = [:]
         for name in FileOptions.names { values[name] = try reader.text(name) }
