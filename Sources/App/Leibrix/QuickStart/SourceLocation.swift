@@ -17,6 +17,8 @@ struct SourceLocation: Sendable {
 
     /// `given` are NAME=VALUE, and win over what is recognised. Throws `configuration`.
     init(_ text: String, given: [String], environment: [String: String]) throws(LeibrixError) {
+        let isDuckLake = text.hasPrefix("ducklake:") || text.hasSuffix(".ducklake")
+        let text = String(text.trimmingPrefix("ducklake:"))
         let scheme = text.firstRange(of: "://").map { text[..<$0.lowerBound].lowercased() } ?? "file"
         let rest = text.firstRange(of: "://").map { String(text[$0.upperBound...]) } ?? text
         var (type, uri) = (Self.servers[scheme] ?? .files, text)
@@ -35,7 +37,7 @@ struct SourceLocation: Sendable {
                 (uri, namespace) = ("mysql://" + rest, path.dropFirst().first.map { Place.unescaped(String($0)) })
             }
         }
-        options = ["type": type.rawValue, "uri": uri]
+        options = ["type": (isDuckLake ? .ducklake : type).rawValue, "uri": uri]
         if scheme == "s3" {
             options["endpoint"] = environment["AWS_ENDPOINT_URL_S3"] ?? environment["AWS_ENDPOINT_URL"]
         }

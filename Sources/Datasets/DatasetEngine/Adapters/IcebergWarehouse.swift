@@ -1,5 +1,6 @@
 internal import Base
 internal import Catalog
+internal import Columnar
 internal import DuckDBKit
 internal import LakeFormats
 internal import Platform
@@ -22,26 +23,60 @@ struct IcebergWarehouse {
                 .undefinedSourceTable, "\"\(table.joined(separator: "."))\" names no table of an iceberg catalog",
                 hint: "Write \(catalog.name).namespace.table.")
         }
-        if let location = try locationByDatabase(table) { return SourceAdapters.path(location) }
-        for folder in folders(of: table) {
+        if let location = try locationByDatabase(table).map(SourceAdapters.path) {
+            try requireAllowed(location)
+            // No option of the catalog need name the store.
+            if ObjectStore.Kind(uri: root) == nil { try ObjectStore(catalog, lakes).install(at: location, connection) }
+            return location
+        }
+        for folder in folders(of: table) where catalog.metadataDatabase == nil {
             if let location = try locationByFolder(folder + "/metadata", connection) { return location }
         }
         throw try SourceAdapters.noTable(table, catalog, tables(connection))
     }
 
+    /// A local metadata file is read past DuckDB, and a database's row may name any.
+    private func requireAllowed(_ location: String) throws(LeibrixError) {
+        guard SourceAdapters.isLocal(location), let folders = lakes.configuration.access(catalog.tenant)?.directories,
+            case let path = Files.resolved(location) ?? location,
+            !folders.contains(where: { TenantPlaces.isBelow(path, $0) })
+        else { return }
+        throw LeibrixError(
+            .permissionDenied, "tenant \"\(catalog.tenant)\" may not use \(location)",
+            hint: "A server administrator allows it with ALTER TENANT … SET (folders = […]).")
+    }
+
     /// Whether the table's current metadata is found in the folder that this file is in, and not by a database.
     func findsByFolder(_ table: [String], _ location: String) -> Bool {
-        table.count >= 2 && !SourceAdapters.isLocal(SourceAdapters.path(catalog["uri"] ?? ""))
+        table.count >= 2 && catalog.metadataDatabase == nil && !SourceAdapters.isLocal(SourceAdapters.path(catalog["uri"] ?? ""))
             && folders(of: table).contains { location == "\($0)/metadata/\(location.fileName)" }
     }
 
     /// The tables of the warehouse's SQL catalogs.
     func registeredTables() throws(LeibrixError) -> Set<[String]> {
-        var names: Set<[String]> = []
-        for database in try databases() {
-            names.formUnion(try database.entries(catalog: catalog["catalog_name"]).map(\.table))
+        Set(try entries(of: nil).joined().map(\.table))
+    }
+
+    /// Of each database: the rows of one table, or of all.
+    private func entries(of table: [String]?) throws(LeibrixError) -> [[IcebergSQLCatalog.Entry]] {
+        guard catalog.metadataDatabase != nil else {
+            return try databases().map { (database) throws(LeibrixError) in
+                try database.entries(catalog: catalog["catalog_name"], table: table)
+            }
         }
-        return names
+        let wanted = [
+            ("catalog_name", catalog["catalog_name"]), ("table_namespace", table?.dropLast().joined(separator: ".")),
+            ("table_name", table?.last),
+        ]
+        let conditions = wanted.compactMap { column, value in
+            value.map { " AND \(column) = E\($0.enclosedWithBackslashes(in: "'"))" }
+        }
+        // Views are in the same table, where it has the column iceberg_type.
+        let sql = """
+            SELECT catalog_name, table_namespace, table_name, metadata_location FROM iceberg_tables t
+            WHERE to_jsonb(t) ->> 'iceberg_type' IS DISTINCT FROM 'VIEW'\(conditions.joined()) ORDER BY 1
+            """
+        return [try lakes.rows(sql, inDatabaseOf: catalog).compactMap { IcebergSQLCatalog.Entry($0.map(\.text)) }]
     }
 
     /// Beside a SQL catalog, a folder that it does not know is a dropped table's, unless it has a pointer of its own.
@@ -52,6 +87,7 @@ struct IcebergWarehouse {
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
         let registered = try registeredTables()
         var names = registered
+        guard catalog.metadataDatabase == nil else { return names.sorted { $0.lexicographicallyPrecedes($1) } }
         if SourceAdapters.isLocal(root) {
             guard Files.status(root)?.isDirectory == true else { throw SourceAdapters.unavailable(catalog, "there is no folder \(root)") }
             let found = try Self.tableFolders(root, [], depth: 0)
@@ -88,17 +124,16 @@ struct IcebergWarehouse {
     }
 
     private func locationByDatabase(_ table: [String]) throws(LeibrixError) -> String? {
-        for database in try databases() {
-            let entries = try database.entries(catalog: catalog["catalog_name"], table: table)
+        for entries in try self.entries(of: table) {
             guard entries.count < 2 else {
                 let names = entries.map(\.catalog).joined(separator: ", ")
                 throw LeibrixError(
                     .undefinedSourceTable,
-                    "\(database.path) has table \"\(table.joined(separator: "."))\" in several catalogs: \(names)",
+                    "the database has table \"\(table.joined(separator: "."))\" in several catalogs: \(names)",
                     hint: "Name one in CREATE CATALOG: catalog_name = '\(entries[0].catalog)'.")
             }
             guard let location = entries.first?.metadataLocation else { continue }
-            guard IcebergMetadata.isRelative(location) else { return location }
+            guard IcebergMetadata.isRelative(location), SourceAdapters.isLocal(root) else { return location }
             // It was relative to the writer's working directory: the longest ending that is in the warehouse counts.
             let parts = location.parts(between: "/").filter { $0 != ".." }
             return parts.indices.lazy.map { ([root] + parts[$0...]).joined(separator: "/") }.first(where: Files.exists)

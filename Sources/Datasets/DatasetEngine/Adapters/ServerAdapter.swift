@@ -52,7 +52,7 @@ struct ServerAdapter: SourceAdapter {
     /// A server that takes connections and does not answer is given up after this long.
     private static let connectSeconds = 10
 
-    private static func bounded(_ uri: String) -> String {
+    static func bounded(_ uri: String) -> String {
         guard !uri.contains("connect_timeout") else { return uri }
         guard uri.contains("://") else { return uri + " connect_timeout=\(connectSeconds)" }
         return uri + (uri.contains("?") ? "&" : "?") + "connect_timeout=\(connectSeconds)"

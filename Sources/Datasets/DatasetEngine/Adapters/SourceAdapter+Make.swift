@@ -12,6 +12,7 @@ enum SourceAdapters {
         case .files: FilesAdapter(catalog: catalog, lakes: lakes)
         case .iceberg: catalog.isREST ? RESTAdapter(catalog: catalog, lakes: lakes) : IcebergAdapter(catalog: catalog, lakes: lakes)
         case .delta: DeltaAdapter(catalog: catalog, lakes: lakes)
+        case .ducklake: DuckLakeAdapter(catalog: catalog, lakes: lakes)
         case .postgres: ServerAdapter(catalog: catalog, dialect: .postgres)
         case .starrocks where catalog.tenant == TenantRecord.defaultName:
             ServerAdapter(catalog: catalog, dialect: .mysql, flightDriverDirectory: configuration.extensionDirectory)
@@ -25,7 +26,7 @@ enum SourceAdapters {
     /// Whether asking for many tables takes hardly longer than for one. Over HTTP each is a request, and those are better made side by side.
     static func pollsTogether(_ catalog: CatalogSpec) -> Bool {
         switch catalog.type {
-        case .postgres, .mysql, .starrocks, .flightsql, .trino, .jdbc: true
+        case .postgres, .mysql, .starrocks, .flightsql, .trino, .jdbc, .ducklake: true
         case .parquet, .files, .iceberg, .delta:
             isLocal(path(catalog["warehouse"] ?? "/")) && isLocal(path(catalog["uri"] ?? ""))
         }

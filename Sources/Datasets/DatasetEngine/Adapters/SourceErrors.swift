@@ -1,6 +1,7 @@
 // What went wrong while a source was read, told for those who mend sources: DuckDB's readers give some errors the backtrace of a
 // library for a hint, and call a missing file of a lake an error of this machine.
 internal import Base
+internal import Catalog
 internal import Columnar
 internal import DuckDBKit
 
@@ -21,6 +22,13 @@ extension LeibrixError {
             error.hint
             ?? (isUnsupported ? "Write the table without it, or load a copy that is." : "Epochs that are READY keep serving; the source is asked again by itself.")
         return error
+    }
+
+    /// From the database that lists a lake's tables. DuckDB quotes its URI, which may have a password.
+    func ofDatabase(of catalog: CatalogSpec) -> LeibrixError {
+        guard code != .cancelled else { return self }
+        let text = catalog.metadataDatabase.map { message.replacing($0, with: "postgresql://…") } ?? message
+        return SourceAdapters.unavailable(catalog, text)
     }
 
     /// DuckDB names neither file nor column when it meets an encoding that it does not read. `files` is asked for such an error alone.

@@ -30,6 +30,11 @@ final class LakeContext: Sendable {
     /// What confined instances are opened with, and whether that has grown since they were.
     private let confined = Lock<(extensions: Set<String>, hasGrown: Bool)>(([], false))
 
+    /// Attachments that end with the request, by name.
+    private let attachments = Lock<[String: Connection]>([:])
+    /// Asks catalogs in PostgreSQL, which an instance that is confined to files cannot.
+    private let postgres = Lock<Connection?>(nil)
+
     private let engine: EngineLine?
 
     init(_ configuration: DatasetEngineConfiguration, engine: EngineLine? = nil) {
@@ -41,6 +46,35 @@ final class LakeContext: Sendable {
         var named = catalog
         named.options["endpoint"] = endpoint
         if let engine { try engine.ask(["check_catalog": named.json]) } else { try configuration.check(named) }
+    }
+
+    func isAttached(_ name: String) -> Bool { attachments.withLock { $0[name] != nil } }
+
+    func detachAfterRequest(_ name: String, _ connection: Connection) { attachments.withLock { $0[name] = connection } }
+
+    func detachAll() {
+        for (name, connection) in attachments.withLock({ exchange(&$0, with: [:]) }) {
+            try? connection.execute("ROLLBACK")
+            try? connection.execute("DETACH DATABASE IF EXISTS \(sqlIdentifier(name))")
+        }
+    }
+
+    /// Runs a query of our own in the catalog's `metadataDatabase`, on a connection that is kept.
+    func rows(_ sql: String, inDatabaseOf catalog: CatalogSpec) throws(LeibrixError) -> [[Value]] {
+        let connection: Connection
+        if let known = postgres.withLock({ $0 }) {
+            connection = known
+        } else {
+            connection = try makeInstance(["postgres_scanner"]).connect()
+            try connection.execute("CREATE TEMPORARY SECRET IF NOT EXISTS (TYPE postgres)")
+            postgres.withLock { $0 = connection }
+        }
+        let uri = ServerAdapter.bounded(catalog.metadataDatabase ?? "")
+        let name = "lbx_" + MarkHash.of([uri])
+        do throws(LeibrixError) {
+            try connection.execute("ATTACH IF NOT EXISTS \(sqlString(uri)) AS \(name) (TYPE postgres, READ_ONLY)")
+            return try connection.rows("FROM postgres_query('\(name)', \(sqlString(sql)))")
+        } catch { throw error.ofDatabase(of: catalog) }
     }
 
     /// nil forgets all.

@@ -61,6 +61,11 @@ extension DatasetEngineConfiguration {
                 .permissionDenied, "catalog \"\(catalog.name)\" is read by Arrow Flight SQL (flightsql), whose servers may send a reader to any address",
                 hint: "Administrators may make it in the tenant \(TenantRecord.defaultName).")
         }
+        guard catalog.type != .ducklake || catalog.tenant == TenantRecord.defaultName else {
+            throw LeibrixError(
+                .permissionDenied, "catalog \"\(catalog.name)\" is a DuckLake, whose reader cannot be kept to a tenant's places",
+                hint: "Administrators may make it in the tenant \(TenantRecord.defaultName).")
+        }
         guard let access else { return }
         for place in try catalog.places() { try access.check(place) }
     }

@@ -47,6 +47,7 @@ final class LoaderDatabase: Sendable {
 
     /// After a request.
     func clear() {
+        lakes.detachAll()
         for folder in folders.withLock({ $0 }) where Files.exists(folder + "/notes") {
             try? Files.removeTree(folder + "/notes")
             // DuckDB takes away only what it made.

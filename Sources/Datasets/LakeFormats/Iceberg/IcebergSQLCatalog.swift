@@ -10,6 +10,13 @@ package struct IcebergSQLCatalog {
         /// The namespace's parts, then the table's name.
         package let table: [String]
         package let metadataLocation: String?
+
+        /// From the columns catalog_name, table_namespace, table_name and metadata_location.
+        package init?(_ row: [String?]) {
+            guard row.count == 4, let namespace = row[1], let name = row[2] else { return nil }
+            (catalog, metadataLocation) = (row[0] ?? "", row[3])
+            table = namespace.split(separator: ".").map(String.init) + [name]
+        }
     }
 
     package let path: String
@@ -38,11 +45,6 @@ package struct IcebergSQLCatalog {
             WHERE (?1 IS NULL OR catalog_name = ?1) AND (?2 IS NULL OR table_namespace = ?2 AND table_name = ?3)
             ORDER BY catalog_name
             """, wanted.map { $0.map(SQLiteDatabase.Cell.text) ?? .null })
-        return rows.compactMap { row in
-            guard let namespace = row[1].text, let name = row[2].text else { return nil }
-            return Entry(
-                catalog: row[0].text ?? "", table: namespace.split(separator: ".").map(String.init) + [name],
-                metadataLocation: row[3].text)
-        }
+        return rows.compactMap { Entry($0.map(\.text)) }
     }
 }

@@ -3,8 +3,10 @@ internal import Columnar
 
 extension CatalogSpec {
     /// Whether its tables are files in a folder or an object store.
-    public var isLake: Bool { [.iceberg, .delta, .parquet, .files].contains(type) }
+    public var isLake: Bool { [.iceberg, .delta, .parquet, .files, .ducklake].contains(type) }
     public var isREST: Bool { type == .iceberg && self["uri"]?.hasPrefix("http") == true }
+    /// Of a lake whose tables are listed in PostgreSQL: that database's URI.
+    package var metadataDatabase: String? { isLake ? secrets["uri"] : nil }
     /// Whether it signs with the server's own AWS identity.
     public var usesCredentialChain: Bool { options["credential_chain"] == "true" }
 
@@ -16,6 +18,14 @@ extension CatalogSpec {
         let known = (Self.known(type) + Self.commonOptions).map(\.name)
         let given = changes.filter { !$0.value.isNull || !known.contains($0.name.lowercased()) }
         return try Self.make(tenant: tenant, name: name, options: kept.map { SpecOption($0, .string($1)) } + given)
+    }
+
+    /// A URI of PostgreSQL may have a password. It is also taken as JDBC and SQLAlchemy spell it.
+    mutating func hideDatabaseURI() {
+        guard [.iceberg, .ducklake].contains(type), let uri = options["uri"], let end = uri.firstRange(of: "://"),
+            ["postgres", "postgresql", "jdbc:postgresql"].contains(uri[..<end.lowerBound].prefix { $0 != "+" })
+        else { return }
+        (options["uri"], secrets["uri"]) = (nil, "postgresql://" + uri[end.upperBound...])
     }
 
     package func checkCloudOptions() throws(LeibrixError) {

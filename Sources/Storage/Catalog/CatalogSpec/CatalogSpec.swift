@@ -3,7 +3,7 @@ internal import Columnar
 
 /// Where a catalog's tables lie. MySQL and StarRocks speak one protocol and share an adapter.
 public enum CatalogType: String, Sendable, Hashable, CaseIterable {
-    case iceberg, delta, parquet, files, postgres, mysql, starrocks, flightsql, trino, jdbc
+    case iceberg, delta, parquet, files, postgres, mysql, starrocks, flightsql, trino, jdbc, ducklake
 }
 
 /// A named source of tables, as CREATE CATALOG made it.
@@ -53,6 +53,8 @@ extension CatalogSpec {
         ]
         switch type {
         case .iceberg: return [("uri", true, false), ("catalog_name", false, false)] + rest + objectStore
+        case .ducklake:
+            return [("uri", true, false), ("metadata_schema", false, false), ("data_path", false, false)] + objectStore
         case .delta, .parquet: return [("uri", true, false)] + objectStore
         case .files: return [("uri", true, false)] + objectStore + FileOptions.names.map { ($0, false, false) }
         case .postgres, .mysql: return server
@@ -80,9 +82,10 @@ extension CatalogSpec {
         }
         try reader.finish(allowed: (known(type) + commonOptions).map(\.name) + ["type"])
         // As SQLAlchemy, and so pyiceberg, names a SQLite file.
-        if type == .iceberg, let uri = spec.options["uri"], uri.hasPrefix("sqlite:///") {
+        if [.iceberg, .ducklake].contains(type), let uri = spec.options["uri"], uri.hasPrefix("sqlite:///") {
             spec.options["uri"] = "file:///" + uri.dropFirst("sqlite:".count).drop { $0 == "/" }
         }
+        spec.hideDatabaseURI()
         try spec.checkCloudOptions()
         try FileOptions(spec.options).check()
         try spec.check()
@@ -132,6 +135,11 @@ extension CatalogSpec {
                     .invalidOption, "option \"uri\" does not take '\(uri)'", hint: "It takes grpc+tls://host:port, or grpc://host:port without encryption.")
             }
             return
+        }
+        if type == .ducklake, !uri.hasPrefix("/"), !uri.hasPrefix("file://") {
+            throw LeibrixError(
+                .invalidOption, "option \"uri\" does not name a DuckLake's catalog",
+                hint: "It takes the absolute path of a DuckDB or SQLite file, or postgresql://user@host/database.")
         }
         if type == .trino, !uri.hasPrefix("https://"), !uri.hasPrefix("http://") || !secrets.isEmpty {
             throw LeibrixError(

@@ -147,8 +147,11 @@ extension CatalogSpec {
     /// The places that a catalog's options name. Throws `invalidOption` for a server that is left to the machine's own settings.
     public func places() throws(LeibrixError) -> [Place] {
         switch type {
-        case .iceberg, .delta, .parquet, .files:
-            var found = ["uri", "oauth2_server_uri"].compactMap { self[$0].map { Place($0) } }
+        case .iceberg, .delta, .parquet, .files, .ducklake:
+            var found = ["uri", "oauth2_server_uri", "data_path"].compactMap { options[$0].map { Place($0) } }
+            if let metadataDatabase {
+                found += try CatalogSpec(tenant: tenant, name: name, type: .postgres, options: ["uri": metadataDatabase]).places()
+            }
             // A REST catalog's warehouse is a name of its own.
             if let warehouse = self["warehouse"], Place.isWhole(warehouse) { found.append(Place(warehouse)) }
             if let endpoint = self["endpoint"] { found.append(Place.isURL(endpoint) ? Place(endpoint) : .server(endpoint)) }
