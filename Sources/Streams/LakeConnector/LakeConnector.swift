@@ -10,7 +10,7 @@ package enum LakeConnector {
         var defaults = RunnerSettings()
         (defaults.batchRows, defaults.pollMS) = (2_048, 1_000)
         for kind in ["iceberg", "delta"] {
-            let names = ["path"] + S3Client.options + (kind == "iceberg" ? RESTCatalog.options : [])
+            let names = ["path", "credential_chain"] + S3Client.options + (kind == "iceberg" ? RESTCatalog.options : [])
             let sourceNames = names + LakeSource.options + (kind == "iceberg" ? ["catalog"] : [])
             let infer: ConnectorRegistry.InferColumns = { (spec, context, options) throws(LeibrixError) in
                 let table = try makeTable(spec, context, &options, extensions)
@@ -41,13 +41,15 @@ package enum LakeConnector {
             throw LeibrixError(.streamConnector, "\(kind) tables hold Parquet", hint: "Leave FORMAT out.")
         }
         let isREST = kind == "ICEBERG" && options.has("uri")
-        // Only a catalog can vend the keys that go with the other options.
-        let s3 = isREST || options.has("key") ? try options.texts(S3Client.options) : [:]
+        let role = try RoleCredentials(&options, context)
+        // Only a catalog or a role can give the keys that go with the other options.
+        let s3 = isREST || role != nil || options.has("key") ? try options.texts(S3Client.options) : [:]
         let storage = try LakeStorage(
-            s3: s3, extensions: extensions, readsAvro: kind == "ICEBERG", checkPlace: context.checkPlace,
+            s3: s3, role: role, extensions: extensions, readsAvro: kind == "ICEBERG", checkPlace: context.checkPlace,
             memory: try context.reserveBuffer(LakeStorage.memoryBytes, for: spec))
+        if context.isNew { try storage.renewedSettings() }
         if isREST {
-            return IcebergTable(try RESTCatalog(&options, s3: s3, isSink: isSink, storage, context.clock), storage)
+            return IcebergTable(try RESTCatalog(&options, s3: s3, hasRole: role != nil, isSink: isSink, storage, context.clock), storage)
         }
         let path = try storage.resolve(try options.required("path", of: kind, example: "s3://bucket/sales/orders"))
         if kind == "DELTA" { return DeltaTable(path, storage) }

@@ -1,5 +1,6 @@
 internal import Archive
 internal import Base
+internal import DatasetEngine
 internal import HTTPClient
 internal import ObjectStore
 internal import Platform
@@ -11,6 +12,9 @@ struct ArchiveSettings: Sendable {
     var endpoint: String?
     var region: String?
     var credentialsFile: String?
+    var usesCredentialChain = false
+    /// The setting `extensions`, for the chain.
+    var extensions: String?
     var options = ArchiveOptions()
     var lagMaxMS = 60_000
     /// Has the process stop, and start again with the same flags. Only `serve` can, so only it may follow. No setting.
@@ -51,8 +55,15 @@ struct ArchiveSettings: Sendable {
                 .configuration, "\(subject) is malformed",
                 hint: "Write s3://bucket/folder, with letters, digits and -._ only, or file:///folder.")
         }
-        guard credentialsFile != nil else {
-            throw LeibrixError(.configuration, "archive.credentials_file is not set", hint: "It holds KEY:SECRET.")
+        guard credentialsFile != nil || usesCredentialChain else {
+            throw LeibrixError(
+                .configuration, "archive.credentials_file is not set",
+                hint: "It holds KEY:SECRET. With a role, set archive.credential_chain instead.")
+        }
+        guard credentialsFile == nil || !usesCredentialChain else {
+            throw LeibrixError(
+                .configuration, "archive.credentials_file and archive.credential_chain exclude each other",
+                hint: "Leave one out.")
         }
     }
 
@@ -60,14 +71,17 @@ struct ArchiveSettings: Sendable {
         try check(url, url)
         let path = url.parts(between: "/").dropFirst().joined(separator: "/")
         if url.hasPrefix("file:") { return FolderBucket(root: "/" + path) }
+        let folder = ExtensionFolder.expected(extensions)
+        let chain = usesCredentialChain ? AWSCredentialChain(extensionDirectory: folder, clock: .system) : nil
         let (endpoint, region, file) = (endpoint, region, credentialsFile ?? "")
         let connections = HTTPConnections()
         let client: @Sendable () throws(LeibrixError) -> S3Client = { () throws(LeibrixError) in
-            var client = try S3Client.make("archive", endpoint: endpoint, region: region, credentialsFile: file)
+            var client = try S3Client.make("archive", endpoint: endpoint, region: region, credentialsFile: file, chain: chain)
             client.connections = connections
             return client
         }
-        _ = try client()
+        // A role that cannot be had just now is an outage like the store's own.
+        if chain == nil { _ = try client() }
         return S3Bucket("s3://" + path, client: client)
     }
 }

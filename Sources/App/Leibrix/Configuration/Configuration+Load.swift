@@ -44,6 +44,7 @@ extension Configuration {
             guard let setting = Setting.named(name) else { throw unknown(name, "the command line") }
             try loaded.set(setting, value, .flag(setting.flag))
         }
+        loaded.configuration.integrations.archive.extensions = loaded.configuration.extensions
         try loaded.configuration.validate()
         return loaded
     }

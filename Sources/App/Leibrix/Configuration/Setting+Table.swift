@@ -76,6 +76,9 @@ extension Setting {
             "archive.credentials_file", \.integrations.archive.credentialsFile, .path,
             "File with KEY:SECRET or KEY:SECRET:SESSION_TOKEN for the archive's bucket."),
         Setting(
+            "archive.credential_chain", \.integrations.archive.usesCredentialChain, .boolean,
+            "Sign the archive's requests with the server's own AWS identity, such as its role."),
+        Setting(
             "archive.interval", \.integrations.archive.options.intervalMS, .duration,
             "Pause between two uploads. A follower looks four times as often."),
         Setting("archive.retain", \.integrations.archive.options.retainMS, .duration, "How far back a restore can go."),

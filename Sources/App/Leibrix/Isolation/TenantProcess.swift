@@ -68,7 +68,9 @@ final class TenantProcess: ConnectionTaker {
         share = ControlStoreShare(
             principals, tenant: start.tenant,
             settings: StreamHost.keyPrefix(start.tenant), SavedItems.keyPrefix(start.tenant))
-        let environment = ChildEnvironment.tenant + ChildEnvironment.backtrace
+        // The process uploads its own logs. It passes none of these on to its loaders.
+        let identity = start.configuration.integrations.archive.usesCredentialChain ? ChildEnvironment.aws : []
+        let environment = ChildEnvironment.tenant + ChildEnvironment.backtrace + identity
         child = try ChildProcess(program, ["tenant", start.tenant], environment: environment + ["LEIBRIX_LINK=\(ChildProcess.linkDescriptor)"])
         link = CallLink(child.link, name: "tenant", workers: Self.callsMax)
         let (link, share) = (link, share)

@@ -83,7 +83,7 @@ final class TenantParts: Sendable {
             name != nil || isReplica
             ? nil
             : try StreamHost(
-                Self.streams(tenant.name, configuration, storage, rules, cluster), store: definitions, database: engine,
+                Self.streams(tenant.name, configuration, storage, rules, cluster, datasets), store: definitions, database: engine,
                 tables: tables, isWaiting: true)
         mirrors = streams.map { [tables] in
             MirrorEngine(tables, $0, tenant: tenant.name, store: principals.store, rules)
@@ -235,7 +235,7 @@ final class TenantParts: Sendable {
 
     static func streams(
         _ tenant: String, _ configuration: Configuration, _ storage: TenantStorage, _ rules: PlaceRules,
-        _ cluster: HomeKeeper?
+        _ cluster: HomeKeeper?, _ datasets: DatasetEngine? = nil
     ) -> StreamHostConfiguration {
         var streams = StreamHostConfiguration(directory: storage.folder + "/streams")
         streams.tenant = tenant
@@ -260,6 +260,9 @@ final class TenantParts: Sendable {
         streams.secrets = { rules.secrets(of: tenant) }
         streams.checkPlace = { (place) throws(LeibrixError) in try rules.check(place, of: tenant) }
         streams.addressPolicy = { rules.addresses(of: tenant) }
+        if let datasets {
+            streams.awsCredentials = { () throws(LeibrixError) in try datasets.awsCredentials(for: tenant) }
+        }
         streams.connectors = configuration.connectors
         configuration.integrations.archive.running?.adjust(&streams)
         LookupSources.add(to: configuration.connectors, extensions: configuration.extensions)

@@ -115,12 +115,14 @@ enum ArchiveFlags {
         Arguments.Flag("archive-endpoint", placeholder: "URL", "For s3://bucket/folder: the object store. [Amazon S3]"),
         Arguments.Flag("archive-region", placeholder: "NAME", "The bucket's region. [us-east-1]"),
         Arguments.Flag("archive-credentials-file", placeholder: "PATH", "File with KEY:SECRET for the bucket."),
+        Arguments.Flag("archive-credential-chain", placeholder: "BOOL", "Use this machine's AWS identity instead."),
     ]
 
     static func isArchive(_ operand: String) -> Bool { operand.hasPrefix("s3://") || operand.hasPrefix("file://") }
 
     static func configuration(_ arguments: Arguments, data: String? = nil) throws(LeibrixError) -> Configuration {
-        let settings = ["archive.endpoint", "archive.region", "archive.credentials_file"].compactMap(Setting.named)
+        let settings = ["archive.endpoint", "archive.region", "archive.credentials_file", "archive.credential_chain"]
+            .compactMap(Setting.named)
         var flags = settings.compactMap { setting in
             (arguments.value(String(setting.flag.dropFirst(2))) ?? Environment.variables[setting.variable]).map {
                 (name: setting.name, value: $0)

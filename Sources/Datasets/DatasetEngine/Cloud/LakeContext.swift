@@ -1,11 +1,8 @@
-// What a loader keeps between requests to reach lakes: clients of REST catalogs, and the server's AWS credentials.
-//
-// Those are found in a DuckDB instance of its own, which reads no table and runs no client's statement. So the one that
-// does can be held to a tenant's buckets, and never finds credentials by itself.
+// What a loader keeps between requests to reach lakes: clients of catalogs and buckets, manifests, and the server's AWS
+// credentials. The instance that reads tables can be held to a tenant's buckets, and never finds credentials by itself.
 internal import Base
 internal import Catalog
 internal import Columnar
-internal import Confinement
 internal import DuckDBKit
 internal import LakeFormats
 internal import Platform
@@ -13,16 +10,11 @@ internal import ProcessLink
 internal import Synchronization
 
 final class LakeContext: Sendable {
-    /// Temporary credentials are handed out with five minutes left at least.
-    private static let credentialsNanos: UInt64 = 60_000_000_000
-
     /// Whether the instance for files has secrets of object stores.
     let hasSecrets = Atomic(false)
     let configuration: DatasetEngineConfiguration
     private let clients = Lock<[CatalogSpec: (settings: [String: String], client: IcebergRESTClient)]>([:])
-    /// By profile.
-    private let credentials = Lock<[String?: (settings: [String: String], untilNanos: UInt64)]>([:])
-
+    let chain: AWSCredentialChain
     let manifests = ManifestCopies()
     private let bucketSession = BucketClient.Session()
     /// The settings of the current request's S3 secrets, by their scopes without a scheme.
@@ -39,6 +31,7 @@ final class LakeContext: Sendable {
 
     init(_ configuration: DatasetEngineConfiguration, engine: EngineLine? = nil) {
         (self.configuration, self.engine) = (configuration, engine)
+        chain = AWSCredentialChain(extensionDirectory: configuration.extensionDirectory, clock: configuration.clock)
     }
 
     /// Throws unless the catalog could have named this endpoint itself. Only the engine knows the tenant's hosts.
@@ -65,7 +58,7 @@ final class LakeContext: Sendable {
         if let known = postgres.withLock({ $0 }) {
             connection = known
         } else {
-            connection = try makeInstance(["postgres_scanner"]).connect()
+            connection = try Self.makeInstance(["postgres_scanner"], in: configuration.extensionDirectory).connect()
             try connection.execute("CREATE TEMPORARY SECRET IF NOT EXISTS (TYPE postgres)")
             postgres.withLock { $0 = connection }
         }
@@ -128,12 +121,13 @@ final class LakeContext: Sendable {
         }
     }
 
-    private func makeInstance(_ extensions: [String]) throws(LeibrixError) -> Database {
+    /// For queries of our own.
+    static func makeInstance(_ extensions: [String], in directory: String) throws(LeibrixError) -> Database {
         let settings = ["allow_unredacted_secrets": "true"]
         let database = try Database(DatabaseConfiguration(threads: 1, settings: settings))
         let connection = try database.connect()
         try connection.execute("SET allow_persistent_secrets = false")
-        try load(extensions, connection)
+        for name in extensions { try connection.loadExtension(LoaderDatabase.path(name, directory)) }
         return database
     }
 
@@ -146,32 +140,8 @@ final class LakeContext: Sendable {
         return client
     }
 
-    /// What the AWS SDK's default chain finds, by the names of a catalog's options.
+    /// By the names of a catalog's options.
     func serverCredentials(_ catalog: CatalogSpec) throws(LeibrixError) -> [String: String] {
-        let (profile, now) = (catalog["profile"], configuration.clock.monotonicNanos())
-        if let known = credentials.withLock({ $0[profile] }), now < known.untilNanos { return known.settings }
-        let connection = try makeInstance(["httpfs", "aws"]).connect()
-        let chosen = profile.map { ", CHAIN 'config;sso;process', PROFILE \(sqlString($0))" } ?? ""
-        do throws(LeibrixError) {
-            // The chain asks the services that the operator has configured, which are not among a tenant's hosts.
-            try AddressGuard.unrestricted { () throws(LeibrixError) in
-                try connection.execute("CREATE SECRET (TYPE s3, PROVIDER credential_chain\(chosen))")
-            }
-        } catch {
-            throw LeibrixError(
-                .sourceUnavailable, "the server has no AWS credentials for catalog \"\(catalog.name)\"",
-                detail: error.message, hint: "Give it a role, a profile or AWS_ACCESS_KEY_ID, or give the catalog keys."
-            )
-        }
-        let secret = try connection.rows("SELECT secret_string FROM duckdb_secrets(redact = false)").first?.first?.text
-        let options: [Substring: String] = [
-            "key_id": "key", "secret": "secret", "session_token": "session_token", "region": "region",
-        ]
-        var settings: [String: String] = [:]
-        for pair in (secret ?? "").split(separator: ";").map({ $0.split(separator: "=", maxSplits: 1) }) {
-            if pair.count == 2, let option = options[pair[0]] { settings[option] = String(pair[1]) }
-        }
-        credentials.withLock { [settings] in $0[profile] = (settings, now + Self.credentialsNanos) }
-        return settings
+        try chain.credentials(profile: catalog["profile"], for: "catalog \"\(catalog.name)\"")
     }
 }

@@ -1,5 +1,5 @@
 // The server's own credentials belong to the default tenant. Others borrow them by a grant alone.
-internal import Base
+package import Base
 internal import Catalog
 internal import Confinement
 
@@ -10,7 +10,7 @@ extension DatasetEngineConfiguration {
         guard access(catalog.tenant)?.mayUseAWSCredentials == true else {
             throw LeibrixError(
                 .permissionDenied, "tenant \"\(catalog.tenant)\" may not use the server's AWS credentials",
-                hint: "Give the catalog keys, or ask for ALTER TENANT \(catalog.tenant) SET (credentials = ['aws']).")
+                hint: "Give keys, or ask for ALTER TENANT \(catalog.tenant) SET (credentials = ['aws']).")
         }
         guard catalog["profile"] == nil else {
             throw LeibrixError(
@@ -25,5 +25,16 @@ extension DatasetEngineConfiguration {
             tenant == TenantRecord.defaultName
             ? ChildEnvironment.server : ChildEnvironment.tenant + (access(tenant)?.awsVariables ?? [])
         return variables + ["SWIFT_BACKTRACE=enable=no"]
+    }
+}
+
+extension DatasetEngine {
+    /// For a tenant's sources and sinks, by the names of a catalog's options. A loader finds them, since only its
+    /// environment has what the tenant was granted. Blocks; throws `permissionDenied` without the grant.
+    package func awsCredentials(for tenant: String) throws(LeibrixError) -> [String: String] {
+        try configuration.checkCredentials(
+            CatalogSpec(tenant: tenant, name: "", type: .files, options: ["credential_chain": "true"]))
+        let members = try loader.ask(tenant, ["do": "credentials"], LoaderCall())["credentials"]?.members ?? []
+        return Dictionary(members.map { ($0.name, $0.value.string ?? "") }) { first, _ in first }
     }
 }

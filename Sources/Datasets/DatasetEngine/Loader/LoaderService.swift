@@ -4,6 +4,7 @@
 //
 //   do       with                                     answer
 //   greet                                             {}
+//   credentials                                       credentials: the server's own for AWS
 //   tables   catalog                                  tables; of files also skipped
 //   poll     catalog, table, snapshot, last           mark, certain
 //   polls    catalog, tables                          polls: the same of each, or null
@@ -68,6 +69,9 @@ final class LoaderService: Sendable {
     private func answer(_ request: JSON) throws(LeibrixError) -> JSON {
         switch request["do"]?.string {
         case "greet": return [:]
+        case "credentials":
+            let found = try database.lakes.chain.credentials(for: "sources and sinks")
+            return ["credentials": .object(found.map { JSON.Member($0.key, .string($0.value)) })]
         case "check_key": return try checkPrimaryKey(request)
         case "shapes": return try SourceAnswer(request, self).shapes()
         case "answer": return try SourceAnswer(request, self).run()

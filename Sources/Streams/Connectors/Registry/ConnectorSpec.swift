@@ -49,6 +49,8 @@ public struct ConnectorContext: Sendable {
     package var memory = ConnectorMemory()
     /// The addresses that the tenant may connect to at the moment; nil: all.
     package var addressPolicy: @Sendable () -> AddressPolicy? = { nil }
+    /// The server's own AWS keys, by the names of a catalog's options, if the tenant may use them now. Blocks.
+    package var awsCredentials: (@Sendable () throws(LeibrixError) -> [String: String])?
     /// The connector is made again and used only through its `ConnectorAccess`: a place that was withdrawn stops it,
     /// and does not keep it from being made.
     package var defersPlaceCheck = false

@@ -11,14 +11,17 @@ final class RESTCatalog: IcebergCatalog {
 
     let writeObstacle: String? = nil
     let readNotice: String? = nil
-    private let client: IcebergRESTClient
+    private var client: IcebergRESTClient
+    /// Those of `client`.
+    private var settings: [String: String]
+    private let clock: Clock
     private let table: [String]
     private let storage: LakeStorage
     private let usesVendedCredentials: Bool
     private let isSink: Bool
 
     /// `s3` has the object store's options, whose keys also sign requests to AWS's catalogs.
-    init(_ options: inout OptionReader, s3: [String: String], isSink: Bool, _ storage: LakeStorage, _ clock: Clock)
+    init(_ options: inout OptionReader, s3: [String: String], hasRole: Bool, isSink: Bool, _ storage: LakeStorage, _ clock: Clock)
         throws(LeibrixError)
     {
         table = try options.required("table", of: "a REST catalog", example: "sales.orders").parts(between: ".")
@@ -32,16 +35,21 @@ final class RESTCatalog: IcebergCatalog {
             throw LeibrixError(
                 .streamConfiguration, "OAuth needs both client_id and client_secret", hint: "Give both, or a token.")
         }
+        if hasRole { settings["credential_chain"] = "true" }
         try CatalogSpec(tenant: "", name: "", type: .iceberg, options: settings).checkCloudOptions()
         // A sink's own keys may be allowed to write where vended ones are not.
         if settings["access_delegation"] == nil, s3["key"] != nil { settings["access_delegation"] = "none" }
         client = try IcebergRESTClient(settings, environment: [], clock: clock)
-        self.isSink = isSink
+        (self.isSink, self.settings, self.clock) = (isSink, settings, clock)
         (self.storage, usesVendedCredentials) = (storage, settings["access_delegation"] != "none")
     }
 
     /// Every load renews the vended credentials.
     func load() throws(LeibrixError) -> IcebergMetadata? {
+        if settings["sigv4_service"] != nil, case let keys = try storage.renewedSettings(), keys["key"] != settings["key"] {
+            settings.merge(keys) { _, new in new }
+            client = try IcebergRESTClient(settings, environment: [], clock: clock)
+        }
         guard let response = try client.load(table), let metadata = response["metadata"] else { return nil }
         if !isSink { try IcebergRESTClient.requireReadable(response, table) }
         if usesVendedCredentials {

@@ -14,24 +14,28 @@ final class LakeStorage: LakeFiles {
 
     private let memory: ConnectorMemory.Reservation
     private let ownSettings: [String: String]
-    /// With vended ones.
+    private var role: RoleCredentials?
+    private var roleKeys: [String: String] = [:]
+    private var vended: (credentials: VendedCredentials, location: String)?
+    /// With the role's and vended ones.
     private var settings: [String: String]
     private var s3: S3Client?
     private var hasTestedConditions = false
     private let extensions: String
     private let readsAvro: Bool
     private let checkPlace: PlaceCheck?
-    private var engine: (connection: Connection, relations: RelationCatalog)?
+    private var engine: (database: Database, connection: Connection, relations: RelationCatalog)?
 
     /// `s3` has the options of `S3Client` that the user gave.
     init(
-        s3 settings: [String: String], extensions: String, readsAvro: Bool, checkPlace: PlaceCheck?,
-        memory: ConnectorMemory.Reservation
+        s3 settings: [String: String], role: RoleCredentials?, extensions: String, readsAvro: Bool,
+        checkPlace: PlaceCheck?, memory: ConnectorMemory.Reservation
     )
         throws(LeibrixError)
     {
         (self.extensions, self.readsAvro, self.checkPlace, self.memory) = (extensions, readsAvro, checkPlace, memory)
-        (ownSettings, self.settings, s3) = (settings, settings, try Self.client(settings))
+        (ownSettings, self.settings, self.role) = (settings, settings, role)
+        s3 = role == nil ? try Self.client(settings) : nil
     }
 
     private static func client(_ settings: [String: String]) throws(LeibrixError) -> S3Client? {
@@ -42,13 +46,32 @@ final class LakeStorage: LakeFiles {
 
     /// Signs further requests with what a REST catalog vends for the table's folder.
     func use(_ vended: VendedCredentials, at location: String) throws(LeibrixError) {
-        let new = vended.settings(at: location, over: ownSettings, fixed: Set(ownSettings.keys))
+        self.vended = (vended, location)
+        try applySettings()
+    }
+
+    /// The user's settings, with the role's current keys.
+    @discardableResult
+    func renewedSettings() throws(LeibrixError) -> [String: String] {
+        if let keys = try role?.renewed() {
+            roleKeys = keys
+            try applySettings()
+        }
+        return ownSettings.merging(roleKeys) { own, _ in own }
+    }
+
+    private func applySettings() throws(LeibrixError) {
+        var new = ownSettings.merging(roleKeys) { own, _ in own }
+        // The server's own keys go only to a host that the options name.
+        let fixed = Set(ownSettings.keys).union(role == nil ? [] : ["endpoint"])
+        if let vended { new = vended.credentials.settings(at: vended.location, over: new, fixed: fixed) }
         if let endpoint = new["endpoint"], ownSettings["endpoint"] == nil {
             try checkPlace?(Place.isURL(endpoint) ? Place(endpoint) : .server(endpoint))
         }
         guard new != settings else { return }
         s3 = try Self.client(new)
-        if let engine { try configureS3(engine.connection) }
+        // A statement on the usual connection would end the scan that it is streaming.
+        if let engine { try configureS3(try engine.database.connect()) }
         settings = new
     }
 
@@ -56,7 +79,7 @@ final class LakeStorage: LakeFiles {
         guard let s3 else { return }
         try connection.loadExtension("\(extensions)/httpfs.duckdb_extension")
         // The uploader sizes its buffers by the largest file that it has to allow for.
-        try connection.execute(s3.createSecretSQL + "; SET s3_uploader_max_filesize = '50GB'")
+        try connection.execute(s3.createSecretSQL + "; SET GLOBAL s3_uploader_max_filesize = '50GB'")
     }
 
     /// An absolute path or an s3:// address that the tenant may use. Metadata can name anything, so every path comes
@@ -65,7 +88,8 @@ final class LakeStorage: LakeFiles {
         var path = ""
         switch Place(location) {
         case .file(let local) where local.hasPrefix("/"): path = local
-        case .bucket(let address) where address.hasPrefix("s3") && s3 != nil: path = "s3" + address.drop { $0 != ":" }
+        case .bucket(let address) where address.hasPrefix("s3") && (s3 != nil || role != nil):
+            path = "s3" + address.drop { $0 != ":" }
         default: break
         }
         guard path.count > 1, !path.utf8.contains(where: "*?[\0".utf8.contains),
@@ -73,18 +97,22 @@ final class LakeStorage: LakeFiles {
         else {
             throw LeibrixError(
                 .streamConnector, "\"\(location)\" is not a usable location",
-                hint: "Give an absolute path, or s3://bucket/path with key and secret; no wildcards.")
+                hint: "Give an absolute path, or s3://bucket/path with keys or credential_chain = true; no wildcards.")
         }
         try checkPlace?(Place(path))
         return path.hasSuffix("/") ? String(path.dropLast()) : path
     }
 
-    private func client(for path: String) -> S3Client? { path.hasPrefix("s3:") ? s3 : nil }
+    private func client(for path: String) throws(LeibrixError) -> S3Client? {
+        guard path.hasPrefix("s3:") else { return nil }
+        try renewedSettings()
+        return s3
+    }
 
     /// nil where the file does not exist.
     func read(_ location: String) throws(LeibrixError) -> [UInt8]? {
         let path = try resolve(location)
-        if let s3 = client(for: path) { return try s3.request("GET", path, expected: [404]) }
+        if let s3 = try client(for: path) { return try s3.request("GET", path, expected: [404]) }
         guard let status = Files.status(path) else { return nil }
         guard status.size <= memory.bytes else {
             throw LeibrixError(.limitExceeded, "\(path) is larger than \(memory.bytes) bytes")
@@ -96,7 +124,7 @@ final class LakeStorage: LakeFiles {
     @discardableResult
     func write(_ location: String, _ bytes: [UInt8], replacing: Bool = false) throws(LeibrixError) -> Bool {
         let path = try resolve(location)
-        if let s3 = client(for: path) {
+        if let s3 = try client(for: path) {
             return try s3.request(
                 "PUT", path, fields: replacing ? [] : ["If-None-Match: *"], body: bytes, expected: [409, 412]) != nil
         }
@@ -115,7 +143,7 @@ final class LakeStorage: LakeFiles {
 
     /// Creates the file that makes a version, as only one writer may. Returns false where another was faster.
     func commit(_ location: String, _ bytes: [UInt8], toTable table: String) throws(LeibrixError) -> Bool {
-        if !hasTestedConditions, client(for: try resolve(table)) != nil {
+        if !hasTestedConditions, try client(for: resolve(table)) != nil {
             let probe = "\(table)/.leibrix-probe-\(Value.hexadecimal(Random.bytes(8)))"
             try write(probe, [1])
             defer { try? remove(probe) }
@@ -132,7 +160,7 @@ final class LakeStorage: LakeFiles {
     /// A file that is gone already is no error.
     func remove(_ location: String) throws(LeibrixError) {
         let path = try resolve(location)
-        if let s3 = client(for: path) {
+        if let s3 = try client(for: path) {
             _ = try s3.request("DELETE", path, expected: [204, 404])
         } else if Files.exists(path) {
             try Files.remove(path)
@@ -142,7 +170,7 @@ final class LakeStorage: LakeFiles {
     /// Writes a query's rows as a Parquet file that readers see whole or not at all.
     func writeParquet(_ query: String, to location: String) throws(LeibrixError) {
         let path = try resolve(location)
-        let target = client(for: path) == nil ? Self.temporaryPath(beside: path) : path
+        let target = try client(for: path) == nil ? Self.temporaryPath(beside: path) : path
         try connection().execute("COPY (\(query)) TO \(sqlString(target)) (FORMAT parquet)")
         guard target != path else { return }
         try File(target, .write).sync()
@@ -161,7 +189,7 @@ final class LakeStorage: LakeFiles {
 
     func createFolder(_ location: String) throws(LeibrixError) {
         let path = try resolve(location)
-        guard client(for: path) == nil else { return }
+        guard try client(for: path) == nil else { return }
         var folder = ""
         for part in path.parts(between: "/") {
             folder += "/" + part
@@ -173,14 +201,14 @@ final class LakeStorage: LakeFiles {
 
     /// Makes a file that DuckDB wrote durable.
     func sync(_ path: String) throws(LeibrixError) {
-        guard client(for: path) == nil else { return }
+        guard try client(for: path) == nil else { return }
         try File(path, .write).sync()
         try Files.syncDirectory(of: path)
     }
 
     func names(in folder: String, containing text: String) throws(LeibrixError) -> [String] {
         let path = try resolve(folder)
-        guard client(for: path) != nil else {
+        guard try client(for: path) != nil else {
             guard Files.status(path)?.isDirectory == true else { return [] }
             return try Files.list(path).filter { !$0.isDirectory && $0.name.contains(text) }.map(\.name)
         }
@@ -198,16 +226,16 @@ final class LakeStorage: LakeFiles {
     }
 
     func connection() throws(LeibrixError) -> Connection {
+        try renewedSettings()
         if let engine { return engine.connection }
         let settings = ["allow_persistent_secrets": "false", "enable_external_file_cache": "false"]
         // One thread: rows come in their file's order.
-        let connection = try Database(
-            DatabaseConfiguration(threads: 1, memoryLimit: memory.bytes, settings: settings)
-        ).connect()
+        let database = try Database(DatabaseConfiguration(threads: 1, memoryLimit: memory.bytes, settings: settings))
+        let connection = try database.connect()
         try connection.execute("SET TimeZone = 'UTC'; SET temp_directory = ''")
         if readsAvro { try connection.loadExtension("\(extensions)/avro.duckdb_extension") }
         try configureS3(connection)
-        engine = (connection, try RelationCatalog(attachingTo: connection, name: "stream"))
+        engine = (database, connection, try RelationCatalog(attachingTo: connection, name: "stream"))
         return connection
     }
 

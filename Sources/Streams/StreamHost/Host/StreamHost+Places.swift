@@ -11,6 +11,7 @@ extension StreamHost {
         context.secrets = configuration.secrets()
         context.checkPlace = configuration.checkPlace
         context.addressPolicy = configuration.addressPolicy
+        context.awsCredentials = configuration.awsCredentials
         context.memory = connectorMemory
     }
 

@@ -62,6 +62,8 @@ public struct StreamHostConfiguration: Sendable {
     public var checkPlace: PlaceCheck?
     /// The addresses that their connectors may connect to at the moment; nil: all.
     package var addressPolicy: @Sendable () -> AddressPolicy? = { nil }
+    /// The server's own AWS keys, by the names of a catalog's options, if the tenant may use them now. Blocks.
+    package var awsCredentials: (@Sendable () throws(LeibrixError) -> [String: String])?
     /// Tells the time; tests have their own.
     public var clock: Clock = .system
     /// nil outside a cluster.
