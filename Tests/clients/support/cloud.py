@@ -27,7 +27,7 @@ def skip(reason):
     sys.exit(0)
 
 
-def isolate():
+def isolate(keeping=()):
     """Runs the script again in a network namespace with loopback alone, so that no mistake can reach a cloud."""
     if "LAKE_TEST_NAMESPACE" in os.environ:
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
@@ -38,6 +38,7 @@ def isolate():
     environment = {"PATH": os.environ["PATH"] + ":/usr/sbin", "PYTHONPATH": os.path.dirname(__file__),
                    "PYTHONDONTWRITEBYTECODE": "1", "HOME": "/nonexistent", "LAKE_TEST_NAMESPACE": "1",
                    "AWS_EC2_METADATA_DISABLED": "true"}
+    environment.update({name: os.environ[name] for name in keeping if name in os.environ})
     os.execvpe("unshare", unshare + [sys.executable, "-u"] + sys.argv, environment)
 
 

@@ -18,7 +18,7 @@ struct RoleCredentials {
         guard let fetch = context.awsCredentials, !options.has("key"), !options.has("secret"), !options.has("session_token")
         else {
             throw LeibrixError(
-                .streamConfiguration, "credential_chain = true needs a server, and takes no keys beside it",
+                .streamConfiguration, "credential_chain = true takes no keys beside it, and is not for sharded streams",
                 hint: "Give either credential_chain, or key and secret.")
         }
         (self.fetch, clock) = (fetch, context.clock)

@@ -1,0 +1,124 @@
+"""Refreshes of a database's table: which epochs are kept, and how much the database sends.
+
+  database_refresh.py LEIBRIX FOLDER
+"""
+import contextlib
+import re
+import select
+import socket
+import socketserver
+import subprocess
+import sys
+import threading
+
+from check import check, checked, done, equal
+from imports import load, refused, rows
+from own_server import Server
+from source_servers import mariadb, postgres
+
+program, folder = sys.argv[1:3]
+ROWS = 730 * 200
+
+
+class Relay(socketserver.ThreadingTCPServer):
+    """Counts the bytes that a database sends."""
+    daemon_threads = True
+
+    def __init__(self, options):
+        self.port, self.sent = int(re.search(r":(\d+)/", options)[1]), 0
+        super().__init__(("127.0.0.1", 0), None)
+        self.options = options.replace(str(self.port), str(self.server_address[1]))
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def finish_request(self, client, _):
+        with socket.create_connection(("127.0.0.1", self.port)) as far, contextlib.suppress(OSError):
+            while data := (ready := select.select([client, far], [], [])[0][0]).recv(65536):
+                self.sent += len(data) * (ready is far)
+                (client if ready is far else far).sendall(data)
+
+
+def versions(name):
+    return dict(rows(server, f"SELECT epoch_id, version FROM leibrix.epochs WHERE dataset = '{name}' AND state = 'READY'"))
+
+
+def reloaded(name, how=""):
+    """The number of epochs that a refresh writes."""
+    before = versions(name)
+    server.execute(f"REFRESH DATASET {name} {how}")
+    return len(versions(name).items() - before.items())
+
+
+def totals(name):
+    return tuple(map(int, rows(server, f"SELECT count(*), sum(n) FROM {name}")[0]))
+
+
+def refreshes_by_period(catalog, execute, relay, **options):
+    options |= {"time_column": "t", "granularity": "week"}
+    whole = load(server, f"{catalog}.events", **options)
+    name = load(server, f"{catalog}.events", refresh_window="7 days", **options)
+    count, total = totals(name)
+
+    def sent(sql, epochs):
+        """The bytes of the refresh after a change."""
+        execute(sql)
+        relay.sent = 0
+        equal(reloaded(name), epochs)
+        return relay.sent
+
+    relay.sent = 0
+    equal(reloaded(name, "FULL"), 0)
+    everything = relay.sent
+    share = sent("INSERT INTO events VALUES ('2023-12-30 12:00:00', 1)", 1) / everything
+    print(f"     one new row: {share:.1%} of the bytes of a full refresh")
+    assert share < 0.03
+    assert sent("UPDATE events SET n = n + 1 WHERE t = '2023-12-30 12:00:00'", 1) / everything < 0.05
+    # A late row, and one that moves from an old period to the newest.
+    assert sent("INSERT INTO events VALUES ('2022-03-01 00:00:01', 10)", 1) / everything < 0.05
+    assert sent("UPDATE events SET t = '2023-12-30 13:00:00' WHERE t = '2022-03-01 00:00:01'", 2) / everything < 0.06
+    sent("INSERT INTO events VALUES (NULL, 100)", 1)
+    equal(totals(name), (count + 3, total + 112))
+    # Two old rows swap their values, which changes no count and no bound.
+    sent("UPDATE events SET n = 2001 - n WHERE n IN (1000, 1001)", 0)
+    equal(reloaded(name, "FULL"), 1)
+    equal((reloaded(whole), reloaded(whole)), (3, 0))
+    equal(rows(server, f"(TABLE {name} EXCEPT ALL TABLE {whole}) UNION ALL (TABLE {whole} EXCEPT ALL TABLE {name})"), [])
+    assert "refresh_window = '7 days'" in rows(server, f"SHOW CREATE DATASET {name}")[0][-1]
+
+
+with Server(program, folder) as server:
+    with postgres() as (database, options):
+        server.execute(f"CREATE CATALOG pg WITH ({(relay := Relay(options)).options})")
+        # A numeric with many digits is read by a query of its own, which no filter is pushed into.
+        for time, number, dialect in ("timestamp", "int", "duckdb"), ("timestamptz", "numeric(50, 0)", "postgres"):
+            database.execute(f"""DROP TABLE IF EXISTS events; CREATE TABLE events (t {time}, n {number});
+                INSERT INTO events SELECT timestamp '2022-01-01' + i * interval '432 s', i FROM generate_series(0, {ROWS - 1}) i""")
+            check(f"PostgreSQL, {time} and {number}", lambda dialect=dialect: refreshes_by_period("pg", database.execute, relay, dialect=dialect))
+
+        @checked
+        def _():
+            """values that compare as equal are a change, and a new column reaches old periods"""
+            database.execute("CREATE TABLE odd AS SELECT date '2020-01-01' AS d, 0::float8 AS f, interval '1 day' AS i, ARRAY[1] AS a")
+            database.execute("INSERT INTO odd (d) VALUES ('2021-01-01'), ('infinity')")
+            name = load(server, "pg.odd")
+            windowed = load(server, "pg.odd", time_column="d", granularity="6 hours", refresh_window="1 day")
+            for change, epochs in ("f = f", 0), ("f = -f", 1), ("i = '24 hours'", 1), ("a = '{}'", 1):
+                database.execute(f"UPDATE odd SET {change} WHERE f IS NOT NULL")
+                equal((reloaded(name), reloaded(windowed)), (epochs, 0))
+            database.execute("ALTER TABLE odd ADD COLUMN more int DEFAULT 1")
+            equal((reloaded(windowed), rows(server, f"SELECT sum(more) FROM {windowed}")), (3, [(3,)]))
+
+        @checked
+        def _():
+            """refresh_window is refused where it would do nothing"""
+            refused(server, "CREATE DATASET x FROM pg.odd WITH (refresh_window = '1 day')", "time column")
+            server.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = '{folder}')")
+            refused(server, "CREATE DATASET x FROM lake.t WITH (time_column = 'd', granularity = 'day', refresh_window = '1 day')",
+                    "postgres or mysql")
+
+    with mariadb(f"""CREATE TABLE events (t datetime, n int);
+            INSERT INTO events SELECT timestamp '2022-01-01 00:00:00' + INTERVAL seq * 432 SECOND, seq FROM seq_0_to_{ROWS - 1}""") as options:
+        server.execute(f"CREATE CATALOG my WITH ({(relay := Relay(options)).options})")
+        client = ["mariadb", "--no-defaults", "-uroot", "-h127.0.0.1", f"-P{relay.port}", "shop", "-e"]
+        check("MariaDB", lambda: refreshes_by_period("my", lambda sql: subprocess.run([*client, sql], check=True), relay))
+
+done()
