@@ -19,6 +19,7 @@ enum UpCommand: Command {
         Sources:
           sales.csv, ./exports, s3://bucket/path, gs://, az://    Parquet, CSV, JSON, Excel, Iceberg and Delta
           https://host/api, catalog.db                            an Iceberg REST or SQLite catalog
+          shop.ducklake, ducklake:postgresql://user@host/db       a DuckLake
           postgresql://user@host/db, mysql://, starrocks://       a database
 
         --with TABLE.NAME=VALUE is an option for the files of one table, such as sales.date_order=dmy. Options are
