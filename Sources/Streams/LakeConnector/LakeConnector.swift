@@ -10,7 +10,8 @@ package enum LakeConnector {
         var defaults = RunnerSettings()
         (defaults.batchRows, defaults.pollMS) = (2_048, 1_000)
         for kind in ["iceberg", "delta"] {
-            let names = ["path", "credential_chain"] + S3Client.options + (kind == "iceberg" ? RESTCatalog.options : [])
+            let names =
+                ["path", "credential_chain"] + S3Client.options + (kind == "iceberg" ? RESTCatalog.options : [])
             let sourceNames = names + LakeSource.options + (kind == "iceberg" ? ["catalog"] : [])
             let infer: ConnectorRegistry.InferColumns = { (spec, context, options) throws(LeibrixError) in
                 let table = try makeTable(spec, context, &options, extensions)
@@ -49,7 +50,9 @@ package enum LakeConnector {
             memory: try context.reserveBuffer(LakeStorage.memoryBytes, for: spec))
         if context.isNew { try storage.renewedSettings() }
         if isREST {
-            return IcebergTable(try RESTCatalog(&options, s3: s3, hasRole: role != nil, isSink: isSink, storage, context.clock), storage)
+            return IcebergTable(
+                try RESTCatalog(&options, s3: s3, hasRole: role != nil, isSink: isSink, storage, context.clock), storage
+            )
         }
         let path = try storage.resolve(try options.required("path", of: kind, example: "s3://bucket/sales/orders"))
         if kind == "DELTA" { return DeltaTable(path, storage) }

@@ -1,7 +1,8 @@
 """Refreshes of a database's table: which epochs are kept, and how much the database sends.
 
-  database_refresh.py LEIBRIX FOLDER
+database_refresh.py LEIBRIX FOLDER
 """
+
 import contextlib
 import re
 import select
@@ -22,6 +23,7 @@ ROWS = 730 * 200
 
 class Relay(socketserver.ThreadingTCPServer):
     """Counts the bytes that a database sends."""
+
     daemon_threads = True
 
     def __init__(self, options):
@@ -38,7 +40,9 @@ class Relay(socketserver.ThreadingTCPServer):
 
 
 def versions(name):
-    return dict(rows(server, f"SELECT epoch_id, version FROM leibrix.epochs WHERE dataset = '{name}' AND state = 'READY'"))
+    return dict(
+        rows(server, f"SELECT epoch_id, version FROM leibrix.epochs WHERE dataset = '{name}' AND state = 'READY'")
+    )
 
 
 def reloaded(name, how=""):
@@ -81,7 +85,9 @@ def refreshes_by_period(catalog, execute, relay, **options):
     sent("UPDATE events SET n = 2001 - n WHERE n IN (1000, 1001)", 0)
     equal(reloaded(name, "FULL"), 1)
     equal((reloaded(whole), reloaded(whole)), (3, 0))
-    equal(rows(server, f"(TABLE {name} EXCEPT ALL TABLE {whole}) UNION ALL (TABLE {whole} EXCEPT ALL TABLE {name})"), [])
+    equal(
+        rows(server, f"(TABLE {name} EXCEPT ALL TABLE {whole}) UNION ALL (TABLE {whole} EXCEPT ALL TABLE {name})"), []
+    )
     assert "refresh_window = '7 days'" in rows(server, f"SHOW CREATE DATASET {name}")[0][-1]
 
 
@@ -92,12 +98,17 @@ with Server(program, folder) as server:
         for time, number, dialect in ("timestamp", "int", "duckdb"), ("timestamptz", "numeric(50, 0)", "postgres"):
             database.execute(f"""DROP TABLE IF EXISTS events; CREATE TABLE events (t {time}, n {number});
                 INSERT INTO events SELECT timestamp '2022-01-01' + i * interval '432 s', i FROM generate_series(0, {ROWS - 1}) i""")
-            check(f"PostgreSQL, {time} and {number}", lambda dialect=dialect: refreshes_by_period("pg", database.execute, relay, dialect=dialect))
+            check(
+                f"PostgreSQL, {time} and {number}",
+                lambda dialect=dialect: refreshes_by_period("pg", database.execute, relay, dialect=dialect),
+            )
 
         @checked
         def _():
             """values that compare as equal are a change, and a new column reaches old periods"""
-            database.execute("CREATE TABLE odd AS SELECT date '2020-01-01' AS d, 0::float8 AS f, interval '1 day' AS i, ARRAY[1] AS a")
+            database.execute(
+                "CREATE TABLE odd AS SELECT date '2020-01-01' AS d, 0::float8 AS f, interval '1 day' AS i, ARRAY[1] AS a"
+            )
             database.execute("INSERT INTO odd (d) VALUES ('2021-01-01'), ('infinity')")
             name = load(server, "pg.odd")
             windowed = load(server, "pg.odd", time_column="d", granularity="6 hours", refresh_window="1 day")
@@ -112,13 +123,20 @@ with Server(program, folder) as server:
             """refresh_window is refused where it would do nothing"""
             refused(server, "CREATE DATASET x FROM pg.odd WITH (refresh_window = '1 day')", "time column")
             server.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = '{folder}')")
-            refused(server, "CREATE DATASET x FROM lake.t WITH (time_column = 'd', granularity = 'day', refresh_window = '1 day')",
-                    "postgres or mysql")
+            refused(
+                server,
+                "CREATE DATASET x FROM lake.t WITH (time_column = 'd', granularity = 'day', refresh_window = '1 day')",
+                "postgres or mysql",
+            )
 
-    with mariadb(f"""CREATE TABLE events (t datetime, n int);
-            INSERT INTO events SELECT timestamp '2022-01-01 00:00:00' + INTERVAL seq * 432 SECOND, seq FROM seq_0_to_{ROWS - 1}""") as options:
+    with (
+        mariadb(f"""CREATE TABLE events (t datetime, n int);
+            INSERT INTO events SELECT timestamp '2022-01-01 00:00:00' + INTERVAL seq * 432 SECOND, seq FROM seq_0_to_{ROWS - 1}""") as options
+    ):
         server.execute(f"CREATE CATALOG my WITH ({(relay := Relay(options)).options})")
         client = ["mariadb", "--no-defaults", "-uroot", "-h127.0.0.1", f"-P{relay.port}", "shop", "-e"]
-        check("MariaDB", lambda: refreshes_by_period("my", lambda sql: subprocess.run([*client, sql], check=True), relay))
+        check(
+            "MariaDB", lambda: refreshes_by_period("my", lambda sql: subprocess.run([*client, sql], check=True), relay)
+        )
 
 done()

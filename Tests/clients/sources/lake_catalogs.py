@@ -1,7 +1,8 @@
 """DuckLake and Iceberg's JDBC catalog, with rows equal to those that their writers read.
 
-  lake_catalogs.py LEIBRIX FOLDER
+lake_catalogs.py LEIBRIX FOLDER
 """
+
 import os
 import sys
 
@@ -65,12 +66,26 @@ def follows_ducklake(address, settings, changes, **options):
 
 with postgres() as (database, _), Server(program, f"{folder}/server") as server:
     uri = f"postgresql://admin:hidden@127.0.0.1:{database.info.port}/postgres"
-    check("a DuckLake in PostgreSQL", lambda: follows_ducklake(
-        f"postgres:{uri}", f"(DATA_PATH '{folder}/pg', METADATA_SCHEMA 'lake')", CHANGES, uri=uri, metadata_schema="lake"))
-    check("a DuckLake in a DuckDB file, with a relative data path", lambda: follows_ducklake(
-        "shop.ducklake", "", CHANGES[:2], uri=f"{folder}/shop.ducklake"))
-    check("a DuckLake in SQLite", lambda: follows_ducklake(
-        "sqlite:shop.sqlite", f"(DATA_PATH '{folder}/lite')", CHANGES[:2], uri=f"{folder}/shop.sqlite"))
+    check(
+        "a DuckLake in PostgreSQL",
+        lambda: follows_ducklake(
+            f"postgres:{uri}",
+            f"(DATA_PATH '{folder}/pg', METADATA_SCHEMA 'lake')",
+            CHANGES,
+            uri=uri,
+            metadata_schema="lake",
+        ),
+    )
+    check(
+        "a DuckLake in a DuckDB file, with a relative data path",
+        lambda: follows_ducklake("shop.ducklake", "", CHANGES[:2], uri=f"{folder}/shop.ducklake"),
+    )
+    check(
+        "a DuckLake in SQLite",
+        lambda: follows_ducklake(
+            "sqlite:shop.sqlite", f"(DATA_PATH '{folder}/lite')", CHANGES[:2], uri=f"{folder}/shop.sqlite"
+        ),
+    )
 
     @checked
     def _():
@@ -85,7 +100,9 @@ with postgres() as (database, _), Server(program, f"{folder}/server") as server:
     @checked
     def _():
         """Iceberg's JDBC catalog: appends, deletes, compaction and a schema change"""
-        tables = SqlCatalog("lake", uri=uri.replace("postgresql", "postgresql+psycopg"), warehouse=f"file://{folder}/ice")
+        tables = SqlCatalog(
+            "lake", uri=uri.replace("postgresql", "postgresql+psycopg"), warehouse=f"file://{folder}/ice"
+        )
         tables.create_namespace("ns")
         (table := tables.create_table("ns.t", ids(0).schema)).append(ids(5))
         tables.create_table("ns.dropped", ids(0).schema)
@@ -93,10 +110,13 @@ with postgres() as (database, _), Server(program, f"{folder}/server") as server:
         source = catalog(server, type="iceberg", uri="jdbc:" + uri)
         equal(len(rows(server, f"SHOW TABLES FROM {source}")), 1)
         name = load(server, f"{source}.ns.t")
-        for change in (lambda: table.append(ids(5, 5)), lambda: table.delete("id = 2"),
-                       lambda: table.overwrite(table.scan().to_arrow()),
-                       lambda: table.update_schema().add_column("note", StringType()).commit(),
-                       lambda: table.append(pa.table({"id": [20], "note": ["new"]}))):
+        for change in (
+            lambda: table.append(ids(5, 5)),
+            lambda: table.delete("id = 2"),
+            lambda: table.overwrite(table.scan().to_arrow()),
+            lambda: table.update_schema().add_column("note", StringType()).commit(),
+            lambda: table.append(pa.table({"id": [20], "note": ["new"]})),
+        ):
             change()
             server.execute(f"REFRESH DATASET {name}")
             wanted = sorted(tuple(row.values()) for row in table.scan().to_arrow().to_pylist())
@@ -125,5 +145,6 @@ with postgres() as (database, _), Server(program, f"{folder}/server") as server:
             equal(count(up, "t"), 200)
         with Up(program, f"{folder}/up2", uri, "--with", "type=iceberg") as up:
             equal(count(up, "ns.t"), 10)
+
 
 done()

@@ -1,7 +1,8 @@
 """What listings, polls and loads ask of a bucket, and how they sign. In a network namespace that has loopback alone.
 
-  lake_costs.py LEIBRIX FOLDER      With LEIBRIX_SOAK the lakes are large, and each request takes 50 ms.
+lake_costs.py LEIBRIX FOLDER      With LEIBRIX_SOAK the lakes are large, and each request takes 50 ms.
 """
+
 import datetime as dt
 import io
 import json
@@ -56,10 +57,18 @@ class ManyManifests:
         for number in range(len(self.manifests), version):
             pq.write_table(ids(1, number).cast(schema.as_arrow()), content := io.BytesIO())
             files[f"data/{number}.parquet"] = content.getvalue()
-            data = DataFile.from_args(content=0, file_path=f"{uri}data/{number}.parquet", file_format="PARQUET",
-                                      partition=Record(), record_count=1, file_size_in_bytes=len(content.getvalue()))
+            data = DataFile.from_args(
+                content=0,
+                file_path=f"{uri}data/{number}.parquet",
+                file_format="PARQUET",
+                partition=Record(),
+                record_count=1,
+                file_size_in_bytes=len(content.getvalue()),
+            )
             with write_manifest(2, self.table.spec(), schema, self.io.new_output(scratch), version, "null") as writer:
-                writer.add_entry(ManifestEntry.from_args(status=ManifestEntryStatus.ADDED, snapshot_id=version, data_file=data))
+                writer.add_entry(
+                    ManifestEntry.from_args(status=ManifestEntryStatus.ADDED, snapshot_id=version, data_file=data)
+                )
             manifest, name = writer.to_manifest_file(), f"metadata/{uuid.uuid4()}-m0.avro"
             manifest[0], manifest[4], manifest[5] = uri + name, version, version
             files[name] = open(scratch, "rb").read()
@@ -67,10 +76,23 @@ class ManyManifests:
         with write_manifest_list(2, self.io.new_output(scratch), version, None, version, "null") as writer:
             writer.add_manifests(self.manifests)
         files[f"metadata/snap-{version}.avro"] = open(scratch, "rb").read()
-        snapshot = {"snapshot-id": version, "sequence-number": version, "timestamp-ms": 1, "schema-id": 0,
-                    "manifest-list": f"{uri}metadata/snap-{version}.avro", "summary": {"operation": "append"}}
-        files["metadata/" + self.name.format(version)] = json.dumps(json.loads(self.table.metadata.model_dump_json()) | {
-            "location": uri[:-1], "snapshots": [snapshot], "current-snapshot-id": version, "last-sequence-number": version})
+        snapshot = {
+            "snapshot-id": version,
+            "sequence-number": version,
+            "timestamp-ms": 1,
+            "schema-id": 0,
+            "manifest-list": f"{uri}metadata/snap-{version}.avro",
+            "summary": {"operation": "append"},
+        }
+        files["metadata/" + self.name.format(version)] = json.dumps(
+            json.loads(self.table.metadata.model_dump_json())
+            | {
+                "location": uri[:-1],
+                "snapshots": [snapshot],
+                "current-snapshot-id": version,
+                "last-sequence-number": version,
+            }
+        )
         put(self.prefix, files)
 
 
@@ -79,12 +101,21 @@ class Role(cloud.Service):
 
     def answer(self, request):
         expiry = dt.datetime.now(dt.timezone.utc) + dt.timedelta(minutes=10)
-        return 200, {}, {"AccessKeyId": f"role{len(self.requests)}", "SecretAccessKey": "secret", "Token": "token",
-                         "Expiration": expiry.strftime("%Y-%m-%dT%H:%M:%SZ")}
+        return (
+            200,
+            {},
+            {
+                "AccessKeyId": f"role{len(self.requests)}",
+                "SecretAccessKey": "secret",
+                "Token": "token",
+                "Expiration": expiry.strftime("%Y-%m-%dT%H:%M:%SZ"),
+            },
+        )
 
 
 os.environ.update(AWS_ACCESS_KEY_ID="environment", AWS_SECRET_ACCESS_KEY="secret", AWS_REGION="eu-west-1")
 with Server(program, f"{folder}/server") as server:
+
     @checked
     def _():
         """tables are listed without their data files"""
@@ -129,8 +160,10 @@ with Server(program, f"{folder}/server") as server:
             files |= delta_log.commit(version, {"commitInfo": {}})
         put("delta/t", files)
         delay, store.delay = store.delay, 0
-        names = [load(server, catalog(server, type=kind, uri="s3://lake/delta", **store.options) + ".t")
-                 for kind in ("files", "delta")]
+        names = [
+            load(server, catalog(server, type=kind, uri="s3://lake/delta", **store.options) + ".t")
+            for kind in ("files", "delta")
+        ]
         equal([len(refresh(name)) for name in names], [1, 1])
         put("delta/t", delta_log.append(commits, ids(1)))
         equal([refresh(name) and count(server, name) for name in names], [3, 3])
@@ -142,17 +175,25 @@ with Server(program, f"{folder}/server") as server:
     @checked
     def _():
         """each Iceberg manifest is fetched once, an idle poll is two requests, and a commit costs ten at most"""
-        for kind, pattern, manifests in ("files", "{:05}-a.metadata.json", sized(20, 1000)), ("iceberg", "v{}.metadata.json", 3):
+        for kind, pattern, manifests in (
+            ("files", "{:05}-a.metadata.json", sized(20, 1000)),
+            ("iceberg", "v{}.metadata.json", 3),
+        ):
             (table := ManyManifests(f"{kind}/ns/t", pattern)).commit(manifests)
             source = catalog(server, type=kind, uri=f"s3://lake/{kind}", **store.options)
             begun, _ = time.monotonic(), store.taken()
             name = load(server, f"{source}.ns.t")
             first = next(request.time for request in store.requests if request.path.endswith(".parquet"))
-            equal((count(server, name), sum(request.path.endswith("-m0.avro") for request in store.requests)), (manifests,) * 2)
+            equal(
+                (count(server, name), sum(request.path.endswith("-m0.avro") for request in store.requests)),
+                (manifests,) * 2,
+            )
             assert len(idle := refresh(name)) <= 2
             table.commit(1)
             others = [request for request in refresh(name) if not request.path.endswith(f"data/{manifests}.parquet")]
-            print(f"     {manifests} manifests: {first - begun:.1f} s until rows are read, idle {len(idle)}, commit {len(others)}")
+            print(
+                f"     {manifests} manifests: {first - begun:.1f} s until rows are read, idle {len(idle)}, commit {len(others)}"
+            )
             equal(count(server, name), manifests + 1)
             assert len(others) <= 10, [request.target for request in others]
 
@@ -169,8 +210,16 @@ with Server(program, f"{folder}/server") as server:
     def _():
         """Delta is read with the environment's keys and region"""
         store.taken()
-        equal(count(server, load(server, catalog(server, type="delta", uri="s3://lake/delta", endpoint=store.uri) + ".t")), 5)
-        equal({(request.key, "/eu-west-1/s3/" in request.authorization) for request in store.taken()}, {("environment", True)})
+        equal(
+            count(
+                server, load(server, catalog(server, type="delta", uri="s3://lake/delta", endpoint=store.uri) + ".t")
+            ),
+            5,
+        )
+        equal(
+            {(request.key, "/eu-west-1/s3/" in request.authorization) for request in store.taken()},
+            {("environment", True)},
+        )
 
     @checked
     def _():
@@ -183,15 +232,20 @@ with Server(program, f"{folder}/server") as server:
         store.honours_conditions = True
         equal([key for key in store.keys if key.startswith("careless")], [])
 
+
 # The instance metadata service stays disabled, as `isolate` leaves it.
 role = Role()
 del os.environ["AWS_ACCESS_KEY_ID"], os.environ["AWS_SECRET_ACCESS_KEY"]
-os.environ.update(AWS_CONTAINER_CREDENTIALS_FULL_URI=f"{role.uri}/credentials", AWS_EC2_METADATA_SERVICE_ENDPOINT=role.uri,
-                  AWS_ENDPOINT_URL=role.uri)
+os.environ.update(
+    AWS_CONTAINER_CREDENTIALS_FULL_URI=f"{role.uri}/credentials",
+    AWS_EC2_METADATA_SERVICE_ENDPOINT=role.uri,
+    AWS_ENDPOINT_URL=role.uri,
+)
 ARCHIVE = ["--archive-endpoint", store.uri, "--archive-credential-chain", "true"]
 store.locked_prefix, store.delay = "archive/", 0
 store.taken()
 with Server(program, f"{folder}/role", "--archive-url", "s3://lake/archive", *ARCHIVE) as server:
+
     def signers(prefix):
         return {request.key for request in store.requests if request.path.startswith(f"/lake/{prefix}")}
 
@@ -201,7 +255,8 @@ with Server(program, f"{folder}/role", "--archive-url", "s3://lake/archive", *AR
         tenant = server.tenant("acme", f"buckets = ['s3://lake/acme'], hosts = ['{store.address}']")
         tenant.execute("CREATE SOURCE feed (id bigint)")
         sink = "CREATE SINK s AS SELECT * FROM feed INTO DELTA " + option_list(
-            path="s3://lake/acme/t", endpoint=store.uri, credential_chain="true", commit_interval="1 second")
+            path="s3://lake/acme/t", endpoint=store.uri, credential_chain="true", commit_interval="1 second"
+        )
         refused(tenant, sink, "42501", "AWS credentials")
         server.execute("ALTER TENANT acme SET (credentials = ['aws'])")
         refused(tenant, sink.replace("/acme/", "/other/"), "42501")
@@ -226,12 +281,18 @@ with Server(program, f"{folder}/role", "--archive-url", "s3://lake/archive", *AR
         for connection in server, server.connect("acme"):
             connection.execute("CREATE TABLE kept AS SELECT 1 AS n")
         now = rows(server, "SELECT now()")[0][0]
-        cloud.until(lambda: rows(server, f"SELECT bool_and(coalesce(complete_at > '{now}', false)) FROM leibrix.archive")[0][0])
+        cloud.until(
+            lambda: rows(server, f"SELECT bool_and(coalesce(complete_at > '{now}', false)) FROM leibrix.archive")[0][0]
+        )
         assert all(key.startswith("role") for key in signers("archive"))
         store.has_empty_pages = True
-        subprocess.run([program, "restore", "s3://lake/archive", "--data", f"{folder}/restored/data", *ARCHIVE], check=True,
-                       stdout=subprocess.DEVNULL)
+        subprocess.run(
+            [program, "restore", "s3://lake/archive", "--data", f"{folder}/restored/data", *ARCHIVE],
+            check=True,
+            stdout=subprocess.DEVNULL,
+        )
         with Server(program, f"{folder}/restored") as restored:
             equal((count(restored, "kept"), count(restored.connect("acme"), "kept")), (1, 1))
+
 
 done()

@@ -1,7 +1,8 @@
 """Layouts, features and catalog answers that would give wrong rows if they were overlooked.
 
-  lake_layouts.py LEIBRIX FOLDER
+lake_layouts.py LEIBRIX FOLDER
 """
+
 import base64
 import datetime as dt
 import json
@@ -58,8 +59,11 @@ with Server(program, f"{folder}/server") as server:
     @checked
     def _():
         """Hudi, Paimon and DuckLake folders are refused, also by a dataset that has read them"""
-        markers = {"Hudi": ".hoodie/hoodie.properties", "Paimon": "schema/schema-0",
-                   "DuckLake": "ducklake-01990000-0000-7000-8000-000000000001.parquet"}
+        markers = {
+            "Hudi": ".hoodie/hoodie.properties",
+            "Paimon": "schema/schema-0",
+            "DuckLake": "ducklake-01990000-0000-7000-8000-000000000001.parquet",
+        }
         for title, marker in markers.items():
             write(f"{lake}/{title.lower()}", {"p=1/part-0.parquet": ids(2)})
             names = [load(server, f"{source}.{title.lower()}") for source in (files, parquet)]
@@ -81,9 +85,14 @@ with Server(program, f"{folder}/server") as server:
     @checked
     def _():
         """of a Spark stream's files, those in its log are read, and none of those may be missing"""
-        write(f"{lake}/spark", {f"k={key}/part-{number}.parquet": ids(1, number) for key in ("a%3Ab", "c") for number in range(4)})
-        write(f"{lake}/spark/_spark_metadata", {"0": "stale", "1.compact": batch("k=a%253Ab/part-0.parquet"),
-                                                "2": batch("k=c/part-2.parquet")})
+        write(
+            f"{lake}/spark",
+            {f"k={key}/part-{number}.parquet": ids(1, number) for key in ("a%3Ab", "c") for number in range(4)},
+        )
+        write(
+            f"{lake}/spark/_spark_metadata",
+            {"0": "stale", "1.compact": batch("k=a%253Ab/part-0.parquet"), "2": batch("k=c/part-2.parquet")},
+        )
         names = [load(server, f"{source}.spark") for source in (files, parquet)]
         write(f"{lake}/spark/_spark_metadata", {"3": batch("k=c/part-3.parquet")})
         for name in names:
@@ -107,27 +116,40 @@ with Server(program, f"{folder}/server") as server:
     def _():
         """Delta's collations and shredded variants are refused by column, and unknown features by name"""
         collated = delta_log.field("v", "string", __COLLATIONS={"v": "spark.UTF8_LCASE"})
-        cases = {"collation": (collated, None), "shredded": (delta_log.field("v", "variant"), ["variantType", "variantShredding"])}
+        cases = {
+            "collation": (collated, None),
+            "shredded": (delta_log.field("v", "variant"), ["variantType", "variantShredding"]),
+        }
         for word, (column, features) in cases.items():
             definition = delta_log.definition([delta_log.field("id", "long"), column], features)
             write(f"{lake}/{word}", delta_log.append(0, ids(3), *definition))
             refused(server, f"CREATE DATASET x FROM {files}.{word}", "0A000", 'column "v"', word, "List the other")
             server.execute(f"CREATE DATASET {word}_ids (id) FROM {files}.{word}; REFRESH DATASET {word}_ids")
             equal(count(server, f"{word}_ids"), 3)
-        write(f"{lake}/future", delta_log.append(0, ids(3), *delta_log.definition([delta_log.field("id", "long")], ["teleport"])))
+        write(
+            f"{lake}/future",
+            delta_log.append(0, ids(3), *delta_log.definition([delta_log.field("id", "long")], ["teleport"])),
+        )
         refused(server, f"CREATE DATASET x FROM {files}.future", "0A000", "needs a reader that supports teleport")
 
     @checked
     def _():
         """a column list gets round Iceberg types that are not read; a newer format version is refused"""
         source = catalog(server, type="iceberg", uri=f"{folder}/ice")
-        nested = {"type": "list", "element-id": 3, "element": "geography(srid:4326, spherical)", "element-required": False}
+        nested = {
+            "type": "list",
+            "element-id": 3,
+            "element": "geography(srid:4326, spherical)",
+            "element-required": False,
+        }
         for number, kind in enumerate(["timestamptz_ns", "unknown", nested]):
             (table := tables.create_table(f"ns.rare{number}", ids(0).schema)).append(ids(3))
             added = {"id": 2, "name": "v", "required": False, "type": kind}
             rewrite_metadata(table, lambda document, added=added: document["schemas"][0]["fields"].append(added))
             refused(server, f"CREATE DATASET x FROM {source}.ns.rare{number}", "0A000", 'column "v"', "the type")
-            server.execute(f"CREATE DATASET rare{number} (id) FROM {source}.ns.rare{number}; REFRESH DATASET rare{number}")
+            server.execute(
+                f"CREATE DATASET rare{number} (id) FROM {source}.ns.rare{number}; REFRESH DATASET rare{number}"
+            )
             equal(count(server, f"rare{number}"), 3)
         rewrite_metadata(table, lambda document: document.update({"format-version": 4}))
         refused(server, f"CREATE DATASET x FROM {source}.ns.rare2", "0A000", "format version 4")
@@ -148,7 +170,10 @@ with Server(program, f"{folder}/server") as server:
         server.execute(f"CREATE SINK copied AS SELECT * FROM stores {into}")
         name = load(server, f"{files}.stores")
         cloud.until(lambda: server.execute(f"REFRESH DATASET {name}") and count(server, name) == 2)
-        equal(rows(server, f"SELECT right(token::text, 1), opens FROM {name} ORDER BY id"), [("7", dt.time(9)), ("8", dt.time(10))])
+        equal(
+            rows(server, f"SELECT right(token::text, 1), opens FROM {name} ORDER BY id"),
+            [("7", dt.time(9)), ("8", dt.time(10))],
+        )
 
     @checked
     def _():
@@ -171,8 +196,10 @@ with Server(program, f"{folder}/server") as server:
         everything = rows(server, f"SHOW TABLES FROM {source}")
         rest.requests.clear()
         equal(rows(server, f"SHOW TABLES FROM {source}.ns"), everything)
-        equal(({request.path for request in rest.requests}, len({request.client for request in rest.requests})),
-              ({"/v1/p/namespaces/ns/tables"}, 1))
+        equal(
+            ({request.path for request in rest.requests}, len({request.client for request in rest.requests})),
+            ({"/v1/p/namespaces/ns/tables"}, 1),
+        )
         refused(server, f"SHOW TABLES FROM {source}.payroll", "42501")
         rest.faults["/namespaces"] = 403, {}, {}
         source = catalog(server, type="iceberg", uri=rest.uri)
@@ -183,7 +210,9 @@ with Server(program, f"{folder}/server") as server:
     def _():
         """a poll is one conditional request, and outlasts broken connections and Retry-After"""
         rest = Catalog(scope="PRINCIPAL_ROLE:ALL")
-        name = load(server, catalog(server, type="iceberg", uri=rest.uri, client_id="a:b", client_secret="c+d") + ".ns.t")
+        name = load(
+            server, catalog(server, type="iceberg", uri=rest.uri, client_id="a:b", client_secret="c+d") + ".ns.t"
+        )
         equal(base64.b64decode(rest.requests[0].authorization.split()[1]), b"a%3Ab:c%2Bd")
         rest.requests.clear()
         server.execute(f"REFRESH DATASET {name}")
@@ -205,13 +234,17 @@ with Server(program, f"{folder}/server") as server:
             for process in pending:
                 for children in pathlib.Path(f"/proc/{process}/task").glob("*/children"):
                     pending += children.read_text().split()
-                found |= {line.rpartition("/")[2].partition(".")[0] for line in open(f"/proc/{process}/maps")
-                          if ".duckdb_extension" in line}
+                found |= {
+                    line.rpartition("/")[2].partition(".")[0]
+                    for line in open(f"/proc/{process}/maps")
+                    if ".duckdb_extension" in line
+                }
             return found
 
         before -= {number for number in before if b"acme" in pathlib.Path(f"/proc/{number}/cmdline").read_bytes()}
         source = catalog(tenant, type="files", uri=lake)
         equal((count(tenant, load(tenant, f"{source}.days0")), extensions()), (1, set()))
         equal((count(tenant, load(tenant, f"{source}.changes")), extensions()), (3, {"delta"}))
+
 
 done()

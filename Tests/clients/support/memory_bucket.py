@@ -1,4 +1,5 @@
 """An S3 in memory that can hold a million keys and delay its answers. It records requests, and checks no signature."""
+
 import base64
 import bisect
 import hashlib
@@ -61,7 +62,7 @@ class MemoryBucket(Service):
         if not (part := re.match(r"bytes=(\d+)-(\d+)", request.headers.get("Range", ""))):
             return 200, headers, body
         first, last = int(part[1]), min(int(part[2]), len(body) - 1)
-        return 206, headers | {"Content-Range": f"bytes {first}-{last}/{len(body)}"}, body[first:last + 1]
+        return 206, headers | {"Content-Range": f"bytes {first}-{last}/{len(body)}"}, body[first : last + 1]
 
     def write(self, key, request):
         checksum = base64.b64encode(hashlib.sha256(request.body).digest()).decode()
@@ -81,16 +82,20 @@ class MemoryBucket(Service):
             most = 0
         place = bisect.bisect_left(keys, start)
         while place < len(keys) and keys[place].startswith(prefix) and len(items) < most:
-            name, slash, _ = keys[place][len(prefix):].partition("/")
+            name, slash, _ = keys[place][len(prefix) :].partition("/")
             if slash and query.get("delimiter"):
                 items.append(f"<CommonPrefixes><Prefix>{escape(prefix + name)}/</Prefix></CommonPrefixes>")
                 place = bisect.bisect_left(keys, prefix + name + "0")
             else:
-                items.append(f"<Contents><Key>{escape(keys[place])}</Key><LastModified>2026-01-01T00:00:00.000Z"
-                             f"</LastModified><Size>{len(self.objects[keys[place]])}</Size></Contents>")
+                items.append(
+                    f"<Contents><Key>{escape(keys[place])}</Key><LastModified>2026-01-01T00:00:00.000Z"
+                    f"</LastModified><Size>{len(self.objects[keys[place]])}</Size></Contents>"
+                )
                 place += 1
         rest = "<IsTruncated>false</IsTruncated>"
         if place < len(keys) and keys[place].startswith(prefix):
-            rest = (f"<IsTruncated>true</IsTruncated><NextContinuationToken>t{keys[place].encode().hex()}"
-                    "</NextContinuationToken>")
+            rest = (
+                f"<IsTruncated>true</IsTruncated><NextContinuationToken>t{keys[place].encode().hex()}"
+                "</NextContinuationToken>"
+            )
         return f"<ListBucketResult><Prefix>{escape(prefix)}</Prefix>{rest}{''.join(items)}</ListBucketResult>"

@@ -76,7 +76,8 @@ struct ArchiveSettings: Sendable {
         let (endpoint, region, file) = (endpoint, region, credentialsFile ?? "")
         let connections = HTTPConnections()
         let client: @Sendable () throws(LeibrixError) -> S3Client = { () throws(LeibrixError) in
-            var client = try S3Client.make("archive", endpoint: endpoint, region: region, credentialsFile: file, chain: chain)
+            var client = try S3Client.make(
+                "archive", endpoint: endpoint, region: region, credentialsFile: file, chain: chain)
             client.connections = connections
             return client
         }

@@ -53,7 +53,8 @@ struct DeltaSchema: Sendable {
         if node.string == "variant" { return isShredded ? "shredded variants" : nil }
         let collations = (node["metadata"]?["__COLLATIONS"]?.members ?? []).compactMap(\.value.string)
         if let name = collations.first(where: { !$0.hasSuffix("UTF8_BINARY") }) { return "the collation \(name)" }
-        let inner = ["type", "elementType", "keyType", "valueType"].compactMap { node[$0] } + (node["fields"]?.array ?? [])
+        let inner =
+            ["type", "elementType", "keyType", "valueType"].compactMap { node[$0] } + (node["fields"]?.array ?? [])
         return inner.compactMap { refusedFeature($0, isShredded: isShredded) }.first
     }
 

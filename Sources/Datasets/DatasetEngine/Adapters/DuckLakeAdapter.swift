@@ -21,7 +21,9 @@ struct DuckLakeAdapter: SourceAdapter {
     var marksAreExact: Bool { true }
 
     private var path: String { SourceAdapters.path(catalog["uri"] ?? "") }
-    private var isSQLite: Bool { (try? File(path, .read).read(15, at: 0))?.elementsEqual("SQLite format 3".utf8) == true }
+    private var isSQLite: Bool {
+        (try? File(path, .read).read(15, at: 0))?.elementsEqual("SQLite format 3".utf8) == true
+    }
     private var attached: String { "lbx_lake_" + MarkHash.of([catalog.name]) }
 
     /// A table of the catalog's database.
@@ -90,10 +92,13 @@ struct DuckLakeAdapter: SourceAdapter {
         try connection.execute("BEGIN TRANSACTION READ ONLY")
         defer { try? connection.execute("ROLLBACK") }
         let wanted = Self.qualified(table).map(ColumnDefinition.folded)
-        guard let id = try identifiers(connection).first(where: { $0.key.map(ColumnDefinition.folded) == wanted })?.value
+        guard
+            let id = try identifiers(connection).first(where: { $0.key.map(ColumnDefinition.folded) == wanted })?.value
         else { throw try SourceAdapters.noTable(table, catalog, tables(connection)) }
         let only = pinned.map { " WHERE snapshot_id = \(Int64($0) ?? -1)" } ?? ""
-        guard let snapshot = try connection.rows("SELECT max(snapshot_id) FROM \(metadata("snapshot"))\(only)").first?[0].int64
+        guard
+            let snapshot = try connection.rows("SELECT max(snapshot_id) FROM \(metadata("snapshot"))\(only)").first?[0]
+                .int64
         else {
             throw LeibrixError(
                 .undefinedSourceTable, "the DuckLake has no snapshot \(pinned ?? "")", hint: "It may have expired.")
@@ -103,7 +108,8 @@ struct DuckLakeAdapter: SourceAdapter {
         let rows = parts.reduce(Int64(0)) { $0 + ($1[0].int64 ?? 0) }
         let mark = MarkHash.of(["\(id)"] + parts.map { $0[1].text ?? "" }.sorted())
         // The snapshot may expire while the mark stays.
-        return SourcePoll(mark: mark, snapshotID: String(snapshot), isSettled: false, response: ["rows": .integer(rows)])
+        return SourcePoll(
+            mark: mark, snapshotID: String(snapshot), isSettled: false, response: ["rows": .integer(rows)])
     }
 
     /// A query with a row for each part of the table's state: the rows that it adds, and a hash of it.
@@ -112,10 +118,14 @@ struct DuckLakeAdapter: SourceAdapter {
         let files = "(SELECT data_file_id FROM \(metadata("data_file")) \(live))"
         var parts = [
             ("sum(record_count)", "data_file_id, path", "\(metadata("data_file")) \(live)"),
-            ("-sum(delete_count)", "path, delete_count", "\(metadata("delete_file")) \(live) AND data_file_id IN \(files)"),
+            (
+                "-sum(delete_count)", "path, delete_count",
+                "\(metadata("delete_file")) \(live) AND data_file_id IN \(files)"
+            ),
             ("0", "column_id, begin_snapshot", "\(metadata("column")) \(live)"),
         ]
-        let inlined = try connection.rows("SELECT table_name FROM \(metadata("inlined_data_tables")) WHERE table_id = \(id)")
+        let inlined = try connection.rows(
+            "SELECT table_name FROM \(metadata("inlined_data_tables")) WHERE table_id = \(id)")
         for name in inlined.compactMap({ $0[0].text }) {
             let table = metadata(String(name.dropFirst("ducklake_".count)))
             parts.append(("count(*)", "row_id, begin_snapshot", "\(table) WHERE end_snapshot IS NULL"))

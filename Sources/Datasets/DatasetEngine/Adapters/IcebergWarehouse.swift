@@ -48,7 +48,8 @@ struct IcebergWarehouse {
 
     /// Whether the table's current metadata is found in the folder that this file is in, and not by a database.
     func findsByFolder(_ table: [String], _ location: String) -> Bool {
-        table.count >= 2 && catalog.metadataDatabase == nil && !SourceAdapters.isLocal(SourceAdapters.path(catalog["uri"] ?? ""))
+        table.count >= 2 && catalog.metadataDatabase == nil
+            && !SourceAdapters.isLocal(SourceAdapters.path(catalog["uri"] ?? ""))
             && folders(of: table).contains { location == "\($0)/metadata/\(location.fileName)" }
     }
 
@@ -162,7 +163,9 @@ struct IcebergWarehouse {
             let bucket = lakes.bucket(at: folder, tenant: catalog.tenant)
         else { return nil }
         func list(_ prefix: String, after start: String? = nil) throws(LeibrixError) -> [SourceFile] {
-            try bucket.files(in: folder, prefix: prefix, after: start).filter { TableFormat.iceberg.isShown(by: $0.name) }
+            try bucket.files(in: folder, prefix: prefix, after: start).filter {
+                TableFormat.iceberg.isShown(by: $0.name)
+            }
         }
         var files: [SourceFile]
         if name.hasPrefix("v") {

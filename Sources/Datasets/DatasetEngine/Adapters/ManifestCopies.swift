@@ -38,7 +38,9 @@ final class ManifestCopies: Sendable {
         let remote = paths.filter { ObjectStore.Kind(uri: $0) != nil && lake.copies[$0] == nil }
         guard !remote.isEmpty else { return }
         // Two stores may have the same path.
-        let (folder, table) = (try LoaderDatabase.notes(of: lake.connection()), metadata.json["table-uuid"]?.string ?? "")
+        let (folder, table) = (
+            try LoaderDatabase.notes(of: lake.connection()), metadata.json["table-uuid"]?.string ?? ""
+        )
         for start in stride(from: 0, to: remote.count, by: Self.batchMax) {
             let batch = Array(remote[start...].prefix(Self.batchMax))
             var found: [String: [UInt8]] = [:]

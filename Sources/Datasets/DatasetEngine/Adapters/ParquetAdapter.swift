@@ -24,7 +24,8 @@ struct ParquetAdapter: SourceAdapter {
         let listing = try FolderListing(below: root, LoaderFiles(catalog, lakes, connection))
         if let table = listing.firstTable, table.folder == root { throw table.format.refusal(root) }
         // A table of another format is listed, so that its import says why it is not read.
-        var names = Set(listing.formats.keys.compactMap { SourceFiles.steps(to: $0, from: root).first }.map(Self.tableName))
+        var names = Set(
+            listing.formats.keys.compactMap { SourceFiles.steps(to: $0, from: root).first }.map(Self.tableName))
         for (name, files) in Dictionary(grouping: listing.files, by: { SourceFiles.steps(to: $0.uri, from: root)[0] }) {
             if try !parquet(files, connection).isEmpty { names.insert(Self.tableName(name)) }
         }
@@ -160,7 +161,9 @@ private struct ParquetReader: Sendable {
 
     private func scan(_ paths: [String], isUniform: Bool) throws(LeibrixError) -> String {
         let types = columns.filter { folders.contains($0.foldedName) }.map { "\(sqlIdentifier($0.name)): \(sqlString("\($0.type)"))" }
-        let hive = types.isEmpty || paths.count == footers.forms.count && !isRetyped ? "" : ", hive_types = {\(types.joined(separator: ", "))}"
+        let hive =
+            types.isEmpty || paths.count == footers.forms.count && !isRetyped
+            ? "" : ", hive_types = {\(types.joined(separator: ", "))}"
         return "read_parquet(\(SQLText.files(try footers.readable(paths))), union_by_name = \(!isUniform), hive_partitioning = \(!folders.isEmpty)\(hive))"
     }
 }

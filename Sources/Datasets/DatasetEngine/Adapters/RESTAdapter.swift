@@ -29,7 +29,8 @@ struct RESTAdapter: SourceAdapter {
         throw LeibrixError(
             .permissionDenied,
             "the Iceberg catalog answered 403 to a listing of \(([catalog.name] + namespace).joined(separator: "."))",
-            hint: "A table that was granted can still be read: CREATE DATASET name FROM \(catalog.name).namespace.table.")
+            hint:
+                "A table that was granted can still be read: CREATE DATASET name FROM \(catalog.name).namespace.table.")
     }
 
     /// nil where the principal may not list them.

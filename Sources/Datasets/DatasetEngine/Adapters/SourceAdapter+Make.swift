@@ -10,7 +10,9 @@ enum SourceAdapters {
         return switch catalog.type {
         case .parquet: ParquetAdapter(catalog: catalog, lakes: lakes)
         case .files: FilesAdapter(catalog: catalog, lakes: lakes)
-        case .iceberg: catalog.isREST ? RESTAdapter(catalog: catalog, lakes: lakes) : IcebergAdapter(catalog: catalog, lakes: lakes)
+        case .iceberg:
+            catalog.isREST
+                ? RESTAdapter(catalog: catalog, lakes: lakes) : IcebergAdapter(catalog: catalog, lakes: lakes)
         case .delta: DeltaAdapter(catalog: catalog, lakes: lakes)
         case .ducklake: DuckLakeAdapter(catalog: catalog, lakes: lakes)
         case .postgres: ServerAdapter(catalog: catalog, dialect: .postgres)

@@ -44,7 +44,9 @@ protocol SourceAdapter: Sendable {
 
 extension SourceAdapter {
     /// The state with the wanted mark where the source still has it, otherwise the newest. `last` is the dataset's mark.
-    func poll(_ table: [String], pinned: String?, wanted: String?, last: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
+    func poll(_ table: [String], pinned: String?, wanted: String?, last: String?, _ connection: Connection)
+        throws(LeibrixError) -> SourcePoll
+    {
         var known: SourcePoll?
         if let last, pinned == nil { known = try poll(table, since: last, connection) }
         let newest = if let known { known } else { try poll(table, pinned: pinned, connection) }
@@ -53,7 +55,9 @@ extension SourceAdapter {
     }
 
     func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll? { nil }
-    func poll(_ table: [String], since mark: String, _ connection: Connection) throws(LeibrixError) -> SourcePoll? { nil }
+    func poll(_ table: [String], since mark: String, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
+        nil
+    }
     func tables(in namespace: [String], _ connection: Connection) throws(LeibrixError) -> [[String]] {
         try tables(connection).filter { $0.dropLast().starts(with: namespace) }
     }

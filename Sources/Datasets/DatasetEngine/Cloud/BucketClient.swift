@@ -47,13 +47,16 @@ struct BucketClient: Sendable {
     func page(in folder: String, _ query: [String: String]) throws(LeibrixError) -> Page {
         let (bucket, base) = Self.parts(folder + "/")
         let response = try get(bucket, key: "", query)
-        guard response.status == 200, let listed = S3ListPage(response.body) else { throw Self.failure(folder, response) }
+        guard response.status == 200, let listed = S3ListPage(response.body) else {
+            throw Self.failure(folder, response)
+        }
         func relative(_ key: String) -> String { String(decoding: key.utf8.dropFirst(base.utf8.count), as: UTF8.self) }
         var page = Page()
         // Some writers make an empty object for each folder.
         for object in listed.objects where !object.key.hasSuffix("/") {
             let micros = Instant.parseMicros(object.modified) ?? 0
-            page.files.append(SourceFile(object: "\(folder)/\(relative(object.key))", bytes: object.bytes, micros: micros))
+            page.files.append(
+                SourceFile(object: "\(folder)/\(relative(object.key))", bytes: object.bytes, micros: micros))
         }
         page.folders = listed.prefixes.map { String(relative($0).dropLast()) }
         guard listed.isTruncated else { return page }
@@ -76,7 +79,8 @@ struct BucketClient: Sendable {
     }
 
     /// The files directly in a folder.
-    func files(in folder: String, prefix: String = "", after start: String? = nil) throws(LeibrixError) -> [SourceFile] {
+    func files(in folder: String, prefix: String = "", after start: String? = nil) throws(LeibrixError) -> [SourceFile]
+    {
         try completed(try page(in: folder, prefix: prefix, after: start), in: folder).files
     }
 
@@ -143,7 +147,8 @@ struct BucketClient: Sendable {
             let signer = AWSSigner(
                 service: "s3", region: region, key: key, secret: settings["secret"] ?? "",
                 sessionToken: settings["session_token"].flatMap { $0.isEmpty ? nil : $0 })
-            fields = signer.fields("GET", host: service.hostField, path: service.basePath + path, query: query, body: [])
+            fields = signer.fields(
+                "GET", host: service.hostField, path: service.basePath + path, query: query, body: [])
         }
         return try service.response(
             "GET", query.isEmpty ? path : path + "?" + query, fields: fields, body: [],
@@ -158,10 +163,13 @@ struct BucketClient: Sendable {
         return error
     }
 
-    private static func stuck(_ folder: String) -> LeibrixError { unavailable("the listing of \(folder) does not advance") }
+    private static func stuck(_ folder: String) -> LeibrixError {
+        unavailable("the listing of \(folder) does not advance")
+    }
 
     private static func unavailable(_ message: String) -> LeibrixError {
         LeibrixError(
-            .sourceUnavailable, message, hint: "Epochs that are READY keep serving; the source is asked again by itself.")
+            .sourceUnavailable, message,
+            hint: "Epochs that are READY keep serving; the source is asked again by itself.")
     }
 }

@@ -97,7 +97,8 @@ final class LakeContext: Sendable {
     func load(_ extensions: [String], for catalog: CatalogSpec, _ connection: Connection) throws(LeibrixError) {
         guard configuration.access(catalog.tenant)?.directories != nil else { return try load(extensions, connection) }
         guard expect(extensions) else { return }
-        throw LeibrixError(.internal, "the loader's instance lacks the extensions \(extensions.joined(separator: ", "))")
+        throw LeibrixError(
+            .internal, "the loader's instance lacks the extensions \(extensions.joined(separator: ", "))")
     }
 
     /// Confined instances are to have these too. Returns whether that is news.

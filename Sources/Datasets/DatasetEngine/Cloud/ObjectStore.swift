@@ -135,7 +135,9 @@ struct ObjectStore {
     private var bucketSettings: [String: String]? {
         guard !ChildProcess.environment.contains(where: { $0.hasPrefix("DUCKDB_S3_") }) else { return nil }
         var settings = effectiveSettings(.s3)
-        settings["endpoint"] = settings["endpoint"].map { (isEncrypted ? "https://" : "http://") + Self.withoutScheme($0) }
+        settings["endpoint"] = settings["endpoint"].map {
+            (isEncrypted ? "https://" : "http://") + Self.withoutScheme($0)
+        }
         return settings
     }
 
@@ -188,7 +190,8 @@ extension CatalogSpec {
     func withURLStyle(replacing old: CatalogSpec?) -> CatalogSpec {
         guard let endpoint = self["endpoint"], self["url_style"] == nil, self["account"] == nil,
             !ObjectStore.lacksSubdomains(endpoint), old?["endpoint"] != endpoint || old?["url_style"] != nil,
-            ![".amazonaws.com", ".aliyuncs.com", ".myqcloud.com"].contains(where: ObjectStore.host(of: endpoint).hasSuffix)
+            ![".amazonaws.com", ".aliyuncs.com", ".myqcloud.com"].contains(
+                where: ObjectStore.host(of: endpoint).hasSuffix)
         else { return self }
         var spec = self
         spec.options["url_style"] = "path"

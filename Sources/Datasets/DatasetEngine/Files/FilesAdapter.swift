@@ -162,7 +162,8 @@ struct FilesAdapter: SourceAdapter {
         }
         // The usual places of a Delta table.
         for folder in [all[0], all[all.count - 1]] {
-            guard var poll = try adapter(.delta).poll(SourceFiles.steps(to: folder, from: root), since: mark, connection)
+            guard
+                var poll = try adapter(.delta).poll(SourceFiles.steps(to: folder, from: root), since: mark, connection)
             else { continue }
             poll.format = .delta
             return poll
@@ -189,7 +190,8 @@ struct FilesAdapter: SourceAdapter {
         guard let format = tree.tableFormat else { return nil }
         switch format {
         case .delta:
-            var poll = try adapter(.delta).poll(SourceFiles.steps(to: tree.path, from: root), pinned: pinned, connection)
+            var poll = try adapter(.delta).poll(
+                SourceFiles.steps(to: tree.path, from: root), pinned: pinned, connection)
             poll.format = .delta
             return poll
         case .iceberg:

@@ -36,7 +36,8 @@ struct PartitionDates {
                 columns[place].type = .varchar
             } else if clear.contains(name) {
                 throw LeibrixError(
-                    .incompatibleSchema, "the folder \(folder) does not begin with a year, as the table's other dates do",
+                    .incompatibleSchema,
+                    "the folder \(folder) does not begin with a year, as the table's other dates do",
                     hint: "Rename it to the form 2024-01-31. CREATE OR REPLACE DATASET loads the column as text.")
             }
         }

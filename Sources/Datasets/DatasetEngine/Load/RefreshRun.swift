@@ -25,7 +25,11 @@ struct RefreshRun: Sendable {
         if replacement != nil || dataset.record.isOutdated || dataset.needsFullRefresh { return true }
         if dataset.spec.isSpread { return try needsSpreadLoad(dataset) }
         if engine.wantedEvictions(dataset) != dataset.evictedStarts { return true }
-        let poll = if let known { known } else { try engine.loader.poll(dataset.spec, catalog, wanted: wantedMark(dataset), last: dataset.record.polledMark) }
+        let poll =
+            if let known { known } else {
+                try engine.loader.poll(
+                    dataset.spec, catalog, wanted: wantedMark(dataset), last: dataset.record.polledMark)
+            }
         engine.state.withLock { $0.datasets[key]?.isReread = !poll.isCertain }
         let isSame = dataset.spec.recordedMark(poll.mark) == dataset.record.sourceMark && dataset.published != nil
         guard isSame, SourceAdapters.make(catalog, engine.configuration).marksAreExact || !isForced, !isPastWindow(dataset) else {

@@ -18,7 +18,8 @@ struct LoadWork {
         guard let record = request["dataset"].flatMap({ DatasetRecord(json: $0) }), let nowMS = request["now_ms"]?.integer,
             let ready = request["ready"]?.all({ EpochRecord(json: $0) })
         else { throw LoaderService.unknown(request) }
-        let poll = try adapter.poll(table, pinned: record.spec.snapshot, wanted: request["wanted"]?.string, last: record.polledMark, connection)
+        let poll = try adapter.poll(
+            table, pinned: record.spec.snapshot, wanted: request["wanted"]?.string, last: record.polledMark, connection)
         let renewal = CredentialRenewal(adapter, table, poll, service.database)
         defer { renewal?.stop() }
         if adapter.readsInTransaction { try connection.execute("BEGIN TRANSACTION READ ONLY") }

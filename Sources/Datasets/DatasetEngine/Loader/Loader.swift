@@ -200,7 +200,9 @@ extension Loader {
         return (answer["polls"]?.array ?? []).map { poll in poll["mark"]?.string.map { ($0, poll["certain"]?.bool ?? true) } }
     }
 
-    func poll(_ spec: DatasetSpec, _ catalog: CatalogSpec, wanted: String? = nil, last: String? = nil) throws(LeibrixError) -> Poll {
+    func poll(_ spec: DatasetSpec, _ catalog: CatalogSpec, wanted: String? = nil, last: String? = nil)
+        throws(LeibrixError) -> Poll
+    {
         let request: JSON = [
             "do": "poll", "catalog": catalog.json, "table": Self.table(spec), "snapshot": .optional(spec.snapshot),
             "wanted": .optional(wanted), "last": .optional(last),

@@ -63,7 +63,8 @@ extension DatasetEngineConfiguration {
         }
         guard catalog.type != .ducklake || catalog.tenant == TenantRecord.defaultName else {
             throw LeibrixError(
-                .permissionDenied, "catalog \"\(catalog.name)\" is a DuckLake, whose reader cannot be kept to a tenant's places",
+                .permissionDenied,
+                "catalog \"\(catalog.name)\" is a DuckLake, whose reader cannot be kept to a tenant's places",
                 hint: "Administrators may make it in the tenant \(TenantRecord.defaultName).")
         }
         guard let access else { return }

@@ -141,7 +141,9 @@ final class LoaderDatabase: Sendable {
     func prepare(_ connection: Connection, for adapter: any SourceAdapter, table: [String]) throws(LeibrixError) {
         try lakes.load(adapter.extensions, for: adapter.catalog, connection)
         // A REST catalog's store is reached only when a table is described.
-        if adapter.catalog.isLake, !adapter.catalog.isREST { try ObjectStore(adapter.catalog, lakes).install(connection) }
+        if adapter.catalog.isLake, !adapter.catalog.isREST {
+            try ObjectStore(adapter.catalog, lakes).install(connection)
+        }
         do throws(LeibrixError) {
             for statement in adapter.setup(table: table) { try connection.execute(statement) }
         } catch {

@@ -91,9 +91,16 @@ final class LoaderService: Sendable {
                 if let files = adapter as? FilesAdapter { return try files.listingMessage(in: table, connection) }
                 // A principal that may list nothing has a use for its catalog all the same.
                 let rest = request["probes"]?.bool == true ? adapter as? RESTAdapter : nil
-                let tables = if let rest { try rest.permittedTables(in: []) ?? [] } else { try adapter.tables(in: table, connection) }
+                let tables =
+                    if let rest { try rest.permittedTables(in: []) ?? [] } else {
+                        try adapter.tables(in: table, connection)
+                    }
                 return ["tables": .array(tables.map { .array($0.map { .string($0) }) })]
-            case "poll": return Self.json(try adapter.poll(table, pinned: request["snapshot"]?.string, wanted: request["wanted"]?.string, last: request["last"]?.string, connection))
+            case "poll":
+                return Self.json(
+                    try adapter.poll(
+                        table, pinned: request["snapshot"]?.string, wanted: request["wanted"]?.string,
+                        last: request["last"]?.string, connection))
             case "polls": return ["polls": .array(try adapter.poll(all: request["tables"]?.all { $0.all(\.string) } ?? [], connection).map(Self.json))]
             case "check": return try check(request, adapter, table, connection)
             case "load": return try LoadWork(service: self, request: request, adapter: adapter.negotiated(connection), table: table, connection: connection).run()

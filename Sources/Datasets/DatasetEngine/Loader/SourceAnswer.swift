@@ -35,11 +35,14 @@ struct SourceAnswer {
         /// A partial dataset asks for the snapshot of its epochs, and gets the newest if that is gone.
         func poll(_ connection: Connection) throws(LeibrixError) -> SourcePoll {
             let wanted = epochs == nil ? nil : record.polledMark
-            return try adapter.poll(table, pinned: record.spec.snapshot, wanted: wanted, last: record.polledMark, connection)
+            return try adapter.poll(
+                table, pinned: record.spec.snapshot, wanted: wanted, last: record.polledMark, connection)
         }
 
         func key(_ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourceQueries.Key {
-            .init(catalog: adapter.catalog, record: record, mark: poll.mark, notes: try LoaderDatabase.notes(of: connection))
+            .init(
+                catalog: adapter.catalog, record: record, mark: poll.mark,
+                notes: try LoaderDatabase.notes(of: connection))
         }
     }
 

@@ -51,7 +51,9 @@ struct EpochComparison {
         for segment in epoch.segments {
             groups += try SegmentFile.map(dataDirectory + "/" + segment.path).rowGroups(for: columns)
         }
-        try relations.publish([.put(schema: "public", name: "rows", RelationSnapshot(columns: columns, rowGroups: groups))])
+        try relations.publish([
+            .put(schema: "public", name: "rows", RelationSnapshot(columns: columns, rowGroups: groups))
+        ])
     }
 
     /// `hash` is the same for values that compare as equal, such as 0 and -0, or a day and 24 hours.

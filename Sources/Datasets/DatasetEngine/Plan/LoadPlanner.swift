@@ -30,7 +30,9 @@ struct LoadPlanner {
         let append =
             reloadsAll || widened || !mayAppend ? nil : Append(table, keys, ready: ready, dataDirectory: dataDirectory)
         let survey =
-            if let append { try append.survey(keys, connection) } else { try self.survey(table, keys, widened: widened, connection) }
+            if let append { try append.survey(keys, connection) } else {
+                try self.survey(table, keys, widened: widened, connection)
+            }
         try survey.check(against: table)
         let cutoff =
             if let followed, followed.source == table.mark { followed.sinceMS } else { cutoffMS(of: survey, keys) }
@@ -150,7 +152,8 @@ struct LoadPlanner {
             let isOld = recentMS.map { (epoch.slot.range?.endMS ?? Int64.min) <= $0 } ?? false
             if let existing, !reloadsAll, !widened, existing.rows == epoch.expected.rows,
                 isOld && existing.has(plan.columns)
-                    || trustsMarks && plan.table.isUnchanged(existing, epoch.slot.range, isWhole: plan.keys.timeColumn == nil)
+                    || trustsMarks
+                        && plan.table.isUnchanged(existing, epoch.slot.range, isWhole: plan.keys.timeColumn == nil)
             {
                 plan.kept.append(existing)
             } else {

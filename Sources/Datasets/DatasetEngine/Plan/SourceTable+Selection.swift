@@ -8,7 +8,8 @@ extension SourceTable {
         let wanted = Set(spec.selection.columns.map(ColumnDefinition.folded))
         for column in refusedColumns where wanted.isEmpty || wanted.contains(ColumnDefinition.folded(column.name)) {
             throw LeibrixError(
-                .notSupported, "column \"\(column.name)\" of \(spec.sourceName) has \(column.feature), which is not read",
+                .notSupported,
+                "column \"\(column.name)\" of \(spec.sourceName) has \(column.feature), which is not read",
                 hint: "List the other columns: CREATE DATASET name (column, …) FROM \(spec.sourceName).")
         }
         let listed = try spec.selection.columns.map { name throws(LeibrixError) in try EpochKeys.column(name, columns) }

@@ -40,7 +40,8 @@ package struct IcebergManifestList: Sendable {
 
     /// Names copies of the manifests, by their paths. What version 1 lacks gets the specification's default.
     package mutating func use(copies: [String: String]) {
-        let pairs = JSON.array(copies.sorted { $0.key < $1.key }.map { ["path": .string($0.key), "copy": .string($0.value)] })
+        let pairs = JSON.array(
+            copies.sorted { $0.key < $1.key }.map { ["path": .string($0.key), "copy": .string($0.value)] })
         let cells = Self.fields.map { name, _ -> String in
             if name == "manifest_path" { return "c.copy AS manifest_path" }
             guard absentFields.contains(name) else { return "l.\(name)" }

@@ -99,7 +99,8 @@ package final class IcebergRESTClient: Sendable {
             let vended = VendedCredentials(response)
             let undated = vended.hasKeys ? Self.undatedCredentialsMS : Self.loadedMS
             let lifeMS = min(vended.expiryMS.map { ($0 - nowMS) / 2 } ?? undated, Self.loadedMS)
-            remember(Loaded(entityTag: tag, response: response, bytes: answer.body.count, staleMS: nowMS + lifeMS), table)
+            remember(
+                Loaded(entityTag: tag, response: response, bytes: answer.body.count, staleMS: nowMS + lifeMS), table)
         }
         return response
     }

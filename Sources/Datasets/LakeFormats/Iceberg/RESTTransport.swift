@@ -115,7 +115,9 @@ final class RESTTransport: Sendable {
 
     /// A read is repeated when its connection breaks. Anything else gets a new connection, since libcurl sends a request
     /// again when a kept one turns out to be closed.
-    private func exchange(_ server: HTTPService, _ method: String, _ target: String, _ fields: [String], _ body: [UInt8])
+    private func exchange(
+        _ server: HTTPService, _ method: String, _ target: String, _ fields: [String], _ body: [UInt8]
+    )
         throws(LeibrixError) -> HTTPService.Response
     {
         let (isRead, begun) = (method == "GET", clock.monotonicNanos())

@@ -150,7 +150,9 @@ extension CatalogSpec {
         case .iceberg, .delta, .parquet, .files, .ducklake:
             var found = ["uri", "oauth2_server_uri", "data_path"].compactMap { options[$0].map { Place($0) } }
             if let metadataDatabase {
-                found += try CatalogSpec(tenant: tenant, name: name, type: .postgres, options: ["uri": metadataDatabase]).places()
+                found += try CatalogSpec(
+                    tenant: tenant, name: name, type: .postgres, options: ["uri": metadataDatabase]
+                ).places()
             }
             // A REST catalog's warehouse is a name of its own.
             if let warehouse = self["warehouse"], Place.isWhole(warehouse) { found.append(Place(warehouse)) }

@@ -21,7 +21,10 @@ final class RESTCatalog: IcebergCatalog {
     private let isSink: Bool
 
     /// `s3` has the object store's options, whose keys also sign requests to AWS's catalogs.
-    init(_ options: inout OptionReader, s3: [String: String], hasRole: Bool, isSink: Bool, _ storage: LakeStorage, _ clock: Clock)
+    init(
+        _ options: inout OptionReader, s3: [String: String], hasRole: Bool, isSink: Bool, _ storage: LakeStorage,
+        _ clock: Clock
+    )
         throws(LeibrixError)
     {
         table = try options.required("table", of: "a REST catalog", example: "sales.orders").parts(between: ".")
@@ -46,7 +49,9 @@ final class RESTCatalog: IcebergCatalog {
 
     /// Every load renews the vended credentials.
     func load() throws(LeibrixError) -> IcebergMetadata? {
-        if settings["sigv4_service"] != nil, case let keys = try storage.renewedSettings(), keys["key"] != settings["key"] {
+        if settings["sigv4_service"] != nil, case let keys = try storage.renewedSettings(),
+            keys["key"] != settings["key"]
+        {
             settings.merge(keys) { _, new in new }
             client = try IcebergRESTClient(settings, environment: [], clock: clock)
         }

@@ -149,7 +149,8 @@ final class LakeStorage: LakeFiles {
             defer { try? remove(probe) }
             guard try !write(probe, [2]) else {
                 throw LeibrixError(
-                    .streamConnector, "the store of \(table) ignores If-None-Match, so a commit could overwrite another",
+                    .streamConnector,
+                    "the store of \(table) ignores If-None-Match, so a commit could overwrite another",
                     hint: "Use a store with conditional writes, or write Iceberg through a REST catalog.")
             }
             hasTestedConditions = true

@@ -15,7 +15,8 @@ struct RoleCredentials {
     /// nil without the option.
     init?(_ options: inout OptionReader, _ context: ConnectorContext) throws(LeibrixError) {
         guard try options.boolean("credential_chain") == true else { return nil }
-        guard let fetch = context.awsCredentials, !options.has("key"), !options.has("secret"), !options.has("session_token")
+        guard let fetch = context.awsCredentials, !options.has("key"), !options.has("secret"),
+            !options.has("session_token")
         else {
             throw LeibrixError(
                 .streamConfiguration, "credential_chain = true takes no keys beside it, and is not for sharded streams",
