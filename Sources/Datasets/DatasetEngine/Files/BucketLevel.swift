@@ -34,7 +34,8 @@ struct BucketLevel: Sendable {
         var found: Set<TableFormat> = []
         for format in TableFormat.allCases where folders?.contains(format.metadataFolder) ?? !found.contains(.delta) {
             let isSure = folders != nil && SourceFiles.isHidden(format.metadataFolder)
-            if try isSure || shows(format, "\(folder)/\(format.metadataFolder)", bucket) { found.insert(format) }
+            let isShown = isSure ? true : try shows(format, "\(folder)/\(format.metadataFolder)", bucket)
+            if isShown { found.insert(format) }
         }
         return found
     }
