@@ -72,10 +72,10 @@ def refreshes_by_period(catalog, execute, relay, **options):
     relay.sent = 0
     equal(reloaded(name, "FULL"), 0)
     everything = relay.sent
-    share = sent("INSERT INTO events VALUES ('2023-12-30 12:00:00', 1)", 1) / everything
+    share = sent("INSERT INTO events VALUES ('2023-12-30 12:00:01', 1)", 1) / everything
     print(f"     one new row: {share:.1%} of the bytes of a full refresh")
     assert share < 0.03
-    assert sent("UPDATE events SET n = n + 1 WHERE t = '2023-12-30 12:00:00'", 1) / everything < 0.05
+    assert sent("UPDATE events SET n = n + 1 WHERE t = '2023-12-30 12:00:01'", 1) / everything < 0.05
     # A late row, and one that moves from an old period to the newest.
     assert sent("INSERT INTO events VALUES ('2022-03-01 00:00:01', 10)", 1) / everything < 0.05
     assert sent("UPDATE events SET t = '2023-12-30 13:00:00' WHERE t = '2022-03-01 00:00:01'", 2) / everything < 0.06

@@ -199,12 +199,16 @@ with Server(program, f"{folder}/server") as server:
 
     @checked
     def _():
-        """fallback reads an Iceberg table in a bucket again without its manifests"""
-        source = catalog(server, type="iceberg", uri="s3://lake/iceberg", **store.options)
-        server.execute(f"CREATE DATASET direct FROM {source}.ns.t WITH (on_limit = 'source'); REFRESH DATASET direct")
-        server.execute("SET max_scan_rows = 1")
-        equal([rows(server, f"SELECT sum(id + {more}) FROM direct WHERE id % 5 < 4")[0][0] for more in (0, 1)], [6, 10])
-        server.execute("RESET max_scan_rows")
+        """a tenant's fallback reads an Iceberg table in a bucket, and again from the loader's cache"""
+        tenant = server.tenant("small", f"buckets = ['s3://lake/iceberg'], hosts = ['{store.address}']")
+        source = catalog(tenant, type="iceberg", uri="s3://lake/iceberg", **store.options)
+        tenant.execute(f"CREATE DATASET direct FROM {source}.ns.t WITH (on_limit = 'source'); REFRESH DATASET direct")
+        server.execute("ALTER TENANT small SET (max_scan_rows = 1)")
+        for more in 0, 1:
+            store.taken()
+            equal(len(rows(tenant, f"SELECT id + {more} FROM direct")), 4)
+            assert any(request.path.endswith(".parquet") for request in store.requests)
+        equal([request.path for request in store.requests if "/metadata/" in request.path], [])
 
     @checked
     def _():

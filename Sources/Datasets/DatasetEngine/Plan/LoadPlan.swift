@@ -140,7 +140,8 @@ extension LoadPlan {
         let table = append?.table ?? table
         let ranges = group.compactMap(\.slot.range)
         if let filtered = table.server?.filtered, keys.timeColumn != nil, keys.encodedTime == nil,
-            ranges.count == group.count
+            // PostgreSQL spells the years before 1 in a way of its own.
+            ranges.count == group.count, ranges.allSatisfy({ $0.startMS >= -62_135_596_800_000 })
         {
             return filtered(keys.predicate(from: ranges.map(\.startMS).min(), to: ranges.map(\.endMS).max()))
         }
