@@ -97,7 +97,8 @@ with Server(program, folder) as server:
         # A numeric with many digits is read by a query of its own, which no filter is pushed into.
         for time, number, dialect in ("timestamp", "int", "duckdb"), ("timestamptz", "numeric(50, 0)", "postgres"):
             database.execute(f"""DROP TABLE IF EXISTS events; CREATE TABLE events (t {time}, n {number});
-                INSERT INTO events SELECT timestamp '2022-01-01' + i * interval '432 s', i FROM generate_series(0, {ROWS - 1}) i""")
+                INSERT INTO events SELECT timestamp '2022-01-01' + i * interval '432 s', i
+                FROM generate_series(0, {ROWS - 1}) i""")
             check(
                 f"PostgreSQL, {time} and {number}",
                 lambda dialect=dialect: refreshes_by_period("pg", database.execute, relay, dialect=dialect),
@@ -107,7 +108,7 @@ with Server(program, folder) as server:
         def _():
             """values that compare as equal are a change, and a new column reaches old periods"""
             database.execute(
-                "CREATE TABLE odd AS SELECT date '2020-01-01' AS d, 0::float8 AS f, interval '1 day' AS i, ARRAY[1] AS a"
+                "CREATE TABLE odd AS SELECT date '2020-01-01' AS d, 0::float8 AS f, interval '1 day' i, ARRAY[1] AS a"
             )
             database.execute("INSERT INTO odd (d) VALUES ('2021-01-01'), ('infinity')")
             name = load(server, "pg.odd")
@@ -131,7 +132,8 @@ with Server(program, folder) as server:
 
     with (
         mariadb(f"""CREATE TABLE events (t datetime, n int);
-            INSERT INTO events SELECT timestamp '2022-01-01 00:00:00' + INTERVAL seq * 432 SECOND, seq FROM seq_0_to_{ROWS - 1}""") as options
+            INSERT INTO events SELECT timestamp '2022-01-01 00:00:00' + INTERVAL seq * 432 SECOND, seq
+            FROM seq_0_to_{ROWS - 1}""") as options
     ):
         server.execute(f"CREATE CATALOG my WITH ({(relay := Relay(options)).options})")
         client = ["mariadb", "--no-defaults", "-uroot", "-h127.0.0.1", f"-P{relay.port}", "shop", "-e"]

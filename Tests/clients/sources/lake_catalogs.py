@@ -31,7 +31,8 @@ CHANGES = [
     "CALL ducklake_flush_inlined_data('l'); DELETE FROM l.t WHERE id = 5",
     "CALL ducklake_rewrite_data_files('l', delete_threshold => 0.1); CALL ducklake_merge_adjacent_files('l')",
     "ALTER TABLE l.t ADD COLUMN note TEXT DEFAULT 'old'; INSERT INTO l.t VALUES (300, NULL, 'new')",
-    "CALL ducklake_expire_snapshots('l', older_than => now()); CALL ducklake_cleanup_old_files('l', cleanup_all => true)",
+    "CALL ducklake_expire_snapshots('l', older_than => now());"
+    "CALL ducklake_cleanup_old_files('l', cleanup_all => true)",
     "DELETE FROM l.t",
 ]
 

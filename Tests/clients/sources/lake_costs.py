@@ -192,7 +192,7 @@ with Server(program, f"{folder}/server") as server:
             table.commit(1)
             others = [request for request in refresh(name) if not request.path.endswith(f"data/{manifests}.parquet")]
             print(
-                f"     {manifests} manifests: {first - begun:.1f} s until rows are read, idle {len(idle)}, commit {len(others)}"
+                f"     {manifests} manifests: {first - begun:.1f} s to start, idle {len(idle)}, commit {len(others)}"
             )
             equal(count(server, name), manifests + 1)
             assert len(others) <= 10, [request.target for request in others]

@@ -165,7 +165,8 @@ with Server(program, f"{folder}/server") as server:
         write(f"{lake}/stores/metadata", {"v1.metadata.json": document})
         server.execute("CREATE TABLE stores (id bigint PRIMARY KEY, token uuid, opens time)")
         server.execute("INSERT INTO stores VALUES (2, '00000000-0000-0000-0000-000000000008', '10:00')")
-        into = f"INTO ICEBERG (path = '{lake}/stores', primary_key = 'id', follow_schema = true, commit_interval = '1 second')"
+        options = "primary_key = 'id', follow_schema = true, commit_interval = '1 second'"
+        into = f"INTO ICEBERG (path = '{lake}/stores', {options})"
         refused(server, f"CREATE SINK wrong AS SELECT id, 1 AS token FROM stores {into}", '"token"', "keep its rows")
         server.execute(f"CREATE SINK copied AS SELECT * FROM stores {into}")
         name = load(server, f"{files}.stores")
