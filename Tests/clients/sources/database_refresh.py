@@ -22,7 +22,7 @@ ROWS = 730 * 200
 
 
 class Relay(socketserver.ThreadingTCPServer):
-    """Counts the bytes that a database sends."""
+    """Counts the rows that PostgreSQL copies out, or the bytes that MariaDB sends."""
 
     daemon_threads = True
 
@@ -33,10 +33,22 @@ class Relay(socketserver.ThreadingTCPServer):
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def finish_request(self, client, _):
+        pending = bytearray()
         with socket.create_connection(("127.0.0.1", self.port)) as far, contextlib.suppress(OSError):
             while data := (ready := select.select([client, far], [], [])[0][0]).recv(65536):
-                self.sent += len(data) * (ready is far)
+                if ready is far:
+                    self.sent += self.copied_rows(pending, data) if "postgres" in self.options else len(data)
                 (client if ready is far else far).sendall(data)
+
+    @staticmethod
+    def copied_rows(pending, data):
+        """CopyData messages. A lone N is the refusal of TLS."""
+        pending += data if pending or data != b"N" else b""
+        place = found = 0
+        while (end := place + 1 + max(int.from_bytes(pending[place + 1 : place + 5]), 4)) <= len(pending):
+            found, place = found + (pending[place] == ord("d")), end
+        del pending[:place]
+        return found
 
 
 def versions(name):
@@ -63,7 +75,7 @@ def refreshes_by_period(catalog, execute, relay, **options):
     count, total = totals(name)
 
     def sent(sql, epochs):
-        """The bytes of the refresh after a change."""
+        """What the refresh after a change transfers."""
         execute(sql)
         relay.sent = 0
         equal(reloaded(name), epochs)
@@ -73,7 +85,7 @@ def refreshes_by_period(catalog, execute, relay, **options):
     equal(reloaded(name, "FULL"), 0)
     everything = relay.sent
     share = sent("INSERT INTO events VALUES ('2023-12-30 12:00:01', 1)", 1) / everything
-    print(f"     one new row: {share:.1%} of the bytes of a full refresh")
+    print(f"     one new row: {share:.1%} of a full refresh")
     assert share < 0.03
     assert sent("UPDATE events SET n = n + 1 WHERE t = '2023-12-30 12:00:01'", 1) / everything < 0.05
     # A late row, and one that moves from an old period to the newest.

@@ -245,7 +245,7 @@ os.environ.update(
     AWS_EC2_METADATA_SERVICE_ENDPOINT=role.uri,
     AWS_ENDPOINT_URL=role.uri,
 )
-ARCHIVE = ["--archive-endpoint", store.uri, "--archive-credential-chain", "true"]
+ARCHIVE = ["--archive-endpoint", store.uri, "--archive-credential-chain"]
 store.locked_prefix, store.delay = "archive/", 0
 store.taken()
 with Server(program, f"{folder}/role", "--archive-url", "s3://lake/archive", *ARCHIVE) as server:

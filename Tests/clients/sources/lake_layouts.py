@@ -71,7 +71,7 @@ with Server(program, f"{folder}/server") as server:
             for name in names:
                 refused(server, f"REFRESH DATASET {name}", "0A000", title)
                 equal(count(server, name), 2)
-        assert ("hudi",) in [row[-1:] for row in rows(server, f"SHOW TABLES FROM {files}")]
+        assert "hudi" in [row[1] for row in rows(server, f"SHOW TABLES FROM {files}")]
 
     @checked
     def _():

@@ -115,7 +115,7 @@ enum ArchiveFlags {
         Arguments.Flag("archive-endpoint", placeholder: "URL", "For s3://bucket/folder: the object store. [Amazon S3]"),
         Arguments.Flag("archive-region", placeholder: "NAME", "The bucket's region. [us-east-1]"),
         Arguments.Flag("archive-credentials-file", placeholder: "PATH", "File with KEY:SECRET for the bucket."),
-        Arguments.Flag("archive-credential-chain", placeholder: "BOOL", "Use this machine's AWS identity instead."),
+        Arguments.Flag("archive-credential-chain", "Use this machine's AWS identity instead."),
     ]
 
     static func isArchive(_ operand: String) -> Bool { operand.hasPrefix("s3://") || operand.hasPrefix("file://") }
@@ -127,6 +127,10 @@ enum ArchiveFlags {
             (arguments.value(String(setting.flag.dropFirst(2))) ?? Environment.variables[setting.variable]).map {
                 (name: setting.name, value: $0)
             }
+        }
+        if arguments.has("archive-credential-chain") {
+            flags.removeAll { $0.name == "archive.credential_chain" }
+            flags.append(("archive.credential_chain", "true"))
         }
         if let data { flags.append(("data", data)) }
         return try Configuration.load(flags: flags, environment: [:], file: nil).configuration
