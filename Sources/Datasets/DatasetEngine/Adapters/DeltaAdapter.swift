@@ -12,9 +12,10 @@ struct DeltaAdapter: SourceAdapter {
     private static let scannedTailMax: Int64 = 100
 
     let catalog: CatalogSpec
+    let lakes: LakeContext
     private var root: String { SourceAdapters.path(catalog["uri"] ?? "") }
 
-    var extensions: [String] { ["delta"] }
+    var extensions: [String] { [] }
     var readsInTransaction: Bool { false }
     var mayChangeWhileReading: Bool { false }
     var marksAreExact: Bool { true }
@@ -22,9 +23,8 @@ struct DeltaAdapter: SourceAdapter {
 
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
         guard SourceAdapters.isLocal(root) else {
-            let rows = try connection.rows("SELECT DISTINCT file FROM glob(\(sqlString(root + "/**/_delta_log/*.json")))")
-            let paths = rows.compactMap { $0[0].text?.dropFirst(root.count + 1).split(separator: "/").dropLast(2).map(String.init) }
-            return Set(paths).sorted { $0.joined() < $1.joined() }
+            return try FolderListing(below: root, includesHidden: true, LoaderFiles(catalog, lakes, connection))
+                .tables(of: .delta)
         }
         guard Files.status(root)?.isDirectory == true else { throw SourceAdapters.unavailable(catalog, "there is no folder \(root)") }
         return try Self.tableFolders(root, [])
@@ -45,6 +45,11 @@ struct DeltaAdapter: SourceAdapter {
             throw SourceAdapters.unavailable(catalog, "there is no folder \(root)")
         }
         let folder = ([root] + table).joined(separator: "/")
+        if pinned == nil, let bucket = lakes.bucket(at: folder, tenant: catalog.tenant),
+            let found = Self.poll(folder, commits: try bucket.files(in: folder + "/_delta_log"))
+        {
+            return found
+        }
         let versions = try SourceFiles.names(in: folder + "/_delta_log", suffix: ".json", connection).compactMap(Self.version)
         guard let newest = versions.max() else { throw try SourceAdapters.noTable(table, catalog, tables(connection)) }
         let version = try pinned.map { text throws(LeibrixError) in try Self.pinned(text, newest) } ?? newest
@@ -54,6 +59,26 @@ struct DeltaAdapter: SourceAdapter {
     func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
         guard let version = Int64(mark.drop { !$0.isNumber }.prefix(while: \.isNumber)) else { return nil }
         return try poll(newest.location, version, isPinned: false, connection)
+    }
+
+    /// One request lists the known commit and all after it. If that commit is another or gone, so may the table be.
+    func poll(_ table: [String], since mark: String, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
+        let folder = ([root] + table).joined(separator: "/")
+        guard mark.hasPrefix("version "), let version = Int(mark.dropFirst("version ".count).prefix(while: \.isNumber)),
+            let bucket = lakes.bucket(at: folder, tenant: catalog.tenant)
+        else { return nil }
+        let commits = try bucket.files(in: folder + "/_delta_log", after: padded(version, 20))
+        let known = commits.filter { Self.version($0.name) == Int64(version) }
+        return Self.poll(folder, commits: known)?.mark == mark ? Self.poll(folder, commits: commits) : nil
+    }
+
+    /// Of the newest commit in a bucket's listing. Its time has whole seconds, like the object's own Last-Modified.
+    private static func poll(_ folder: String, commits: [SourceFile]) -> SourcePoll? {
+        guard let newest = commits.last(where: { version($0.name) != nil }), let number = version(newest.name) else {
+            return nil
+        }
+        let mark = "version \(number)|\(newest.bytes ?? 0)|\(newest.age / 1_000_000 * 1_000_000)"
+        return SourcePoll(mark: mark, snapshotID: String(number), location: folder)
     }
 
     private func poll(_ folder: String, _ version: Int64, isPinned: Bool, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
@@ -71,23 +96,24 @@ struct DeltaAdapter: SourceAdapter {
 
     private static func version(_ name: String) -> Int64? {
         let digits = name.dropLast(5)
-        return digits.count == 20 ? Int64(digits) : nil
+        return digits.count == 20 && name.hasSuffix(".json") ? Int64(digits) : nil
     }
 
     func explained(_ error: LeibrixError, _ table: [String], _ connection: Connection) -> LeibrixError {
         error.namingFile(connection) { () throws(LeibrixError) in
             let poll = try poll(table, pinned: nil, connection)
-            return try Self.state(poll, connection).files.map { $0.location(in: poll.location) }
+            return try self.state(poll, connection).files.map { $0.location(in: poll.location) }
         }
     }
 
-    private static func state(_ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> DeltaState {
-        try DeltaLog(table: poll.location, LoaderFiles(connection))
+    private func state(_ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> DeltaState {
+        try DeltaLog(table: poll.location, LoaderFiles(catalog, lakes, connection))
             .state(at: Int64(poll.snapshotID ?? "0") ?? 0, keeping: [.add, .metaData, .protocol])
     }
 
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
-        let state = try Self.state(poll, connection)
+        try lakes.load(["delta"], for: catalog, connection)
+        let state = try self.state(poll, connection)
         let schema = try DeltaSchema(state)
         let scan = "delta_scan(\(sqlString(poll.location)), version := \(state.version)"
         let reader = DeltaReader(folder: poll.location, state, schema, connection)
@@ -100,12 +126,15 @@ struct DeltaAdapter: SourceAdapter {
         }
         let hasLongTail =
             state.version - state.checkpointVersion > Self.scannedTailMax && reader != nil && !schema.isMappedByID
-        let avoidsScan = isAzure || hasLongTail || schema.type?.hasVoid == true
+        // With a reader, the only unknown feature is one that no column which is read has.
+        let isShredded = reader != nil && !state.unknownReaderFeatures.isEmpty
+        let avoidsScan = isAzure || hasLongTail || isShredded || schema.type?.hasVoid == true
         let relation = (avoidsScan ? reader?.empty : nil) ?? scan + ")"
         var table = SourceTable(
             snapshotID: poll.snapshotID, mark: poll.mark, relation: relation,
-            columns: try SourceAdapters.columns(of: relation, connection), rowsTotalOrigin: "the table's log",
+            columns: try Self.columns(of: relation, state, connection), rowsTotalOrigin: "the table's log",
             origins: schema.origins)
+        table.refuse(schema.refusedColumns)
         let live = state.files.map { ($0, $0.readStatistics()) }
         table.files = live.map { file, statistics in
             Self.sourceFile(file, statistics, use.timeColumn.map(schema.stored))
@@ -130,6 +159,18 @@ struct DeltaAdapter: SourceAdapter {
             try reader.relation(part.compactMap { files[$0.mark] }, scan: isByID || part.count == files.count ? whole : nil)
         }
         return table
+    }
+
+    /// delta_scan knows a few features more than `DeltaReader` does, and refuses the rest in its library's words.
+    private static func columns(of relation: String, _ state: DeltaState, _ connection: Connection)
+        throws(LeibrixError) -> [ColumnDefinition]
+    {
+        do throws(LeibrixError) { return try SourceAdapters.columns(of: relation, connection) } catch {
+            guard let feature = state.unknownReaderFeatures.first, error.code != .cancelled else { throw error }
+            throw LeibrixError(
+                .notSupported, "the Delta table needs a reader that supports \(feature)", detail: error.message,
+                hint: "Drop the feature at the source, or load a copy that was written without it.")
+        }
     }
 
     /// `timeColumn` as the data files know it.

@@ -8,6 +8,7 @@ internal import Platform
 /// Finds tables and their current metadata file in a warehouse.
 struct IcebergWarehouse {
     let catalog: CatalogSpec
+    let lakes: LakeContext
 
     /// The folder that tables lie in; of a catalog given by its database file, that file's folder.
     private var root: String {
@@ -22,20 +23,61 @@ struct IcebergWarehouse {
                 .undefinedSourceTable, "\"\(table.joined(separator: "."))\" names no table of an iceberg catalog",
                 hint: "Write \(catalog.name).namespace.table.")
         }
-        if let location = try locationByDatabase(table) { return SourceAdapters.path(location) }
-        for folder in folders(of: table) {
+        if let location = try locationByDatabase(table).map(SourceAdapters.path) {
+            try requireAllowed(location)
+            // No option of the catalog need name the store.
+            if ObjectStore.Kind(uri: root) == nil { try ObjectStore(catalog, lakes).install(at: location, connection) }
+            return location
+        }
+        for folder in folders(of: table) where catalog.metadataDatabase == nil {
             if let location = try locationByFolder(folder + "/metadata", connection) { return location }
         }
         throw try SourceAdapters.noTable(table, catalog, tables(connection))
     }
 
+    /// A local metadata file is read past DuckDB, and a database's row may name any.
+    private func requireAllowed(_ location: String) throws(LeibrixError) {
+        guard SourceAdapters.isLocal(location), let folders = lakes.configuration.access(catalog.tenant)?.directories,
+            case let path = Files.resolved(location) ?? location,
+            !folders.contains(where: { TenantPlaces.isBelow(path, $0) })
+        else { return }
+        throw LeibrixError(
+            .permissionDenied, "tenant \"\(catalog.tenant)\" may not use \(location)",
+            hint: "A server administrator allows it with ALTER TENANT … SET (folders = […]).")
+    }
+
+    /// Whether the table's current metadata is found in the folder that this file is in, and not by a database.
+    func findsByFolder(_ table: [String], _ location: String) -> Bool {
+        table.count >= 2 && catalog.metadataDatabase == nil
+            && !SourceAdapters.isLocal(SourceAdapters.path(catalog["uri"] ?? ""))
+            && folders(of: table).contains { location == "\($0)/metadata/\(location.fileName)" }
+    }
+
     /// The tables of the warehouse's SQL catalogs.
     func registeredTables() throws(LeibrixError) -> Set<[String]> {
-        var names: Set<[String]> = []
-        for database in try databases() {
-            names.formUnion(try database.entries(catalog: catalog["catalog_name"]).map(\.table))
+        Set(try entries(of: nil).joined().map(\.table))
+    }
+
+    /// Of each database: the rows of one table, or of all.
+    private func entries(of table: [String]?) throws(LeibrixError) -> [[IcebergSQLCatalog.Entry]] {
+        guard catalog.metadataDatabase != nil else {
+            return try databases().map { (database) throws(LeibrixError) in
+                try database.entries(catalog: catalog["catalog_name"], table: table)
+            }
         }
-        return names
+        let wanted = [
+            ("catalog_name", catalog["catalog_name"]), ("table_namespace", table?.dropLast().joined(separator: ".")),
+            ("table_name", table?.last),
+        ]
+        let conditions = wanted.compactMap { column, value in
+            value.map { " AND \(column) = E\($0.enclosedWithBackslashes(in: "'"))" }
+        }
+        // Views are in the same table, where it has the column iceberg_type.
+        let sql = """
+            SELECT catalog_name, table_namespace, table_name, metadata_location FROM iceberg_tables t
+            WHERE to_jsonb(t) ->> 'iceberg_type' IS DISTINCT FROM 'VIEW'\(conditions.joined()) ORDER BY 1
+            """
+        return [try lakes.rows(sql, inDatabaseOf: catalog).compactMap { IcebergSQLCatalog.Entry($0.map(\.text)) }]
     }
 
     /// Beside a SQL catalog, a folder that it does not know is a dropped table's, unless it has a pointer of its own.
@@ -46,16 +88,14 @@ struct IcebergWarehouse {
     func tables(_ connection: Connection) throws(LeibrixError) -> [[String]] {
         let registered = try registeredTables()
         var names = registered
+        guard catalog.metadataDatabase == nil else { return names.sorted { $0.lexicographicallyPrecedes($1) } }
         if SourceAdapters.isLocal(root) {
             guard Files.status(root)?.isDirectory == true else { throw SourceAdapters.unavailable(catalog, "there is no folder \(root)") }
             let found = try Self.tableFolders(root, [], depth: 0)
             names.formUnion(found.filter { !folders(of: $0).allSatisfy { Self.isDropped($0, besides: registered) } })
         } else {
-            let found = try connection.rows("SELECT file FROM glob(\(sqlString(root + "/**/metadata/*.metadata.json")))")
-            for row in found {
-                guard let path = row[0].text?.dropFirst(root.count + 1) else { continue }
-                names.insert(path.split(separator: "/").dropLast(2).map { Self.namespace(String($0)) })
-            }
+            let listing = try FolderListing(below: root, includesHidden: true, LoaderFiles(catalog, lakes, connection))
+            names.formUnion(listing.tables(of: .iceberg).map { $0.map(Self.namespace) })
         }
         return names.sorted { $0.joined(separator: ".") < $1.joined(separator: ".") }
     }
@@ -85,17 +125,16 @@ struct IcebergWarehouse {
     }
 
     private func locationByDatabase(_ table: [String]) throws(LeibrixError) -> String? {
-        for database in try databases() {
-            let entries = try database.entries(catalog: catalog["catalog_name"], table: table)
+        for entries in try self.entries(of: table) {
             guard entries.count < 2 else {
                 let names = entries.map(\.catalog).joined(separator: ", ")
                 throw LeibrixError(
                     .undefinedSourceTable,
-                    "\(database.path) has table \"\(table.joined(separator: "."))\" in several catalogs: \(names)",
+                    "the database has table \"\(table.joined(separator: "."))\" in several catalogs: \(names)",
                     hint: "Name one in CREATE CATALOG: catalog_name = '\(entries[0].catalog)'.")
             }
             guard let location = entries.first?.metadataLocation else { continue }
-            guard IcebergMetadata.isRelative(location) else { return location }
+            guard IcebergMetadata.isRelative(location), SourceAdapters.isLocal(root) else { return location }
             // It was relative to the writer's working directory: the longest ending that is in the warehouse counts.
             let parts = location.parts(between: "/").filter { $0 != ".." }
             return parts.indices.lazy.map { ([root] + parts[$0...]).joined(separator: "/") }.first(where: Files.exists)
@@ -112,13 +151,59 @@ struct IcebergWarehouse {
     /// By version-hint.text and the versions after it, since the hint is written last; else the metadata file of the highest version, of
     /// equal versions the last by name.
     func locationByFolder(_ folder: String, _ connection: Connection) throws(LeibrixError) -> String? {
-        let files = try SourceFiles.list(in: folder, containing: ".metadata.json", connection)
-            .filter { $0.uri.hasSuffix(".metadata.json") || $0.uri.hasSuffix(".metadata.json.gz") }
+        let files = try LoaderFiles(catalog, lakes, connection).files(in: folder, containing: ".metadata.json")
+        return try location(among: files.filter { TableFormat.iceberg.isShown(by: $0.name) }, in: folder, connection)
+    }
+
+    /// The same in a bucket, by two listings near a file that was current: the folder also has all manifests. nil where
+    /// they do not tell.
+    func location(since known: String, _ connection: Connection) throws(LeibrixError) -> String? {
+        let (name, folder) = (known.fileName, String(known.dropLast(known.fileName.count + 1)))
+        guard TableFormat.iceberg.isShown(by: name), let version = IcebergMetadata.version(ofFile: name),
+            let bucket = lakes.bucket(at: folder, tenant: catalog.tenant)
+        else { return nil }
+        func list(_ prefix: String, after start: String? = nil) throws(LeibrixError) -> [SourceFile] {
+            try bucket.files(in: folder, prefix: prefix, after: start).filter {
+                TableFormat.iceberg.isShown(by: $0.name)
+            }
+        }
+        var files: [SourceFile]
+        if name.hasPrefix("v") {
+            // The versions of its hundred, and of the next.
+            let hundred = version / 100
+            files = try list(hundred == 0 ? "v" : "v\(hundred)")
+            if hundred > 0 {
+                files += try list("v\(hundred + 1)")
+                files.removeAll { Self.version($0.name) < version }
+            }
+            guard files.allSatisfy({ Self.version($0.name) < (hundred + 1) * 100 + 50 }) else { return nil }
+        } else {
+            // A table that is created again begins at version 0. Few manifests begin with a version's first digit.
+            let (digits, later) = (String(name.prefix(while: \.isNumber)), padded(version + 100, 5))
+            guard digits.count == later.count, digits.first == later.first else { return nil }
+            files = try list(String(digits.prefix(1)), after: digits)
+            if version > 0 { files += try list("00000-") }
+            guard files.allSatisfy({ padded(Self.version($0.name) + 100, 5).first == digits.first }) else { return nil }
+        }
+        guard let own = files.first(where: { $0.uri == known }) else { return nil }
+        let isIdle = files.allSatisfy { $0.uri == known || Self.version($0.name) < version && $0.age <= own.age }
+        return isIdle ? known : try location(among: files, in: folder, connection)
+    }
+
+    private func hint(in folder: String, _ connection: Connection) throws(LeibrixError) -> String? {
+        let path = folder + "/version-hint.text"
+        if let bucket = lakes.bucket(at: folder, tenant: catalog.tenant) {
+            return try bucket.read(path).map { String(decoding: $0, as: UTF8.self) }
+        }
+        return try SourceFiles.exists(path, connection) ? try SourceFiles.read(path, connection) : nil
+    }
+
+    private func location(among files: [SourceFile], in folder: String, _ connection: Connection) throws(LeibrixError)
+        -> String?
+    {
         let names = files.map(\.name)
         guard !names.isEmpty else { return nil }
-        let hint = folder + "/version-hint.text"
-        if try SourceFiles.exists(hint, connection) {
-            let version = try SourceFiles.read(hint, connection).filter { !$0.isWhitespace }
+        if let version = try hint(in: folder, connection)?.filter({ !$0.isWhitespace }) {
             if var named = names.first(where: { $0 == version }) ?? Self.name(of: version, names) {
                 var next = Int(version).map { $0 + 1 }
                 while let number = next, let later = Self.name(of: String(number), names) {

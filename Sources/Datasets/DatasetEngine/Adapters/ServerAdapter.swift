@@ -52,7 +52,7 @@ struct ServerAdapter: SourceAdapter {
     /// A server that takes connections and does not answer is given up after this long.
     private static let connectSeconds = 10
 
-    private static func bounded(_ uri: String) -> String {
+    static func bounded(_ uri: String) -> String {
         guard !uri.contains("connect_timeout") else { return uri }
         guard uri.contains("://") else { return uri + " connect_timeout=\(connectSeconds)" }
         return uri + (uri.contains("?") ? "&" : "?") + "connect_timeout=\(connectSeconds)"
@@ -112,6 +112,7 @@ struct ServerAdapter: SourceAdapter {
         var found = SourceTable(
             snapshotID: poll.snapshotID, mark: poll.mark, relation: relation, columns: try SourceAdapters.columns(of: relation, connection),
             rowsTotalOrigin: "count(*) at the server", sharedMark: poll.mark)
+        found.server = ServerTable(adapter: self, name: "\(spelled(schema)).\(spelled(name))")
         switch dialect {
         case .postgres: try describePostgres(&found, schema, name, use, connection)
         case .mysql: try describeMySQL(&found, schema, name, use, connection)

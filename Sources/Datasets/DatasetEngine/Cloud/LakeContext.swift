@@ -1,11 +1,8 @@
-// What a loader keeps between requests to reach lakes: clients of REST catalogs, and the server's AWS credentials.
-//
-// Those are found in a DuckDB instance of its own, which reads no table and runs no client's statement. So the one that
-// does can be held to a tenant's buckets, and never finds credentials by itself.
+// What a loader keeps between requests to reach lakes: clients of catalogs and buckets, manifests, and the server's AWS
+// credentials. The instance that reads tables can be held to a tenant's buckets, and never finds credentials by itself.
 internal import Base
 internal import Catalog
 internal import Columnar
-internal import Confinement
 internal import DuckDBKit
 internal import LakeFormats
 internal import Platform
@@ -13,20 +10,28 @@ internal import ProcessLink
 internal import Synchronization
 
 final class LakeContext: Sendable {
-    /// Temporary credentials are handed out with five minutes left at least.
-    private static let credentialsNanos: UInt64 = 60_000_000_000
-
     /// Whether the instance for files has secrets of object stores.
     let hasSecrets = Atomic(false)
     let configuration: DatasetEngineConfiguration
     private let clients = Lock<[CatalogSpec: (settings: [String: String], client: IcebergRESTClient)]>([:])
-    /// By profile.
-    private let credentials = Lock<[String?: (settings: [String: String], untilNanos: UInt64)]>([:])
+    let chain: AWSCredentialChain
+    let manifests = ManifestCopies()
+    private let bucketSession = BucketClient.Session()
+    /// The settings of the current request's S3 secrets, by their scopes without a scheme.
+    private let bucketSettings = Lock<[String: [String: String]]>([:])
+    /// What confined instances are opened with, and whether that has grown since they were.
+    private let confined = Lock<(extensions: Set<String>, hasGrown: Bool)>(([], false))
+
+    /// Attachments that end with the request, by name.
+    private let attachments = Lock<[String: Connection]>([:])
+    /// Asks catalogs in PostgreSQL, which an instance that is confined to files cannot.
+    private let postgres = Lock<Connection?>(nil)
 
     private let engine: EngineLine?
 
     init(_ configuration: DatasetEngineConfiguration, engine: EngineLine? = nil) {
         (self.configuration, self.engine) = (configuration, engine)
+        chain = AWSCredentialChain(extensionDirectory: configuration.extensionDirectory, clock: configuration.clock)
     }
 
     /// Throws unless the catalog could have named this endpoint itself. Only the engine knows the tenant's hosts.
@@ -36,10 +41,80 @@ final class LakeContext: Sendable {
         if let engine { try engine.ask(["check_catalog": named.json]) } else { try configuration.check(named) }
     }
 
-    /// A confined instance has its extensions, and can load no more.
-    func load(_ extensions: [String], for catalog: CatalogSpec, _ connection: Connection) throws(LeibrixError) {
-        if configuration.access(catalog.tenant)?.directories == nil { try load(extensions, connection) }
+    func isAttached(_ name: String) -> Bool { attachments.withLock { $0[name] != nil } }
+
+    func detachAfterRequest(_ name: String, _ connection: Connection) { attachments.withLock { $0[name] = connection } }
+
+    func detachAll() {
+        for (name, connection) in attachments.withLock({ exchange(&$0, with: [:]) }) {
+            try? connection.execute("ROLLBACK")
+            try? connection.execute("DETACH DATABASE IF EXISTS \(sqlIdentifier(name))")
+        }
     }
+
+    /// Runs a query of our own in the catalog's `metadataDatabase`, on a connection that is kept.
+    func rows(_ sql: String, inDatabaseOf catalog: CatalogSpec) throws(LeibrixError) -> [[Value]] {
+        let connection: Connection
+        if let known = postgres.withLock({ $0 }) {
+            connection = known
+        } else {
+            connection = try Self.makeInstance(["postgres_scanner"], in: configuration.extensionDirectory).connect()
+            try connection.execute("CREATE TEMPORARY SECRET IF NOT EXISTS (TYPE postgres)")
+            postgres.withLock { $0 = connection }
+        }
+        let uri = ServerAdapter.bounded(catalog.metadataDatabase ?? "")
+        let name = "lbx_" + MarkHash.of([uri])
+        do throws(LeibrixError) {
+            try connection.execute("ATTACH IF NOT EXISTS \(sqlString(uri)) AS \(name) (TYPE postgres, READ_ONLY)")
+            return try connection.rows("FROM postgres_query('\(name)', \(sqlString(sql)))")
+        } catch { throw error.ofDatabase(of: catalog) }
+    }
+
+    /// nil forgets all.
+    func useBucketSettings(_ settings: [String: String]?, scope: String = "") {
+        bucketSettings.withLock { if let settings { $0[scope] = settings } else { $0 = [:] } }
+    }
+
+    /// With the keys that DuckDB would use. nil for other stores, and for a place that DuckDB has to judge.
+    func bucket(at path: String, tenant: String) -> BucketClient? {
+        guard ObjectStore.Kind(uri: path) == .s3, !path.unicodeScalars.contains("?"),
+            !path.parts(between: "/").contains(where: { $0 == "." || $0 == ".." })
+        else { return nil }
+        if let directories = configuration.access(tenant)?.directories,
+            !directories.flatMap(ObjectStore.spellings).contains(where: { TenantPlaces.isBelow(path, $0) })
+        {
+            return nil
+        }
+        let place = ObjectStore.withoutScheme(path)
+        let found = bucketSettings.withLock { all in
+            all.filter { (place + "/").hasPrefix($0.key) }.max { $0.key.count < $1.key.count }?.value
+        }
+        return found.map { BucketClient(settings: $0, session: bucketSession) }
+    }
+
+    /// Loading one takes up to a second, so each is loaded when it is first needed. A confined instance can load no more:
+    /// then this throws, and `LoaderService` answers the request again with a new instance.
+    func load(_ extensions: [String], for catalog: CatalogSpec, _ connection: Connection) throws(LeibrixError) {
+        guard configuration.access(catalog.tenant)?.directories != nil else { return try load(extensions, connection) }
+        guard expect(extensions) else { return }
+        throw LeibrixError(
+            .internal, "the loader's instance lacks the extensions \(extensions.joined(separator: ", "))")
+    }
+
+    /// Confined instances are to have these too. Returns whether that is news.
+    @discardableResult
+    func expect(_ extensions: [String]) -> Bool {
+        confined.withLock { confined in
+            guard !confined.extensions.isSuperset(of: extensions) else { return false }
+            confined = (confined.extensions.union(extensions), true)
+            return true
+        }
+    }
+
+    var expectedExtensions: Set<String> { confined.withLock { $0.extensions } }
+
+    /// Whether more extensions are expected than at the last call.
+    func takeGrowth() -> Bool { confined.withLock { exchange(&$0.hasGrown, with: false) } }
 
     private func load(_ extensions: [String], _ connection: Connection) throws(LeibrixError) {
         for name in extensions {
@@ -47,12 +122,13 @@ final class LakeContext: Sendable {
         }
     }
 
-    private func makeInstance(_ extensions: [String]) throws(LeibrixError) -> Database {
+    /// For queries of our own.
+    static func makeInstance(_ extensions: [String], in directory: String) throws(LeibrixError) -> Database {
         let settings = ["allow_unredacted_secrets": "true"]
         let database = try Database(DatabaseConfiguration(threads: 1, settings: settings))
         let connection = try database.connect()
         try connection.execute("SET allow_persistent_secrets = false")
-        try load(extensions, connection)
+        for name in extensions { try connection.loadExtension(LoaderDatabase.path(name, directory)) }
         return database
     }
 
@@ -65,32 +141,8 @@ final class LakeContext: Sendable {
         return client
     }
 
-    /// What the AWS SDK's default chain finds, by the names of a catalog's options.
+    /// By the names of a catalog's options.
     func serverCredentials(_ catalog: CatalogSpec) throws(LeibrixError) -> [String: String] {
-        let (profile, now) = (catalog["profile"], configuration.clock.monotonicNanos())
-        if let known = credentials.withLock({ $0[profile] }), now < known.untilNanos { return known.settings }
-        let connection = try makeInstance(["httpfs", "aws"]).connect()
-        let chosen = profile.map { ", CHAIN 'config;sso;process', PROFILE \(sqlString($0))" } ?? ""
-        do throws(LeibrixError) {
-            // The chain asks the services that the operator has configured, which are not among a tenant's hosts.
-            try AddressGuard.unrestricted { () throws(LeibrixError) in
-                try connection.execute("CREATE SECRET (TYPE s3, PROVIDER credential_chain\(chosen))")
-            }
-        } catch {
-            throw LeibrixError(
-                .sourceUnavailable, "the server has no AWS credentials for catalog \"\(catalog.name)\"",
-                detail: error.message, hint: "Give it a role, a profile or AWS_ACCESS_KEY_ID, or give the catalog keys."
-            )
-        }
-        let secret = try connection.rows("SELECT secret_string FROM duckdb_secrets(redact = false)").first?.first?.text
-        let options: [Substring: String] = [
-            "key_id": "key", "secret": "secret", "session_token": "session_token", "region": "region",
-        ]
-        var settings: [String: String] = [:]
-        for pair in (secret ?? "").split(separator: ";").map({ $0.split(separator: "=", maxSplits: 1) }) {
-            if pair.count == 2, let option = options[pair[0]] { settings[option] = String(pair[1]) }
-        }
-        credentials.withLock { [settings] in $0[profile] = (settings, now + Self.credentialsNanos) }
-        return settings
+        try chain.credentials(profile: catalog["profile"], for: "catalog \"\(catalog.name)\"")
     }
 }

@@ -10,6 +10,8 @@ public enum DatasetLimits {
     static let threadBytesPerColumn = 8 * 2_048 * 16
     /// What extensions may take in a loader beyond DuckDB's memory: metadata, connections, threads' stacks.
     static let extensionBytesMax = 2 << 30
+    /// Statements into which a refresh may split its read of a database's table, to skip unchanged periods.
+    static let databaseScansMax: Int64 = 20
     /// Epochs that one COPY may write at once.
     static let groupEpochsMax = 512
     /// A source that fails is asked again after this long, doubling up to the maximum, with jitter.
@@ -34,6 +36,10 @@ public enum DatasetLimits {
     /// Polls at the same time, in all and of one catalog.
     static let pollsMax = 24
     static let pollsPerCatalogMax = 8
+    /// Listings and reads of metadata that one loader has under way at an object store.
+    static let storeRequestsMax = 16
+    /// Iceberg manifests that a loader remembers.
+    static let manifestBytesMax = 128 << 20
     /// How long a load may do nothing but wait for its source.
     static let stallMS: Int64 = 900_000
     /// Loaders kept for the next request, and how long.

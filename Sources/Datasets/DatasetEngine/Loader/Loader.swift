@@ -146,10 +146,14 @@ final class Loader: Sendable {
 }
 
 extension Loader {
-    func tables(_ catalog: CatalogSpec, in namespace: [String] = [], _ call: LoaderCall)
+    /// With `isProbe` it matters only that the source accepts the catalog's options.
+    func tables(_ catalog: CatalogSpec, in namespace: [String] = [], isProbe: Bool = false, _ call: LoaderCall)
         throws(LeibrixError) -> [[String]]
     {
-        let request: JSON = ["do": "tables", "catalog": catalog.json, "table": .array(namespace.map { .string($0) })]
+        let request: JSON = [
+            "do": "tables", "catalog": catalog.json, "table": .array(namespace.map { .string($0) }),
+            "probes": .bool(isProbe),
+        ]
         let answer = try ask(catalog, request, call)
         let tables = answer["tables"]?.all { $0.all(\.string) } ?? []
         if namespace.isEmpty {
@@ -168,6 +172,11 @@ extension Loader {
         if let name = spec.selection.files.values.keys.min(), catalog.type != .files {
             throw LeibrixError(
                 .invalidOption, "option \"\(name)\" needs a catalog of type files", hint: "Leave it out.")
+        }
+        guard spec.selection.refreshWindow == nil || [.postgres, .mysql].contains(catalog.type) else {
+            throw LeibrixError(
+                .invalidOption, "option \"refresh_window\" needs a catalog of type postgres or mysql",
+                hint: "Leave it out.")
         }
         let answer = try use(catalog.tenant, dataset: spec.name) { worker throws(LeibrixError) in
             try call.ask(
@@ -191,8 +200,13 @@ extension Loader {
         return (answer["polls"]?.array ?? []).map { poll in poll["mark"]?.string.map { ($0, poll["certain"]?.bool ?? true) } }
     }
 
-    func poll(_ spec: DatasetSpec, _ catalog: CatalogSpec, wanted: String? = nil) throws(LeibrixError) -> Poll {
-        let request: JSON = ["do": "poll", "catalog": catalog.json, "table": Self.table(spec), "snapshot": .optional(spec.snapshot), "wanted": .optional(wanted)]
+    func poll(_ spec: DatasetSpec, _ catalog: CatalogSpec, wanted: String? = nil, last: String? = nil)
+        throws(LeibrixError) -> Poll
+    {
+        let request: JSON = [
+            "do": "poll", "catalog": catalog.json, "table": Self.table(spec), "snapshot": .optional(spec.snapshot),
+            "wanted": .optional(wanted), "last": .optional(last),
+        ]
         let answer = try ask(catalog, request)
         return (answer["mark"]?.string ?? "", answer["certain"]?.bool ?? true)
     }

@@ -4,8 +4,9 @@
 //
 //   do       with                                     answer
 //   greet                                             {}
+//   credentials                                       credentials: the server's own for AWS
 //   tables   catalog                                  tables; of files also skipped
-//   poll     catalog, table, snapshot                 mark, certain
+//   poll     catalog, table, snapshot, last           mark, certain
 //   polls    catalog, tables                          polls: the same of each, or null
 //   check    catalog, spec, suggests                  schema; time_column and granularity, for a large table
 //   load     catalog, dataset, ready, now_ms, all     plan; bytes if the engine says `estimate`; then it says `write` with a folder, or ends the request;
@@ -42,14 +43,21 @@ final class LoaderService: Sendable {
     /// Answers until the link ends.
     func run() {
         while let request = try? link.receive() {
-            let answer: JSON
-            do throws(LeibrixError) {
-                answer = try AddressGuard.reportingRefusals { () throws(LeibrixError) in try self.answer(request) }
-            } catch { answer = ["error": error.asMessage] }
-            running.withLock { $0 = nil }
-            database.clear()
+            var answer = attempt(request)
+            // Extensions are asked for before the engine hears of a plan, so the request can begin again.
+            while database.closeOutgrown(), answer["error"]?.isNull == false { answer = attempt(request) }
             guard (try? link.send(answer)) != nil else { return }
         }
+    }
+
+    private func attempt(_ request: JSON) -> JSON {
+        defer {
+            running.withLock { $0 = nil }
+            database.clear()
+        }
+        do throws(LeibrixError) {
+            return try AddressGuard.reportingRefusals { () throws(LeibrixError) in try self.answer(request) }
+        } catch { return ["error": error.asMessage] }
     }
 
     /// Ends what runs, for a service that shares its process with the engine.
@@ -61,6 +69,9 @@ final class LoaderService: Sendable {
     private func answer(_ request: JSON) throws(LeibrixError) -> JSON {
         switch request["do"]?.string {
         case "greet": return [:]
+        case "credentials":
+            let found = try database.lakes.chain.credentials(for: "sources and sinks")
+            return ["credentials": .object(found.map { JSON.Member($0.key, .string($0.value)) })]
         case "check_key": return try checkPrimaryKey(request)
         case "shapes": return try SourceAnswer(request, self).shapes()
         case "answer": return try SourceAnswer(request, self).run()
@@ -78,10 +89,18 @@ final class LoaderService: Sendable {
             switch request["do"]?.string {
             case "tables":
                 if let files = adapter as? FilesAdapter { return try files.listingMessage(in: table, connection) }
-                return [
-                    "tables": .array(try adapter.tables(in: table, connection).map { .array($0.map { .string($0) }) })
-                ]
-            case "poll": return Self.json(try adapter.poll(table, pinned: request["snapshot"]?.string, wanted: request["wanted"]?.string, connection))
+                // A principal that may list nothing has a use for its catalog all the same.
+                let rest = request["probes"]?.bool == true ? adapter as? RESTAdapter : nil
+                let tables =
+                    if let rest { try rest.permittedTables(in: []) ?? [] } else {
+                        try adapter.tables(in: table, connection)
+                    }
+                return ["tables": .array(tables.map { .array($0.map { .string($0) }) })]
+            case "poll":
+                return Self.json(
+                    try adapter.poll(
+                        table, pinned: request["snapshot"]?.string, wanted: request["wanted"]?.string,
+                        last: request["last"]?.string, connection))
             case "polls": return ["polls": .array(try adapter.poll(all: request["tables"]?.all { $0.all(\.string) } ?? [], connection).map(Self.json))]
             case "enums": return ["enums": .array(try (adapter as? ServerAdapter)?.enums(connection) ?? [])]
             case "check": return try check(request, adapter, table, connection)
