@@ -226,6 +226,18 @@ def once(*flags):
 
 @checked
 def _():
+    """a sheet of charts, whose cells have only blank text, is skipped"""
+    sheets = {"Charts": sheet([[" "]]), "More": column('<c t="s"><v>0</v></c>').replace("<v>v</v>", "")}
+    parts = parts_of(sheets | {"Data": sheet([["item", "amount"], ["pen", 1]])})
+    parts["xl/sharedStrings.xml"] = "<sst><si><t/></si></sst>"
+    write(charts := f"{folder}/charts", {"book.xlsx": zipped(parts)})
+    command = Up(program, f"{folder}/charts-up", charts, "--once").command
+    result = subprocess.run(command, capture_output=True, text=True, timeout=300)
+    equal((result.returncode, re.findall(r"^  (\S+) +1 rows? +READY$", result.stdout, re.MULTILINE)), (0, ["book"]))
+
+
+@checked
+def _():
     """what leibrix up advises changes one table, is remembered, and can be taken back"""
     global exports
     write(exports := f"{folder}/exports", {

@@ -13,6 +13,8 @@ public struct SheetNames: Sendable {
 public struct Workbook {
     private static let sheetNames = Lock<[String: SheetNames]>([:])
     private static let rememberedMax = 10_000
+    /// A sheet with more different texts than this is taken to have one that is not blank.
+    private static let blankTextsMax = 8
 
     private let archive: WorkbookArchive
     private let links: [WorkbookArchive.Relationship]
@@ -28,8 +30,7 @@ public struct Workbook {
         do throws(LeibrixError) {
             let workbook = try Workbook(path, connection)
             for (name, _) in workbook.sheets {
-                var cells = try workbook.cells(of: name)
-                if try cells.next() { names.filled.append(name) } else { names.empty.append(name) }
+                if try workbook.hasValues(name) { names.filled.append(name) } else { names.empty.append(name) }
             }
         } catch { throw error.located(in: path) }
         sheetNames.withLock { [names] known in
@@ -61,6 +62,25 @@ public struct Workbook {
             throw WorkbookArchive.damaged
         }
         return SheetCells(xml)
+    }
+
+    /// A sheet of charts may have cells with blank text. Shared strings are read only where nothing else tells.
+    private func hasValues(_ sheet: String) throws(LeibrixError) -> Bool {
+        var (reader, shared) = (try cells(of: sheet), Set<[UInt8]>())
+        while try reader.next() {
+            if reader.storage == .sharedString {
+                shared.insert(reader.value)
+                if shared.count > Self.blankTextsMax { return true }
+            } else if reader.value.contains(where: { $0 > Byte.space }) {
+                return true
+            }
+        }
+        guard !shared.isEmpty else { return false }
+        let strings = try sharedStrings()
+        return shared.contains { index in
+            let text = Int(String(decoding: index, as: UTF8.self)).flatMap { strings[$0] }
+            return text?.contains { $0 > Byte.space } ?? true
+        }
     }
 
     /// Some writers leave out the relationship, and rely on the usual name.
