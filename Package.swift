@@ -109,7 +109,11 @@ let rooms: [Room] = [
     Room(2, "SQL/SQLPlanning", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
     Room(2, "SQL/Analyzer", uses: ["CPostgresGrammar", "Base", "Platform", "Columnar", "SQLSyntax", "PostgresInput", "Catalog", "SQLPlanning"]),
     Room(2, "SQL/ExploreSQL", uses: ["Base", "SQLSyntax"]),
-    Room(2, "Protocols/TokenAuth", uses: ["CJOSE", "Base", "Platform", "HTTPClient", "Doorway", "Catalog"]),
+    Room(2, "Protocols/Visitors", uses: ["Base", "Doorway", "Catalog"]),
+    Room(2, "SQL/Publishing", uses: ["Base", "Doorway", "Catalog", "ExploreSQL", "Visitors"]),
+    Room(2, "Protocols/TokenAuth", uses: [
+        "CJOSE", "Base", "Platform", "Reactor", "HTTPClient", "Doorway", "Catalog", "Visitors",
+    ]),
     Room(2, "Cluster/EtcdClient", uses: ["Base", "Platform", "ProcessLink", "Reactor", "HTTPClient"]),
     Room(2, "Cluster/Coordination", uses: ["Base"]),
     Room(2, "Cluster/TaskProtocol", uses: ["Base"]),
@@ -124,7 +128,9 @@ let rooms: [Room] = [
     // Floor 3: engines.
     Room(3, "Query/Acceleration", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "ColumnStore", "ScanKernels"]),
     Room(3, "Storage/ControlStore", uses: ["CSQLite", "Base", "Platform", "Columnar", "ProcessLink", "Catalog"]),
-    Room(3, "Storage/Workspace", uses: ["Base", "Platform", "Catalog", "ControlStore"]),
+    Room(3, "Storage/Workspace", uses: [
+        "Base", "Platform", "Catalog", "ControlStore", "ExploreSQL", "Publishing", "Visitors",
+    ]),
     Room(3, "Datasets/Residency"),
     Room(3, "Datasets/TextFiles", uses: [
         "CDecompress", "CWorkbook", "Base", "Platform", "Columnar", "PostgresInput", "DuckDBKit", "Catalog",
@@ -200,6 +206,7 @@ let rooms: [Room] = [
         "SQLSyntax", "StreamHost", "TableEngine",
     ]),
     Room(4, "SQL/SessionCore", uses: [
+        "Visitors",
         "Acceleration", "Analyzer", "Audit", "Base", "Caching", "Catalog", "Columnar", "ControlStore", "Coordination",
         "DatasetEngine", "DuckDBKit", "Platform", "PostgresCatalog", "PostgresInput", "QueryChecks", "QueryExecution",
         "Reactor", "SQLPlanning", "SQLSyntax", "SessionBasics", "StreamEngine", "StreamHost", "TableEngine", "Tracing",
@@ -225,6 +232,7 @@ let rooms: [Room] = [
         "SessionAdministration", "SessionChanges", "SessionCore", "StreamEngine", "StreamHost", "TableEngine",
     ]),
     Room(4, "SQL/Session", uses: [
+        "Visitors",
         "Analyzer", "Audit", "Base", "Catalog", "Columnar", "ControlStore", "Coordination", "Doorway", "DuckDBKit",
         "Platform", "QueryExecution", "SQLSyntax", "SessionAdministration", "SessionChanges", "SessionCore",
         "SessionDefinitions", "SessionInspection", "SessionProcedures", "StreamHost", "TableEngine",
@@ -243,7 +251,7 @@ let rooms: [Room] = [
         "Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog", "ValueFormats",
     ]),
     Room(5, "Protocols/HTTPDoor", uses: [
-        "TokenAuth", "Tracing", "Workspace", "ExploreSQL",
+        "TokenAuth", "Tracing", "Workspace", "ExploreSQL", "Publishing", "Visitors", "Catalog",
         "CCompress", "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "PostgresInput", "Doorway", "DuckDBKit", "Connectors", "ValueFormats",
     ]),
     Room(5, "Protocols/PostgresClient", uses: ["Base", "Platform", "Reactor"]),
@@ -259,7 +267,7 @@ let rooms: [Room] = [
         "CRSA", "Base", "Platform", "Reactor", "Doorway", "ValueFormats", "SessionLink",
     ]),
     Room(5, "Cluster/Gateway", uses: [
-        "TokenAuth", "Tracing",
+        "TokenAuth", "Tracing", "Visitors",
         "SessionLink",
         "Base", "Platform", "Reactor", "SQLSyntax", "Catalog", "EtcdClient", "Coordination", "ClusterStore", "Doorway", "PostgresDoor", "HTTPDoor", "PostgresClient",
     ]),
@@ -268,7 +276,7 @@ let rooms: [Room] = [
     Room(6, "App/Leibrix", uses: [
         "Backoff",
         "SampleDashboards",
-        "HTTPClient", "TokenAuth", "Tracing", "Workspace",
+        "HTTPClient", "TokenAuth", "Tracing", "Workspace", "Visitors",
         "PostgresInput",
         "KafkaConnector", "Mirrors", "PostgresConnector", "MySQLConnector", "LakeConnector", "WebSocketConnector",
         "CHeap", "ResourceControl", "Confinement", "RemoteCalls",
@@ -352,6 +360,7 @@ let tests: [(path: String, uses: [String])] = [
         "PostgresDoor", "Session", "SQLSyntax", "Reactor", "PostgresInput", "Catalog", "DuckDBKit", "Columnar", "Base", "Platform",
     ]),
     ("SQL/ExploreSQLTests", ["ExploreSQL", "Base"]),
+    ("SQL/PublishingTests", ["Publishing", "ExploreSQL", "Visitors", "Doorway", "Catalog", "Base"]),
     ("Protocols/DoorwayTests", ["Doorway", "Reactor", "Base", "Platform"]),
     ("Protocols/HTTPDoorTests", ["HTTPDoor", "Session", "Reactor", "Columnar", "Base", "Platform"]),
     ("Cluster/GatewayTests", ["Gateway", "Base"]),

@@ -2,6 +2,7 @@ public import Base
 public import Catalog
 public import Doorway
 internal import Platform
+internal import Visitors
 
 /// Checks a token's signature and claims, and maps it to one of the server's users.
 public final class JWTVerifier: TokenVerifier {
@@ -57,7 +58,13 @@ public final class JWTVerifier: TokenVerifier {
         let roles = (settings.rolesClaim.map(token.strings) ?? []).compactMap(findUser).filter {
             !$0.mayLogIn && $0.tenant == user.tenant
         }
-        return TokenIdentity(user: user.name, roles: roles.map(\.name), claims: token.claims)
+        let identity = TokenIdentity(user: user.name, roles: roles.map(\.name), claims: token.claims)
+        guard identity.page != nil || !identity.hidesRows else {
+            throw .invalidToken(
+                "it has filters and names no page", hint: "Put the page's name in the claim \(TokenIdentity.pageClaim)."
+            )
+        }
+        return identity
     }
 
     public func user(ofRefused text: String) async -> String? {

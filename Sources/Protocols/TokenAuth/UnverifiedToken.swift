@@ -12,22 +12,24 @@ struct UnverifiedToken {
     let algorithm: String
     let keyID: String?
     let claims: JSON
+    let signature: [UInt8]
 
-    init(_ text: String) throws(LeibrixError) {
+    init(_ text: String, algorithms: [String] = UnverifiedToken.algorithms) throws(LeibrixError) {
         guard text.utf8.count <= Self.bytesMax else { throw .invalidToken("it is longer than \(Self.bytesMax) bytes") }
         let parts = text.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false).map(Self.decoded)
         guard parts.count == 3, parts[2] != nil, let header = Self.object(parts[0]), let claims = Self.object(parts[1])
         else {
             throw .invalidToken("it is not a JSON Web Token")
         }
-        guard let algorithm = header["alg"]?.string, Self.algorithms.contains(algorithm), parts[2] != [] else {
+        guard let algorithm = header["alg"]?.string, algorithms.contains(algorithm), parts[2] != [] else {
             throw .invalidToken(
                 "it is not signed with an accepted algorithm",
-                hint: "Accepted: \(Self.algorithms.joined(separator: ", ")).")
+                hint: "Accepted: \(algorithms.joined(separator: ", ")).")
         }
         guard header["crit"] == nil else { throw .invalidToken("it needs an extension (crit) that is not supported") }
         self.algorithm = algorithm
         self.claims = claims
+        signature = parts[2] ?? []
         keyID = header["kid"]?.string
     }
 
@@ -36,6 +38,10 @@ struct UnverifiedToken {
         guard strings("aud").contains(where: audiences.contains) else {
             throw .invalidToken("it is for another audience")
         }
+        try checkTimes(nowSeconds: nowSeconds)
+    }
+
+    func checkTimes(nowSeconds: Double) throws(LeibrixError) {
         guard let expiry = claims["exp"]?.double else { throw .invalidToken("it has no expiry") }
         guard nowSeconds < expiry else { throw .invalidToken("it has expired") }
         if let start = claims["nbf"], start.double ?? .infinity > nowSeconds + Self.leewaySeconds {

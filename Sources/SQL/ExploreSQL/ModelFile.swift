@@ -32,6 +32,32 @@ public struct ModelFile: Sendable {
         self.expressions = .object(expressions)
     }
 
+    public var measureNames: [String] { (expressions.members ?? []).map(\.name) }
+
+    /// The fields that its expression reads, such as `product.cost`.
+    public func fields(ofMeasure name: String) -> [String] {
+        let paths = (expressions[name]?["parts"]?.array ?? []).compactMap { $0.array }
+        return paths.map { $0.compactMap { $0.string }.joined(separator: ".") }
+    }
+
+    public func isHidden(_ field: String) -> Bool { json["columns"]?[field]?["hidden"]?.bool == true }
+
+    /// Without the measures and settings that name another field.
+    public func keeping(_ isKept: (String) -> Bool) throws(LeibrixError) -> ModelFile {
+        var members: [JSON.Member] = []
+        for member in json.members ?? [] {
+            if let measures = member.value.array {
+                let kept = measures.filter { fields(ofMeasure: $0["name"]?.string ?? "").allSatisfy(isKept) }
+                members.append(JSON.Member(member.name, .array(kept)))
+            } else if let columns = member.value.members {
+                members.append(JSON.Member(member.name, .object(columns.filter { isKept($0.name) })))
+            } else if isKept(member.value.string ?? "") {
+                members.append(member)
+            }
+        }
+        return try ModelFile(.object(members))
+    }
+
     private static func check(measure: JSON) throws(LeibrixError) -> JSON.Member {
         try checkMembers(of: measure, "a measure", known: ["name", "label", "sql", "format"])
         guard let name = try text("name", in: measure), let sql = measure["sql"]?.string else {

@@ -2,7 +2,7 @@ public import Base
 internal import SQLSyntax
 
 /// A relation with its schema. Names are compared by their bytes, as the catalog compares them.
-public struct RelationName: Sendable, Equatable {
+public struct RelationName: Sendable, Hashable {
     public let schema: String
     public let name: String
 

@@ -52,11 +52,11 @@ extension RestrictedParser {
             guard accept(symbol: "=") else { throw unexpected(current) }
             try column()
         } while accept(words: "and")
-        let given = PageRelations.Join(
-            relation: target, alias: name, columns: columns[columnsBefore...].map { $0.path })
-        guard case .query(let page) = mode, page.joins.contains(given) else {
+        let condition = columns[columnsBefore...].map { $0.path }
+        guard case .query(let page) = mode, page.has(join: target, as: name, on: condition) else {
             throw refusal("this is not one of its joins", at: first)
         }
+        relations[relations.count - 1].join = name
     }
 
     private mutating func relation() throws(LeibrixError) -> RelationName {
@@ -68,6 +68,8 @@ extension RestrictedParser {
         guard case .query(let page) = mode, page.all.contains(relation) else {
             throw refusal("\(relation.sql.prefix(200)) is not one of its relations", at: first)
         }
+        let hasAlias = text.isWord(current, "as")
+        relations.append(RelationUse(relation: relation, range: first.start..<last.end, hasAlias: hasAlias))
         return relation
     }
 }

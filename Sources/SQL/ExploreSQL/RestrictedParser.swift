@@ -19,6 +19,14 @@ struct RestrictedParser {
         let range: Range<Int>
     }
 
+    struct RelationUse {
+        let relation: RelationName
+        let range: Range<Int>
+        let hasAlias: Bool
+        /// Its alias, if it is joined.
+        var join: String?
+    }
+
     struct Division {
         let slash: Range<Int>
         let divisorEnd: Int
@@ -31,6 +39,8 @@ struct RestrictedParser {
     var joins = 0
     var isInAggregate = false
     var columns: [ColumnReference] = []
+    /// In the order of the text.
+    var relations: [RelationUse] = []
     /// Only those of a measure.
     var divisions: [Division] = []
     /// Each call's tokens, with its FILTER.

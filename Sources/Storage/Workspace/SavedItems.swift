@@ -2,7 +2,7 @@
 //
 //   saved/{tenant}/{kind}/{name}  ->  {"name": …, "owner": …, "saved_at_ms": …, "content": …}
 //
-// Names in the key are hexadecimal UTF-8. The content is opaque text: nothing here parses or runs it.
+// Names in the key are hexadecimal UTF-8. The content is opaque text, except when a page is published.
 public import Base
 internal import Catalog
 internal import ControlStore
@@ -11,7 +11,7 @@ internal import Platform
 /// A tenant's saved items, as one of its users. All its users read them; the owner or an administrator changes one.
 /// Every method blocks.
 public struct SavedItems: Sendable {
-    public enum Kind: String, Sendable { case page, query, model }
+    public enum Kind: String, Sendable { case page, query, model, publication }
 
     let store: any ControlStore
     let user: UserRecord
@@ -40,8 +40,14 @@ public struct SavedItems: Sendable {
 
     /// Returns the item as `list` has it. Throws `duplicateObject` if the name is taken, unless it `replaces`.
     public func save(_ kind: Kind, name: String, content: String, replaces: Bool) throws(LeibrixError) -> JSON {
+        try save(kind, name: name, content: content, replaces: replaces, with: [])
+    }
+
+    func save(_ kind: Kind, name: String, content: String, replaces: Bool, with writes: [ControlWrite])
+        throws(LeibrixError) -> JSON
+    {
         try WorkspaceName.check(name)
-        var others = try load()
+        var others = try load().filter { !$0.key.hasPrefix(key(.publication, "")) }
         let old = others.removeValue(forKey: key(kind, name))
         if let old {
             if kind != .model { try requireOwner(of: old) }
@@ -56,7 +62,7 @@ public struct SavedItems: Sendable {
             "name": .string(name), "owner": old?["owner"] ?? JSON.string(user.name),
             "saved_at_ms": .integer(Clock.system.wallMicros() / 1_000), "content": .string(content),
         ]
-        try store.commit([.put(.setting(name: key(kind, name), value: item.text()))])
+        try store.commit([.put(.setting(name: key(kind, name), value: item.text()))] + writes)
         return item
     }
 
@@ -67,14 +73,15 @@ public struct SavedItems: Sendable {
                 hint: "Somebody may have deleted it already.")
         }
         if kind != .model { try requireOwner(of: item) }
-        try store.commit([.delete(.setting(key(kind, name)))])
+        let kinds: [Kind] = kind == .page ? [.page, .publication] : [kind]
+        try store.commit(kinds.map { .delete(.setting(key($0, name))) })
     }
 
     func key(_ kind: Kind, _ name: String) -> String {
         "\(Self.keyPrefix(user.tenant))\(kind.rawValue)/\(WorkspaceName.hexadecimal(name))"
     }
 
-    private func load() throws(LeibrixError) -> [String: JSON] {
+    func load() throws(LeibrixError) -> [String: JSON] {
         let prefix = Self.keyPrefix(user.tenant)
         var items: [String: JSON] = [:]
         for (key, value) in try store.load().settings where key.hasPrefix(prefix) { items[key] = try JSON.parse(value) }

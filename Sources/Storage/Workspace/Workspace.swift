@@ -1,7 +1,8 @@
 public import Base
-internal import Catalog
+public import Catalog
 public import ControlStore
 internal import Platform
+public import Visitors
 
 /// What the users of a tenant keep on the server through the console: saved pages and queries, and uploaded files.
 public final class Workspace: Sendable {
@@ -11,8 +12,8 @@ public final class Workspace: Sendable {
     private let writeRefusal: @Sendable () -> LeibrixError?
     /// One thread, so that no other write comes between checking a limit and writing.
     private let pool = BlockingPool(name: "workspace", threads: 1)
-    /// The contents of saved pages by key. Changed only on the pool's thread, so a read never undoes a later write.
-    private let recentPages = Lock<[String: (content: String, expiryNanos: UInt64)]>([:])
+    /// Published pages by key. Changed only on the pool's thread, so a read never undoes a later write.
+    private let recentPages = Lock<[String: (page: PublishedPage, expiryNanos: UInt64)]>([:])
 
     /// `writeRefusal` says why the server takes no writes at the moment.
     public init(
@@ -39,31 +40,40 @@ public final class Workspace: Sendable {
         }
     }
 
-    /// A saved page's content. Each statement of an embedded page asks, which must not load the control store each time.
-    public func recentPage(_ page: String, of name: String) async throws(LeibrixError) -> String? {
-        let items = SavedItems(store: principals.store, user: try user(name))
-        guard !items.user.isAdministrator else {
-            throw LeibrixError(
-                .permissionDenied, "an embedded page is not shown as an administrator, whom no row policy restricts",
-                hint: "Issue the token for a user who was only granted SELECT.")
-        }
-        if let content = cachedPage(items.key(.page, page)) { return content }
-        return try await pool.run { [self] () throws(LeibrixError) -> String? in
-            let key = items.key(.page, page)
-            if let content = cachedPage(key) { return content }
-            guard let content = try items.find(.page, name: page)?["content"]?.string else { return nil }
+    /// nil unless the page is published. Each statement of a token asks, which must not load the control store each time.
+    public func recentPage(_ name: String, tenant: String) async throws(LeibrixError) -> PublishedPage? {
+        let items = items(of: tenant)
+        let key = items.key(.page, name)
+        if let page = cachedPage(key) { return page }
+        return try await pool.run { [self] () throws(LeibrixError) -> PublishedPage? in
+            if let page = cachedPage(key) { return page }
+            guard let page = try items.publishedPage(name) else { return nil }
             let now = Clock.system.monotonicNanos()
             recentPages.withLock { pages in
                 pages = pages.filter { $0.value.expiryNanos > now }
-                pages[key] = (content, now + UInt64(WorkspaceLimits.pageCacheMS) * 1_000_000)
+                pages[key] = (page, now + UInt64(WorkspaceLimits.pageCacheMS) * 1_000_000)
             }
-            return content
+            return page
         }
     }
 
-    private func cachedPage(_ key: String) -> String? {
-        guard let page = recentPages.withLock({ $0[key] }) else { return nil }
-        return Clock.system.monotonicNanos() < page.expiryNanos ? page.content : nil
+    private func cachedPage(_ key: String) -> PublishedPage? {
+        guard let cached = recentPages.withLock({ $0[key] }) else { return nil }
+        return Clock.system.monotonicNanos() < cached.expiryNanos ? cached.page : nil
+    }
+
+    /// Publishes the pages that a release without publishing has saved for an administrator, as their relations are
+    /// now. Returns the names of its other pages. Blocks.
+    public func adoptEarlierPages(of tenant: String, _ inspector: any RelationInspector) throws(LeibrixError)
+        -> [String]
+    {
+        guard writeRefusal() == nil else { return [] }
+        return try items(of: tenant).adoptEarlierPages(inspector, isComplete: !isInCluster)
+    }
+
+    /// As a user who owns none of them.
+    private func items(of tenant: String) -> SavedItems {
+        SavedItems(store: principals.store, user: UserRecord(name: Visitor.userName(in: tenant), tenant: tenant))
     }
 
     /// Runs `body` with the uploads of the user's tenant. Only administrators have access, as only they add datasets.
@@ -95,7 +105,8 @@ public final class Workspace: Sendable {
         if !isInCluster { try Files.removeTree(Uploads.folder(of: tenant, in: dataDirectory)) }
     }
 
-    private func user(_ name: String) throws(LeibrixError) -> UserRecord {
+    /// Throws `undefinedUser`.
+    public func user(_ name: String) throws(LeibrixError) -> UserRecord {
         guard let user = principals.user(name) else {
             throw LeibrixError(.undefinedUser, "user \"\(name)\" does not exist", hint: "Sign in again.")
         }

@@ -136,8 +136,9 @@ class Issuer(http.server.ThreadingHTTPServer):
 class SmallCluster(contextlib.ExitStack):
     """A master, a worker and a gateway, whose ports are `port` and `http_port`."""
 
-    def __init__(self, program, folder, worker=(), gateway=()):
+    def __init__(self, program, folder, worker=(), gateway=(), password=None):
         super().__init__()
+        self.password = password
         self.program, self.folder, self.worker, self.gateway = program, folder, worker, gateway
 
     def __enter__(self):
@@ -154,6 +155,12 @@ class SmallCluster(contextlib.ExitStack):
                 command = [self.program, role, "--cluster-store", store, "--http", address, *flags]
                 started.enter_context(running(command, f"{self.folder}/{role}.log", address))
             self.port, self.http_port = (int(text.split(":")[1]) for text in (postgres, address))
-            eventually(lambda: Client(self).query("SELECT 1").ok)
+            if self.password:
+                eventually(self.set_password)
+            eventually(lambda: Client(self, self.password and ("admin", self.password)).query("SELECT 1").ok)
             self.push(started.pop_all())
         return self
+
+    def set_password(self):
+        with contextlib.suppress(psycopg.Error), log_in(self, password=self.password) as connection:
+            return connection.execute(f"ALTER USER admin PASSWORD '{self.password}'")

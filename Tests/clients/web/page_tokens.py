@@ -16,6 +16,7 @@ program, folder = sys.argv[1:]
 issuer = Issuer()
 HOST = "https://app.example.com"
 FLAGS = [*issuer.flags, "--embed-origins", HOST]
+ADMIN = ("admin", "p")
 PAGE = "Sales & <more>"
 ORDERS = '"public"."orders"'
 JOINED = f'{ORDERS} LEFT JOIN "public"."my items" AS "item" ON "item"."id" = "orders"."item"'
@@ -85,7 +86,8 @@ def ancestors(client, path):
 
 
 with Server(program, folder, *FLAGS, *certificate(folder)) as server:
-    admin = Client(server)
+    server.execute("ALTER USER admin PASSWORD 'p'")
+    admin = Client(server, ADMIN)
     content = set_up(admin, "portal")
     admin.rows("CREATE USER ana PASSWORD 'p'")
     ana = Client(server, ("ana", "p"))
@@ -172,7 +174,7 @@ with Server(program, folder, *FLAGS, *certificate(folder)) as server:
 
     @checked
     def _():
-        """only /embed may be framed, by the exact origins of the setting; loopback's admin gets no embedded page"""
+        """only /embed may be framed, by the exact origins of the setting; admin gets no embedded page"""
         equal([ancestors(admin, path) for path in ("/", "/embed")], ["'none'", HOST])
         call(admin, "GET", "/api/v1/embedded-page", status=403)
         for origin in "*", "https://*.example.com", f"{HOST}/", f"{HOST};script-src", f"{HOST}:443", "example.com":
@@ -187,13 +189,15 @@ with Server(program, folder, *FLAGS, *certificate(folder)) as server:
         user, expiry, signature = ticket.split(".")
 
         def ask(text, status, path="/query"):
-            return call(admin, "POST", path, {"sql": "SELECT session_user"}, status, Authorization=f"Ticket {text}")
+            return call(
+                Client(server), "POST", path, {"sql": "SELECT session_user"}, status, Authorization=f"Ticket {text}"
+            )
 
         equal(ask(ticket, 200)["rows"], [["ana"]])
         for altered in f"YWRtaW4=.{expiry}.{signature}", f"{user}.{int(expiry) + 1}.{signature}", user, "..":
             ask(altered, 401)
         ask(ticket, 403, "/auth/ticket")
-        call(admin, "POST", "/auth/ticket", {}, 403)
+        call(Client(server, token=issuer.token(sub="portal")), "POST", "/auth/ticket", {}, 403)
         admin.rows("ALTER USER ana PASSWORD 'q'")
         ask(ticket, 401)
 
@@ -202,15 +206,15 @@ with Server(program, folder) as server:
     @checked
     def _():
         """a model outlives a restart, and by default no origin may frame a page"""
-        equal(call(Client(server), "GET", "/api/v1/models/orders"), MODEL)
+        equal(call(Client(server, ADMIN), "GET", "/api/v1/models/orders"), MODEL)
         equal(ancestors(Client(server), "/embed"), "'none'")
 
-with SmallCluster(program, folder, gateway=FLAGS) as cluster:
+with SmallCluster(program, folder, gateway=FLAGS, password="p") as cluster:
 
     @checked
     def _():
         """behind a gateway the token is confined in the same way"""
-        check_confinement(cluster, "portal", set_up(Client(cluster), "portal"))
+        check_confinement(cluster, "portal", set_up(Client(cluster, ADMIN), "portal"))
         equal(ancestors(Client(cluster), "/embed"), HOST)
 
     @checked

@@ -56,9 +56,11 @@ public final class GatewayNode: Sendable {
             ],
             forwarder: gateway.requests, allowedOrigins: configuration.httpOrigins, registry: gateway.metrics,
             statusForUser: { ClusterReport(gateway.view, members: []).status(on: configuration.http, for: $0) })
+        let options = try HTTPOptions(configuration, tokens: gateway.tokens)
+        if !ListenPolicy.adminHasPassword(among: gateway.view.users.values) { options.warnOfLogin() }
         http = try HTTPServer(
             host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state,
-            options: try HTTPOptions(configuration, tokens: gateway.tokens))
+            options: options)
         let web = ListenAddress(host: configuration.http.host, port: Int(http.localPort))
         flight = try RPCListener.flight(configuration, group, sessions: gateway.sessions)
         mysql = try MySQLListener(configuration, group, sessions: gateway.sessions)

@@ -11,6 +11,7 @@ internal import Reactor
 internal import Replicas
 internal import Session
 internal import Shards
+internal import Visitors
 
 final class WorkerLinks: Sendable {
     private let parts: ServerParts
@@ -118,7 +119,8 @@ final class WorkerLinks: Sendable {
             return requests.isDraining
         }
         defer { requests.withLock { $0.running -= 1 } }
-        guard !isDraining, let user = parts.principals.user(record.opening.user) else {
+        let user = parts.principals.user(record.opening.user) ?? Visitor.user(record.opening.user)
+        guard !isDraining, let user else {
             throw LeibrixError(.notReady, "the worker is shutting down, or has not heard of the user yet", hint: "Send the request again.")
         }
         try await parts.servers.prepare(user: record.opening.user, database: record.opening.database)

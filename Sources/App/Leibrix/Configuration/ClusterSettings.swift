@@ -41,7 +41,7 @@ public enum ClusterRole: String, Sendable, CaseIterable {
     private func takes(_ name: String) -> Bool {
         // Tests set it in the environment that all their processes share.
         if name == "plan_by_cost" { return true }
-        if name.hasPrefix("jwt.") { return self == .gateway }
+        if name.hasPrefix("jwt.") || name.hasPrefix("embed.") { return self == .gateway }
         return name.hasPrefix("otel.") ? self != .master : !refuses(name)
     }
 

@@ -60,6 +60,7 @@ extension Configuration {
             throw LeibrixError(.configuration, "\(missing) is not set", hint: "tls.cert and tls.key are given together.")
         }
         try integrations.tokens.validate()
+        try integrations.pageTokens.validate(beside: integrations.tokens)
         try integrations.archive.validate(self)
         try integrations.checkpoints.validate(isInCluster: !cluster.store.isEmpty)
     }

@@ -3,10 +3,11 @@ internal import HTTPClient
 public import TokenAuth
 internal import Tracing
 
-/// `mysql`, `jwt.*`, `checkpoint.*` and `otel.*`.
+/// `mysql`, `jwt.*`, `embed.*`, `checkpoint.*` and `otel.*`.
 public struct IntegrationSettings: Sendable {
     public var mysql: ListenAddress?
     public var tokens = TokenSettings()
+    public var pageTokens = PageTokenSettings()
     public var checkpoints = CheckpointSettings()
     var archive = ArchiveSettings()
     var jdbc = JDBCSettings()

@@ -44,6 +44,17 @@ extension Setting {
             "jwt.client_secret_file", \.integrations.tokens.clientSecretFile, .path,
             "File with that client's secret, if it has one."),
         Setting(
+            "embed.secret_file", \.integrations.pageTokens.secretFile, .path,
+            "File with the secret (HS256) that your site signs page tokens with."),
+        Setting(
+            "embed.jwks", \.integrations.pageTokens.keySet, .text("URL"),
+            "URL or file of the site's public keys, if it signs page tokens with a key. Needs embed.issuer."),
+        Setting(
+            "embed.issuer", \.integrations.pageTokens.issuer, .text("NAME"), "Issuer (iss) that page tokens must name."),
+        Setting(
+            "embed.tenant", \.integrations.pageTokens.tenant, .text("NAME"),
+            "Tenant whose published pages the site's tokens open."),
+        Setting(
             "otel.endpoint", \.integrations.traceEndpoint, .url,
             "OTLP/HTTP receiver of traces. Without it, nothing is traced."),
         Setting(

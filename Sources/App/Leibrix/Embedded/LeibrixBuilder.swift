@@ -144,8 +144,10 @@ public struct LeibrixBuilder: Sendable {
         configuration.connectors = ConnectorRegistry()
         for add in connectors { add(configuration.connectors) }
         let made = configuration
-        let parts = try await BlockingPool(name: "open", threads: 1).run { () throws(LeibrixError) in try ServerParts(made) }
+        let pool = BlockingPool(name: "open", threads: 1)
+        let parts = try await pool.run { () throws(LeibrixError) in try ServerParts(made) }
         try await parts.datasets.start()
+        try await pool.run { () throws(LeibrixError) in parts.tenants.pages.start() }
         return Leibrix(parts, directory: folder, isTemporary: isTemporary, buffer: buffer)
     }
 

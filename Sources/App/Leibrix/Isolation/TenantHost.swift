@@ -96,6 +96,7 @@ public final class TenantHost: Sendable {
         parts.rules.adopt(start.grants)
         parts.tenants.setForeign { [link] (role) throws(LeibrixError) in try link.call("roles", .string(role)).string }
         try Self.wait { () async throws(LeibrixError) in try await parts.datasets.start() }
+        parts.tenants.pages.start()
         let group = try EventLoopGroup(loops: configuration.reactors)
         worker.start(parts, group, leaseMS: configuration.cluster.leaseMS)
         let state = ServerState(allowedOrigins: configuration.httpOrigins, workspace: parts.tenants.workspace)

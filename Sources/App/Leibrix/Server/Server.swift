@@ -56,6 +56,7 @@ public final class Server: Sendable {
         try ListenPolicy.check(configuration, usersHavePasswords: configuration.gateways != nil || hasPassword)
         let tokens = try JWTVerifier(configuration.integrations.tokens) { [users = parts.principals] in users.user($0) }
         parts.servers.tokens = tokens
+        parts.tenants.pages.start()
         self.configuration = configuration
         self.parts = parts
         let group = try EventLoopGroup(loops: configuration.reactors)
@@ -65,9 +66,11 @@ public final class Server: Sendable {
         }
         self.state = state
         postgresDoor = try PostgresDoor(Self.door(configuration), service: parts.servers, group: group)
+        let options = try HTTPOptions(configuration, tokens: tokens)
+        if !hasPassword, configuration.gateways == nil { options.warnOfLogin() }
         httpServer = try HTTPServer(
             host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state,
-            options: try HTTPOptions(configuration, tokens: tokens))
+            options: options)
         postgres = ListenAddress(host: configuration.postgres.host, port: Int(postgresDoor.localPort))
         http = ListenAddress(host: configuration.http.host, port: Int(httpServer.localPort))
         rpc = try RPCListener.make(

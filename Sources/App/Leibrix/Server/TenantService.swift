@@ -35,6 +35,7 @@ final class TenantService: TenantKeeper {
     let principals: PrincipalDirectory
     let directory: String
     let workspace: Workspace
+    let pages: PageUpgrade
     private let make: Make
     private let rules: PlaceRules
     private let slots = Lock<[TenantPlace: TenantSlot]>([:])
@@ -59,6 +60,8 @@ final class TenantService: TenantKeeper {
         workspace = Workspace(
             principals, dataDirectory: Files.resolved(directory) ?? directory, isInCluster: homes != nil,
             writeRefusal: { [configuration = home.sql.configuration] in configuration.writeRefusal })
+        pages = PageUpgrade(workspace)
+        pages.opened(first, home.sql)
         servers.setOpener { [unowned self] (place) throws(LeibrixError) in try open(place).sql }
         home.measureDatabases { [weak self] in self?.measure(database: $0, tenant: first) }
         guard let processes else { return }
@@ -113,6 +116,7 @@ final class TenantService: TenantKeeper {
             guard let tenant = self.principals.tenant(place.tenant), place.database.map({ tenant.database($0) != nil }) ?? true else { throw Self.gone(place) }
             let made = try self.make(tenant, place)
             made.measureDatabases { [weak self] in self?.measure(database: $0, tenant: place.tenant) }
+            if place == TenantPlace(place.tenant) { self.pages.opened(place.tenant, made.sql) }
             self.servers.put(made.sql, at: place)
             self.watch()
             return made

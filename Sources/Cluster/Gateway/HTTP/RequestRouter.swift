@@ -9,6 +9,7 @@ internal import HTTPDoor
 internal import Platform
 internal import Reactor
 internal import SQLSyntax
+internal import Visitors
 
 struct RequestRouter: RequestForwarder {
     let directory: GatewayDirectory
@@ -29,7 +30,9 @@ struct RequestRouter: RequestForwarder {
 
     func forward(_ request: [UInt8], sql: String?, _ opening: SessionOpening, from client: Socket) async throws(LeibrixError) -> Bool {
         let view = directory.view
-        guard let tenant = view.users[opening.user]?.tenant else { throw GatewayConnection.refused(opening.user) }
+        guard let tenant = view.users[opening.user]?.tenant ?? Visitor.tenant(ofUser: opening.user) else {
+            throw GatewayConnection.refused(opening.user)
+        }
         guard opening.database != ReplicaProtocol.database else {
             throw LeibrixError(.undefinedDatabase, "database \"\(opening.database)\" does not exist")
         }
@@ -85,6 +88,8 @@ struct RequestRouter: RequestForwarder {
             ticket = router.start(shape, anchor: best[0].name, replicas: Array(best.dropFirst()), prefersAnchor: false)
             return nil
         }
+        // Only the home can check a published page's relations.
+        guard opening.token?.page == nil else { return nil }
         guard let (replicas, _) = directory.replicas(tenant, words.names, anchor: home) else { return nil }
         let chosen = router.start(shape, anchor: home, replicas: replicas, prefersAnchor: false)
         guard let replica = replicas.first(where: { $0.name == chosen.worker }) else {

@@ -18,7 +18,8 @@ enum OpenAPI {
     }
 
     static let text: String = {
-        let workspace = WorkspaceRoute.all.map(\.operation) + ModelRoute.allCases.map(\.operation)
+        var workspace = WorkspaceRoute.all.map(\.operation) + ModelRoute.allCases.map(\.operation)
+        workspace += PublicationRoute.allCases.map(\.operation)
         let operations = statements + AdminRoute.all.map(operation) + workspace + [EmbeddedPage.operation] + monitoring
         var paths: [JSON.Member] = []
         for path in operations.map(\.path) where !paths.contains(where: { $0.name == path }) {

@@ -1,6 +1,10 @@
 // The routes of saved pages, saved queries and uploads. They reach the process that serves the user's tenant as a
 // statement does, and are answered there by its `Workspace`.
 internal import Base
+internal import Catalog
+internal import Doorway
+internal import ExploreSQL
+internal import Publishing
 internal import Workspace
 
 struct WorkspaceRoute: Sendable {
@@ -22,6 +26,7 @@ struct WorkspaceRoute: Sendable {
         case .page: "saved-pages"
         case .query: "saved-queries"
         case .model: "models"
+        case .publication: "published-pages"
         case nil: "uploads"
         }
     }
@@ -42,8 +47,20 @@ struct WorkspaceRoute: Sendable {
         return all.filter { $0.template == template }
     }
 
-    func answer(_ request: HTTPRequest, user: String, _ workspace: Workspace) async throws(LeibrixError) -> JSON {
-        let name = try AdminRoute.name(in: request.path)
+    /// For a request that saves a page, a text that leads a gateway to a worker that has its relations. It is never run.
+    static func pageQuery(of request: HTTPRequest) -> String? {
+        guard matching(request.path).contains(where: { $0.kind == .page && $0.action == .save }),
+            let content = (try? JSON.parse(utf8: request.body))?["content"]?.string,
+            let page = try? PageDefinition(content)
+        else { return nil }
+        // As a change, so that it is neither sent to a replica nor sent twice.
+        return "LOCK " + page.relations.all.map(\.sql).joined(separator: ", ")
+    }
+
+    func answer(_ request: HTTPRequest, _ opening: SessionOpening, _ session: some DoorSession, _ workspace: Workspace)
+        async throws(LeibrixError) -> JSON
+    {
+        let (name, user) = (try AdminRoute.name(in: request.path), opening.user)
         if action != .list { try workspace.requireWritable() }
         guard let kind else { return try await answerUploads(request, name: name, user: user, workspace) }
         switch action {
@@ -51,8 +68,14 @@ struct WorkspaceRoute: Sendable {
             let body = try JSONBody(request, members: ["name", "content", "replace"])
             let (title, content) = (try body.string("name"), try body.string("content"))
             let replaces = try body.optional("replace", "true or false", \.bool) ?? false
-            return try await workspace.withSavedItems(of: user) { (items) throws(LeibrixError) in
-                try items.save(kind, name: title, content: content, replaces: replaces)
+            let publishes =
+                try workspace.user(user).isAdministrator && kind == .page && opening.database == HTTPLogin.database
+            let sources = publishes ? try await PublicationRoute.sources(of: content, session) : nil
+            return try await workspace.withSavedItems(of: user) { (items) throws(LeibrixError) -> JSON in
+                guard kind == .page else {
+                    return try items.save(kind, name: title, content: content, replaces: replaces)
+                }
+                return try items.savePage(name: title, content: content, replaces: replaces, publishing: sources)
             }
         case .delete:
             try await workspace.withSavedItems(of: user) { (items) throws(LeibrixError) in

@@ -1,3 +1,5 @@
+internal import Platform
+
 /// Bounds of the HTTP door. Nothing a client sends makes a connection hold more than these.
 public enum HTTPLimits {
     /// Method, target and version.
@@ -12,6 +14,14 @@ public enum HTTPLimits {
     /// Running requests of users who have logged in: fewer than connections, so that a probe always finds room.
     public static let requestsMax = 448
     public static let userRequestsMax = 256
+    /// Of each visitor of embedded pages. Half of the processors stay for other visitors.
+    static let visitorRunningMax = min(max(Cores.count / 2, 1), 4)
+    /// More than a page sends at once.
+    static let visitorQueuedMax = 64
+    /// Unless the token's user, or the page's role, has a statement_timeout of its own.
+    static let visitorTimeoutMS = 30_000
+    /// How often a visitor's statement is started while the definitions of its relations change.
+    static let visitorAttemptsMax = 3
     /// Taken from a connection at a time. The answers to that much are what a client that does not read can make wait.
     public static let readBytesMax = 2 << 10
     /// A connection without a whole request for this long is closed.

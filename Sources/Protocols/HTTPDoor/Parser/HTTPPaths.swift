@@ -1,3 +1,5 @@
+internal import Publishing
+
 /// The paths that are not answered at once from the process's state.
 enum HTTPPaths {
     static let query = "/query"
@@ -8,21 +10,6 @@ enum HTTPPaths {
     static let ticket = "/auth/ticket"
     static let embeddedPage = admin + "embedded-page"
 
-    /// Percent-encoding (RFC 3986); nil where it is broken.
-    static func unescaped(_ text: Substring) -> String? {
-        var bytes: [UInt8] = []
-        var rest = Array(text.utf8)[...]
-        while let byte = rest.popFirst() {
-            if byte != UInt8(ascii: "%") {
-                bytes.append(byte)
-                continue
-            }
-            guard rest.count >= 2, let code = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16) else {
-                return nil
-            }
-            bytes.append(code)
-            rest = rest.dropFirst(2)
-        }
-        return String(validating: bytes, as: UTF8.self)
-    }
+    /// nil where the percent-encoding is broken.
+    static func unescaped(_ text: Substring) -> String? { PercentEncoding.decoded(text) }
 }

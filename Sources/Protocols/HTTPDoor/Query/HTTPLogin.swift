@@ -27,8 +27,10 @@ final class HTTPLogin {
 
     /// For WWW-Authenticate.
     var challenges: [String] {
-        ["Basic realm=\"leibrix\", charset=\"UTF-8\""] + (options.tokens == nil ? [] : ["Bearer realm=\"leibrix\""])
+        ["Basic realm=\"leibrix\", charset=\"UTF-8\""] + (takesTokens ? ["Bearer realm=\"leibrix\""] : [])
     }
+
+    private var takesTokens: Bool { options.tokens != nil || options.pageTokens != nil }
 
     var takesCredentials: Bool { socket.isEncrypted || !options.requiresTLS }
 
@@ -44,6 +46,7 @@ final class HTTPLogin {
     {
         let authorization = request.values("authorization").first?.split(separator: " ", maxSplits: 1)
         if let authorization, authorization.count == 2, authorization[0].lowercased() == "bearer" {
+            if let visitor = try await verifyVisitor(String(authorization[1])) { return visitor }
             return try await verify(String(authorization[1]), user: nil)
         }
         if let authorization, authorization.count == 2, authorization[0].lowercased() == "ticket" {
@@ -54,16 +57,7 @@ final class HTTPLogin {
             return try await verify(password, user: user)
         }
         switch try method(user) {
-        case .trust:
-            // A page's GET to its own origin has no Origin field, and its owner can point that name at loopback.
-            guard
-                request.method != "GET" || socket.isEncrypted
-                    || request.values("host").allSatisfy(OriginAccess.isAddress)
-            else {
-                throw LeibrixError(
-                    .permissionDenied, "without a password the admin API answers only at localhost or an IP address",
-                    hint: "Use that in the URL, or set a password for admin.")
-            }
+        case .trust: try LoopbackTrust.check(request, options)
         case .scramSHA256(let verifier):
             guard let password, try await proves(user, password, verifier) else {
                 if password != nil { failed(opening(user)) }
@@ -96,11 +90,26 @@ final class HTTPLogin {
 
     private static var nowSeconds: Int64 { Clock.system.wallMicros() / 1_000_000 }
 
+    /// nil for a token that is not of the site that embeds pages.
+    private func verifyVisitor(_ token: String) async throws(LeibrixError) -> SessionOpening? {
+        do throws(LeibrixError) {
+            guard let identity = try await options.pageTokens?.verify(token) else { return nil }
+            var named = opening(identity.user)
+            named.token = identity
+            return named
+        } catch {
+            failed(opening(""))
+            throw error
+        }
+    }
+
     private func verify(_ token: String, user: String?) async throws(LeibrixError) -> SessionOpening {
         guard let tokens = options.tokens else {
             throw LeibrixError(
-                .authenticationFailed, "this server accepts no tokens",
-                hint: "Use Basic authentication, or set jwt.issuer.")
+                .authenticationFailed, takesTokens ? "the token is not a page token" : "this server accepts no tokens",
+                hint: takesTokens
+                    ? "Sign it with HS256 and the secret of embed.secret_file, or with a key of embed.jwks."
+                    : "Use Basic authentication, or set jwt.issuer.")
         }
         do throws(LeibrixError) {
             let identity = try await tokens.verifyAllowingPage(token, user: user)

@@ -4,7 +4,7 @@ internal import Columnar
 internal import ValueFormats
 
 struct QueryRequest {
-    let sql: String
+    var sql: String
     var parameters: [JSON] = []
     /// Of the statement's session.
     var settings: [(name: String, value: String)] = []

@@ -4,8 +4,10 @@ internal import Base
 internal import Columnar
 internal import Doorway
 internal import Platform
+internal import Publishing
 internal import Reactor
 internal import Tracing
+internal import Visitors
 internal import Workspace
 
 /// Of one connection.
@@ -17,11 +19,13 @@ final class QueryRunner<Service: HTTPService> {
     /// Of a request that another process has let in.
     private let record: ConnectionRecord?
     private let requests: RequestLimit
+    private let visitors: VisitorQueue
 
     init(
         service: Service, socket: Socket, login: HTTPLogin, console: ConsoleRoutes, record: ConnectionRecord?,
-        requests: RequestLimit
+        requests: RequestLimit, visitors: VisitorQueue
     ) {
+        self.visitors = visitors
         self.requests = requests
         self.service = service
         self.socket = socket
@@ -138,6 +142,11 @@ final class QueryRunner<Service: HTTPService> {
             socket.markIdle()
             requests.end(opening.user)
         }
+        guard let token = opening.token, token.page != nil else { return try await dispatch(request, opening, body) }
+        let visitor = token.user + "\n" + token.subject
+        guard try await visitors.enter(visitor, on: socket) else { return false }
+        defer { visitors.leave(visitor) }
+        guard socket.isOpen else { return false }
         return try await dispatch(request, opening, body)
     }
 
@@ -146,16 +155,17 @@ final class QueryRunner<Service: HTTPService> {
         async throws(LeibrixError) -> Bool
     {
         if let forwarder = service.forwarder {
-            let isWhole = try await forwarder.forward(
-                request.relayed, sql: try statement(of: request)?.sql, opening, from: socket)
+            let sql = try statement(of: request)?.sql ?? WorkspaceRoute.pageQuery(of: request)
+            let isWhole = try await forwarder.forward(request.relayed, sql: sql, opening, from: socket)
             return isWhole && request.keepsAlive && request.minorVersion == 1
         }
         let sessions = try sessions()
         if let taker = try await sessions.taker(for: opening) {
             return try await RequestRelay(taker, socket).run(request, opening)
         }
-        if let query = try statement(of: request) {
-            if let page = EmbeddedPage(opening) { try await page.check(query, try workspace()) }
+        if EmbeddedPage.isAsked(for: request, opening) {
+            try await visit(try await EmbeddedPage(request, opening, try workspace()), request, sessions, body)
+        } else if let query = try statement(of: request) {
             var opening = opening
             opening.settings += query.settings
             try await withSession(sessions, opening) { (session) throws(LeibrixError) in
@@ -163,8 +173,8 @@ final class QueryRunner<Service: HTTPService> {
             }
         } else if let route = WorkspaceRoute.matching(request.path).first(where: { $0.method == request.method }) {
             // The session applies the login's checks and the tenant's limit of connections.
-            let answer = try await withSession(sessions, opening) { (_) throws(LeibrixError) in
-                try await route.answer(request, user: opening.user, try workspace())
+            let answer = try await withSession(sessions, opening) { (session) throws(LeibrixError) in
+                try await route.answer(request, opening, session, try workspace())
             }
             body.plain.append(answer.text() + "\n")
         } else if let route = ModelRoute.matching(request.path).first(where: { $0.rawValue == request.method }) {
@@ -172,9 +182,9 @@ final class QueryRunner<Service: HTTPService> {
                 try await route.answer(request, opening, session, try workspace())
             }
             body.plain.append(answer.text(indent: true) + "\n")
-        } else if let page = EmbeddedPage(opening) {
+        } else if let route = PublicationRoute.matching(request.path).first(where: { $0.rawValue == request.method }) {
             let answer = try await withSession(sessions, opening) { (session) throws(LeibrixError) in
-                try await page.describe(session, try workspace())
+                try await route.answer(request, opening, session, try workspace())
             }
             body.plain.append(answer.text() + "\n")
         } else {
@@ -182,6 +192,43 @@ final class QueryRunner<Service: HTTPService> {
         }
         try await body.finish()
         return !body.endsConnection
+    }
+
+    /// Answers with the page, or runs a statement on it. That starts again if a relation was changed meanwhile.
+    private func visit(_ page: EmbeddedPage, _ request: HTTPRequest, _ sessions: Service.Sessions, _ body: AnswerBody)
+        async throws(LeibrixError)
+    {
+        guard let query = try statement(of: request) else {
+            let answer = try await withSession(sessions, page.opening) { (session) throws(LeibrixError) in
+                try page.describe(in: session)
+            }
+            return body.plain.append(answer.text() + "\n")
+        }
+        let opening = try page.opening(for: query)
+        for attempt in 1...HTTPLimits.visitorAttemptsMax {
+            var hasRows = false
+            do throws(LeibrixError) {
+                return try await withSession(sessions, opening) { (session) throws(LeibrixError) in
+                    let visit = try page.visit(in: session)
+                    var confined = query
+                    confined.sql = try visit.statement(for: query.sql)
+                    do throws(LeibrixError) {
+                        try await run(confined, session, body) { () throws(LeibrixError) in
+                            try visit.confirm()
+                            hasRows = true
+                        }
+                    } catch {
+                        // Even the kind of an error may tell of a relation that is not the page's.
+                        if !hasRows { try visit.confirm() }
+                        throw page.isPreview ? error : error.forVisitor
+                    }
+                }
+            } catch {
+                guard error.code == .serializationFailure, !hasRows, attempt < HTTPLimits.visitorAttemptsMax else {
+                    throw error
+                }
+            }
+        }
     }
 
     private func workspace() throws(LeibrixError) -> Workspace {
@@ -197,7 +244,9 @@ final class QueryRunner<Service: HTTPService> {
         return try AdminRoute.matching(request.path).first { $0.method == request.method }?.query(for: request)
     }
 
-    private func refuse(_ request: HTTPRequest, _ error: LeibrixError, _ fields: [(name: String, value: String)]) async throws(LeibrixError) {
+    private func refuse(_ request: HTTPRequest, _ error: LeibrixError, _ fields: [(name: String, value: String)])
+        async throws(LeibrixError)
+    {
         let isUnproved = error.code == .authenticationFailed
         let isTooMuch = error.code == .streamRejected
         let status = error.code == .protocolViolation ? 400 : isTooMuch ? 429 : error.code.httpStatus
@@ -249,7 +298,11 @@ final class QueryRunner<Service: HTTPService> {
 
     // MARK: The statement
 
-    private func run(_ query: QueryRequest, _ session: Service.Sessions.Session, _ body: AnswerBody) async throws(LeibrixError) {
+    /// `beforeRows` is called once the statement has bound its names and has its snapshot.
+    private func run(
+        _ query: QueryRequest, _ session: Service.Sessions.Session, _ body: AnswerBody,
+        beforeRows: () throws(LeibrixError) -> Void = {}
+    ) async throws(LeibrixError) {
         let begun = Clock.system.monotonicNanos()
         let texts = try session.split(query.sql)
         guard texts.count == 1 else {
@@ -269,6 +322,7 @@ final class QueryRunner<Service: HTTPService> {
         var writer = try ResultWriter(query, statement.rowColumns, body)
         let (executed, execution) = try await session.executeFollowingColumns(statement, parameters: parameters)
         do throws(LeibrixError) {
+            try beforeRows()
             if executed !== statement { writer = try ResultWriter(query, executed.rowColumns, body) }
             try await writer.writeRows(of: execution)
         } catch {

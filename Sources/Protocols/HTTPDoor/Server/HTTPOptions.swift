@@ -12,6 +12,13 @@ public struct HTTPOptions: Sendable {
     public var consoleDirectory: String?
     /// Origins whose pages may frame `/embed`. They go into a header field as they are.
     public var embedOrigins: [String] = []
+    public var pageTokens: PageTokenVerifier?
+
+    public static let passwordHint =
+        "Set a password in psql with ALTER USER admin PASSWORD '…', or with leibrix set-password, and sign in."
 
     public init() {}
+
+    /// Loopback then trusts no request without a login.
+    public var embedsPages: Bool { !embedOrigins.isEmpty || pageTokens != nil }
 }

@@ -11,6 +11,7 @@ public final class HTTPServer<Service: HTTPService>: Sendable {
     private let console: ConsoleRoutes
     private let passwords = BlockingPool(name: "http-passwords", threads: HTTPLimits.passwordThreads)
     private let requests = RequestLimit()
+    private let visitors = VisitorQueue()
     private let listener = Lock<Listener?>(nil)
     private let sockets = Lock<[ObjectIdentifier: Socket]>([:])
     /// The listener's port, picked by the system when 0 was asked for.
@@ -78,7 +79,8 @@ public final class HTTPServer<Service: HTTPService>: Sendable {
         var exchange = HTTPExchange(service: service)
         let login = HTTPLogin(socket, options, passwords: passwords) { [service] in service.sessions?.loginFailed($0) }
         let runner = QueryRunner(
-            service: service, socket: socket, login: login, console: console, record: record, requests: requests)
+            service: service, socket: socket, login: login, console: console, record: record, requests: requests,
+            visitors: visitors)
         let input = ByteBuffer()
         let output = ByteBuffer()
         while true {

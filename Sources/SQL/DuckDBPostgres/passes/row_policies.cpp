@@ -53,7 +53,9 @@ struct RowPolicies final : ClientContextState {
 		}
 		auto end = entry.find('\n');
 		auto words = StringUtil::Split(entry.substr(3, end - 3), ' ');
-		if (words.at(0) == "owner" || words[0] == "partition") {
+		if (words.at(0) == "guard") {
+			guards_all = true;
+		} else if (words[0] == "owner" || words[0] == "partition") {
 			view_scopes[key] = words[0] == "owner" ? std::stoull(words.at(1)) : INHERITED;
 		} else {
 			conditions[key][words[0] == "target" ? TARGET : std::stoull(words.at(1))] = entry.substr(end + 1);
@@ -65,6 +67,9 @@ struct RowPolicies final : ClientContextState {
 		return relation == conditions.end() || !relation->second.count(scope) ? nullptr : &relation->second.at(scope);
 	}
 
+	bool Restricts(const string &key) const { return guards_all || conditions.count(key); }
+
+	bool guards_all = false;
 	// By relation and scope.
 	case_insensitive_map_t<std::map<idx_t, string>> conditions;
 	case_insensitive_map_t<idx_t> view_scopes;
@@ -251,10 +256,10 @@ void DeclareFailures(ClientContext &context, LogicalOperator &plan) {
 } // namespace
 
 idx_t CountRestricted(ClientContext &context, const vector<std::pair<string, string>> &relations) {
-	auto &conditions = RowPolicies::Of(context)->conditions;
+	auto policies = RowPolicies::Of(context);
 	case_insensitive_set_t restricted;
 	for (auto &[schema, name] : relations) {
-		if (auto key = RowPolicies::Key(schema, name); conditions.count(key)) {
+		if (auto key = RowPolicies::Key(schema, name); policies->Restricts(key)) {
 			restricted.insert(key);
 		}
 	}
@@ -262,7 +267,7 @@ idx_t CountRestricted(ClientContext &context, const vector<std::pair<string, str
 }
 
 bool HasRowPolicy(ClientContext &context, const ScanBindData &scan) {
-	return RowPolicies::Of(context)->conditions.count(RowPolicies::Key(scan.schema, scan.name));
+	return RowPolicies::Of(context)->Restricts(RowPolicies::Key(scan.schema, scan.name));
 }
 
 StoredView &ViewEntry::Secured(ClientContext &context, RelationTransaction &transaction, idx_t scope) {
@@ -302,7 +307,7 @@ void ApplyRowPolicies(PlannerExtensionInput &input, BoundStatement &statement) {
 }
 
 void GuardRowPolicies(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
-	if (HasPolicy(*plan)) {
+	if (RowPolicies::Of(input.context)->guards_all || HasPolicy(*plan)) {
 		DeclareFailures(input.context, *plan);
 	}
 }
@@ -320,6 +325,7 @@ void lbx_connection_clear_policies(duckdb_connection connection) {
 	auto policies = lbx::RowPolicies::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context);
 	policies->conditions.clear();
 	policies->view_scopes.clear();
+	policies->guards_all = false;
 }
 
 void lbx_connection_add_policy(duckdb_connection connection, const char *schema, const char *name,

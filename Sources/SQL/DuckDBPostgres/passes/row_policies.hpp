@@ -5,6 +5,7 @@
 //   -- target      the condition for the statement's own scans that give row ids, in the place of scope 0's
 //   -- owner N     the view's query is in scope N
 //   -- partition   the view's query is in the scope of whoever names the view
+//   -- guard       for no relation: the statement's own subqueries hide rows, so every scan counts as restricted
 //
 // An empty condition refuses the statement.
 #pragma once

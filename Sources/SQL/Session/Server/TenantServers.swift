@@ -7,6 +7,7 @@ internal import ControlStore
 internal import Coordination
 internal import Platform
 internal import SQLSyntax
+internal import Visitors
 
 /// A tenant's database: nil is its first.
 public struct TenantPlace: Hashable, Sendable {
@@ -61,7 +62,7 @@ public final class TenantServers: DoorService {
 
     /// Where a user's sessions in a database are; names of none mean the first, which knows what else it is called.
     private func place(_ user: String, _ database: String) -> TenantPlace? {
-        guard let user = home.principals.user(user) else { return nil }
+        guard let user = home.principals.user(user) ?? Visitor.user(user) else { return nil }
         let isOwn = home.principals.tenant(user.tenant)?.database(database) != nil
         let isReplica = !isOwn && isOnWorker && database == ReplicaProtocol.database
         return TenantPlace(user.tenant, database: isOwn ? database : nil, isReplica: isReplica)
@@ -87,7 +88,8 @@ public final class TenantServers: DoorService {
     }
 
     public func taker(for opening: SessionOpening) async throws(LeibrixError) -> (any ConnectionTaker)? {
-        guard let finder = finder.withLock({ $0 }), let user = home.principals.user(opening.user), user.tenant != homePlace.tenant else { return nil }
+        let user = home.principals.user(opening.user) ?? Visitor.user(opening.user)
+        guard let finder = finder.withLock({ $0 }), let user, user.tenant != homePlace.tenant else { return nil }
         return try await finder.call(user.tenant)
     }
 

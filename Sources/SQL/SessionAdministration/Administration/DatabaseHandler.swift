@@ -5,6 +5,7 @@ internal import Catalog
 internal import ControlStore
 internal import SQLSyntax
 internal import SessionCore
+internal import SessionDefinitions
 
 struct DatabaseHandler: StatementWork {
     let context: StatementContext

@@ -137,6 +137,10 @@ struct DatasetHandler: StatementWork {
         try context.names.requireFree(new, at: position)
         try context.names.requireFreeIndexNames(of: old, in: new.schema)
         let policies = try PolicyGuard(context).changes(renaming: old, to: new)
+        if context.datasetDirectory.dataset(schema: old.schema, name: old.name)?.spec.access.filtersRows == true {
+            // A published page's running statement must notice the rename, even if the name is given back meanwhile.
+            try await datasets.changeAccess(old.key) { $0.version += 1 }
+        }
         try await DatasetReaders(context: context, dataset: old).follow(to: new)
         try await datasets.renameDataset(old.key, to: new.key)
         try await AccessHandler(context).store(policies)

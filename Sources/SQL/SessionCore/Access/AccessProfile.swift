@@ -3,6 +3,7 @@ package import Base
 package import Catalog
 internal import DuckDBKit
 package import SQLSyntax
+internal import Visitors
 
 /// What a user's grants and row policies make of datasets and tables. The session's values stand in the conditions
 /// as constants, so users who see the same rows and columns share plans and cached results.
@@ -22,6 +23,9 @@ package struct AccessProfile: Sendable {
             (policies, isVolatile) = (tables.entries(context), tables.isVolatile)
             // Plans of changes also hold the policies for INSERT, UPDATE and DELETE.
             key = (policies.map(\.key) + tables.own.map(\.signature)).joined()
+        }
+        if context.session.token?.hidesRows == true {
+            (policies, key) = (policies + [RowPolicy(schema: "", name: "", condition: "-- guard\n")], key + "guard")
         }
         let restricted = context.user.isAdministrator ? [] : context.datasetDirectory.restricted
         guard !restricted.isEmpty else { return }

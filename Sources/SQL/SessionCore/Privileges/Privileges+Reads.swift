@@ -6,6 +6,7 @@ internal import DuckDBKit
 internal import SQLSyntax
 internal import StreamHost
 internal import TableEngine
+internal import Visitors
 
 extension Privileges {
     /// DuckDB's functions that read whatever a text names. The text may be another each time, so they need the right to read everything.
@@ -32,6 +33,11 @@ extension Privileges {
         let (catalog, functions) = (context.tableCatalog, named.functions)
         if let name = functions.first(where: Self.ofAdministrators.contains) {
             throw LeibrixError(.permissionDenied, "permission denied for function \(name)", hint: "Only administrators call it.")
+        }
+        // A visitor's statement names only what was published, which takes the place of grants.
+        if Visitor.tenant(ofUser: context.login.name) != nil, functions.isEmpty {
+            for view in relations(named).compactMap(catalog.view) { try requireOwnersRights(behind: view, named) }
+            return
         }
         try requireReadableDatasets(named)
         if let name = functions.first, let rules = context.derived.tablePolicies.own.first {

@@ -7,7 +7,7 @@ internal import ControlStore
 internal import Platform
 internal import Reactor
 internal import SQLPlanning
-package import SQLSyntax
+internal import SQLSyntax
 internal import StreamHost
 internal import Synchronization
 internal import TableEngine
@@ -70,21 +70,6 @@ package struct Privileges: StatementWork {
     package func requireOwner(_ owner: String, _ kind: String, _ name: String) throws(LeibrixError) {
         guard !owns(owner) else { return }
         throw LeibrixError(.permissionDenied, "must be owner of \(kind) \(name)", hint: "Its owner is \(owner).")
-    }
-
-    /// Views and functions act with their owner's rights, so nobody gives one to a role that is not theirs.
-    package func newOwner(_ name: Identifier) throws(LeibrixError) -> String {
-        let owner = try existingUser(name)
-        guard owns(owner) else { throw LeibrixError(.permissionDenied, "must be member of role \"\(owner)\"", hint: "Ask an administrator.", position: name.position) }
-        return owner
-    }
-
-    package func existingUser(_ name: Identifier) throws(LeibrixError) -> String {
-        if ["current_user", "session_user", "current_role"].contains(name.name) { return context.user.name }
-        guard context.users.user(name.name) != nil else {
-            throw LeibrixError(.undefinedObject, "role \"\(name.name)\" does not exist", hint: "SHOW USERS lists them.", position: name.position)
-        }
-        return name.name
     }
 }
 

@@ -11,6 +11,7 @@ internal import DuckDBKit
 internal import Platform
 internal import SQLSyntax
 internal import Synchronization
+internal import Visitors
 
 struct SourceRoute: StatementWork {
     let context: StatementContext
@@ -43,6 +44,8 @@ struct SourceRoute: StatementWork {
     func reads(of text: String, _ control: StatementControl, isDescribing: Bool = false) async throws(LeibrixError)
         -> SourceReads?
     {
+        // A source would not keep the visitor's expressions away from the rows that locked filters hide.
+        guard context.session.token?.hidesRows != true else { return nil }
         var profile = context.profile
         let found = try await reads(of: text, profile, control)
         let portable = PortablePolicies(context: context, control: control, readsRows: !isDescribing)

@@ -11,6 +11,7 @@ internal import Catalog
 internal import Columnar
 package import Platform
 internal import Synchronization
+internal import Visitors
 
 public final class SQLServer: Sendable {
     public let configuration: SQLServerConfiguration
@@ -185,7 +186,8 @@ public final class SQLServer: Sendable {
                 .undefinedDatabase, "database \"\(opening.database)\" does not exist",
                 hint: "The first database is called \"\(configuration.database)\"; CREATE DATABASE makes others.")
         }
-        guard let user = principals.user(opening.user) else { throw Self.unknownUser(opening.user) }
+        let visitor = opening.token?.page == nil ? nil : Visitor.user(opening.user)
+        guard let user = principals.user(opening.user) ?? visitor else { throw Self.unknownUser(opening.user) }
         func make(_ key: CancelKey) throws(LeibrixError) -> SQLSession { try SQLSession(server: self, opening: opening, user: user, key: key) }
         let session = if let key = opening.key { try registry.open(key, make) } else { try registry.open(place(of: user), make) }
         // Who closes this server counts its sessions after it has said so.
@@ -207,7 +209,7 @@ public final class SQLServer: Sendable {
     /// A number among this server's sessions for one that another process serves, until `release`. Throws as `openSession`.
     public func reserve(_ name: String, end: @escaping @Sendable (CancelKey, AwaySession.End) -> Void) throws(LeibrixError) -> CancelKey {
         guard !isStopping else { throw Self.stopping }
-        guard let user = principals.user(name) else { throw Self.unknownUser(name) }
+        guard let user = principals.user(name) ?? Visitor.user(name) else { throw Self.unknownUser(name) }
         let key = try registry.reserve(place(of: user)) { key in AwaySession(key: key, user: user.name, tenant: user.tenant) { end(key, $0) } }
         counters.opened.add()
         return key

@@ -1,0 +1,70 @@
+public import Base
+public import Doorway
+internal import Platform
+internal import Reactor
+internal import Visitors
+
+/// Checks the tokens of a site that embeds pages. Whatever it signs, the bearer is the `Visitor` of one tenant, and
+/// confined to a page. Only HTTP asks it, so no other protocol accepts these tokens.
+public final class PageTokenVerifier: Sendable {
+    /// RFC 7518, section 3.2.
+    private static let secretBytesMin = 32
+    private static let secretAlgorithm = "HS256"
+    private static let algorithms = [secretAlgorithm] + UnverifiedToken.algorithms
+
+    private let settings: PageTokenSettings
+    private let secret: [UInt8]?
+    private let keys: KeyCache?
+
+    /// nil when neither a secret nor keys are set. Reads the secret.
+    public init?(_ settings: PageTokenSettings, beside logins: TokenSettings) throws(LeibrixError) {
+        try settings.validate(beside: logins)
+        guard settings != PageTokenSettings() else { return nil }
+        self.settings = settings
+        secret = try settings.secretFile.map { (path) throws(LeibrixError) in try Self.secret(in: path) }
+        guard let keySet = settings.keySet, let issuer = settings.issuer else {
+            keys = nil
+            return
+        }
+        var source = TokenSettings()
+        source.keySet = keySet
+        keys = KeyCache(try IdentityProvider(issuer: issuer, source), refreshMS: logins.refreshMS)
+    }
+
+    /// The file's text, without the white space around it.
+    private static func secret(in path: String) throws(LeibrixError) -> [UInt8] {
+        var bytes = Array(try Files.read(path).drop { $0 <= 32 })
+        while let last = bytes.last, last <= 32 { bytes.removeLast() }
+        guard bytes.count >= secretBytesMin else {
+            throw LeibrixError(
+                .configuration, "the secret in \(path) is shorter than \(secretBytesMin) bytes",
+                hint: "openssl rand -hex 32 makes one.")
+        }
+        return bytes
+    }
+
+    /// nil for a token that claims to be another issuer's. Throws `authenticationFailed`, and `notReady` while the
+    /// keys cannot be read.
+    public func verify(_ text: String) async throws(LeibrixError) -> TokenIdentity? {
+        guard let token = try? UnverifiedToken(text, algorithms: Self.algorithms) else { return nil }
+        let namesIssuer = settings.issuer != nil && token.claims["iss"]?.string == settings.issuer
+        if token.algorithm == Self.secretAlgorithm, let secret {
+            let signed = Array(text.utf8.reversed().drop { $0 != UInt8(ascii: ".") }.dropFirst().reversed())
+            guard Digest.constantTimeEqual(Digest.hmacSHA256(key: secret, signed), token.signature) else {
+                throw .invalidToken(
+                    "its signature does not match", hint: "Sign it with the secret of embed.secret_file.")
+            }
+        } else if token.algorithm != Self.secretAlgorithm, namesIssuer, let keys {
+            try await keys.checkSignature(text, token)
+        } else {
+            return nil
+        }
+        guard settings.issuer == nil || namesIssuer else { throw .invalidToken("it is from another issuer") }
+        try token.checkTimes(nowSeconds: Double(Clock.system.wallMicros()) / 1e6)
+        guard token.claims[TokenIdentity.pageClaim]?.string != nil else {
+            throw .invalidToken(
+                "it names no page", hint: "Put the page's name in the claim \(TokenIdentity.pageClaim).")
+        }
+        return TokenIdentity(user: Visitor.userName(in: settings.tenant), roles: [], claims: token.claims)
+    }
+}

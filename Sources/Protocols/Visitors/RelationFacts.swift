@@ -1,0 +1,41 @@
+public import Catalog
+
+/// What a relation's name stands for at one moment.
+public struct RelationFacts: Sendable, Equatable {
+    public struct Column: Sendable, Equatable {
+        public var name: String
+        /// A table's attribute number, which tells a column from another that took its name. Otherwise 0.
+        public var number: Int
+
+        public init(_ name: String, number: Int = 0) { (self.name, self.number) = (name, number) }
+    }
+
+    /// Stays through REFRESH and CREATE OR REPLACE. A relation that takes the name later has another.
+    public var identity: String
+    /// Empty where this process does not know them: of a dataset that it has not loaded.
+    public var columns: [Column]
+    /// The identities of the relations whose row policies filter it: its own, and those behind a view.
+    public var protections: Set<String> = []
+    /// Whether some of those policies are chosen by the reader's roles, and not by those of a view's owner.
+    public var hasReaderPolicies = false
+    /// The owner, if the relation's own policies do not restrict that role.
+    public var exemptRole: String?
+    /// Differs after a change of the above, even one that was undone since.
+    public var versions: [UInt64] = []
+
+    public init(identity: String, columns: [Column]) { (self.identity, self.columns) = (identity, columns) }
+}
+
+/// The committed definitions of a tenant's first database.
+public protocol RelationInspector: Sendable {
+    /// nil where there is no such relation.
+    func facts(schema: String, name: String) -> RelationFacts?
+    func role(named name: String) -> UserRecord?
+    /// The role, and all that it is a member of.
+    func memberships(of role: String) -> Set<String>
+}
+
+/// A session that can say what its names stand for.
+public protocol InspectingSession {
+    var inspector: any RelationInspector { get }
+}

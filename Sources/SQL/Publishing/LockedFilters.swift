@@ -1,0 +1,98 @@
+// The conditions that confine a page's relations to the rows of one token. For `order_lines`, joined to `order` and
+// `product`, and locked by `order.customer_id = 7`:
+//
+//   order_lines   order_id IN (SELECT id FROM orders WHERE customer_id = '7')
+//   order         customer_id = '7' AND id IN (SELECT order_id FROM order_lines WHERE «the first condition»)
+//   product       id IN (SELECT product_id FROM order_lines WHERE «the first condition»)
+//
+// A lock is passed up to the page's relation, whose rows then decide those of every related table. So no way of
+// joining or failing tells of a row that the visitor's own rows do not lead to.
+internal import Base
+internal import Doorway
+internal import ExploreSQL
+internal import Visitors
+
+struct LockedFilters {
+    private let page: PageDefinition
+    private let filters: [(lock: Publication.Lock, literals: [String])]
+
+    /// Throws unless the claim has values for exactly the locked columns.
+    init(_ claim: JSON?, _ publication: Publication) throws(LeibrixError) {
+        let hint =
+            "The claim \(TokenIdentity.filtersClaim) has a text, a whole number, or a list of them, "
+            + "for each locked column of the page."
+        guard let members = claim == nil ? [] : claim?.members, Set(members.map(\.name)).count == members.count else {
+            throw .pageRefusal("its filters cannot be read", hint: hint)
+        }
+        var filters: [(lock: Publication.Lock, literals: [String])] = []
+        for lock in publication.locks {
+            guard let value = members.first(where: { $0.name == lock.field })?.value else {
+                throw .pageRefusal("it has no filter for \"\(lock.field)\"", hint: hint)
+            }
+            let values = value.array ?? [value]
+            let literals = values.compactMap(Self.literal)
+            guard !literals.isEmpty, literals.count == values.count else {
+                throw .pageRefusal("its filter for \"\(lock.field)\" cannot be read", hint: hint)
+            }
+            filters.append((lock, literals))
+        }
+        if let other = members.first(where: { !publication.options.locked.contains($0.name) }) {
+            throw .pageRefusal("\"\(other.name.prefix(200))\" is not a locked column", hint: hint)
+        }
+        page = publication.page
+        self.filters = filters
+    }
+
+    var isEmpty: Bool { filters.isEmpty }
+
+    /// Always a string, which takes the column's type. Beside a number a text column would be cast, and '07' match 7.
+    private static func literal(_ value: JSON) -> String? {
+        switch value {
+        case .string(let text): text.utf8.contains(0) ? nil : sqlString(text)
+        case .integer(let number): sqlString(String(number))
+        case .bool(let flag): sqlString(String(flag))
+        default: nil
+        }
+    }
+
+    /// Each level of subqueries has an alias of its own, so that no name can refer to an outer one.
+    static func alias(_ depth: Int) -> String { sqlIdentifier("#\(depth)") }
+
+    /// What the rows of a join, or with nil of the page's relation, must meet. Empty for all rows.
+    func conditions(of alias: String?, depth: Int = 0) -> [String] {
+        let own = locks(atOrBelow: alias, depth: depth)
+        guard let join = page.relations.joins.first(where: { $0.alias == alias }) else { return own }
+        let parent = conditions(of: join.parent, depth: depth + 1)
+        return own + [matches(join.referenced, join.keys, in: page.relation(of: join.parent), where: parent, depth)]
+    }
+
+    private func locks(atOrBelow alias: String?, depth: Int) -> [String] {
+        var conditions: [String] = []
+        for (lock, literals) in filters where lock.join == alias {
+            let test = literals.count == 1 ? "= \(literals[0])" : "IN (\(literals.joined(separator: ", ")))"
+            conditions.append("\(Self.alias(depth)).\(sqlIdentifier(lock.column.name)) \(test)")
+        }
+        for join in page.relations.joins where join.parent == alias {
+            let inner = locks(atOrBelow: join.alias, depth: depth + 1)
+            guard !inner.isEmpty else { continue }
+            conditions.append(matches(join.keys, join.referenced, in: join.relation, where: inner, depth))
+        }
+        return conditions
+    }
+
+    /// That `columns` equal `others` in some row of the relation.
+    private func matches(
+        _ columns: [String], _ others: [String], in relation: RelationName, where conditions: [String], _ depth: Int
+    ) -> String {
+        let outer = columns.map { "\(Self.alias(depth)).\(sqlIdentifier($0))" }
+        let inner = others.map { "\(Self.alias(depth + 1)).\(sqlIdentifier($0))" }
+        let from = "FROM \(relation.sql) AS \(Self.alias(depth + 1))"
+        guard columns.count > 1 else { return "\(outer[0]) IN (SELECT \(inner[0]) \(from)\(Self.clause(conditions)))" }
+        let pairs = zip(inner, outer).map { "\($0) = \($1)" }
+        return "EXISTS (SELECT 1 \(from)\(Self.clause(pairs + conditions)))"
+    }
+
+    static func clause(_ conditions: [String]) -> String {
+        conditions.isEmpty ? "" : " WHERE " + conditions.joined(separator: " AND ")
+    }
+}

@@ -1,0 +1,87 @@
+// One request of a token to a published page. Each relation that its statement names is replaced by a subquery with
+// the published columns and the token's rows:
+//
+//   FROM "public"."bills"
+//   FROM (SELECT "#0"."note" FROM "public"."bills" AS "#0" WHERE "#0"."customer" = '7') AS "bills"
+//
+// That is the plan of a row policy, and the engine guards it as one (`TokenIdentity.hidesRows`). Names are bound later
+// than they are checked here, so `confirm` must be called before any row is sent.
+public import Base
+internal import Catalog
+public import Doorway
+internal import ExploreSQL
+public import Visitors
+
+public struct PageVisit {
+    private let publication: Publication
+    private let inspector: any RelationInspector
+    private let facts: [RelationFacts?]
+    private let readable: [RelationName: [String]]
+    private let filters: LockedFilters
+    /// Whether a related table shows only the rows that those of the page's relation lead to.
+    private let followsRows: Bool
+    private let token: TokenIdentity
+    private let roles: Set<String>
+
+    /// Throws `permissionDenied` unless the token may read the page now. Its roles include the page's.
+    public init(_ publication: Publication, _ token: TokenIdentity, _ inspector: any RelationInspector)
+        throws(LeibrixError)
+    {
+        let isVisitor = Visitor.tenant(ofUser: token.user) != nil
+        guard !isVisitor || publication.options.admitsVisitors else {
+            throw .pageRefusal(
+                "it was published for the tokens of users alone",
+                hint: "Publish it with locked columns, or as unfiltered.")
+        }
+        let filters = try LockedFilters(token.claims[TokenIdentity.filtersClaim], publication)
+        let facts = publication.facts(inspector)
+        let readable = try publication.readableColumns(facts)
+        let roles = Self.roles(of: token, inspector)
+        for case (let relation, let current?) in zip(publication.relations, facts) {
+            if isVisitor, current.hasReaderPolicies, publication.options.role == nil {
+                throw Publication.outdated("\(relation.name.sql) has row policies, and the page has no role")
+            }
+            if let owner = current.exemptRole, roles.contains(owner) {
+                throw .pageRefusal(
+                    "the row policies of \(relation.name.sql) do not apply to its owner",
+                    hint: "Use a user or role that was only granted SELECT.")
+            }
+        }
+        followsRows = !filters.isEmpty || isVisitor && facts.contains { $0?.protections.isEmpty == false }
+        (self.publication, self.inspector, self.token, self.roles) = (publication, inspector, token, roles)
+        (self.facts, self.readable, self.filters) = (facts, readable, filters)
+    }
+
+    /// The statement to run for the visitor's. Throws `permissionDenied` for one that is not of the page's grammar.
+    public func statement(for sql: String) throws(LeibrixError) -> String {
+        try publication.page.relations.rewrite(query: sql, source: source)
+    }
+
+    /// Throws `serializationFailure` if a relation or the reader's roles have changed since the visit began.
+    public func confirm() throws(LeibrixError) {
+        guard publication.facts(inspector) != facts || Self.roles(of: token, inspector) != roles else { return }
+        throw LeibrixError(.serializationFailure, "the page's relations were being changed", hint: "Try again.")
+    }
+
+    private static func roles(of token: TokenIdentity, _ inspector: any RelationInspector) -> Set<String> {
+        Set(([token.user] + token.roles).flatMap { inspector.memberships(of: $0) })
+    }
+
+    private func source(_ relation: RelationName, join: String?) -> String {
+        let alias = LockedFilters.alias(0)
+        let columns = (readable[relation] ?? []).map { "\(alias).\(sqlIdentifier($0))" }
+        let list = columns.isEmpty ? "1 AS \(alias)" : columns.joined(separator: ", ")
+        return "(SELECT \(list) FROM \(relation.sql) AS \(alias)\(LockedFilters.clause(conditions(relation, join))))"
+    }
+
+    private func conditions(_ relation: RelationName, _ join: String?) -> [String] {
+        guard followsRows else { return [] }
+        let relations = publication.page.relations
+        guard join == nil, relation != relations.root else { return filters.conditions(of: join) }
+        // A related table by itself has the rows of all its joins.
+        let ways = relations.joins.filter { $0.relation == relation }.map {
+            "(" + filters.conditions(of: $0.alias).joined(separator: " AND ") + ")"
+        }
+        return ["(" + ways.joined(separator: " OR ") + ")"]
+    }
+}

@@ -1,0 +1,47 @@
+internal import Base
+internal import ExploreSQL
+public import Visitors
+
+extension Publication {
+    /// What the names of the page's relations stand for now.
+    func facts(_ inspector: any RelationInspector) -> [RelationFacts?] {
+        relations.map { inspector.facts(schema: $0.name.schema, name: $0.name.name) }
+    }
+
+    /// Why the page no longer opens to any token; nil if it does.
+    public func problem(_ inspector: any RelationInspector) -> String? {
+        do throws(LeibrixError) { _ = try readableColumns(facts(inspector)) } catch { return error.detail }
+        return nil
+    }
+
+    /// The published columns that are still there. Throws unless each relation is the one that was published, as well
+    /// protected as it was, and with the columns that joins and locked filters rely on.
+    func readableColumns(_ current: [RelationFacts?]) throws(LeibrixError) -> [RelationName: [String]] {
+        var readable: [RelationName: [String]] = [:]
+        for (relation, facts) in zip(relations, current) {
+            guard let facts, facts.identity == relation.identity else {
+                throw Self.outdated("\(relation.name.sql) was dropped, renamed or replaced")
+            }
+            guard relation.protections.isSubset(of: facts.protections) else {
+                throw Self.outdated("\(relation.name.sql) is no longer restricted by the row policies that it had")
+            }
+            func exists(_ column: RelationFacts.Column) -> Bool {
+                facts.columns.isEmpty || facts.columns.contains(column)
+            }
+            let columns = relation.columns.filter(exists).map(\.name)
+            let keys = page.keys.filter { page.relation(of: $0.join) == relation.name }
+            let locked = locks.filter { page.relation(of: $0.join) == relation.name }
+            guard keys.allSatisfy({ columns.contains($0.column) }), locked.allSatisfy({ exists($0.column) }) else {
+                throw Self.outdated("\(relation.name.sql) has lost a column that the page joins or filters by")
+            }
+            readable[relation.name] = columns
+        }
+        return readable
+    }
+
+    static func outdated(_ reason: String) -> LeibrixError {
+        LeibrixError(
+            .permissionDenied, "the page's relations have changed since it was published", detail: reason,
+            hint: "An administrator must check the page, and publish it again.")
+    }
+}

@@ -1,0 +1,97 @@
+// The stored form of a publication:
+//
+//   {"format": 1, "content": "from=orders&…", "unfiltered": false, "role": null,
+//    "locks": [{"field": "order.customer_id", "join": "order", "column": ["customer_id", 2]}],
+//    "relations": [{"schema": …, "name": …, "identity": …, "protections": […], "columns": [["id", 1], …]}]}
+//
+// A release that adds a restriction must raise `format`, so that an earlier one refuses the page.
+public import Base
+internal import ExploreSQL
+internal import Visitors
+
+extension Publication {
+    private static let format: Int64 = 1
+
+    public var json: JSON {
+        let locks = locks.map { lock -> JSON in
+            ["field": .string(lock.field), "join": .optional(lock.join), "column": Self.json(lock.column)]
+        }
+        let relations = relations.map { relation -> JSON in
+            [
+                "schema": .string(relation.name.schema), "name": .string(relation.name.name),
+                "identity": .string(relation.identity), "protections": Self.json(relation.protections.sorted()),
+                "columns": .array(relation.columns.map { Self.json($0) }),
+            ]
+        }
+        return [
+            "format": .integer(Self.format), "content": .string(page.content),
+            "unfiltered": .bool(options.isUnfiltered), "role": .optional(options.role), "locks": .array(locks),
+            "relations": .array(relations),
+        ]
+    }
+
+    /// For administrators.
+    public var summary: JSON {
+        let relations = relations.map { relation -> JSON in
+            [
+                "schema": .string(relation.name.schema), "name": .string(relation.name.name),
+                "columns": Self.json(relation.columns.map(\.name)), "protected": .bool(!relation.protections.isEmpty),
+            ]
+        }
+        return [
+            "content": .string(page.content), "locked": Self.json(options.locked),
+            "unfiltered": .bool(options.isUnfiltered), "role": .optional(options.role), "relations": .array(relations),
+        ]
+    }
+
+    /// Throws unless all of it can be read: a part that was skipped could be a restriction.
+    public init(json: JSON) throws(LeibrixError) {
+        guard json["format"]?.integer == Self.format, let content = json["content"]?.string,
+            let isUnfiltered = json["unfiltered"]?.bool, let storedLocks = json["locks"]?.array,
+            let storedRelations = json["relations"]?.array
+        else { throw Self.unreadable }
+        var locks: [Lock] = []
+        for lock in storedLocks {
+            guard let field = lock["field"]?.string else { throw Self.unreadable }
+            locks.append(Lock(field: field, join: lock["join"]?.string, column: try Self.column(lock["column"])))
+        }
+        var relations: [Relation] = []
+        for stored in storedRelations { relations.append(try Self.relation(stored)) }
+        let page = try PageDefinition(content)
+        try page.relations.requireTree()
+        guard Set(page.relations.all) == Set(relations.map(\.name)),
+            locks.allSatisfy({ lock in lock.join == nil || page.relations.joins.contains { $0.alias == lock.join } })
+        else { throw Self.unreadable }
+        let options = Options(locked: locks.map(\.field), isUnfiltered: isUnfiltered, role: json["role"]?.string)
+        self.init(page: page, options: options, relations: relations, locks: locks)
+    }
+
+    private static func relation(_ json: JSON) throws(LeibrixError) -> Relation {
+        guard let schema = json["schema"]?.string, let name = json["name"]?.string,
+            let identity = json["identity"]?.string, let protections = json["protections"]?.array,
+            let stored = json["columns"]?.array
+        else { throw unreadable }
+        var columns: [RelationFacts.Column] = []
+        for one in stored { columns.append(try column(one)) }
+        return Relation(
+            name: RelationName(schema: schema, name: name), identity: identity,
+            protections: Set(protections.map { $0.string ?? "" }), columns: columns)
+    }
+
+    private static func column(_ json: JSON?) throws(LeibrixError) -> RelationFacts.Column {
+        guard let pair = json?.array, pair.count == 2, let name = pair[0].string, let number = pair[1].integer else {
+            throw unreadable
+        }
+        return RelationFacts.Column(name, number: Int(number))
+    }
+
+    private static func json(_ column: RelationFacts.Column) -> JSON {
+        .array([.string(column.name), .integer(Int64(column.number))])
+    }
+
+    private static func json(_ texts: [String]) -> JSON { .array(texts.map { .string($0) }) }
+
+    private static var unreadable: LeibrixError {
+        .pageRefusal("its record is damaged, or of a later release", hint: "Unpublish the page, and publish it again.")
+    }
+}

@@ -1,0 +1,152 @@
+public import Base
+internal import Catalog
+public import ExploreSQL
+public import Visitors
+
+/// What an administrator has opened to the tokens of a page. It holds its own copy of the page, so that a later save
+/// by anyone else changes nothing for visitors.
+public struct Publication: Sendable {
+    /// The administrator's choices. They stay when the page is saved again.
+    public struct Options: Sendable, Equatable {
+        public static let lockedMax = 16
+
+        /// The fields for which each token must have a filter.
+        public var locked: [String]
+        /// Whether tokens of `embed.*` open the page without filters.
+        public var isUnfiltered: Bool
+        /// The role whose row policies apply to the tokens of `embed.*`.
+        public var role: String?
+
+        public init(locked: [String] = [], isUnfiltered: Bool = false, role: String? = nil) {
+            (self.locked, self.isUnfiltered, self.role) = (locked, isUnfiltered, role)
+        }
+
+        /// Whether tokens of `embed.*` open the page.
+        var admitsVisitors: Bool { isUnfiltered || !locked.isEmpty }
+    }
+
+    struct Relation: Sendable {
+        let name: RelationName
+        let identity: String
+        let protections: Set<String>
+        /// Those that visitors may read.
+        var columns: [RelationFacts.Column]
+    }
+
+    struct Lock: Sendable {
+        let field: String
+        /// nil for the page's relation.
+        let join: String?
+        let column: RelationFacts.Column
+    }
+
+    public let page: PageDefinition
+    public let options: Options
+    let relations: [Relation]
+    let locks: [Lock]
+}
+
+extension Publication {
+    /// Records the page's relations as they are now. `described` has the columns of those whose facts lack them.
+    /// Throws `undefinedRelation`, `notReady`, `undefinedColumn` and `invalidOption`.
+    public init(
+        _ page: PageDefinition, model: ModelFile, options: Options, tenant: String, _ inspector: any RelationInspector,
+        described: [RelationName: [String]] = [:]
+    ) throws(LeibrixError) {
+        try Self.check(options, tenant: tenant, inspector)
+        try page.relations.requireTree()
+        var relations: [Relation] = []
+        for name in page.relations.all where !relations.contains(where: { $0.name == name }) {
+            relations.append(try Self.relation(name, options, inspector, described: described[name] ?? []))
+        }
+        let all = relations
+        func columns(_ name: RelationName) -> [String] { all.first { $0.name == name }?.columns.map(\.name) ?? [] }
+        func column(_ path: PageDefinition.ColumnPath) -> RelationFacts.Column? {
+            all.first { $0.name == page.relation(of: path.join) }?.columns.first { $0.name == path.column }
+        }
+        if let missing = page.keys.first(where: { column($0) == nil }) {
+            throw LeibrixError(
+                .undefinedColumn,
+                "\(page.relation(of: missing.join).sql) has no column \"\(missing.column)\" to join by",
+                hint: "Save the page again from Explore.")
+        }
+        let paths = page.paths(columns)
+        var locks: [Lock] = []
+        for field in options.locked {
+            guard let path = paths.first(where: { $0.field == field })?.path, let found = column(path) else {
+                throw LeibrixError(
+                    .undefinedColumn, "the page has no column \"\(field.prefix(200))\" to lock",
+                    hint: "Lock a column of its relation, or of a related table that it uses: order.customer_id.")
+            }
+            locks.append(Lock(field: field, join: path.join, column: found))
+        }
+        // The view Rows shows every column of the page's own relation that is not hidden.
+        let shown = paths.filter { ($0.path.join == nil || !page.namesDimensions) && !model.isHidden($0.field) }
+        let named = page.fields(model).compactMap { page.column(of: $0, among: columns) }
+        let readable = shown.map { $0.path } + named + page.keys
+        for index in relations.indices {
+            let name = relations[index].name
+            let kept = Set(readable.filter { page.relation(of: $0.join) == name }.map(\.column))
+            relations[index].columns.removeAll { !kept.contains($0.name) }
+        }
+        self.init(page: page, options: options, relations: relations, locks: locks)
+    }
+
+    /// With all its columns.
+    private static func relation(
+        _ name: RelationName, _ options: Options, _ inspector: any RelationInspector, described: [String]
+    ) throws(LeibrixError) -> Relation {
+        guard let facts = inspector.facts(schema: name.schema, name: name.name) else {
+            throw LeibrixError(
+                .undefinedRelation, "relation \(name.sql) does not exist",
+                hint: "Create it, and publish the page again.")
+        }
+        let columns = facts.columns.isEmpty ? described.map { RelationFacts.Column($0) } : facts.columns
+        guard !columns.isEmpty else {
+            throw LeibrixError(
+                .notReady, "the columns of \(name.sql) are not known yet", hint: "Publish the page when it is READY.")
+        }
+        guard !options.admitsVisitors || !facts.hasReaderPolicies || options.role != nil else {
+            throw LeibrixError(
+                .invalidOption, "\(name.sql) has row policies, so the page needs a role",
+                hint: "Name the role whose policies apply to visitors.")
+        }
+        if let role = options.role, let owner = facts.exemptRole, inspector.memberships(of: role).contains(owner) {
+            throw LeibrixError(
+                .invalidOption, "the row policies of \(name.sql) do not apply to \"\(role)\", who owns it",
+                hint: "Name another role.")
+        }
+        return Relation(name: name, identity: facts.identity, protections: facts.protections, columns: columns)
+    }
+
+    private static func check(_ options: Options, tenant: String, _ inspector: any RelationInspector)
+        throws(LeibrixError)
+    {
+        guard options.locked.count <= Options.lockedMax, Set(options.locked).count == options.locked.count else {
+            throw LeibrixError(
+                .invalidOption, "a page has up to \(Options.lockedMax) locked columns, each once", hint: "Lock fewer.")
+        }
+        guard options.locked.isEmpty || !options.isUnfiltered else {
+            throw LeibrixError(
+                .invalidOption, "an unfiltered page has no locked columns", hint: "Choose one of the two.")
+        }
+        guard let role = options.role else { return }
+        guard options.admitsVisitors else {
+            throw LeibrixError(
+                .invalidOption, "only a page that is locked or unfiltered has a role",
+                hint: "Other tokens have the policies of their own user.")
+        }
+        guard let record = inspector.role(named: role), record.tenant == tenant, !record.isAdministrator else {
+            throw LeibrixError(
+                .invalidOption, "role \"\(role.prefix(200))\" does not exist, or is an administrator",
+                hint: "CREATE ROLE makes one for the page's row policies.")
+        }
+    }
+
+    /// The model as a visitor gets it: without what names a column that was not published.
+    public func visiblePart(of model: ModelFile) throws(LeibrixError) -> ModelFile {
+        try model.keeping { field in
+            page.column(of: field) { name in relations.first { $0.name == name }?.columns.map(\.name) ?? [] } != nil
+        }
+    }
+}

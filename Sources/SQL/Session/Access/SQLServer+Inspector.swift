@@ -1,0 +1,98 @@
+// What published pages are checked against: the newest committed definitions, with which the engine binds.
+internal import Base
+public import Catalog
+internal import Columnar
+internal import ControlStore
+internal import SQLSyntax
+internal import StreamHost
+internal import TableEngine
+public import Visitors
+
+extension SQLSession: InspectingSession {
+    public var inspector: any RelationInspector { server }
+}
+
+extension SQLServer: RelationInspector {
+    public func role(named name: String) -> UserRecord? { principals.user(name) }
+
+    public func memberships(of role: String) -> Set<String> { principals.roles(of: role) }
+
+    /// A name that two kinds of relation answer to has both in its identity, so neither can hide the other unnoticed.
+    public func facts(schema: String, name: String) -> RelationFacts? {
+        let (catalog, directory) = (tables?.catalog ?? TableCatalog(), datasets?.directory ?? .empty)
+        let schema = schema == "main" ? TableCatalog.publicSchema : schema
+        let id = catalog.lookup(schema: schema, name: name)?.id ?? catalog.lookup(schema: schema, engineName: name)?.id
+        var found: [RelationFacts] = []
+        if let id, let facts = facts(of: id, catalog, directory) { found.append(facts) }
+        if let dataset = directory.dataset(schema: schema, name: name) {
+            // Of two names that differ in case, the one that is spelled so is meant.
+            found.insert(Self.facts(of: dataset), at: dataset.spec.relationPath.name == name ? 0 : found.count)
+        }
+        if schema == TableCatalog.publicSchema, let facts = facts(ofStream: name, catalog) { found.append(facts) }
+        guard var first = found.first else { return nil }
+        first.identity = found.map(\.identity).joined(separator: ", ")
+        return first
+    }
+
+    private static func facts(of dataset: DatasetRecord) -> RelationFacts {
+        var facts = RelationFacts(
+            identity: "dataset \(dataset.createdMicros)", columns: dataset.columns.map { .init($0.name) })
+        facts.versions = [UInt64(clamping: dataset.spec.access.version)]
+        guard dataset.spec.access.filtersRows else { return facts }
+        (facts.protections, facts.hasReaderPolicies) = ([facts.identity], true)
+        return facts
+    }
+
+    /// CREATE OR REPLACE makes such an object anew, so it is known as its policies know it: by name. Its owner counts
+    /// too, so that nobody else can take the name.
+    private func facts(ofStream name: String, _ catalog: TableCatalog) -> RelationFacts? {
+        guard let object = streams?.object(name), let columns = streams?.columns(of: name) else { return nil }
+        var facts = RelationFacts(identity: "stream of \(object.owner)", columns: columns.map { .init($0.name) })
+        facts.versions = [catalog.version, UInt64(clamping: object.number)]
+        Self.protect(&facts, by: SecuredRelation(hostView: object.name, object, catalog))
+        return facts
+    }
+
+    private func facts(of id: TableID, _ catalog: TableCatalog, _ directory: DatasetDirectory) -> RelationFacts? {
+        var facts = RelationFacts(identity: "relation \(id)", columns: [])
+        facts.versions = [catalog.version]
+        let view = catalog.view(id)
+        guard let own = SecuredRelation(view?.partition?.table ?? id, catalog) else { return nil }
+        Self.protect(&facts, by: own)
+        guard let view else {
+            facts.columns = (catalog.table(id)?.columns ?? []).map { .init($0.name, number: Int($0.attributeNumber)) }
+            return facts
+        }
+        facts.columns = view.columns.map { .init($0.name) }
+        let secured = SecuredRelation.all(catalog) { streams?.object($0) }
+        for inner in catalog.views(from: view) where inner.partition == nil {
+            // A view reads datasets with the reader's policies, and all else with its owner's.
+            guard let text = try? SQLText(inner.sql) else { return nil }
+            for (schema, name) in text.relations(named: { directory.has(name: $0) }) {
+                let record = directory.dataset(schema: schema ?? TableCatalog.publicSchema, name: name)
+                guard let dataset = record.map({ Self.facts(of: $0) }) else { continue }
+                facts.protections.formUnion(dataset.protections)
+                facts.hasReaderPolicies = facts.hasReaderPolicies || dataset.hasReaderPolicies
+                facts.versions += dataset.versions
+            }
+            guard principals.user(inner.owner)?.isAdministrator != true else { continue }
+            let roles = principals.roles(of: inner.owner)
+            for read in secured
+            where read.isRead(by: inner, catalog) && read.security.restricts(roles, owner: read.owner) {
+                facts.protections.insert(Self.protection(by: read))
+            }
+        }
+        return facts
+    }
+
+    private static func protect(_ facts: inout RelationFacts, by relation: SecuredRelation) {
+        guard relation.security.isEnabled else { return }
+        facts.protections.insert(protection(by: relation))
+        facts.hasReaderPolicies = true
+        facts.exemptRole = relation.security.isForced ? nil : relation.owner
+    }
+
+    private static func protection(by relation: SecuredRelation) -> String {
+        relation.id.map { "relation \($0)" } ?? "stream \(relation.name.name)"
+    }
+}

@@ -1,0 +1,28 @@
+// The roles that a definition or a grant names.
+package import Base
+internal import Catalog
+package import SQLSyntax
+package import SessionCore
+
+extension Privileges {
+    /// Views and functions act with their owner's rights, so nobody gives one to a role that is not theirs.
+    package func newOwner(_ name: Identifier) throws(LeibrixError) -> String {
+        let owner = try existingUser(name)
+        guard owns(owner) else {
+            throw LeibrixError(
+                .permissionDenied, "must be member of role \"\(owner)\"", hint: "Ask an administrator.",
+                position: name.position)
+        }
+        return owner
+    }
+
+    package func existingUser(_ name: Identifier) throws(LeibrixError) -> String {
+        if ["current_user", "session_user", "current_role"].contains(name.name) { return context.user.name }
+        guard context.users.user(name.name) != nil else {
+            throw LeibrixError(
+                .undefinedObject, "role \"\(name.name)\" does not exist", hint: "SHOW USERS lists them.",
+                position: name.position)
+        }
+        return name.name
+    }
+}
