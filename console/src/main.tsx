@@ -4,6 +4,7 @@ import { Failure, hasAuthorization, isEmbedded, select, setAuthorization, system
 import { SessionContext, ThemeContext, User, useStored, useWindowEvent } from "./lib/hooks";
 import { finishSignIn } from "./lib/signIn";
 import { EmbeddedPage } from "./pages/explore/EmbeddedPage";
+import { isViewAs, ViewAsPage } from "./pages/explore/ViewAsPage";
 import { Login } from "./pages/Login";
 import { Shell } from "./Shell";
 import "./styles/base.css";
@@ -37,8 +38,12 @@ function App() {
   }, []);
   useWindowEvent("unauthorized", ({ detail }: CustomEvent<Failure>) => session && signOut(detail));
 
+  const [hash, setHash] = useState(location.hash);
+  useWindowEvent("hashchange", () => (isViewAs(hash) || isViewAs(location.hash)) && setHash(location.hash));
+
   if (session === undefined) return null;
   if (!session) return <Login reason={reason} connect={connect} />;
+  if (isViewAs(hash)) return <ViewAsPage key={hash} hash={hash} />;
   return (
     <ThemeContext.Provider value={shownTheme}>
       <SessionContext.Provider value={session}>

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { classify } from "../src/pages/explore/classify";
 import { chooseDimensions, chooseMeasures, chooseTime } from "../src/pages/explore/defaults";
-import { columnField, documentFields, structFields } from "../src/pages/explore/fields";
+import { columnField, documentFields, labelOf, structFields } from "../src/pages/explore/fields";
 import { makeSample } from "../src/pages/explore/sample";
 import { measureKey } from "../src/pages/explore/state";
 
@@ -15,7 +15,7 @@ const money = (salt) => (row) => Math.round(100 * Math.exp(2 + 5 * random(row, s
 const word = (limit, salt) => (row) => `w${below(limit, salt)(row)}`;
 
 /** Each column is a function of the row's number. */
-function page(columns) {
+function page(columns, table?) {
   const samples = Object.entries(columns).map(([name, value]) => {
     const values = Array.from({ length: ROWS }, (_, row) => value(row));
     const type = typeof values[0] === "string" ? "VARCHAR" : values.every(Number.isInteger) ? "BIGINT" : "DOUBLE";
@@ -25,7 +25,7 @@ function page(columns) {
   const dimensions = chooseDimensions(all, new Set());
   return {
     roles: all.map(({ role }) => role),
-    time: chooseTime(all),
+    time: chooseTime(all, null, table),
     measures: chooseMeasures(all, dimensions).map(measureKey),
     dimensions: dimensions.map(({ field }) => field.name),
   };
@@ -151,6 +151,25 @@ test("years, months and epoch numbers are time; serial numbers of that size are 
     undefined,
   );
   assert.equal(page({ a: (row) => 2000 + (row % 5), b: (row) => 1 + (row % 12) }).time.monthColumn, "b");
+});
+
+test("an average never ranks the boards, also where every value has as many rows", () => {
+  const { measures } = page({ customer_age: (row) => 18 + below(50, 1)(row), channel: (row) => `c${row % 5}` });
+  assert.deepEqual(measures, ["count", "avg:customer_age"]);
+});
+
+test("of two equally complete times, that of the table itself dates its rows", () => {
+  const customer = below(80, 1);
+  const day = (number) => new Date(Date.UTC(2024, 0, 1 + number)).toISOString().slice(0, 10);
+  const ofCustomer = (row) => day(customer(row));
+  const own = (row) => day(below(300, 2)(row));
+  assert.equal(page({ customer_id: customer, joined: ofCustomer, billed: own }).time.name, "billed");
+  assert.equal(page({ joined: ofCustomer, InvoiceDate: own }, "invoices").time.name, "InvoiceDate");
+});
+
+test("labels are words", () => {
+  const names = ["unit_price", "unitPrice", "Customer ID", "customerID", "PLZ", "kWh", "_"];
+  assert.deepEqual(names.map(labelOf), ["unit price", "unit price", "Customer ID", "customer ID", "PLZ", "kWh", "_"]);
 });
 
 test("a struct's fields and a document's common keys are fields", () => {

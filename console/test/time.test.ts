@@ -82,6 +82,16 @@ test("a few rows far from the others do not move the bounds", () => {
   assert.equal(bounds("2026-12-01", [["2026-12-10", 1]]).last, "2026-12-01");
 });
 
+test("stray rows on the days beside a file's own do not move the bounds, and a quiet day does", () => {
+  const { first, last, earlier, later } = bounds("2024-03-01", [
+    ["2024-01-21", 2],
+    ["2024-03-02", 9],
+    ["2024-03-03", 1],
+  ]);
+  assert.deepEqual([first, last, earlier, later], ["2024-01-22", "2024-03-01", 2, 10]);
+  assert.equal(bounds("2024-03-01", [["2024-03-02", 20]]).last, "2024-03-02");
+});
+
 test("many rows, and today's rows after a pause, are no outliers", () => {
   assert.equal(bounds("2024-03-01", [["2027-06-01", 500]]).last, "2027-06-01");
   assert.equal(bounds("2024-03-01", [["2026-11-30", 1]]).last, "2026-11-30");

@@ -93,9 +93,9 @@ with server, sync_playwright() as playwright:
         """the printed address lists the data, and a page is laid out from the columns alone"""
         page.get_by_role("link", name="visits").click()
         figure(tab, "Rows", expected("count(*)", LAST_90_DAYS))
-        figure(tab, "Unique user_id", expected("count(DISTINCT user_id)", LAST_90_DAYS))
+        figure(tab, "Unique user id", expected("count(DISTINCT user_id)", LAST_90_DAYS))
         figure(tab, "Total revenue", round(expected("sum(revenue)", LAST_90_DAYS)))
-        p95 = page.locator(f"{card('p95 latency_ms')} .figure").get_attribute("title")
+        p95 = page.locator(f"{card('p95 latency ms')} .figure").get_attribute("title")
         assert abs(float(p95) - expected("quantile_cont(latency_ms, 0.95)", LAST_90_DAYS)) < 1e-6
         # The same weekdays, and as much of the last day.
         end = f"(SELECT date_trunc('minute', max(visited_at)) + INTERVAL 1 MINUTE FROM '{SHOP}/visits.parquet')"
@@ -274,7 +274,7 @@ with server, sync_playwright() as playwright:
         visit(tab, ("from", "visits"))
         pick(tab, "device", "mobile")
         tab.press("Measures")
-        page.get_by_role("checkbox", name="Median latency_ms").check()
+        page.get_by_role("checkbox", name="Median latency ms").check()
         page.keyboard.press("Escape")
         tab.press("Save")
         tab.fill({"Name": f"Mobile {MARKUP}"})
@@ -293,7 +293,7 @@ with server, sync_playwright() as playwright:
             other.page.get_by_role("link", name="Mobile").click()
             figure(other, "Rows", expected("count(*)", LAST_90_DAYS, "device = 'mobile'", "country = 'Kenya'"))
             expect(other.page.locator(f"{card('country')} tbody tr")).to_have_text([re.compile("^Kenya")])
-            expect(other.page.locator(card("Median latency_ms"))).to_have_count(0 if is_restricted else 1)
+            expect(other.page.locator(card("Median latency ms"))).to_have_count(0 if is_restricted else 1)
             if is_restricted:
                 other.shows("Median latency_ms", ".warning")
             other.look("explore-policy")

@@ -98,7 +98,7 @@ with server, sync_playwright() as playwright:
         visit(*WEEK)
         figure("Total amount", "1,263")
         tab.shows("−9.8% from 1,400", card("Total amount"))
-        tab.shows("1 row has no day: not in this range. 1 row has a day far from the others", ".remarks")
+        tab.shows("1 row has no day: not in this range. 1 row has a day apart from the others", ".remarks")
         equal(page.title(), "sales · Leibrix")
         tab.press("Related tables")
         expect(page.locator(".related strong")).to_have_text(["shops", "shops.owner", "shops.owner.boss"])
@@ -208,7 +208,7 @@ with server, sync_playwright() as playwright:
     def _():
         """fields of a struct and of a JSON column are time, dimensions and measures"""
         visit(("from", "quakes"))
-        figure("Total extra.cart.total", "200")
+        figure("Total extra cart total", "200")
         expect(page.get_by_label("Time column")).to_have_value("properties.time")
         page.get_by_role("button", name="n0").click()
         page.get_by_role("button", name="p1").click()

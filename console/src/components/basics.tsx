@@ -1,5 +1,5 @@
 import { FormEvent, InputHTMLAttributes, ReactNode, useEffect, useRef } from "react";
-import { Failure, Result } from "../lib/api";
+import { Failure, isEmbedded, Result } from "../lib/api";
 import { duration } from "../lib/format";
 import { Loaded } from "../lib/hooks";
 import { Icon, IconButton, IconName } from "./Icon";
@@ -46,7 +46,8 @@ export function ErrorNote({ error }: { error?: Omit<Failure, "name"> | string | 
   const { message, code, detail, hint }: Partial<Failure> = typeof error === "string" ? { message: error } : error;
   return (
     <div className="error" role="alert">
-      {code && <code>{code}</code>}<strong>{message}</strong>{detail && <p>{detail}</p>}{hint && <p>{hint}</p>}
+      {code && !isEmbedded && <code>{code}</code>}
+      <strong>{message}</strong>{detail && <p>{detail}</p>}{hint && <p>{hint}</p>}
     </div>
   );
 }

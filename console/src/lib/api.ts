@@ -43,6 +43,14 @@ export const wasSignedOut = stored === SIGNED_OUT;
 export function setAuthorization(value: string | null, afterReload = value?.startsWith("Basic ") ? null : value) {
   authorization = value;
   storage?.setItem("authorization", afterReload ?? SIGNED_OUT);
+  if (isEmbedded) dispatchEvent(new Event("token"));
+}
+
+let viewAs: string | undefined;
+
+/** From now on an administrator's requests are answered as those of this page token. */
+export function setViewAs(token?: { user?: string; claims: object }) {
+  viewAs = token && encodeURIComponent(JSON.stringify(token));
 }
 
 export const hasAuthorization = () => authorization !== null;
@@ -56,9 +64,11 @@ export function send(method: string, path: string, options: RequestOptions = {})
   const headers = new Headers({ "Content-Type": type, Accept: accept ?? "application/json" });
   if (authorization) headers.set("Authorization", authorization);
   else if (isEmbedded && path !== "/embed.json") return Promise.reject(new Error("The host page has sent no token."));
+  if (viewAs) headers.set("Leibrix-View-As", viewAs);
   // Without credentials the browser shows no password dialog of its own at a 401.
   return fetch(`.${path}`, { method, body, headers, signal, keepalive, credentials: "omit" }).catch(() => {
-    throw Object.assign(new Error("The server cannot be reached."), { hint: "Check that it is running." });
+    const hint = isEmbedded ? undefined : "Check that it is running.";
+    throw Object.assign(new Error("The server cannot be reached."), { hint });
   });
 }
 
@@ -67,6 +77,35 @@ export function send(method: string, path: string, options: RequestOptions = {})
 const TENANT_BUSY = ["LBX-3004", "LBX-3005"];
 const RETRIES_MAX = 8;
 
+const RENEWAL_MS = 3_000;
+const RENEWALS_MAX = 2;
+
+/** Asks the host page for a token. False if it sends no other one in time. */
+async function renewed(refused: string | null): Promise<boolean> {
+  if (authorization !== refused) return true;
+  await new Promise((resolve) => {
+    addEventListener("token", resolve, { once: true });
+    setTimeout(resolve, RENEWAL_MS);
+    dispatchEvent(new Event("token-refused"));
+  });
+  return authorization !== refused;
+}
+
+const VISITOR_MESSAGES: [code: RegExp, message: string][] = [
+  [/7001/, "Your session has ended. Reload the page to continue."],
+  [/7002/, "This page is not available to you."],
+  [/3002/, "This took too long. Try a shorter period, or add a filter."],
+  [/300[16]/, "This is too much to show. Try a shorter period, or add a filter."],
+  [/300[45]|0004|500[45]|8005/, "The data is not available right now. Try again in a moment."],
+];
+
+/** A visitor can do nothing with a code or a hint. The site's developer finds them in the browser's console. */
+function forVisitor(failure: Failure): Failure {
+  console.warn("Leibrix:", ...[failure.code, failure.message, failure.detail, failure.hint].filter(Boolean));
+  const message = VISITOR_MESSAGES.find(([code]) => code.test(failure.code ?? ""))?.[1] ?? "This could not be loaded.";
+  return Object.assign(new Error(message), { status: failure.status, code: failure.code });
+}
+
 /** As `send`, and throws a Failure unless the status is 2xx. */
 export async function request(method: string, path: string, options?: RequestOptions, retries = 0): Promise<Response> {
   const sentWith = authorization;
@@ -74,17 +113,19 @@ export async function request(method: string, path: string, options?: RequestOpt
   if (response.ok) return response;
   const isJSON = response.headers.get("Content-Type") === "application/json";
   const fields = isJSON ? await response.json() : { error: await response.text() };
-  const isRenewed = isEmbedded && response.status === 401 && authorization !== sentWith;
+  const isRenewed = isEmbedded && response.status === 401 && retries < RENEWALS_MAX && (await renewed(sentWith));
   if ((TENANT_BUSY.includes(fields.code) || isRenewed) && retries < RETRIES_MAX) {
     await new Promise((resolve) => setTimeout(resolve, 50 * 2 ** retries * Math.random()));
     return request(method, path, options, retries + 1);
   }
-  const failure = Object.assign(new Error(fields.error), fields, { status: response.status });
+  const given = Object.assign(new Error(fields.error), fields, { status: response.status });
+  const failure = isEmbedded ? forVisitor(given) : given;
   if (response.status === 401) dispatchEvent(new CustomEvent("unauthorized", { detail: failure }));
   throw failure;
 }
 
 function interrupted(): never {
+  if (isEmbedded) throw new Error("This could not be loaded.");
   throw Object.assign(new Error("The statement ended before its last row."), {
     hint: "The failed queries on the Tenants page show the reason.",
   });

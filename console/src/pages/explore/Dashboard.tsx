@@ -53,7 +53,7 @@ interface Props {
 }
 
 export function Dashboard({ state, show, origin, heading, actions, children }: Props) {
-  const isEmbedded = useContext(EmbeddedContext);
+  const isEmbedded = !!useContext(EmbeddedContext);
   const { relation, isLive } = state;
   const joins = JSON.stringify(state.joins);
   const model = useLoad(
@@ -108,7 +108,7 @@ export function Dashboard({ state, show, origin, heading, actions, children }: P
         )}
         {children}
         {scope && view !== "Columns" && <Notices scope={scope} update={update} />}
-        {!scope && !model.error && !error && <Note>Looking at the columns…</Note>}
+        {!scope && !model.error && !error && <Note>{isEmbedded ? "Loading…" : "Looking at the columns…"}</Note>}
         {scope && view === "Overview" && <Overview scope={scope} update={update} expanded={state.expanded} />}
         {scope && view === "Pivot" && <Pivot scope={scope} update={update} />}
         {scope && view === "Rows" && <Rows scope={scope} />}

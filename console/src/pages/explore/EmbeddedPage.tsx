@@ -1,92 +1,96 @@
-// A saved page inside another site's frame. The host sends a token in a message; the server confines it to the page.
-import { useEffect, useRef, useState } from "react";
+// A published page inside another site's frame. The host sends a token in a message, which the server confines.
+import { useEffect, useLayoutEffect, useRef, useState } from "react";
 import { ErrorNote, Note } from "../../components/basics";
 import { Failure, request, setAuthorization } from "../../lib/api";
 import { attempt, useLoad, useWindowEvent } from "../../lib/hooks";
-import { Dashboard } from "./Dashboard";
-import { parseHostFilters, viewerOf } from "./hostMessages";
-import { ParsedModel } from "./modelFile";
-import { ExploreState, Filter, parseState, withFilter } from "./state";
+import { FrameOptions, parseFrameOptions, parseHostFilters, viewerOf } from "./hostMessages";
+import { PublishedPage, View } from "./PublishedPage";
+import { Filter } from "./state";
 import { EmbeddedContext } from "./tileParts";
+
+/** A page's statements are refused together, and the host is asked once for all of them. */
+const ASKING_PAUSE_MS = 1_000;
 
 export const loadEmbedOrigins = async (): Promise<string[]> =>
   (await (await request("GET", "/embed.json")).json()).origins;
 
-interface Page {
-  name: string;
-  content: string;
-  model: ParsedModel;
-}
-
-/** New filters from the host replace its earlier ones, and the viewer's. */
-function SavedPage({ hostFilters }: { hostFilters: Filter[] }) {
-  const { data, error } = useLoad(async (signal) => {
-    const page: Page = await (await request("GET", "/api/v1/embedded-page", { signal })).json();
-    return { ...page, state: parseState(page.content)! };
-  }, []);
-  const [changed, setChanged] = useState<{ state: ExploreState; hostFilters: Filter[] }>();
-  if (!data) return error ? <ErrorNote error={error} /> : <Note>Loading…</Note>;
-  const filters =
-    changed?.hostFilters === hostFilters ? changed.state.filters : hostFilters.reduce(withFilter, data.state.filters);
-  return (
-    <Dashboard
-      state={{ ...(changed?.state ?? data.state), filters }}
-      show={(state) => setChanged({ state, hostFilters })}
-      origin={{ file: data.model }}
-      heading={<span className="clip">{data.name}</span>}
-    />
-  );
-}
+/** The browser drops a message for an origin that the parent does not have. */
+const tellHost = (origins: string[], message: object) =>
+  origins.forEach((origin) => parent.postMessage(message, origin));
 
 function Frame({ origins }: { origins: string[] }) {
   const [viewer, setViewer] = useState<string>();
+  const [kept, setKept] = useState<{ viewer: string; view: View }>();
   const [hostFilters, setHostFilters] = useState<{ value?: Filter[]; error?: Failure }>({ value: [] });
   const [refusal, setRefusal] = useState<Failure>();
-  const hostOrigin = useRef<string>();
+  const host = useRef({ origins, askedAt: -Infinity });
 
-  // Until the host has spoken its origin is not known; a message to any other one is dropped by the browser.
   function askForToken() {
-    for (const origin of hostOrigin.current ? [hostOrigin.current] : origins) {
-      parent.postMessage({ type: "leibrix:token-needed" }, origin);
-    }
+    if (performance.now() - host.current.askedAt < ASKING_PAUSE_MS) return;
+    if (viewer !== undefined) host.current.askedAt = performance.now();
+    tellHost(host.current.origins, { type: "leibrix:token-needed" });
   }
 
   useWindowEvent("message", ({ source, origin, data }: MessageEvent) => {
     if (source !== parent || !origins.includes(origin)) return;
-    hostOrigin.current = origin;
+    host.current.origins = [origin];
     if (data?.type === "leibrix:filters") setHostFilters(attempt(() => parseHostFilters(data.filters)));
     if (data?.type !== "leibrix:token" || typeof data.token !== "string") return;
-    setAuthorization(`Bearer ${data.token}`);
     setViewer(viewerOf(data.token));
+    setRefusal(undefined);
+    setAuthorization(`Bearer ${data.token}`);
   });
+  useEffect(askForToken, []);
+  // The refused requests wait for the next token. If none is accepted, the figures leave the screen.
+  useWindowEvent("token-refused", askForToken);
+  useWindowEvent("unauthorized", ({ detail }: CustomEvent<Failure>) => setRefusal(detail));
 
-  // A host that answers with another bad token is not asked again at once.
-  useWindowEvent("unauthorized", ({ detail }: CustomEvent<Failure>) => {
-    setAuthorization(null);
-    setViewer(undefined);
-    setRefusal(detail);
-  });
-  useEffect(() => {
-    if (viewer !== undefined) return;
-    const timer = setTimeout(askForToken, refusal ? 1_000 : 0);
-    return () => clearTimeout(timer);
-  }, [viewer]);
-
-  if (viewer === undefined) return refusal ? <ErrorNote error={refusal} /> : <Note>Waiting for the host page…</Note>;
+  if (refusal) return <ErrorNote error={refusal} />;
+  if (viewer === undefined) return <Note>Loading…</Note>;
   if (!hostFilters.value) return <ErrorNote error={hostFilters.error} />;
-  // A renewed token keeps the page as it is. Another viewer's must show nothing of the one before.
-  return <SavedPage key={viewer} hostFilters={hostFilters.value} />;
+  // A renewed token keeps the view. Another viewer's must show nothing of the one before.
+  return (
+    <PublishedPage
+      key={viewer}
+      hostFilters={hostFilters.value}
+      view={kept?.viewer === viewer ? kept.view : undefined}
+      onChange={(view) => setKept({ viewer, view })}
+    />
+  );
+}
+
+function useTheme(theme: FrameOptions["theme"]) {
+  useLayoutEffect(() => {
+    const dark = matchMedia("(prefers-color-scheme: dark)");
+    const apply = () => {
+      document.documentElement.dataset.theme = theme !== "auto" ? theme : dark.matches ? "dark" : "light";
+    };
+    apply();
+    dark.addEventListener("change", apply);
+    return () => dark.removeEventListener("change", apply);
+  }, [theme]);
 }
 
 export function EmbeddedPage() {
-  const { data, error } = useLoad(loadEmbedOrigins, []);
+  const { data: origins, error } = useLoad(loadEmbedOrigins, []);
+  const [{ value: options, error: unreadable }] = useState(() => attempt(() => parseFrameOptions(location.search)));
+  const main = useRef<HTMLElement>(null);
+  useTheme(options?.theme ?? "light");
+  useEffect(() => {
+    if (!origins || !options?.fitsContent) return undefined;
+    const observer = new ResizeObserver(([{ contentRect }]) =>
+      tellHost(origins, { type: "leibrix:height", height: Math.ceil(contentRect.height) }),
+    );
+    observer.observe(main.current!);
+    return () => observer.disconnect();
+  }, [origins]);
+
+  const misplaced = parent === window ? "This address is for a frame in another site's page." : null;
   return (
-    <EmbeddedContext.Provider value={true}>
-      <main className="embedded">
-        <ErrorNote
-          error={error ?? (parent === window ? "This address is for a frame in another site's page." : null)}
-        />
-        {data && parent !== window && <Frame origins={data} />}
+    <EmbeddedContext.Provider value={options}>
+      <main ref={main} className={options?.fitsContent ? "embedded fitted" : "embedded"}>
+        <ErrorNote error={error ?? unreadable ?? misplaced} />
+        {origins && options && !misplaced && <Frame origins={origins} />}
       </main>
     </EmbeddedContext.Provider>
   );

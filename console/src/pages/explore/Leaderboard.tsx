@@ -1,15 +1,15 @@
-import { Fragment, useState } from "react";
+import { Fragment, useContext, useState } from "react";
 import { ErrorNote, Note } from "../../components/basics";
 import { Icon, IconButton } from "../../components/Icon";
 import { percent } from "../../lib/format";
 import { useAction, useDebounced } from "../../lib/hooks";
 import { exportDimension } from "./exports";
 import { Field } from "./fields";
-import { BoundMeasure, measureText } from "./measures";
+import { BoundMeasure, measureText, shortTitle } from "./measures";
 import { Entry, useRanking } from "./ranking";
 import { Scope } from "./scope";
 import { ExploreState, toggled } from "./state";
-import { Change, Statements, ValueLabel } from "./tileParts";
+import { Change, EmbeddedContext, Statements, ValueLabel } from "./tileParts";
 
 const BOARD_ROWS = { several: 7, few: 15 };
 const TABLE_ROWS = 250;
@@ -50,7 +50,7 @@ function ChangeHeading({ scope: { sortsByChange }, update }: Props) {
         aria-label="Sort by change"
         onClick={() => update({ sortsByChange: !sortsByChange })}
       >
-        {sortsByChange ? "↓ Δ" : "Δ %"}
+        {sortsByChange ? "↓ Change" : "Change"}
       </button>
     </th>
   );
@@ -84,6 +84,9 @@ export function Leaderboard(props: Props) {
   const { data, error, isLoading } = useRanking(scope, { dimension, measures: [scope.rank], limit });
   const board = error ? undefined : data?.value;
   const expand = () => update({ expanded: dimension.name });
+  // Such as the visitor's own name. The sample alone cannot tell, and the board alone would come and go with filters.
+  const isOneValue = dimension.isUniform && !error && (board?.entries.length ?? 0) < 2;
+  if (useContext(EmbeddedContext) && isOneValue) return null;
   return (
     <section className="board" aria-label={dimension.label} aria-busy={isLoading}>
       <table className="ranking">
@@ -91,16 +94,16 @@ export function Leaderboard(props: Props) {
           <tr>
             <th>
               <button className="heading" title="Show as a table" onClick={expand}>
-                <span className="clip">{dimension.label}</span>
+                <span>{dimension.label}</span>
                 <Icon name="expand" />
               </button>
             </th>
             <th className="number" title={scope.rank.title}>
-              #
+              {shortTitle(scope.rank)}
             </th>
             {board?.hasShares && (
               <th className="number narrow" title="Share of the total">
-                %
+                Share
               </th>
             )}
             {board?.compares && <ChangeHeading {...props} />}
@@ -152,20 +155,21 @@ export function DimensionTable(props: Props) {
   const table = error ? undefined : data?.value;
   const sorted = table?.sortsByChange ? undefined : table?.place;
   const exporting = useAction();
+  const exports = useContext(EmbeddedContext)?.exports ?? true;
   const download = () => exporting.run(() => exportDimension(scope, dimension, search));
 
   return (
     <section className="card dimension" aria-label={dimension.label} aria-busy={isLoading}>
       <header className="row">
         <IconButton name="back" label="All dimensions" onClick={() => update({ expanded: undefined })} />
-        <h2 className="grow clip">{dimension.label}</h2>
+        <h2 className="grow">{dimension.label}</h2>
         {table && <Statements title={dimension.label} executed={data!.executed} />}
         <input
           aria-label={`Search ${dimension.label}`}
           placeholder="Search"
           onChange={(event) => setSearch(event.target.value)}
         />
-        {table && <IconButton name="download" label="Download as CSV" onClick={download} />}
+        {table && exports && <IconButton name="download" label="Download as CSV" onClick={download} />}
       </header>
       <ErrorNote error={error ?? exporting.error} />
       {table && (
@@ -182,7 +186,7 @@ export function DimensionTable(props: Props) {
                         {measure.title}
                       </button>
                     </th>
-                    {index === table.place && table.hasShares && <th className="number">%</th>}
+                    {index === table.place && table.hasShares && <th className="number">Share</th>}
                     {index === table.place && table.compares && <ChangeHeading {...props} />}
                   </Fragment>
                 ))}

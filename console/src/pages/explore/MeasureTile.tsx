@@ -102,16 +102,14 @@ export function MeasureTile({ scope, measure, ...chart }: Props) {
   return (
     <section className="measure" aria-label={title} data-ranks={measure === rank} aria-busy={isLoading}>
       <div className="summary">
-        <h2 className="clip" title={title}>
-          {title}
-        </h2>
+        <h2>{title}</h2>
         {!error && (
           <>
             <p className={data ? "figure" : "figure skeleton"} title={String(exact ?? "")}>
               {value == null && at === undefined && exact != null ? String(exact) : text(value)}
             </p>
             {series?.previous && (total != null || exact == null) && (
-              <p className="clip">
+              <p>
                 {previous ? (
                   <>
                     <Change measure={measure} value={at === undefined ? after : value} previous={previous} />{" "}

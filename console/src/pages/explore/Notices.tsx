@@ -12,7 +12,7 @@ function leftOut({ bounds: { undated, earlier, later }, field, range }: TimeScop
   return [
     ...(undated ? [`${rowsHave(undated)} no ${field.label}: ${fate}.`] : []),
     ...(outliers && !range.includes("/")
-      ? [`${rowsHave(outliers)} a ${field.label} far from the others: ${fate}.`]
+      ? [`${rowsHave(outliers)} a ${field.label} apart from the others: ${fate}.`]
       : []),
   ];
 }

@@ -16,7 +16,7 @@ import { LIVE_MS } from "./useTile";
 
 const SAVING =
   "All users of the tenant see its name and the values of its filters. " +
-  "Each opens it with their own privileges and row policies.";
+  "Each opens it with their own privileges and row policies. An administrator's save also publishes it for embedding.";
 
 interface Props {
   state: ExploreState;
@@ -70,7 +70,9 @@ export function RelationPage({ state, saved, show, onSaved }: Props) {
           Save
         </button>
         {scope && dialog === "model" && <ModelEditor scope={scope} onSaved={reloadModel} onClose={close} />}
-        {savedState && dialog === "embed" && <EmbedDialog name={saved.name} state={savedState} onClose={close} />}
+        {savedState && dialog === "embed" && (
+          <EmbedDialog name={saved.name} state={savedState} fields={scope?.model.fields ?? []} onClose={close} />
+        )}
         {saving && (
           <SaveDialog
             kind="pages"

@@ -1,9 +1,12 @@
-// Where a time column's rows begin and end, without the few whose dates are mistyped or stand for "open-ended".
+// Where a time column's rows begin and end, without the few whose dates are mistyped, stand for "open-ended", or
+// have strayed into a file from the days beside its own.
 import { sum } from "../../lib/format";
 import { Grain, parseTime, resolutionOf } from "./time";
 
 const [HOUR, DAY] = [3_600_000, 86_400_000];
 const OUTLIER_SHARE_MAX = 0.01;
+/** Of the rows of a usual day. */
+const STRAY_SHARE_MAX = 0.1;
 
 /** The instants of the first and the last row. NaN where no row has a time. */
 export interface Bounds {
@@ -31,7 +34,7 @@ const parseDays = (rows: unknown[][]): Day[] =>
     return { first: isReal ? parseTime(first) : NaN, last: isReal ? parseTime(last) : NaN, rows: Number(count) };
   });
 
-/** How many of these days, from the outermost on, are outliers: few rows, in the future or beyond a long gap. */
+/** How many of these days, from the outermost on, are outliers: few rows that are future, remote or stray. */
 function countOutliers(days: Day[], datedRows: number, now: number): number {
   const unreal = days.findIndex(({ last }) => !Number.isNaN(last));
   if (unreal < 0) return days.length;
@@ -39,13 +42,16 @@ function countOutliers(days: Day[], datedRows: number, now: number): number {
   const known = gaps.filter(Number.isFinite).sort((a, b) => a - b);
   const longGap = Math.max(31 * DAY, 10 * (known[(known.length - 1) >> 1] ?? 0));
   const allowed = Math.max(Number(datedRows >= 20), OUTLIER_SHARE_MAX * datedRows);
+  const usual = days.map((day) => day.rows).sort((a, b) => a - b)[days.length >> 1];
   let [outliers, rows] = [unreal, 0];
   for (let index = unreal; index < gaps.length; index++) {
     const { last } = days[index];
     rows += days[index].rows;
     // Rows of the last few days are real, even after a long pause.
     if (rows > allowed || (last > now - 7 * DAY && last <= now + DAY)) break;
-    if (gaps[index] > longGap || (last > now + DAY && days[index + 1].last <= now + DAY)) outliers = index + 1;
+    const isStray = outliers === index && days[index].rows < STRAY_SHARE_MAX * usual;
+    const isFuture = last > now + DAY && days[index + 1].last <= now + DAY;
+    if (isStray || isFuture || gaps[index] > longGap) outliers = index + 1;
   }
   return outliers;
 }

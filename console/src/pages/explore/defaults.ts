@@ -9,7 +9,8 @@ import {
   words,
 } from "./classify";
 import { Field, isNumber } from "./fields";
-import { correlation, isEquivalent, mean, share, topShare } from "./sample";
+import { stems } from "./keys";
+import { correlation, determines, isEquivalent, mean, share, topShare } from "./sample";
 import { Aggregate, Measure, productMeasure, ROWS } from "./state";
 
 const MEASURES = 5;
@@ -40,7 +41,10 @@ const moneyScore = (field: Field) =>
 /** Such as a booking's special requests. It can be summed, but says less than the number of bookings. */
 const isOccasional = ({ texts, sorted }: Classified) => texts.length <= 12 && share(sorted, (value) => !value) > 0.25;
 
-/** The first of them ranks the leaderboards. Numbers of related tables repeat in many rows, and are never summed. */
+/**
+ * The first of them ranks the leaderboards, so it is a sum or the count of rows: an average puts rare values on top.
+ * Numbers of related tables repeat in many rows, and are never summed.
+ */
 export function chooseMeasures(all: Classified[], dimensions: Classified[]): Measure[] {
   const own = all.filter(({ field }) => !field.join);
   const amounts = best(
@@ -66,13 +70,8 @@ export function chooseMeasures(all: Classified[], dimensions: Classified[]): Mea
   const plain = [...sums.slice(0, SUMS), ...rates.map(of("avg")), ...sums.slice(SUMS)];
   const [first, ...rest] = plain.slice(0, MEASURES - 1 - special.length);
   if (!first) return [ROWS, ...special];
-  // In a table with a row for each day, or for each country and year, counting rows says little.
-  const isSeries = own.some(
-    ({ field, texts, filled }) => field.type === "DATE" && filled > 20 && texts.length === filled,
-  );
-  const isPanel = dimensions.some(({ counts }) => counts.length > 4 && Math.max(...counts) < 1.1 * mean(counts));
   const hasMainSum = sums.length > amounts.filter(isOccasional).length;
-  const countsFirst = !hasMainSum && dimensions.length > 0 && !isPanel && !isSeries;
+  const countsFirst = !hasMainSum && dimensions.length > 0;
   return countsFirst ? [ROWS, first, ...rest, ...special] : [first, ...rest, ROWS, ...special];
 }
 
@@ -136,7 +135,7 @@ export function chooseDimensions(all: Classified[], joined: Set<string>): Classi
 const ENTITY_TIME = /updat|modif|hire|sign|since|regist|launch|releas|found|opened|year/;
 
 /** Undefined where no field says when a row happened: a customer's birthday does not date an order. */
-export function chooseTime(all: Classified[], partitioning?: string | null): Field | undefined {
+export function chooseTime(all: Classified[], partitioning?: string | null, table = ""): Field | undefined {
   const candidates = all.filter(({ field, role, texts, filled }) => {
     const mayGetMore = (field.time === "native" && !/updat|modif/.test(words(field))) || field.monthColumn;
     const isUniform = texts.length < 2 && filled > 1 && !mayGetMore;
@@ -150,5 +149,11 @@ export function chooseTime(all: Classified[], partitioning?: string | null): Fie
     (one.field.time === "native" ? 0 : one.field.time === "year" ? 0.3 : 0.1) -
     (one.texts.length < 2 ? 0.6 : 0) -
     0.4 * depth(one.field);
-  return best(candidates, score)[0]?.field;
+  const keys = all.filter((one) => one.role === "key" && repeats(one));
+  const ownness = (one: Classified) =>
+    4 * Number(!one.field.join) +
+    2 * Number(stems(table).includes(words(one.field).split(" ")[0])) +
+    Number(!keys.some((key) => determines(key, one)));
+  // A tie goes to the time of the table itself: `invoice_date` in `invoices`, and not one that a customer determines.
+  return best(best(candidates, ownness), score)[0]?.field;
 }

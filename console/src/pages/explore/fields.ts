@@ -35,6 +35,8 @@ export interface Field extends Column {
   monthColumn?: string;
   format?: string;
   isHidden?: boolean;
+  /** All sampled rows have the same value. */
+  isUniform?: boolean;
 }
 
 /** A field's SQL, qualified if the statement has joins. */
@@ -44,19 +46,27 @@ export const isDocument = ({ type }: Column) => /^JSONB?$/i.test(type);
 export const isNumber = (field: Field) => kindOf(field) === "number" || !!field.isNumberText;
 export const isGroupable = (field: Field) => kindOf(field) !== "other";
 
+/** `unit_price` and `unitPrice` give "unit price". Other capitals stay: `Customer ID`. */
+export const labelOf = (name: string) =>
+  name
+    .replace(/(?<=\p{Ll}{2})\p{Lu}(?=\p{Ll})/gu, (letter) => ` ${letter.toLowerCase()}`)
+    .replace(/(?<=\p{Ll}{2})(?=\p{Lu}{2})/gu, " ")
+    .replace(/[_ ]+/g, " ")
+    .trim() || name;
+
 export function columnField({ name, type }: Column, join?: Join): Field {
   const time = kindOf({ name, type }) === "time" ? "native" : undefined;
-  if (!join) return { name, type, label: name, column: name, time };
+  if (!join) return { name, type, label: labelOf(name), column: name, time };
   const table = join.name.slice(join.parent ? join.parent.length + 1 : 0);
   const label = name.toLowerCase().startsWith(table.toLowerCase()) ? name : `${table} ${name}`;
-  return { name: `${join.name}.${name}`, type, label, column: name, join: join.name, time };
+  return { name: `${join.name}.${name}`, type, label: labelOf(label), column: name, join: join.name, time };
 }
 
 export function nestedField(outer: Field, key: string, type: string): Field {
   return {
     ...outer,
     name: `${outer.name}.${key}`,
-    label: `${outer.label}.${key}`,
+    label: `${outer.label} ${labelOf(key)}`,
     type,
     path: [...(outer.path ?? []), key],
     isInDocument: outer.isInDocument || isDocument(outer),

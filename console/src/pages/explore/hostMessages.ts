@@ -35,3 +35,25 @@ export function parseHostFilters(filters: unknown): Filter[] {
   if (new Set(parsed.map(({ column }) => column)).size < parsed.length) throw invalid;
   return parsed;
 }
+
+export interface FrameOptions {
+  theme: "light" | "dark" | "auto";
+  exports: boolean;
+  /** The page is as high as its content, and tells the host how high that is. */
+  fitsContent: boolean;
+}
+
+/** From the frame's URL: `?theme=dark&export=off&height=auto`. Other parameters may be a proxy's. */
+export function parseFrameOptions(search: string): FrameOptions {
+  const given = new URLSearchParams(search);
+  function choice<T extends string>(name: string, ...values: T[]): T {
+    const value = values.find((one) => one === (given.get(name) ?? values[0]));
+    if (!value) throw new Error(`The frame's parameter ${name} must be one of ${values.join(", ")}.`);
+    return value;
+  }
+  return {
+    theme: choice("theme", "light", "dark", "auto"),
+    exports: choice("export", "on", "off") === "on",
+    fitsContent: choice("height", "frame", "auto") === "auto",
+  };
+}

@@ -30,7 +30,7 @@ const folded = (name: string) =>
     .replace(/[^\p{L}\p{N}]/gu, "");
 
 /** What a table's name may be in the singular, without a warehouse's prefix. */
-function stems(table: string): string[] {
+export function stems(table: string): string[] {
   const name = folded(table.replace(/^(dim|fct|fact|tbl|stg|raw)_/i, ""));
   const forms = [name, name.replace(/ies$/, "y"), name.replace(/e?s$|e?n$/, ""), name.replace(/[sen]$/, "")];
   return [...new Set(forms)].filter((form) => form.length > 1);

@@ -139,5 +139,9 @@ export function bindMeasure(name: Measure, find: FindField, file: ParsedModel): 
   return binding && { ...binding, name, key: measureKey(name), empty };
 }
 
+/** One word for the head of a narrow column. */
+export const shortTitle = ({ name: { aggregate }, isAdditive }: BoundMeasure) =>
+  aggregate === "model" || aggregate === "product" ? (isAdditive ? "Total" : "Value") : DEFINITIONS[aggregate].title;
+
 export const measureText = ({ format }: BoundMeasure, value: number | null | undefined, compactFrom?: number) =>
   format && value != null ? formatted(value, format, compactFrom) : amount(value, compactFrom);

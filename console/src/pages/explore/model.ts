@@ -86,8 +86,19 @@ async function loadSamples(source: Source, fields: Field[], signal: AbortSignal)
   };
 }
 
-/** An embedded page may not read the catalog: it is given its model, and follows only the joins that it names. */
-export type ModelOrigin = { tenant: string } | { file: ParsedModel };
+/** The first sum or count comes first, since it ranks the leaderboards. */
+function modelMeasures({ model, expressions }: ParsedModel): Measure[] {
+  const names = (model.measures ?? []).slice(0, MODEL_MEASURES_SHOWN).map(({ name }) => name);
+  const all = [...names.map((name): Measure => ({ aggregate: "model", column: name })), ROWS];
+  const first = all.find((one) => one === ROWS || expressions[one.column].is_additive)!;
+  return names.length ? [first, ...all.filter((one) => one !== first)] : [];
+}
+
+/**
+ * An embedded page may not read the catalog: it is given its model, and follows only the joins that it names. Of the
+ * hidden fields it samples only those that are `shown` as its time or in a measure.
+ */
+export type ModelOrigin = { tenant: string } | { file: ParsedModel; shown: string[] };
 
 async function readCatalog(relation: RelationName, origin: ModelOrigin, signal: AbortSignal) {
   if ("file" in origin) return { file: origin.file, tables: [], dataset: undefined };
@@ -109,7 +120,9 @@ export async function loadModel(relation: RelationName, saved: Join[], origin: M
   const related = await withSavedJoins(found, saved, columns, signal);
   const joins = related.map(({ join }) => join);
   const plain = await loadFields(relation, columns, related, signal);
-  const { scanned, samples } = await loadSamples({ relation, joins }, plain, signal);
+  const isSampled = ({ name }: Field) =>
+    !("file" in origin) || origin.shown.includes(name) || !columnSettings(file.model, name).hidden;
+  const { scanned, samples } = await loadSamples({ relation, joins }, plain.filter(isSampled), signal);
 
   const joined = new Set(
     joins.flatMap(({ parent, columns }) => columns.map((name) => (parent && `${parent}.`) + name)),
@@ -118,20 +131,21 @@ export async function loadModel(relation: RelationName, saved: Join[], origin: M
   const classified = classify(samples, scanned, keys, Date.now());
   const fields = plain.map((field): Field => {
     const { label = field.label, format, hidden } = columnSettings(file.model, field.name);
-    const known = classified.find((one) => one.field.name === field.name)?.field ?? field;
-    return { ...known, label, format, isHidden: hidden };
+    const known = classified.find((one) => one.field.name === field.name);
+    const isUniform = known?.texts.length === 1 && known.filled === known.codes.length;
+    return { ...(known?.field ?? field), label, format, isHidden: hidden, isUniform };
   });
   const shown = classified.filter(({ field }) => !columnSettings(file.model, field.name).hidden);
   const dimensions = chooseDimensions(shown, joined);
-  const named = (file.model.measures ?? []).map(({ name }): Measure => ({ aggregate: "model", column: name }));
+  const named = modelMeasures(file);
   const timeNamed = (name?: string) => fields.find((field) => field.time && field.name === name);
   const model: Model = {
     relation,
     joins,
     fields,
     file,
-    time: timeNamed(file.model.time) ?? timeNamed(chooseTime(shown, dataset?.time_column)?.name),
-    measures: named.length ? [...named.slice(0, MODEL_MEASURES_SHOWN), ROWS] : chooseMeasures(shown, dimensions),
+    time: timeNamed(file.model.time) ?? timeNamed(chooseTime(shown, dataset?.time_column, relation.name)?.name),
+    measures: named.length ? named : chooseMeasures(shown, dimensions),
     dimensions: dimensions.map(({ field }) => field.name),
     isSmall: scanned < 1_000,
     isEmpty: !scanned,

@@ -4,7 +4,7 @@
 // An embedded page sends these too, so they must stay within the grammar of Sources/SQL/ExploreSQL.
 import { isInteger, kindOf, RelationName, relationSQL } from "../../lib/columns";
 import { identifier, literal } from "../../lib/sql";
-import { Field, Join, numberSQL, Reference, timeSQL, timeType, valueSQL } from "./fields";
+import { Field, Join, labelOf, numberSQL, Reference, timeSQL, timeType, valueSQL } from "./fields";
 import { BoundMeasure } from "./measures";
 import { BoundFilter, Scope, TimeScope } from "./scope";
 import { Value } from "./state";
@@ -165,8 +165,9 @@ export function rowsSQL(scope: Scope, limit?: number): string {
   const fields = [...new Set([...scope.fields.filter(({ join, path }) => !join && !path), ...related])];
   const place = fields.findIndex(({ name }) => name === time?.field.name);
   const order = place < 0 ? "" : `\nORDER BY ${place + 1} DESC NULLS LAST`;
+  // Programs read the export, so a column keeps its name unless the model gives it a label.
   const item = (field: Field, reference: Reference) =>
-    reference(field) + (field.label === field.column ? "" : ` AS ${identifier(field.label)}`);
+    reference(field) + (field.label === labelOf(field.column) ? "" : ` AS ${identifier(field.label)}`);
   const tail = limit === undefined ? "" : `${order}\nLIMIT ${limit}`;
   return selectSQL({ scope }, (reference) => fields.map((field) => item(field, reference)), tail);
 }

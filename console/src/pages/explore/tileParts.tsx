@@ -6,8 +6,8 @@ import { BoundMeasure } from "./measures";
 import { Value } from "./state";
 import { Executed } from "./useTile";
 
-/** Whether the page is inside another site, whose visitors see no SQL, timings or links into the console. */
-export const EmbeddedContext = createContext(false);
+/** Set where the page is inside another site, whose visitors see no SQL, timings or links into the console. */
+export const EmbeddedContext = createContext<{ exports: boolean } | undefined>(undefined);
 
 /** The time and route of a tile's slowest statement. A click shows all its statements. */
 export function Statements({ title, executed }: { title: string; executed?: Executed[] }) {

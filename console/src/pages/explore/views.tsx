@@ -1,4 +1,4 @@
-import { CSSProperties, useState } from "react";
+import { CSSProperties, useContext, useState } from "react";
 import { Card, Empty, ErrorNote, Note, Select } from "../../components/basics";
 import { Grid } from "../../components/Grid";
 import { Icon } from "../../components/Icon";
@@ -14,7 +14,7 @@ import { SPLIT_VALUES, topValues } from "./ranking";
 import { Scope } from "./scope";
 import { ExploreState, ROWS } from "./state";
 import { rowsSQL, totalSQL } from "./statements";
-import { Statements, ValueLabel } from "./tileParts";
+import { EmbeddedContext, Statements, ValueLabel } from "./tileParts";
 import { customRange, periodLabel } from "./time";
 import { useTile } from "./useTile";
 
@@ -118,6 +118,7 @@ export function Overview({ expanded, ...props }: Props & { expanded?: string }) 
 
 export function Rows({ scope }: { scope: Scope }) {
   const exporting = useAction();
+  const exports = useContext(EmbeddedContext)?.exports ?? true;
   const rowCount = bindMeasure(ROWS, () => undefined, scope.model.file)!;
   const statements = [rowsSQL(scope, ROWS_MAX), totalSQL({ scope }, [rowCount])];
   const { data, error, isLoading } = useTile(scope, statements, (run) => Promise.all(statements.map(run)));
@@ -130,10 +131,12 @@ export function Rows({ scope }: { scope: Scope }) {
         {plural(total, "row")}
       </span>
       <Statements title="the rows" executed={data!.executed} />
-      <button disabled={exporting.isBusy} onClick={() => exporting.run(() => exportRows(scope))}>
-        <Icon name="download" />
-        Export all
-      </button>
+      {exports && (
+        <button disabled={exporting.isBusy} onClick={() => exporting.run(() => exportRows(scope))}>
+          <Icon name="download" />
+          Export all
+        </button>
+      )}
     </>
   );
   return (
