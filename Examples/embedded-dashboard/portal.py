@@ -1,11 +1,10 @@
-"""A customer portal that embeds the saved Explore page "Purchases", and signs a token for each of two customers.
+"""A customer portal that embeds the published Explore page "Purchases", and signs a token for each of two customers.
 
-docs/operating/embedded-pages.md has the steps. It needs PyJWT and cryptography.
+docs/operating/embedded-pages.md has the steps. It needs PyJWT.
 
-  python portal.py [PORT [LEIBRIX_ORIGIN]]
+  python portal.py SECRET_FILE [PORT [LEIBRIX_ORIGIN]]
 """
 
-import json
 import sys
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -13,25 +12,20 @@ from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
 
 import jwt
-from cryptography.hazmat.primitives.asymmetric import rsa
 
-PORT = int(sys.argv[1]) if len(sys.argv) > 1 else 3000
-LEIBRIX_ORIGIN = sys.argv[2] if len(sys.argv) > 2 else "http://127.0.0.1:8080"
-ORIGIN = f"http://127.0.0.1:{PORT}"
-TOKEN_SECONDS = 300
-KEY = rsa.generate_private_key(public_exponent=65537, key_size=2048)
+SECRET = Path(sys.argv[1]).read_text().strip()
+PORT = int(sys.argv[2]) if len(sys.argv) > 2 else 3000
+LEIBRIX_ORIGIN = sys.argv[3] if len(sys.argv) > 3 else "http://127.0.0.1:8080"
+TOKEN_SECONDS = 600
 
 
 def token_for(customer: int) -> str:
     claims = {
-        "iss": ORIGIN,
-        "aud": "leibrix",
-        "exp": int(time.time()) + TOKEN_SECONDS,
-        "sub": "portal",
         "leibrix_page": "Purchases",
-        "customer": customer,
+        "leibrix_filters": {"order.customer_id": customer},
+        "exp": int(time.time()) + TOKEN_SECONDS,
     }
-    return str(jwt.encode(claims, KEY, "RS256"))
+    return str(jwt.encode(claims, SECRET, "HS256"))
 
 
 class Portal(BaseHTTPRequestHandler):
@@ -44,9 +38,6 @@ class Portal(BaseHTTPRequestHandler):
             self.reply("text/html; charset=utf-8", page.replace("LEIBRIX_ORIGIN", LEIBRIX_ORIGIN))
         elif url.path == "/token" and customer in ("1", "2"):
             self.reply("text/plain", token_for(int(customer)))
-        elif url.path == "/keys":
-            key = jwt.algorithms.RSAAlgorithm.to_jwk(KEY.public_key(), as_dict=True)
-            self.reply("application/json", json.dumps({"keys": [key]}))
         else:
             self.send_error(404)
 
@@ -61,5 +52,5 @@ class Portal(BaseHTTPRequestHandler):
 
 
 if __name__ == "__main__":
-    print(f"The portal is at {ORIGIN}/", flush=True)
+    print(f"The portal is at http://127.0.0.1:{PORT}/", flush=True)
     ThreadingHTTPServer(("127.0.0.1", PORT), Portal).serve_forever()

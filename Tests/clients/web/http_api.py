@@ -131,7 +131,7 @@ with Server(program, folder, *certificate(folder)) as server:
         """other sites' pages reach neither the admin API nor files"""
         equal(admin("DELETE", "/api/v1/tenants/acme", origin="https://other.example").status_code, 403)
         equal(Client(server)("GET", "/api/v1/tenants", host="other.example").status_code, 403)
-        equal(admin.rows("SELECT 1", host="db.example", origin="https://db.example"), [[1]])
+        equal(acme.rows("SELECT 1", host="db.example", origin="https://db.example"), [[1]])
         equal(admin("GET", "/..%2fconsole.stamp").status_code, 404)
         page = admin("GET", "/")
         assert "default-src 'none'" in page.headers["Content-Security-Policy"] and "console.js" in page.text
