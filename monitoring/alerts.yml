@@ -51,6 +51,12 @@ groups:
         annotations:
           summary: "Mirror {{ $labels.mirror }} of {{ $labels.tenant }} differs from its source, or cannot be verified"
           description: See verify_error in leibrix.mirrors. VERIFY MIRROR with REPAIR reloads what differs.
+      - alert: LeibrixMirrorRepaired
+        expr: increase(leibrix_mirror_repairs[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} of {{ $labels.tenant }} differed from its source for no known reason"
+          description: Its verification repairs it. Find out what changed the source's rows without being logged.
       - alert: LeibrixArchiveFailing
         expr: leibrix_archive_failing > 0
         for: 5m

@@ -7,8 +7,8 @@ package import Columnar
 /// A position is a place in the log between two transactions, and grows with it. A slot names one reader's claim on
 /// the log: positions are comparable under one slot only.
 package protocol ChangeSource: AnyObject {
-    /// Whether a gap in the log is repaired by a new snapshot without being asked.
-    var repairsGaps: Bool { get }
+    /// Whether a gap in the log, which `error` has reported, is repaired by a new snapshot without being asked.
+    func repairsGap(_ error: LeibrixError) -> Bool
 
     /// All tables and views outside the system's schemas.
     func tables() throws(LeibrixError) -> [ListedTable]
@@ -51,11 +51,12 @@ package protocol ChangeSource: AnyObject {
         throws(LeibrixError) -> Bool
     func endSnapshot()
 
-    /// Throws `changesLost` where the range is not in the log in full.
+    /// Throws `changesLost` where the range is not in the log in full. The first events are `doubted` where the log
+    /// can be read, but may not be the one that was applied so far.
     func follow(_ tables: [FollowedTable], slot: String, _ range: LogRange) throws(LeibrixError)
     /// nil where nothing is there; with `waits`, after a fraction of a second.
     func next(waits: Bool) throws(LeibrixError) -> ChangeEvent?
-    /// Identifies the log that was read. nil where the slot does that.
+    /// Identifies the log that was read.
     var anchor: LogAnchor? { get }
     /// The last one that `next` has ended, or the one before the range. nil where it has no known name.
     var lastTransaction: GlobalTransaction? { get }
@@ -110,6 +111,8 @@ package struct LogRange {
     package var after: UInt64
     /// The last event is a commit at exactly this position.
     package var until: UInt64?
+    /// The slot's stored position. A snapshot reads the log from its own, which may be before or after that.
+    package var applied: UInt64
     package var anchor: LogAnchor?
     /// The one that ends at `after`, if it is known.
     package var lastTransaction: GlobalTransaction?
@@ -132,6 +135,12 @@ package struct LogAnchor: Equatable {
 
     package init(position: UInt64, digest: UInt64) {
         (self.position, self.digest) = (position, digest & (1 << Self.digestBits - 1))
+    }
+
+    /// The digest is stored, so it must not change: FNV-1a, folded.
+    package init(position: UInt64, hashing bytes: some Sequence<UInt8>) {
+        let digest = bytes.reduce(UInt64(0xCBF2_9CE4_8422_2325)) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
+        self.init(position: position, digest: digest ^ digest >> 32)
     }
 }
 

@@ -58,6 +58,7 @@ extension MirrorEngine {
         let verification = [
             DataType.Field("verify_interval", .varchar), DataType.Field("verified_at", .timestampTZ),
             DataType.Field("verify_result", .varchar), DataType.Field("verify_error", .varchar),
+            DataType.Field("verify_repair", .boolean), DataType.Field("repairs", .bigInt),
         ]
         return SystemTable(schema: "leibrix", name: "mirrors", columns: texts + numbers + verification) {
             [weak self] () throws(LeibrixError) in
@@ -120,8 +121,9 @@ extension MirrorEngine {
                 "it differs from its source in \(last.differentRanges) key ranges. VERIFY MIRROR … REPAIR reloads them."
         }
         return [
-            .optional(mirror.state.verifyIntervalMS.map { CalendarDuration(milliseconds: $0).description }),
+            .optional(mirror.state.settings.verifyIntervalMS.map { CalendarDuration(milliseconds: $0).description }),
             .optional(micros: last?.micros), .optional(last?.result.rawValue.uppercased()), .optional(error),
+            .boolean(mirror.state.settings.repairsDifferences), .integer(mirror.state.repairCount),
         ]
     }
 }

@@ -106,10 +106,10 @@ package final class MirrorEngine: Sendable {
     package func set(_ options: [SpecOption], of table: TableDefinition, check: @escaping CancellationCheck)
         async throws(LeibrixError)
     {
-        let intervalMS = try MirrorOptions(options, isNew: false, isAlteration: true).verifyIntervalMS
+        let options = try MirrorOptions(options, isNew: false, isAlteration: true)
         try await worker(table.mirror?.catalog ?? "").runTask(check: check) { replication in
             try replication.shared.log.hold(check: replication.check) {
-                try replication.update([table.id]) { $0.state.verifyIntervalMS = intervalMS }
+                try replication.update([table.id]) { options.alter(&$0.state.settings) }
             }
         }
     }

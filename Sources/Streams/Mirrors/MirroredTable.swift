@@ -54,7 +54,7 @@ extension MirroredTable {
         try source.requireMirrorable()
         self.init(
             table: empty, origin: MirrorOrigin(catalog: catalog, slot: "", layout: ""), source: source,
-            state: MirrorState(filter: options.filter, verifyIntervalMS: options.verifyIntervalMS))
+            state: MirrorState(filter: options.filter, settings: options.settings))
         for column in columns { table.append(column) }
         _ = try RowFilter(state.filter, columns: columns)
         origin.layout = layout

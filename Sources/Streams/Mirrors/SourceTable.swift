@@ -27,6 +27,8 @@ package struct SourceTable: Sendable, Equatable {
         package var startsNull = false
         /// Why the column cannot be mirrored. Not stored.
         package var refusal: String?
+        /// Whether the source computes it from other columns. A cascade that is applied here leaves it outdated.
+        package var isComputed = false
         /// Its enum or domain. This and the next three are set with `keep_definitions` only.
         package var userType: UserType?
         /// Its type at the source, where it is stored as text instead.
@@ -67,6 +69,8 @@ package struct SourceTable: Sendable, Equatable {
     package var capture: String?
     /// Where all of these change together, the source has rewritten the table, and may have converted values.
     package var rewriteMarks: [String] = []
+    /// Changes when the table is created again, which a session can keep out of the log. nil where that is not known.
+    package var creationTime: String?
     /// Columns as they were before a migration: the log may still have rows of that time.
     package var formerColumns: [Column] = []
     package var foreignKeys: [SourceForeignKey] = []
@@ -98,6 +102,7 @@ package struct SourceTable: Sendable, Equatable {
     package var text: String { schema + "." + name }
     package var cascades: [SourceForeignKey] { foreignKeys.filter(\.cascades) }
     var mirroredColumns: [Column] { columns.filter(\.isMirrored) }
+    var hasComputedColumns: Bool { columns.contains { $0.isMirrored && $0.isComputed } }
     /// The names that its mirror claims, the one that takes precedence first.
     var paths: [[String]] { firstPath.map { [$0, path] } ?? [path] }
 
@@ -137,11 +142,13 @@ package struct SourceTable: Sendable, Equatable {
     func mayHaveOtherRows(than later: SourceTable) -> Bool {
         let marks = Array(zip(rewriteMarks, later.rewriteMarks))
         return !marks.isEmpty && marks.allSatisfy { $0.0 != $0.1 }
+            || creationTime != nil && creationTime != later.creationTime
     }
 
     func isDescribed(by later: SourceTable) -> Bool {
         isContinued(by: later) && capture == later.capture && rewriteMarks == later.rewriteMarks
-            && path == later.path && foreignKeys == later.foreignKeys
+            && path == later.path && foreignKeys == later.foreignKeys && creationTime == later.creationTime
+            && columns.map(\.isComputed) == later.columns.map(\.isComputed)
             && (generatedColumns ?? [:]) == (later.generatedColumns ?? [:])
             && columns.map(\.invariants) == later.columns.map(\.invariants)
             && columns.map(\.userType) == later.columns.map(\.userType) && computableVersion == later.computableVersion
@@ -154,7 +161,7 @@ extension SourceTable {
         return [
             "schema": .string(schema), "name": .string(name), "identity": .string(identity),
             "columns": .array(columns.map(\.coded)), "key": .array(key.map(JSON.string)),
-            "capture": .optional(capture),
+            "capture": .optional(capture), "creation_time": .optional(creationTime),
             "rewrite_marks": .array(rewriteMarks.map(JSON.string)),
             "former_columns": .array(formerColumns.map(\.coded)), "has_column_list": .bool(hasColumnList),
             "has_ordered_enums": .bool(hasOrderedEnums), "foreign_keys": .array(foreignKeys.map(\.coded)),
@@ -174,6 +181,7 @@ extension SourceTable {
         else { return nil }
         self.init(schema: schema, name: name, identity: identity, columns: columns, key: texts("key"))
         (capture, rewriteMarks) = (json["capture"]?.string, texts("rewrite_marks"))
+        creationTime = json["creation_time"]?.string
         formerColumns = json["former_columns"]?.array?.compactMap(Column.init(coded:)) ?? []
         hasColumnList = json["has_column_list"]?.bool ?? false
         hasOrderedEnums = json["has_ordered_enums"]?.bool ?? false
@@ -202,6 +210,7 @@ extension SourceTable.Column {
         if let lostType { members.append(JSON.Member("lost_type", .string(lostType))) }
         if let generation { members.append(JSON.Member("generation", .string(generation))) }
         if isMoney { members.append(JSON.Member("money", .bool(true))) }
+        if isComputed { members.append(JSON.Member("computed", .bool(true))) }
         return .object(members)
     }
 
@@ -227,7 +236,7 @@ extension SourceTable.Column {
             userType = SourceTable.UserType(path: path, isDomain: json["domain"] != nil)
         }
         (lostType, generation) = (json["lost_type"]?.string, json["generation"]?.string)
-        isMoney = json["money"]?.bool ?? false
+        (isMoney, isComputed) = (json["money"]?.bool ?? false, json["computed"]?.bool ?? false)
         (isMirrored, isAdded) = (json["mirrored"]?.bool ?? true, json["added"]?.bool ?? false)
     }
 }

@@ -8,7 +8,6 @@ package import Mirrors
 internal import Platform
 
 package final class MySQLChangeSource: ChangeSource {
-    package let repairsGaps = false
     private let server: MySQLServer
     private var snapshot: MySQLSnapshot?
     private var stream: BinlogStream?
@@ -20,6 +19,10 @@ package final class MySQLChangeSource: ChangeSource {
     package init(_ catalog: CatalogSpec, check: @escaping CancellationCheck) {
         server = MySQLServer(catalog, check: check)
     }
+
+    /// A purged log or another server is for an operator to judge: the next snapshot may meet the same fate, or be
+    /// that of an unrelated database.
+    package func repairsGap(_ error: LeibrixError) -> Bool { error.message == BinlogStream.rewound.message }
 
     package func tables() throws(LeibrixError) -> [ListedTable] { try server.tables() }
 
@@ -120,7 +123,7 @@ package final class MySQLChangeSource: ChangeSource {
         else { return try server.statements(of: [], at: start.fileStart).readAnchor() }
         guard files.contains(where: { $0.file == place.file && $0.offset > place.offset }),
             try server.statements(of: [], at: place).readAnchor() == anchor
-        else { throw BinlogStream.lost(start) }
+        else { throw BinlogStream.rewound }
         return anchor
     }
 

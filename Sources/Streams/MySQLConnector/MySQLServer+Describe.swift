@@ -10,8 +10,10 @@ extension MySQLServer {
         let condition = "WHERE table_schema = \(schema) AND table_name = \(table)"
         guard
             let found = try ask(
-                "SELECT table_schema, table_name, engine, table_type FROM information_schema.tables \(condition)",
-                width: 4
+                """
+                SELECT table_schema, table_name, engine, table_type, create_time
+                FROM information_schema.tables \(condition)
+                """, width: 5
             ).first
         else { return nil }
         try requireLogged(schema: found[0])
@@ -20,9 +22,10 @@ extension MySQLServer {
             SELECT column_name, concat(coalesce(character_set_name, 'binary'), ' ', column_type),
               is_nullable = 'YES' AND extra = ''
                 AND (column_default IS NULL OR column_default = 'NULL' AND version() LIKE '%MariaDB%'),
-              collation_name, generation_expression = 'ROW END'
+              collation_name, generation_expression = 'ROW END',
+              generation_expression NOT IN ('', 'ROW START', 'ROW END')
             FROM information_schema.columns \(condition) ORDER BY ordinal_position
-            """, width: 5)
+            """, width: 6)
         let rowEnd = rows.first { $0[4] == "1" }
         guard found[2] == "InnoDB", rowEnd?[1].hasPrefix("binary timestamp") != false else {
             let reason = found[2] == "InnoDB" ? "is versioned by transaction ids" : "is not an InnoDB table"
@@ -39,6 +42,7 @@ extension MySQLServer {
         var described = SourceTable(
             schema: found[0], name: found[1], identity: identity, columns: rows.map(Self.column),
             key: key.map { $0[0] }.filter { $0 != rowEnd?[0] })
+        described.creationTime = found[4]
         // MariaDB hides information_schema's foreign keys from a user who may only SELECT.
         guard let created = try ask("SHOW CREATE TABLE \(described.quotedName)", width: 2, unless: [MySQLError.noTable])
         else { return nil }
@@ -61,7 +65,7 @@ extension MySQLServer {
         let declared = row[4] == "1" ? row[1] + MySQLType.rowEndSuffix : row[1]
         let type = MySQLType(declared)
         var column = SourceTable.Column(name: row[0], type: type.dataType, declared: declared)
-        column.startsNull = row[2] == "1"
+        (column.startsNull, column.isComputed) = (row[2] == "1", row[5] == "1")
         if !type.isSupported {
             column.refusal =
                 "column \"\(row[0])\" of type \(type.name) in character set \(type.characterSet) cannot be mirrored"

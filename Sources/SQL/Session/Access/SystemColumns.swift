@@ -100,7 +100,7 @@ struct SystemColumns: Sendable {
             .mirror,
             all: """
                 tenant schema mirror catalog source slot state position lag_bytes lag_ms verify_interval verified_at
-                verify_result
+                verify_result verify_repair repairs
                 """,
             owner: "error verify_error"),
         "operators": .init(

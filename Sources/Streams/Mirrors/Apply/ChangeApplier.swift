@@ -98,6 +98,9 @@ final class ChangeApplier {
             let base = try openTransaction().base
             let rows = try tables[link.child].rows(with: before, in: link.columns, index: link.index, base)
             let values = action == .setNull ? before.map { _ in Value.null } : after
+            if values != nil, !rows.isEmpty, mirrors[link.child].source.hasComputedColumns {
+                try doubt(link.child, "a cascade changed rows that have computed columns")
+            }
             let changes = rows.map { row -> (old: [Value?], new: [Value?]?) in
                 guard let values else { return (row, nil) }
                 var changed = row

@@ -282,7 +282,8 @@ extension Replication {
         if checksums?.differentRanges != 0 { try insertRows(of: mirror, in: checksums, transaction) }
         let now = clock.wallMicros()
         mirror.state = MirrorState(
-            filter: old.state.filter, verifyIntervalMS: old.state.verifyIntervalMS, provenMicros: now)
+            filter: old.state.filter, settings: old.state.settings, repairCount: old.state.repairCount,
+            provenMicros: now)
         mirror.state.verification = checksums.map {
             Verification(result: .repaired, micros: now, differentRanges: Int64($0.differentRanges))
         }

@@ -166,10 +166,11 @@ struct Replication {
         continuing transaction: MirrorTransaction? = nil
     ) throws -> ChangeApplier {
         let applier = try ChangeApplier(mirrors, engine, statements, mark, at: start, continuing: transaction)
-        let last = start == mark.position(in: engine) ? mark.lastTransaction(in: engine) : nil
-        try source.follow(
-            mirrors.map { FollowedTable(table: $0.source, after: start) }, slot: mark.slot,
-            LogRange(after: start, until: end, anchor: mark.anchor(in: engine), lastTransaction: last))
+        let applied = mark.position(in: engine)
+        let range = LogRange(
+            after: start, until: end, applied: applied, anchor: mark.anchor(in: engine),
+            lastTransaction: start == applied ? mark.lastTransaction(in: engine) : nil)
+        try source.follow(mirrors.map { FollowedTable(table: $0.source, after: start) }, slot: mark.slot, range)
         return applier
     }
 
@@ -232,7 +233,7 @@ struct Replication {
         if try failOver() { return }
         Log.warning("mirrors.gap", .text("catalog", catalog), .text("error", error.message))
         let all = followed.map(\.id)
-        if source.repairsGaps { try leaveLog(all, because: error.message) } else { try stop(all, because: error) }
+        try source.repairsGap(error) ? leaveLog(all, because: error.message) : stop(all, because: error)
     }
 
     /// Continues at another server, behind the last applied transaction. That server may have ordered transactions

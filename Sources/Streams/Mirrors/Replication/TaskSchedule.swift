@@ -41,7 +41,7 @@ struct TaskSchedule {
         let due = mirrors.filter { mirror in
             let elapsedMS = (micros - mirror.state.provenMicros) / 1_000
             return mirror.isFollowed && verifications[mirror.id]?.untilNanos ?? 0 <= nanos
-                && (mirror.state.doubt != nil || elapsedMS >= mirror.state.verifyIntervalMS ?? .max)
+                && (mirror.state.doubt != nil || elapsedMS >= mirror.state.settings.verifyIntervalMS ?? .max)
         }
         return due.min { $0.state.provenMicros < $1.state.provenMicros }.map {
             Task(ids: [$0.id], isVerification: true)

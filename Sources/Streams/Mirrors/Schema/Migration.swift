@@ -129,7 +129,11 @@ struct Migration {
     /// Whether the stored rows, and the rest of the log, can still be trusted.
     private mutating func judgeRows(_ alteration: Alteration?) {
         if alteration?.mayChangeValues == true || old.mayHaveOtherRows(than: table) {
-            doubt = "\(old.text) was altered in a way that may have converted values"
+            doubt = "\(old.text) was altered or created again, which may have changed rows"
+        }
+        // Earlier releases did not know of them.
+        if table.hasComputedColumns, !old.hasComputedColumns, !old.cascades.isEmpty {
+            doubt = "a cascade may have outdated the computed columns of \(old.text)"
         }
         let reusesName = table.columns.contains { column in
             table.formerColumns.contains { $0.name == column.name && $0.number != column.number }

@@ -25,7 +25,7 @@ extension Replication {
                 source.endSnapshot()
                 // TRUNCATE and rewrites ignore the source's snapshots.
                 if checksums.differentRanges > 0, try !isUnchanged(mirror) { continue }
-                try record(checksums, of: id)
+                try record(checksums, of: id, isBackground: isBackground)
                 return checksums
             } catch let error as LeibrixError
                 where [.lockNotAvailable, LeibrixError.scanYielded.code].contains(error.code)
@@ -63,7 +63,7 @@ extension Replication {
         return LeibrixError(.validationFailed, "\(subject) was repaired: \(extent) were reloaded", sqlState: "00000")
     }
 
-    /// A difference is repaired only where it was suspected: otherwise somebody should find out its cause.
+    /// A difference is repaired where the mirror is in doubt, which `verify_repair` makes it.
     func verifyInBackground(_ id: TableID) throws {
         guard try verify(id, isBackground: true).differentRanges > 0, try stored(id).state.doubt != nil else { return }
         try snapshot(SnapshotRequest(ids: [id], repairs: true))
@@ -119,7 +119,7 @@ extension Replication {
         return checksums
     }
 
-    private func record(_ checksums: RangeChecksums, of id: TableID) throws {
+    private func record(_ checksums: RangeChecksums, of id: TableID, isBackground: Bool) throws {
         let (ranges, now) = (Int64(checksums.differentRanges), clock.wallMicros())
         try withLog {
             try update([id]) { mirror in
@@ -128,6 +128,11 @@ extension Replication {
                 mirror.state.verification = Verification(
                     result: ranges == 0 ? .equal : .different, micros: now, differentRanges: ranges)
                 if ranges == 0, mirror.state.isDoubtInCheck { mirror.state.doubt = nil }
+                guard ranges > 0, isBackground, mirror.state.settings.repairsDifferences, mirror.state.doubt == nil
+                else { return }
+                // As a doubt, the repair is tried again after a failure or a crash.
+                mirror.state.raiseDoubt("a scheduled verification has found a difference")
+                mirror.state.repairCount += 1
             }
         }
         shared.failures.withLock { $0[id] = nil }

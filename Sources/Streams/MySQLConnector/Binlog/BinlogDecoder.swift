@@ -103,8 +103,7 @@ struct BinlogDecoder {
         if !isNested, end > size, next == end, [.format, .xid, .query, .compressedTransaction].contains(kind) {
             // The server rewrites parts of a format event; its time is that of the file's creation.
             let bytes = event.prefix(9) + (kind == .format ? [] : event.dropFirst(19).prefix(256))
-            let digest = bytes.reduce(UInt64(0xCBF2_9CE4_8422_2325)) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
-            anchor = LogAnchor(position: position.at(end - size).packed, digest: digest ^ digest >> 32)
+            anchor = LogAnchor(position: position.at(end - size).packed, hashing: bytes)
         }
         // MariaDB may leave the offset out of the events inside a transaction.
         if !isNested { position.advance(to: end == 0 && kind == .tableMap ? position.offset + 1 : next) }
@@ -191,6 +190,8 @@ struct BinlogDecoder {
         case .alter(let name, var alteration):
             alteration.position = position.packed
             events = named([name]).map { isCertain ? .altered(table: $0, alteration) : .invalidated(table: $0) }
+        case .rebuild(let name):
+            events = named([name]).map { .doubted(table: $0, reason: "its table was rebuilt, which may lose rows") }
         case .rename(let names): events = named(names).map { rename($0, by: names, isCertain: isCertain) }
         case .replace(let names): events = named(names).map { .invalidated(table: $0) }
         case .dropSchema(let name):

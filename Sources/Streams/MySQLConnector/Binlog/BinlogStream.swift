@@ -15,8 +15,10 @@ final class BinlogStream {
     /// Throws `changesLost` where the log does not have the decoder's position.
     init(_ server: MySQLServer, _ decoder: BinlogDecoder) throws(LeibrixError) {
         let start = decoder.position
-        guard let file = try server.files().first(where: { $0.end.file == start.file && $0.end.offset >= start.offset })
-        else { throw Self.lost(start) }
+        let files = try server.files()
+        guard let file = files.first(where: { $0.end.file == start.file && $0.end.offset >= start.offset }) else {
+            throw start.file < files.first?.end.file ?? 0 ? Self.purged(start) : Self.rewound
+        }
         (self.decoder, check, connection) = (decoder, server.check, try MySQLConnection.make(server.catalog))
         for word in ["master", "source"] {
             try connection.rows(
@@ -27,8 +29,12 @@ final class BinlogStream {
             file: file.name, offset: start.offset, serverID: Random.integer(UInt32.self) | 1 << 31)
     }
 
-    static func lost(_ position: BinlogPosition) -> LeibrixError {
+    private static func purged(_ position: BinlogPosition) -> LeibrixError {
         LeibrixError(.changesLost, "binlog file \(position.file) was purged or reset before it was read")
+    }
+
+    static var rewound: LeibrixError {
+        LeibrixError(.changesLost, "the binlog lacks the last applied transaction: it was reset, or the server restored")
     }
 
     var isReadable: Bool { connection.isReadable }

@@ -15,6 +15,8 @@ enum LoggedStatement: Equatable {
     case decideXA(String, isCommit: Bool)
     case truncate(Name)
     case alter(Name, Alteration)
+    /// Keeps the columns, and usually the rows: another engine or other partitions may drop some.
+    case rebuild(Name)
     /// Each old name with its new one, in the statement's order.
     case rename([Name])
     /// These tables were dropped, or changed in a way that `Alteration` does not describe.
@@ -35,9 +37,12 @@ enum LoggedStatement: Equatable {
 private struct StatementParser {
     private static let indexWords = ["index", "key", "fulltext", "spatial", "unique", "constraint", "check"]
     private static let harmlessClauses = [
-        "algorithm", "alter", "analyze", "auto_increment", "character", "charset", "coalesce", "collate", "comment",
-        "default", "disable", "enable", "engine", "force", "key_block_size", "lock", "optimize", "partition", "rebuild",
-        "remove", "reorganize", "row_format", "stats_auto_recalc", "stats_persistent", "stats_sample_pages",
+        "algorithm", "alter", "analyze", "auto_increment", "character", "charset", "collate", "comment", "default",
+        "disable", "enable", "key_block_size", "lock", "optimize", "row_format", "stats_auto_recalc",
+        "stats_persistent", "stats_sample_pages",
+    ]
+    private static let rebuildingClauses = [
+        "coalesce", "engine", "force", "partition", "rebuild", "remove", "reorganize",
     ]
 
     var tokens: ArraySlice<StatementToken>
@@ -97,7 +102,18 @@ private struct StatementParser {
             }
             changesColumns = changesColumns || isOfColumn
         }
-        return !isUnderstood ? .replace([table] + others) : changesColumns ? .alter(table, alteration) : .harmless
+        guard isUnderstood else { return .replace([table] + others) }
+        let rebuilds = clauses().contains(where: Self.rebuilds)
+        guard changesColumns else { return rebuilds ? .rebuild(table) : .harmless }
+        alteration.mayChangeValues = alteration.mayChangeValues || rebuilds
+        return .alter(table, alteration)
+    }
+
+    /// ENGINE and PARTITION BY may follow another clause without a comma.
+    private static func rebuilds(_ clause: ArraySlice<StatementToken>) -> Bool {
+        let words = clause.map(\.word)
+        return rebuildingClauses.contains(words.first ?? "") || words.contains("engine")
+            || zip(words, words.dropFirst()).contains { $0 == "partition" && $1 == "by" }
     }
 
     /// Whether the clause changes columns or foreign keys; nil where it may change rows or the key, or is not known.
@@ -123,7 +139,7 @@ private struct StatementParser {
             alteration.renamed[column] = tokens.first?.text.lowercased()
             alteration.mayChangeValues = true
         case "rename" where object == "column": alteration.renamed[column] = tokens.dropFirst().first?.text.lowercased()
-        default: return Self.harmlessClauses.contains(verb) ? false : nil
+        default: return (Self.harmlessClauses + Self.rebuildingClauses).contains(verb) ? false : nil
         }
         return true
     }

@@ -2,7 +2,7 @@
 //
 //   k  end of log u64 · time u64 · reply u8                    keepalive
 //   w  start u64 · end u64 · time u64 · one of:
-//      B  commit LSN u64 · …
+//      B  commit LSN u64 · time u64 · transaction id u32
 //      C  flags u8 · commit LSN u64 · end LSN u64 · time u64
 //      R  OID u32 · schema · name · identity u8 · count u16 · (flags u8 · name · type u32 · modifier i32)…
 //      I, U, D  OID u32 · [K or O · tuple] · [N · tuple]       tuple: count u16 · (n | u | t · length u32 · text)…
@@ -20,13 +20,30 @@ struct PgOutputDecoder {
     private let numbers: [UInt64: Int]
     /// For each column in a table's last description in the log, its place today. None if the description is unknown.
     private var places: [Int: [Int?]] = [:]
-    /// Where the open transaction commits.
-    private var commitLSN: UInt64?
+    /// The open transaction, and the last one that has ended.
+    private var transaction: LogAnchor?
+    private(set) var anchor: LogAnchor?
+    private var commitLSN: UInt64? { transaction?.position }
     private(set) var hasEnded = false
 
     init(_ tables: [FollowedTable], until end: UInt64? = nil) {
         (self.tables, self.end) = (tables, end ?? .max)
         numbers = Dictionary(zip(tables.map(\.table.oid), tables.indices)) { $1 }
+    }
+
+    /// How far a message between two transactions shows the log to have been sent, and the transaction that it begins.
+    static func progress(in message: [UInt8]) throws(LeibrixError) -> (position: UInt64, begun: LogAnchor?)? {
+        var reader = LogReader(message[...])
+        if try reader.byte() == UInt8(ascii: "k") { return (try reader.bigEndian(8), nil) }
+        try reader.take(24)
+        guard try reader.byte() == UInt8(ascii: "B") else { return nil }
+        let begun = try begin(&reader)
+        return (begun.position, begun)
+    }
+
+    private static func begin(_ reader: inout LogReader) throws(LeibrixError) -> LogAnchor {
+        let position = try reader.bigEndian(8)
+        return LogAnchor(position: position, hashing: try reader.take(12))
     }
 
     mutating func events(in message: [UInt8]) throws(LeibrixError) -> [ChangeEvent] {
@@ -38,10 +55,10 @@ struct PgOutputDecoder {
         let kind = UnicodeScalar(try reader.byte())
         switch kind {
         case "B":
-            commitLSN = try reader.bigEndian(8)
+            transaction = try Self.begin(&reader)
             if commitLSN ?? 0 >= end { return [progress(to: end, micros: nil)] }
         case "C":
-            commitLSN = nil
+            anchor = transaction.take()
             try reader.take(9)
             let position = try reader.bigEndian(8)
             return [progress(to: position, micros: Int64(bitPattern: try reader.bigEndian(8)) &+ Self.epochMicros)]

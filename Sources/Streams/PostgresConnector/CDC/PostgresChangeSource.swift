@@ -1,5 +1,6 @@
 // Logical replication. A slot and its publication share one name. Only positions that are durable here are confirmed,
-// so a slot that is ahead of ours, or missing, means that changes were lost.
+// so a slot that is ahead of ours, or missing, means that changes were lost. `LogHistory` tells whether a slot that
+// is not has the log that was applied.
 package import Base
 package import Catalog
 package import Columnar
@@ -13,9 +14,9 @@ package final class PostgresChangeSource: ChangeSource {
     private static let controlLockWaitMS = 500
     private static let sampleRowsMax = 64
     private static let probeNanos: UInt64 = 250_000_000
+    private static let hurriedStatusNanos: UInt64 = 20_000_000
 
-    package let repairsGaps = true
-    package let anchor: LogAnchor? = nil
+    package var anchor: LogAnchor? { decoder.anchor ?? firstAnchor }
     package let lastTransaction: GlobalTransaction? = nil
     private let address: PostgresAddress
     private let check: CancellationCheck
@@ -24,6 +25,9 @@ package final class PostgresChangeSource: ChangeSource {
     private var stream: SourceConnection?
     private var slot = ""
     private var decoder = PgOutputDecoder([])
+    private var firstAnchor: LogAnchor?
+    /// A message that was received and is not decoded yet.
+    private var unread: [UInt8]?
     private var events: ArraySlice<ChangeEvent> = []
     /// Zero confirms nothing.
     private var confirmed: UInt64 = 0
@@ -56,6 +60,8 @@ package final class PostgresChangeSource: ChangeSource {
     private func ask(_ sql: String) throws(LeibrixError) -> [String] {
         try withControl { (connection) throws(LeibrixError) in try connection.rows(sql).map { $0[0] } }
     }
+
+    package func repairsGap(_ error: LeibrixError) -> Bool { true }
 
     package func tables() throws(LeibrixError) -> [ListedTable] {
         try withControl { (connection) throws(LeibrixError) in try connection.tables() }
@@ -221,40 +227,85 @@ package final class PostgresChangeSource: ChangeSource {
         (stream, self.slot, decoder, events, confirmed) = (
             nil, slot, PgOutputDecoder(tables, until: range.until), [], 0
         )
+        unread = nil
         // Keepalives tell that the end of a range is reached, and others wait for that.
-        status = (0, range.until == nil ? 1_000_000_000 : 20_000_000)
+        status = (0, range.until == nil ? 1_000_000_000 : Self.hurriedStatusNanos)
         try waitUntilInactive(slot)
-        let usable = try ask(
-            """
-            SELECT 1 FROM pg_replication_slots WHERE slot_name = '\(slot)' AND wal_status <> 'lost'
-            AND \(position) BETWEEN confirmed_flush_lsn - '0/0' AND pg_current_wal_insert_lsn() - '0/0'
-            """)
-        if usable.isEmpty {
+        let found = try withControl { (connection) throws(LeibrixError) in try connection.slot(slot, having: position) }
+        guard let found else {
             throw LeibrixError(.changesLost, "replication slot \(slot) is missing, invalidated, or at another position")
         }
         try checkPublication(slot)
+        firstAnchor = range.anchor
+        // Earlier releases stored no anchor.
+        if range.anchor == nil || position > range.applied {
+            firstAnchor = LogHistory.anchor(at: max(position, 1) - 1, startTime: found.startTime)
+        }
         if range.until == position { return }
-        let start = [position >> 32, position & 0xFFFF_FFFF].map { String($0, radix: 16) }.joined(separator: "/")
-        stream = try SourceConnection(
+        guard let anchor = range.anchor, position == range.applied else { return try startStream(at: position) }
+        var history = LogHistory(anchor, confirmed: found.confirmed, startTime: found.startTime)
+        try startStream(at: min(history.start, position))
+        let next = history.start < position ? try reread(until: position, into: &history) : nil
+        if !history.isConfirmed {
+            let reason = "the source's log may lack the last applied commit, as after a restore or a failover"
+            // Beyond what the slot of the earlier history was confirmed to, in case that one comes back.
+            firstAnchor = LogHistory.anchor(at: position, startTime: found.startTime)
+            events += tables.indices.map { .doubted(table: $0, reason: reason) }
+            events.append(.commit(position: position, micros: nil))
+        }
+        unread = next
+    }
+
+    private func startStream(at position: UInt64) throws(LeibrixError) {
+        let connection = try SourceConnection(
             address, isReplication: true, silenceSeconds: Self.replicationSilenceSeconds, check: check)
-        try stream?.rows(
-            "START_REPLICATION SLOT \(slot) LOGICAL \(start) (proto_version '1', publication_names '\(slot)')")
+        try connection.rows(
+            """
+            START_REPLICATION SLOT \(slot) LOGICAL \(Self.text(of: position))
+            (proto_version '1', publication_names '\(slot)')
+            """)
+        stream = connection
+    }
+
+    private static func text(of position: UInt64) -> String {
+        [position >> 32, position & 0xFFFF_FFFF].map { String($0, radix: 16) }.joined(separator: "/")
+    }
+
+    /// Skips the transactions that are applied already. Returns the first message behind them.
+    private func reread(until end: UInt64, into history: inout LogHistory) throws(LeibrixError) -> [UInt8] {
+        var keepaliveDue: UInt64 = 0
+        while true {
+            if Clock.system.monotonicNanos() >= keepaliveDue {
+                try sendStatus()
+                keepaliveDue = Clock.system.monotonicNanos() + Self.hurriedStatusNanos
+            }
+            guard let message = try stream?.receive(waits: true),
+                let progress = try PgOutputDecoder.progress(in: message)
+            else { continue }
+            if progress.position >= end { return message }
+            if let transaction = progress.begun { history.received(transaction) }
+        }
     }
 
     package func next(waits: Bool) throws(LeibrixError) -> ChangeEvent? {
         while events.isEmpty, !decoder.hasEnded {
             // Also inside a long transaction, or the server would time the connection out.
-            if Clock.system.monotonicNanos() >= status.due { try confirm(confirmed) }
-            guard let message = try stream?.receive(waits: waits) else { return nil }
+            if Clock.system.monotonicNanos() >= status.due { try sendStatus() }
+            guard let message = try unread.take() ?? stream?.receive(waits: waits) else { return nil }
             events = try decoder.events(in: message)[...]
         }
         return events.popFirst()
     }
 
-    /// r · written u64 · flushed u64 · applied u64 · time u64 · 1, which asks for a keepalive
     package func confirm(_ position: UInt64) throws(LeibrixError) {
-        (confirmed, status.due) = (position, Clock.system.monotonicNanos() + status.period)
-        let numbers = [position, position, position, 0].flatMap { number in
+        confirmed = position
+        try sendStatus()
+    }
+
+    /// r · written u64 · flushed u64 · applied u64 · time u64 · 1, which asks for a keepalive
+    private func sendStatus() throws(LeibrixError) {
+        status.due = Clock.system.monotonicNanos() + status.period
+        let numbers = [confirmed, confirmed, confirmed, 0].flatMap { number in
             (1...8).map { UInt8(truncatingIfNeeded: number >> (64 - 8 * $0)) }
         }
         try stream?.send([UInt8(ascii: "r")] + numbers + [1])

@@ -1,0 +1,71 @@
+package import Base
+package import Catalog
+internal import Columnar
+
+/// The clauses of CREATE MIRROR, or the options of IMPORT MIRRORS or ALTER MIRROR … SET.
+package struct MirrorOptions: Sendable {
+    private(set) var columns: [String]?
+    private(set) var filter: String?
+    private(set) var hasOrderedEnums = false
+    private(set) var keepsDefinitions = false
+    /// Of an import. nil leaves what an earlier one has said.
+    private(set) var followsSchema: Bool?
+    private var verifyIntervalMS: Int64? = MirrorLimits.verifyIntervalMS
+    private var setsVerifyInterval = false
+    private var repairsDifferences: Bool?
+
+    package init(_ options: [SpecOption], isNew: Bool, isAlteration: Bool = false) throws(LeibrixError) {
+        var reader = try OptionReader(options, subject: "mirror")
+        if isNew {
+            if let option = reader.take("columns") {
+                guard case .list(let names) = option.value, !names.isEmpty else {
+                    throw reader.invalid(option, takes: "a list of names")
+                }
+                columns = names.compactMap(\.plainText)
+            }
+            filter = try reader.text("where")
+        }
+        let isImport = !isNew && !isAlteration
+        if isImport { followsSchema = try reader.boolean("follow_schema") }
+        if !isAlteration {
+            keepsDefinitions = try reader.boolean("keep_definitions") ?? false
+            hasOrderedEnums = try reader.boolean("ordered_enums") == true || keepsDefinitions
+        }
+        if let option = reader.take("verify_interval") {
+            let text = option.value.plainText?.lowercased() ?? ""
+            if ["off", "false"].contains(text) {
+                verifyIntervalMS = nil
+            } else if let duration = CalendarDuration(text), duration.months == 0, duration.milliseconds >= 1_000 {
+                verifyIntervalMS = duration.milliseconds
+            } else {
+                throw reader.invalid(option, takes: "'off', or seconds to days, such as '6 hours'")
+            }
+            setsVerifyInterval = true
+        }
+        repairsDifferences = try reader.boolean("verify_repair")
+        var others: [String] = isAlteration ? [] : ["keep_definitions", "ordered_enums"]
+        if isImport { others.append("follow_schema") }
+        try reader.finish(allowed: ["verify_interval", "verify_repair"] + others)
+    }
+
+    /// Of a new mirror.
+    var settings: MirrorSettings {
+        MirrorSettings(verifyIntervalMS: verifyIntervalMS, repairsDifferences: repairsDifferences ?? true)
+    }
+
+    /// Changes what the statement has named.
+    func alter(_ settings: inout MirrorSettings) {
+        if setsVerifyInterval { settings.verifyIntervalMS = verifyIntervalMS }
+        settings.repairsDifferences = repairsDifferences ?? settings.repairsDifferences
+    }
+
+    /// What an import says of each of its mirrors, as a WITH list.
+    var sql: String {
+        let interval = verifyIntervalMS.map { CalendarDuration(milliseconds: $0).description } ?? "off"
+        let list = [
+            "keep_definitions = \(keepsDefinitions)", "ordered_enums = \(hasOrderedEnums)",
+            "verify_interval = \(sqlString(interval))", "verify_repair = \(settings.repairsDifferences)",
+        ]
+        return list.joined(separator: ", ")
+    }
+}
