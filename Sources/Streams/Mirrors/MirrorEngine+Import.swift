@@ -55,7 +55,7 @@ extension MirrorEngine {
         }
     }
 
-    /// Returns when the snapshot is committed: for each mirror, why it could not be created.
+    /// Returns when the snapshot is committed: for each mirror, why it could not be created, or a warning.
     package func create(
         _ mirrors: [(table: [String], dataset: DatasetName)], from catalog: String, owner: String,
         options: [SpecOption], check: @escaping CancellationCheck
@@ -81,8 +81,7 @@ extension MirrorEngine {
             WantedView(path: $0.table, name: $0.dataset, owner: owner)
         }
         if !newViews.isEmpty {
-            let reasons = try await worker(catalog).importViews(newViews, check: check)
-            for (path, reason) in reasons { failures[path] = LeibrixError(.notSupported, reason) }
+            failures.merge(try await worker(catalog).importViews(newViews, check: check)) { $1 }
         }
         return mirrors.map { failures[$0.table] }
     }

@@ -9,7 +9,8 @@ extension MirrorEngine {
         [mirrorsTable(tenant: tenant), unmirroredTable(tenant: tenant)]
     }
 
-    /// leibrix.unmirrored: the tables and views that are left out, and the columns and types that mirrors lack.
+    /// leibrix.unmirrored: the tables and views that are left out, the columns and types that mirrors lack, and what
+    /// can differ from the source because of a collation.
     private func unmirroredTable(tenant: String) -> SystemTable {
         let columns = ["tenant", "catalog", "source", "column_name", "reason"].map { DataType.Field($0, .varchar) }
         return SystemTable(schema: "leibrix", name: "unmirrored", columns: columns) {
@@ -32,7 +33,8 @@ extension MirrorEngine {
                 rows += reasons.map { [following.catalog, $0.key.joined(separator: "."), nil, $0.value] }
             }
             for view in local.views.compactMap({ ImportedView($0) }) {
-                guard let reason = view.origin.failure else { continue }
+                let caveat = state(of: view.origin.catalog)?.views.withLock { $0.caveats[view.path] }
+                guard let reason = view.origin.failure ?? caveat else { continue }
                 rows.append([view.origin.catalog, view.path.joined(separator: "."), nil, reason])
             }
             for mirror in MirroredTable.all(in: local) {
@@ -41,6 +43,9 @@ extension MirrorEngine {
                     rows.append([catalog, source, column.name, "it is generated, and \(column.reason)"])
                 }
                 for column in mirror.source.mirroredColumns {
+                    if let use = column.collations.rows {
+                        rows.append([catalog, source, column.name, "its values can differ: its expression \(use)"])
+                    }
                     guard let type = column.lostType else { continue }
                     rows.append([catalog, source, column.name, "its type \(type) is mirrored as text"])
                 }

@@ -37,6 +37,8 @@ package struct SourceTable: Sendable, Equatable {
         package var isMoney = false
         /// The expression of a generated column. Snapshots read its values, and for the log's rows they are computed.
         package var generation: String?
+        /// Of that expression. Only `rows` is stored.
+        package var collations = CollationUse()
 
         package init(name: String, type: DataType, declared: String, paddedLength: Int? = nil) {
             (self.name, self.type, self.declared, self.paddedLength) = (name, type, declared, paddedLength)
@@ -148,7 +150,9 @@ package struct SourceTable: Sendable, Equatable {
     func isDescribed(by later: SourceTable) -> Bool {
         isContinued(by: later) && capture == later.capture && rewriteMarks == later.rewriteMarks
             && path == later.path && foreignKeys == later.foreignKeys && creationTime == later.creationTime
-            && columns.map(\.isComputed) == later.columns.map(\.isComputed)
+            && columns.elementsEqual(later.columns) {
+                ($0.isComputed, $0.generation, $0.collations.rows) == ($1.isComputed, $1.generation, $1.collations.rows)
+            }
             && (generatedColumns ?? [:]) == (later.generatedColumns ?? [:])
             && columns.map(\.invariants) == later.columns.map(\.invariants)
             && columns.map(\.userType) == later.columns.map(\.userType) && computableVersion == later.computableVersion
@@ -209,6 +213,7 @@ extension SourceTable.Column {
         }
         if let lostType { members.append(JSON.Member("lost_type", .string(lostType))) }
         if let generation { members.append(JSON.Member("generation", .string(generation))) }
+        if let use = collations.rows { members.append(JSON.Member("collation_use", .string(use))) }
         if isMoney { members.append(JSON.Member("money", .bool(true))) }
         if isComputed { members.append(JSON.Member("computed", .bool(true))) }
         return .object(members)
@@ -236,6 +241,7 @@ extension SourceTable.Column {
             userType = SourceTable.UserType(path: path, isDomain: json["domain"] != nil)
         }
         (lostType, generation) = (json["lost_type"]?.string, json["generation"]?.string)
+        collations.rows = json["collation_use"]?.string
         (isMoney, isComputed) = (json["money"]?.bool ?? false, json["computed"]?.bool ?? false)
         (isMirrored, isAdded) = (json["mirrored"]?.bool ?? true, json["added"]?.bool ?? false)
     }

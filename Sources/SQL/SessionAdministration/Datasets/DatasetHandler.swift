@@ -57,7 +57,9 @@ struct DatasetHandler: StatementWork {
         let batches = stride(from: 0, to: rows.count, by: 1_024).map { start in
             Batch.rows(rows[start...].prefix(1_024).map { $0.map(Value.optional) }, fields)
         }
-        return SQLExecution(columns: columns, batches: batches, tag: .fixed(statement.tag), notices: warnings)
+        var notices = warnings
+        if case .importMirrors = statement { notices += context.wanted(MirrorImport.notices(for: rows)) }
+        return SQLExecution(columns: columns, batches: batches, tag: .fixed(statement.tag), notices: notices)
     }
 
     /// The engine, once the user may run the statement.

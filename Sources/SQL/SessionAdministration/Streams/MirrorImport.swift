@@ -55,8 +55,16 @@ struct MirrorImport {
             let source = ([catalog] + table).joined(separator: ".")
             if let mirror = existing[table] { return [source, mirror.description, "EXISTS", nil] }
             guard let error = failures[table] else { return [source, name.description, "CREATED", nil] }
-            let status = views.contains(table) ? "SKIPPED" : "FAILED"
+            let status = error.level == .warning ? "CREATED" : views.contains(table) ? "SKIPPED" : "FAILED"
             return [source, name.description, status, error.message + (error.hint.map { ". " + $0 } ?? "")]
+        }
+    }
+
+    /// For the rows of `run` that were created with a caveat.
+    static func notices(for rows: [[String?]]) -> [LeibrixError] {
+        rows.compactMap { row in
+            guard row[2] == "CREATED", let name = row[1], let caveat = row[3] else { return nil }
+            return LeibrixError(.notSupported, "view \"\(name)\" is imported, but \(caveat)", sqlState: "00000")
         }
     }
 

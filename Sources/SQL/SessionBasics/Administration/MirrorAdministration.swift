@@ -12,7 +12,7 @@ package protocol MirrorAdministration: Sendable {
     func importableTables(
         of catalog: String, options: [SpecOption], check: @escaping @Sendable () throws(LeibrixError) -> Void
     ) async throws(LeibrixError) -> [(path: [String], isImplied: Bool, isView: Bool, mirror: DatasetName?)]
-    /// From one snapshot. Returns, for each, why it could not be created.
+    /// From one snapshot. Returns, for each, why it could not be created, or a warning.
     func create(
         _ mirrors: [(table: [String], dataset: DatasetName)], from catalog: String, owner: String,
         options: [SpecOption], check: @escaping @Sendable () throws(LeibrixError) -> Void

@@ -92,13 +92,18 @@ extension Replication {
         } else {
             expressions = try source.generationExpressions(of: table)
             for var column in candidates {
-                column.generation = expressions[column.number ?? 0]
-                let reason = try obstacle(toComputing: column, in: table, owner: owner)
-                table.omissions[column.name] = reason
+                column.generation = expressions[column.number ?? 0].map(column.collations.adapted)
+                // One that an earlier release has accepted stays, and is listed.
+                let isStored = earlier?.columns.contains { $0.number == column.number && $0.generation != nil } == true
+                if let use = column.collations.rows, !isStored {
+                    table.omissions[column.name] = "its expression \(use)"
+                } else {
+                    table.omissions[column.name] = try obstacle(toComputing: column, in: table, owner: owner)
+                }
             }
         }
         for var column in candidates where table.omissions[column.name] == nil {
-            column.generation = expressions[column.number ?? 0]
+            column.generation = expressions[column.number ?? 0].map(column.collations.adapted)
             table.generatedColumns?[column.number ?? 0] = nil
             table.columns.append(column)
         }

@@ -13,6 +13,8 @@ struct ImportedView: Sendable {
     private(set) var signature: String
     /// What it read when it was last created.
     let reads: [TableID]
+    /// False for the views of earlier releases, which stay even if their rows depend on a collation.
+    private(set) var isCollationChecked = true
 
     init?(_ view: ViewDefinition) {
         guard let origin = view.mirror, let json = try? JSON.parse(origin.layout), let path = json["path"]?.names else {
@@ -20,6 +22,7 @@ struct ImportedView: Sendable {
         }
         (definition, self.origin, self.path, signature) = (view, origin, path, json["signature"]?.string ?? "")
         reads = (json["reads"]?.array ?? []).compactMap(\.integer).map { TableID(UInt32(truncatingIfNeeded: $0)) }
+        isCollationChecked = json["collation_checked"]?.bool ?? false
     }
 
     /// A view that was just created in the place of `old`. A view bypasses the policies of its tables, so it has no
@@ -35,6 +38,7 @@ struct ImportedView: Sendable {
         }
         (definition, self.path, self.signature, reads) = (view, path, signature, made.reads)
         origin = MirrorOrigin(catalog: catalog, slot: "", layout: "")
+        isCollationChecked = old?.isCollationChecked ?? true
     }
 
     var name: DatasetName { DatasetName(schema: definition.schema, name: definition.name) }
@@ -42,7 +46,10 @@ struct ImportedView: Sendable {
     /// The definition with its origin.
     var stored: ViewDefinition {
         let numbers: [JSON] = reads.map { .integer(Int64($0.rawValue)) }
-        let layout: JSON = ["path": JSON(names: path), "signature": .string(signature), "reads": .array(numbers)]
+        let layout: JSON = [
+            "path": JSON(names: path), "signature": .string(signature), "reads": .array(numbers),
+            "collation_checked": .bool(isCollationChecked),
+        ]
         var view = definition
         view.mirror = origin
         view.mirror?.layout = layout.text()

@@ -14,6 +14,7 @@ package struct SourceView: Sendable {
     package var moneyScale = 2
     /// Why it cannot mean the same here.
     package var refusal: String?
+    package var collations = CollationUse()
 
     package init() {}
 }
@@ -24,7 +25,7 @@ extension SourceView {
         throws(LeibrixError) -> String
     {
         if let refusal { throw LeibrixError(.notSupported, refusal) }
-        let text = try SQLText(query)
+        let text = try SQLText(collations.adapted(query))
         // They would describe this server, and not the source.
         if let system = text.relations(named: { $0.hasPrefix("pg_") }).first(where: { $0.schema == nil }) {
             throw LeibrixError(.notSupported, "it reads the source's system table \(system.name)")

@@ -24,6 +24,8 @@ struct ViewProgress: Sendable {
     var dueVersion: Int?
     var importedVersion: Int?
     var failures: [[String]: Failure] = [:]
+    /// How views that are imported can differ from the source's.
+    var caveats: [[String]: String] = [:]
 }
 
 extension Replication {
@@ -54,7 +56,7 @@ extension Replication {
         let local = engine.catalog
         let schemas = SchemaFollowing(of: catalog, in: engine).schemas.filter(\.importsViews)
         guard !schemas.isEmpty || local.views.contains(where: { $0.mirror?.catalog == catalog }) else {
-            return shared.views.withLock { $0.failures = [:] }
+            return shared.views.withLock { ($0.failures, $0.caveats) = ([:], [:]) }
         }
         var hasher = Hasher()
         hasher.combine(try source.viewsVersion())
@@ -79,6 +81,7 @@ final class ViewImport {
     private let replication: Replication
     private var earlier: [[String]: ViewProgress.Failure]
     private var failures: [[String]: ViewProgress.Failure] = [:]
+    private var caveats: [[String]: String] = [:]
     /// Those that are yet to be imported.
     private var wanted: [[String]: WantedView] = [:]
     /// Those that were here when the pass began.
@@ -94,8 +97,8 @@ final class ViewImport {
         earlier = replication.shared.views.withLock { $0.failures }
     }
 
-    /// Returns why views are left out.
-    func run(adding new: [WantedView]) throws -> [[String]: String] {
+    /// Returns why views are left out, and warnings for those that can differ.
+    func run(adding new: [WantedView]) throws -> [[String]: LeibrixError] {
         let listed = try replication.source.tables().filter(\.isView).map(\.path)
         let (present, imported) = (Set(listed), replication.importedViews)
         let following = SchemaFollowing(of: replication.catalog, in: replication.engine)
@@ -125,8 +128,13 @@ final class ViewImport {
         try drop(imported.filter { !present.contains($0.path) })
         for path in listed { try importView(path) }
         try replication.noteMirrors()
-        replication.shared.views.withLock { [failures] in $0.failures = failures }
-        return failures.mapValues(\.reason)
+        replication.shared.views.withLock { [failures, caveats] in ($0.failures, $0.caveats) = (failures, caveats) }
+        let warnings = caveats.mapValues { caveat in
+            var warning = LeibrixError(.notSupported, caveat, sqlState: "01000")
+            warning.level = .warning
+            return warning
+        }
+        return failures.mapValues { LeibrixError(.notSupported, $0.reason) }.merging(warnings) { $1 }
     }
 
     /// After the views that it reads.
@@ -151,6 +159,9 @@ final class ViewImport {
             if let obstacle = described.relations.compactMap({ obstacles[$0] }).first {
                 throw LeibrixError(.notSupported, obstacle)
             }
+            if let use = described.collations.rows, old?.isCollationChecked != false {
+                throw LeibrixError(.notSupported, "it \(use)")
+            }
             let current = self.signature(of: query, described)
             if old?.signature != current {
                 // A user's view may be in the way of a replacement, and anything in that of a new name.
@@ -165,6 +176,9 @@ final class ViewImport {
                 try create(view, columns: described.columns, query: query, signature: current, replacing: old)
             }
             readable[path] = view.name
+            caveats[path] =
+                described.collations.rows.map { "its rows can differ: it \($0)" }
+                ?? described.collations.order.map { "the order of its rows can differ: it \($0)" }
         } catch {
             guard error.isOfStatement else { throw error }
             failures[path] = ViewProgress.Failure(reason: error.message, signature: signature)

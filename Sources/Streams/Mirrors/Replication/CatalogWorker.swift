@@ -46,11 +46,11 @@ final class CatalogWorker: Sendable {
         }
     }
 
-    /// Returns why views are left out.
+    /// See `ViewImport.run`.
     func importViews(_ new: [WantedView], check: @escaping CancellationCheck) async throws(LeibrixError)
-        -> [[String]: String]
+        -> [[String]: LeibrixError]
     {
-        try await statements.run { [self] () throws(LeibrixError) -> [[String]: String] in
+        try await statements.run { [self] () throws(LeibrixError) -> [[String]: LeibrixError] in
             defer { followerDue.ring() }
             return try holding(shared.viewImport, check: check) { try ViewImport($0).run(adding: new) }
         }

@@ -291,7 +291,8 @@ package final class PostgresChangeSource: ChangeSource {
         while events.isEmpty, !decoder.hasEnded {
             // Also inside a long transaction, or the server would time the connection out.
             if Clock.system.monotonicNanos() >= status.due { try sendStatus() }
-            guard let message = try unread.take() ?? stream?.receive(waits: waits) else { return nil }
+            if unread == nil { unread = try stream?.receive(waits: waits) }
+            guard let message = unread.take() else { return nil }
             events = try decoder.events(in: message)[...]
         }
         return events.popFirst()

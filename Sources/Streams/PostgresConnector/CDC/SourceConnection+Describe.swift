@@ -52,7 +52,14 @@ extension SourceConnection {
         // A partitioned table has no file. A partition that was detached and attached again has changes that were not sent.
         if first[1] == "pp" { table.rewriteMarks = [family.attachments] }
         table.generatedColumns = Dictionary(generated.map { (Int($0[4]) ?? 0, $0[5]) }) { $1 }
-        if keepsDefinitions { table.computable = generated.map(makeColumn) }
+        if keepsDefinitions, !generated.isEmpty {
+            let uses = try collationUses(ofTable: oid)
+            table.computable = generated.map(makeColumn).map { column in
+                var column = column
+                column.collations = uses[column.number ?? 0] ?? CollationUse()
+                return column
+            }
+        }
         if first[16] == "t" { table.foreignKeys = try foreignKeys(of: oid) }
         return table
     }

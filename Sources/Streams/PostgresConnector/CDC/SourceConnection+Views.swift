@@ -28,6 +28,7 @@ extension SourceConnection {
         var view = SourceView()
         (view.query, view.moneyScale) = (row[1], Int(row[2]) ?? 2)
         view.columns = (try? JSON.parse(row[3]))?.array?.compactMap(\.string) ?? []
+        view.collations = try collationUse(ofView: oid)
         for used in try dependencies(ofView: oid) {
             let (kind, name) = (used[0], [used[1], used[2]])
             if kind == "relation" {

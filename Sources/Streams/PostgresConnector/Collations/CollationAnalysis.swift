@@ -1,0 +1,156 @@
+// Whether a stored query or expression can have other results here because of a collation. PostgreSQL has resolved the
+// collation of each call and of each sort key in the tree, so nothing is inferred from names or types. Where a sort may
+// decide more than the order of the final rows, it counts as deciding them.
+internal import Mirrors
+
+struct CollationAnalysis {
+    private static let callFields = ["opfuncid", "funcid", "aggfnoid", "winfnoid"]
+    /// Their results are the same under every collation.
+    private static let indifferent: Set = [
+        "array_agg", "array_to_string", "bpchar", "btrim", "char_length", "concat", "concat_ws", "count", "first_value",
+        "format", "json_agg", "jsonb_agg", "jsonb_object_field_text", "lag", "last_value", "lead", "left", "length",
+        "ltrim", "md5", "right", "rtrim", "string_agg", "substr", "text", "textcat", "varchar",
+    ]
+    private static let ordering: Set = ["min", "max", "array_sort"]
+    private static let orderingTypes = ["text", "bpchar", "name", "array", "citext", "bttext", "btname", "btarray"]
+    private static let orderingSuffixes = ["lt", "le", "gt", "ge", "cmp", "larger", "smaller"]
+    private static let caseless = ["iclike", "icnlike", "icregex"]
+    private static let characterClasses = ["\\w", "\\W", "\\m", "\\M", "\\y", "\\Y", "[:"]
+
+    private let collations: [String: SourceCollation]
+    private let functions: [String: String]
+    private(set) var use = CollationUse()
+
+    /// Collations and the names of functions are by OID.
+    init(collations: [String: SourceCollation], functions: [String: String]) {
+        (self.collations, self.functions) = (collations, functions)
+    }
+
+    static func functions(in tree: NodeTree) -> [String] {
+        tree.nodes.flatMap { node in callFields.compactMap { node.words[$0]?.first } }
+    }
+
+    static func collations(in tree: NodeTree) -> [String] {
+        tree.nodes.flatMap { node in node.words.filter { $0.key.lowercased().contains("coll") }.values.joined() }
+    }
+
+    /// The views that a view reads are added before it.
+    mutating func add(_ tree: NodeTree) {
+        let ranksRows = tree.nodes.contains { node in
+            ["AGGREF", "WINDOWFUNC", "SUBLINK"].contains(node.kind) || Self.isLimited(node)
+                || node["hasDistinctOn"] == "true"
+        }
+        if ranksRows, let order = use.order { use.rows = use.rows ?? order }
+        var foldings: [SourceCollation?] = []
+        for (place, node) in tree.nodes.enumerated() {
+            switch node.kind {
+            case "QUERY": addQuery(node, isOutermost: place == 0, tree)
+            case "AGGREF":
+                let arguments = tree.children("args", of: node)
+                for key in keys("aggorder", of: node, among: arguments, tree) { noteOrder(key.collation) }
+                for key in keys("aggdistinct", of: node, among: arguments, tree) { noteEquality(key.collation) }
+            case "MINMAXEXPR", "ROWCOMPAREEXPR":
+                for id in (node.words["inputcollid"] ?? []) + (node.words["inputcollids"] ?? []) {
+                    noteOrder(collations[id])
+                }
+            case "SETOPERATIONSTMT" where node.children["groupClauses"] != nil:
+                for id in node.words["colCollations"] ?? [] { noteEquality(collations[id]) }
+            default: break
+            }
+            guard let name = Self.callFields.compactMap({ functions[node[$0]] }).first else { continue }
+            let collation = collations[node["inputcollid"]]
+            if name == "lower" || name == "upper" { foldings.append(collation) }
+            if let collation { addCall(name, collation, constants: tree.constantArguments(of: node)) }
+        }
+        // The calls are rewritten by their names, which those for ranges and for other collations share.
+        let ascii = foldings.compactMap(\.self).filter { $0.letterCase == .ascii }
+        use.foldsASCIIOnly = !ascii.isEmpty && ascii.count == foldings.count
+        if let first = ascii.first, !use.foldsASCIIOnly { note("changes or ignores letter case", first) }
+    }
+
+    private mutating func addQuery(_ query: NodeTree.Node, isOutermost: Bool, _ tree: NodeTree) {
+        let targets = tree.children("targetList", of: query)
+        let distinct = keys("distinctClause", of: query, among: targets, tree)
+        for key in distinct + keys("groupClause", of: query, among: targets, tree) { noteEquality(key.collation) }
+        for window in tree.children("windowClause", of: query) {
+            for key in keys("partitionClause", of: window, among: targets, tree) { noteEquality(key.collation) }
+            for key in keys("orderClause", of: window, among: targets, tree) { noteOrder(key.collation) }
+        }
+        for key in keys("sortClause", of: query, among: targets, tree) {
+            guard let collation = key.collation, !collation.ordersBytes else { continue }
+            // DISTINCT ON chooses each group's row by the other keys.
+            let choosesRow = query["hasDistinctOn"] == "true" && !distinct.contains { $0.reference == key.reference }
+            if isOutermost, !choosesRow, !Self.isLimited(query) {
+                use.order = use.order ?? Self.describe("orders text", collation)
+            } else {
+                noteOrder(collation)
+            }
+        }
+    }
+
+    private mutating func addCall(_ name: String, _ collation: SourceCollation, constants: [String]) {
+        if Self.indifferent.contains(name) { return }
+        let bare = name.hasSuffix("name") || name.hasSuffix("text") ? String(name.dropLast(4)) : name
+        let compares = Self.orderingTypes.contains(where: name.hasPrefix) && !name.contains("pattern")
+        if Self.ordering.contains(name) || compares && Self.orderingSuffixes.contains(where: bare.hasSuffix) {
+            return noteOrder(collation)
+        }
+        if name == "lower" || name == "upper" {
+            if collation.letterCase == .other { note("changes letter case", collation) }
+            return
+        }
+        if name == "initcap" || name == "casefold" || Self.caseless.contains(where: { name.contains($0) }) {
+            if collation.letterCase != .unicode { note("changes or ignores letter case", collation) }
+        }
+        let isPattern = name.contains("regex") || name == "substring"
+        // Here they have ASCII's letters only.
+        let hasClasses = constants.contains { text in Self.characterClasses.contains { text.contains($0) } }
+        if isPattern, hasClasses, collation.letterCase != .ascii { note("matches classes of characters", collation) }
+        noteEquality(collation)
+    }
+
+    private static func isLimited(_ query: NodeTree.Node) -> Bool {
+        query.children["limitCount"] != nil || query.children["limitOffset"] != nil
+    }
+
+    /// The entries of a sort or grouping clause, which refer to a list of targets.
+    private func keys(_ clause: String, of node: NodeTree.Node, among targets: [NodeTree.Node], _ tree: NodeTree)
+        -> [(reference: String, collation: SourceCollation?)]
+    {
+        tree.children(clause, of: node).map { key in
+            let reference = key["tleSortGroupRef"]
+            return (reference, targets.first { $0["ressortgroupref"] == reference }.flatMap { collation(of: $0, tree) })
+        }
+    }
+
+    /// Each kind of expression has its own name for the collation of its result.
+    private func collation(of target: NodeTree.Node, _ tree: NodeTree) -> SourceCollation? {
+        var next = tree.children("expr", of: target).first
+        while let node = next, node.kind == "SUBLINK" {
+            let query = tree.children("subselect", of: node).first
+            next = query.flatMap { tree.children("targetList", of: $0).first }.flatMap {
+                tree.children("expr", of: $0).first
+            }
+        }
+        let field = next?.words.first { name, _ in
+            name != "inputcollid" && (name.hasSuffix("collid") || name == "collOid" || name == "collation")
+        }
+        return field?.value.first.flatMap { collations[$0] }
+    }
+
+    private mutating func noteOrder(_ collation: SourceCollation?) {
+        if let collation, !collation.ordersBytes { note("orders text", collation) }
+    }
+
+    private mutating func noteEquality(_ collation: SourceCollation?) {
+        if let collation, !collation.equatesBytes { note("compares text", collation) }
+    }
+
+    private mutating func note(_ action: String, _ collation: SourceCollation) {
+        use.rows = use.rows ?? Self.describe(action, collation)
+    }
+
+    private static func describe(_ action: String, _ collation: SourceCollation) -> String {
+        "\(action) by the collation \(collation.name), which Leibrix lacks"
+    }
+}
