@@ -57,6 +57,13 @@ groups:
         annotations:
           summary: "Mirror {{ $labels.mirror }} of {{ $labels.tenant }} differed from its source for no known reason"
           description: Its verification repairs it. Find out what changed the source's rows without being logged.
+      - alert: LeibrixMirrorNeedsOwner
+        expr: leibrix_mirror_needs_owner == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} of {{ $labels.tenant }} needs a statement from its source's owner"
+          description: owner_action in leibrix.mirrors has it. Until then the source may refuse updates of the table.
       - alert: LeibrixArchiveFailing
         expr: leibrix_archive_failing > 0
         for: 5m

@@ -10,12 +10,18 @@ package protocol ChangeSource: AnyObject {
     /// Whether a gap in the log, which `error` has reported, is repaired by a new snapshot without being asked.
     func repairsGap(_ error: LeibrixError) -> Bool
 
+    /// Before any other call: what the catalog's mirrors have chosen.
+    func use(_ options: SlotOptions)
+    /// For new mirrors, or a changed option: checks the options against the server, and uses them. With `isFirst` the
+    /// catalog has no mirror yet, and the server may have something ready for it.
+    func choose(_ options: SlotOptions, isFirst: Bool) throws(LeibrixError) -> SlotOptions
+
     /// All tables and views outside the system's schemas.
     func tables() throws(LeibrixError) -> [ListedTable]
     /// What has to be changed at the server before it can have a mirror, each as a sentence with the statement to run.
     func missingSetup(needsSlot: Bool) throws(LeibrixError) -> [String]
-    /// Throws `permissionDenied`, with the statement that grants what is missing.
-    func requirePrivileges(on table: SourceTable) throws(LeibrixError)
+    /// Throws `permissionDenied` or `incompatibleSchema`, with the statement that a table needs before it is mirrored.
+    func requireSetup(for table: SourceTable) throws(LeibrixError)
 
     /// nil where there is no such table. Throws `incompatibleSchema` for one whose changes cannot be captured, or
     /// only with harm to the source.
@@ -74,6 +80,16 @@ package protocol ChangeSource: AnyObject {
     /// Does nothing where the slot does not exist.
     func dropSlot(_ slot: String) throws(LeibrixError)
     func close()
+}
+
+/// What all mirrors of a catalog have in common, since they share a slot.
+package struct SlotOptions: Sendable, Equatable {
+    /// One that the tables' owner keeps. nil where the slot has its own.
+    package var publication: String?
+    /// Whether the slot is synchronized to standbys. nil leaves that to the server's administrator.
+    package var followsFailover: Bool?
+
+    package init() {}
 }
 
 package struct ListedTable: Sendable {
@@ -179,13 +195,20 @@ package enum ChangeEvent {
 
 extension LeibrixError {
     private static let mendableNote = "A later migration of the source may change that."
+    private static let ownerNote = "Only an owner at the source can change that."
 
     /// An `incompatibleSchema` that the source's description shows. A mirror that it stops restarts when it has gone.
     package static func mendable(_ message: String, hint: String?) -> LeibrixError {
         LeibrixError(.incompatibleSchema, message, detail: mendableNote, hint: hint)
     }
 
-    var isMendable: Bool { detail == Self.mendableNote }
+    /// The same where the mirror's user cannot mend it. The hint has the statement.
+    package static func needsOwner(_ message: String, hint: String) -> LeibrixError {
+        LeibrixError(.incompatibleSchema, message, detail: ownerNote, hint: hint)
+    }
+
+    var isMendable: Bool { detail == Self.mendableNote || ownerAction != nil }
+    var ownerAction: String? { detail == Self.ownerNote ? hint : nil }
 
     /// A scan has to be repeated: DDL has changed its table since the snapshot, or waits for it at the source, where
     /// writers would queue behind that DDL.

@@ -9,13 +9,13 @@ extension MirrorEngine {
     package func importableTables(of catalog: String, options: [SpecOption], check: @escaping CancellationCheck)
         async throws(LeibrixError) -> [(path: [String], isImplied: Bool, isView: Bool, mirror: DatasetName?)]
     {
-        let importsViews = try MirrorOptions(options, isNew: false).keepsDefinitions
+        let options = try MirrorOptions(options, isNew: false)
         return try await runTask(of: catalog, check: check) { replication in
-            try replication.requireSetup()
+            _ = try replication.prepare(options)
             let known = SchemaFollowing(of: catalog, in: replication.engine).known
             let names = replication.localNames
             return try replication.source.tables().map { table -> Importable in
-                let (isView, name) = (table.isView && importsViews, names[table.path])
+                let (isView, name) = (table.isView && options.keepsDefinitions, names[table.path])
                 return (
                     table.path, (table.isImplied || isView) && (name != nil || known[table.path] == nil), isView, name
                 )

@@ -65,7 +65,11 @@ extension MirrorEngine {
             DataType.Field("verify_result", .varchar), DataType.Field("verify_error", .varchar),
             DataType.Field("verify_repair", .boolean), DataType.Field("repairs", .bigInt),
         ]
-        return SystemTable(schema: "leibrix", name: "mirrors", columns: texts + numbers + verification) {
+        let capture = [
+            DataType.Field("publication", .varchar), DataType.Field("failover", .boolean),
+            DataType.Field("owner_action", .varchar),
+        ]
+        return SystemTable(schema: "leibrix", name: "mirrors", columns: texts + numbers + verification + capture) {
             [weak self] () throws(LeibrixError) in
             guard let self else { return [] }
             let all = MirroredTable.all(in: tables.catalog)
@@ -73,8 +77,13 @@ extension MirrorEngine {
             return all.map { mirror in
                 let names = [tenant, mirror.table.schema, mirror.table.name, mirror.origin.catalog, mirror.source.text]
                 let isPaused = paused[mirror.origin.catalog] == true
+                let slot = mirror.state.settings.slot
+                let capture: [Value] = [
+                    .optional(slot.publication), .boolean(slot.followsFailover == true),
+                    .optional(mirror.state.ownerAction),
+                ]
                 return names.map(Value.string) + self.progress(of: mirror, isPaused: isPaused)
-                    + self.verification(of: mirror)
+                    + self.verification(of: mirror) + capture
             }
         }
     }

@@ -107,11 +107,7 @@ package final class MirrorEngine: Sendable {
         async throws(LeibrixError)
     {
         let options = try MirrorOptions(options, isNew: false, isAlteration: true)
-        try await worker(table.mirror?.catalog ?? "").runTask(check: check) { replication in
-            try replication.shared.log.hold(check: replication.check) {
-                try replication.update([table.id]) { options.alter(&$0.state.settings) }
-            }
-        }
+        try await worker(table.mirror?.catalog ?? "").runTask(check: check) { try $0.alter(table.id, options) }
     }
 
     /// Applies to all running mirrors of the table's catalog, since they share one position. A notice names the others.
@@ -147,7 +143,9 @@ package final class MirrorEngine: Sendable {
         try await worker.forget(left)
         if left.isEmpty { return nil }
         for mark in left { Log.warning("mirrors.slot_left", .text("catalog", catalog), .text("slot", mark.slot)) }
-        let statements = left.map { "SELECT pg_drop_replication_slot('\($0.slot)'); DROP PUBLICATION \($0.slot);" }
+        let statements = left.map {
+            "SELECT pg_drop_replication_slot('\($0.slot)'); DROP PUBLICATION IF EXISTS \($0.slot);"
+        }
         return LeibrixError(
             .sourceUnavailable, "a replication slot could not be dropped, and retains the source's log",
             hint: "Run there: " + statements.joined(separator: " "))

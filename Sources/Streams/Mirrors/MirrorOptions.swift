@@ -10,6 +10,8 @@ package struct MirrorOptions: Sendable {
     private(set) var keepsDefinitions = false
     /// Of an import. nil leaves what an earlier one has said.
     private(set) var followsSchema: Bool?
+    /// As given, until `Replication.prepare` has completed it.
+    var slot = SlotOptions()
     private var verifyIntervalMS: Int64? = MirrorLimits.verifyIntervalMS
     private var setsVerifyInterval = false
     private var repairsDifferences: Bool?
@@ -30,6 +32,7 @@ package struct MirrorOptions: Sendable {
         if !isAlteration {
             keepsDefinitions = try reader.boolean("keep_definitions") ?? false
             hasOrderedEnums = try reader.boolean("ordered_enums") == true || keepsDefinitions
+            slot.publication = try Self.publication(&reader)
         }
         if let option = reader.take("verify_interval") {
             let text = option.value.plainText?.lowercased() ?? ""
@@ -43,14 +46,23 @@ package struct MirrorOptions: Sendable {
             setsVerifyInterval = true
         }
         repairsDifferences = try reader.boolean("verify_repair")
-        var others: [String] = isAlteration ? [] : ["keep_definitions", "ordered_enums"]
+        slot.followsFailover = try reader.boolean("failover")
+        var others: [String] = isAlteration ? [] : ["keep_definitions", "ordered_enums", "publication"]
         if isImport { others.append("follow_schema") }
-        try reader.finish(allowed: ["verify_interval", "verify_repair"] + others)
+        try reader.finish(allowed: ["verify_interval", "verify_repair", "failover"] + others)
+    }
+
+    private static func publication(_ reader: inout OptionReader) throws(LeibrixError) -> String? {
+        guard let option = reader.take("publication") else { return nil }
+        guard let name = option.value.plainText, (1...63).contains(name.utf8.count),
+            name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "_-".contains($0)) })
+        else { throw reader.invalid(option, takes: "a name of up to 63 ASCII letters, digits, _ and -") }
+        return name
     }
 
     /// Of a new mirror.
     var settings: MirrorSettings {
-        MirrorSettings(verifyIntervalMS: verifyIntervalMS, repairsDifferences: repairsDifferences ?? true)
+        MirrorSettings(verifyIntervalMS: verifyIntervalMS, repairsDifferences: repairsDifferences ?? true, slot: slot)
     }
 
     /// Changes what the statement has named.
@@ -62,10 +74,12 @@ package struct MirrorOptions: Sendable {
     /// What an import says of each of its mirrors, as a WITH list.
     var sql: String {
         let interval = verifyIntervalMS.map { CalendarDuration(milliseconds: $0).description } ?? "off"
-        let list = [
+        var list = [
             "keep_definitions = \(keepsDefinitions)", "ordered_enums = \(hasOrderedEnums)",
             "verify_interval = \(sqlString(interval))", "verify_repair = \(settings.repairsDifferences)",
         ]
+        if let name = slot.publication { list.append("publication = \(sqlString(name))") }
+        if let follows = slot.followsFailover { list.append("failover = \(follows)") }
         return list.joined(separator: ", ")
     }
 }

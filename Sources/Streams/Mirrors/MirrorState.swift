@@ -10,6 +10,8 @@ struct MirrorState: Sendable, Equatable {
     var staleReason: String?
     /// Whether it was stopped by its source's description, and restarts when that fits again.
     var awaitsSource = false
+    /// What an owner has to do at the source for that.
+    var ownerAction: String?
     /// Why it may differ from its source, until a verification has shown otherwise.
     var doubt: String?
     /// Whether a verification has begun since the doubt last arose.
@@ -30,6 +32,7 @@ struct MirrorSettings: Sendable, Equatable {
     var verifyIntervalMS: Int64?
     /// Whether a scheduled verification repairs what it finds.
     var repairsDifferences = false
+    var slot = SlotOptions()
 }
 
 extension MirrorState {
@@ -38,6 +41,8 @@ extension MirrorState {
             "filter": .optional(filter), "stale": .optional(staleReason), "doubt": .optional(doubt),
             "doubt_in_check": .bool(isDoubtInCheck), "verify_interval_ms": .optional(settings.verifyIntervalMS),
             "verify_repair": .bool(settings.repairsDifferences), "repairs": .integer(repairCount),
+            "publication": .optional(settings.slot.publication), "owner_action": .optional(ownerAction),
+            "failover": settings.slot.followsFailover.map(JSON.bool) ?? .null,
             "proven_micros": .integer(provenMicros), "verified_micros": .optional(verification?.micros),
             "verified": .optional(verification?.result.rawValue),
             "different_ranges": .optional(verification?.differentRanges), "awaits_source": .bool(awaitsSource),
@@ -51,6 +56,8 @@ extension MirrorState {
         (provenMicros, repairCount) = (json["proven_micros"]?.integer ?? 0, json["repairs"]?.integer ?? 0)
         settings.verifyIntervalMS = json["verify_interval_ms"]?.integer
         settings.repairsDifferences = json["verify_repair"]?.bool ?? false
+        (settings.slot.publication, ownerAction) = (json["publication"]?.string, json["owner_action"]?.string)
+        settings.slot.followsFailover = json["failover"]?.bool
         guard let result = json["verified"]?.string.flatMap(Verification.Result.init(rawValue:)) else { return }
         verification = Verification(
             result: result, micros: json["verified_micros"]?.integer ?? 0,

@@ -24,12 +24,24 @@ package final class MySQLChangeSource: ChangeSource {
     /// that of an unrelated database.
     package func repairsGap(_ error: LeibrixError) -> Bool { error.message == BinlogStream.rewound.message }
 
+    package func use(_ options: SlotOptions) {}
+
+    package func choose(_ options: SlotOptions, isFirst: Bool) throws(LeibrixError) -> SlotOptions {
+        guard options == SlotOptions() else {
+            throw LeibrixError(
+                .invalidOption, "publication and failover are options for PostgreSQL",
+                hint: "Leave them out. A mirror of MySQL follows a failover by GTIDs.")
+        }
+        return options
+    }
+
     package func tables() throws(LeibrixError) -> [ListedTable] { try server.tables() }
 
     package func missingSetup(needsSlot: Bool) throws(LeibrixError) -> [String] { try server.missingSetup() }
 
-    package func requirePrivileges(on table: SourceTable) throws(LeibrixError) {
+    package func requireSetup(for table: SourceTable) throws(LeibrixError) {
         try server.requirePrivileges(on: table)
+        try server.requireReadableRows(of: table)
     }
 
     package func describe(_ name: [String], slot: String, keepsDefinitions: Bool) throws(LeibrixError) -> SourceTable? {

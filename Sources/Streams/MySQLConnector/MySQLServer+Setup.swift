@@ -21,7 +21,7 @@ extension MySQLServer {
         if !hasLog {
             missing.append("The binlog is off. Add log_bin to [mysqld] in the server's option file, and restart it.")
         }
-        for (name, wanted) in [("binlog_format", "ROW"), ("binlog_row_image", "FULL")] {
+        for (name, wanted) in [("binlog_format", "ROW"), ("binlog_row_image", "FULL"), ("log_bin_compress", "OFF")] {
             guard let value = try variable(name), value != wanted else { continue }
             missing.append(
                 "\(name) is \(value). Add \(name) = \(wanted) to [mysqld] in the server's option file, and restart it.")
@@ -46,6 +46,22 @@ extension MySQLServer {
         throw LeibrixError(
             .permissionDenied, "the user may not read \(table.text)",
             hint: "Run there: GRANT SELECT ON \(name) TO \(try account());")
+    }
+
+    /// Throws where the server's settings would log rows of the table that cannot be read.
+    func requireReadableRows(of table: SourceTable) throws(LeibrixError) {
+        let hasJSON = table.columns.contains { MySQLType($0.declared).name == "json" }
+        if hasJSON, try variable("binlog_row_value_options") == "PARTIAL_JSON" {
+            throw LeibrixError(
+                .incompatibleSchema, "the binlog has only parts of the JSON values of \(table.text)",
+                hint: "Run there, and let the application connect again: SET PERSIST binlog_row_value_options = '';")
+        }
+        guard table.key.isEmpty, !table.columns.contains(where: { $0.name.lowercased() == "my_row_id" }),
+            try ask("SELECT my_row_id FROM \(table.quotedName) LIMIT 0", unless: [MySQLError.noColumn]) != nil
+        else { return }
+        throw LeibrixError(
+            .incompatibleSchema, "\(table.text) has a generated primary key, which the server hides",
+            hint: "Run there: SET PERSIST show_gipk_in_create_table_and_information_schema = ON;")
     }
 
     /// As GRANT names it.

@@ -48,7 +48,7 @@ final class MySQLServer {
             """
             SHOW GLOBAL VARIABLES WHERE Variable_name IN ('log_bin', 'binlog_format', 'binlog_row_image', 'server_uuid',
               'server_id', 'log_slave_updates', 'log_replica_updates', 'wsrep_on', 'binlog_order_commits',
-              'lower_case_table_names', 'version', 'gtid_mode')
+              'lower_case_table_names', 'version', 'gtid_mode', 'binlog_row_value_options', 'log_bin_compress')
             """, width: 2)
         settings = Settings(variables: Dictionary(found.map { ($0[0], $0[1]) }) { $1 }, readNanos: now)
         return settings?.variables[name]

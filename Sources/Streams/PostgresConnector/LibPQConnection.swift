@@ -69,6 +69,9 @@ final class LibPQConnection {
         }
     }
 
+    /// 150004 for 15.4.
+    var serverVersion: Int { Int(unsafe PQserverVersion(handle)) }
+
     private var lost: LeibrixError { Self.failure(unsafe String(cString: PQerrorMessage(handle)), sqlState: nil) }
 
     private static func failure(_ text: String, sqlState: String?) -> LeibrixError {

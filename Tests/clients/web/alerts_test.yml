@@ -32,6 +32,16 @@ tests:
         exp_samples: [{ labels: '{instance="sick"}', value: 10 }]
   - interval: 1m
     input_series:
+      - { series: 'leibrix_mirror_repairs{instance="sick"}', values: 0x25 1x5 }
+      - { series: 'leibrix_mirror_repairs{instance="well"}', values: 1x30 }
+      - { series: 'leibrix_mirror_needs_owner{instance="sick"}', values: 0x25 1x5 }
+      - { series: 'leibrix_mirror_needs_owner{instance="well"}', values: 0x30 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{ labels: '{instance="sick"}', value: 2 }]
+  - interval: 1m
+    input_series:
       - { series: 'leibrix_archive_failing{instance="sick"}', values: 1x30 }
       - { series: 'leibrix_archive_failing{instance="well"}', values: 0x28 1x2 }
       - { series: 'leibrix_archive_lag_seconds{instance="sick"}', values: 600x30 }

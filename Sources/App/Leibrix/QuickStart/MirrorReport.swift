@@ -64,11 +64,12 @@ struct MirrorReport {
         let streaming = mirrors.count { $0[2] == "STREAMING" }
         progress.line("\(streaming) of \(mirrors.count) mirrors follow their source.")
         if let slot = mirrors.first(where: { $0[4].hasPrefix("leibrix_") })?[4] {
+            let isOwners = try await !rows("SELECT publication FROM leibrix.mirrors WHERE publication IS NOT NULL").isEmpty
             progress.line(
                 """
                 While Leibrix is stopped, PostgreSQL keeps its log for the replication slot \(slot).
-                To end that, drop the mirrors, or run there: SELECT pg_drop_replication_slot('\(slot)'); \
-                DROP PUBLICATION \(slot);
+                To end that, drop the mirrors, or run there: SELECT pg_drop_replication_slot('\(slot)');\
+                \(isOwners ? "" : " DROP PUBLICATION \(slot);")
                 """)
         }
         return mirrors.count - streaming - mirrors.count { $0[2] == "DROPPED" }

@@ -36,6 +36,7 @@ struct TenantMetrics: NamedMetrics {
         Series(
             subject: "mirror", suffix: "unverified", column: "verify_error", help: "Whether its verification failed."),
         Series(subject: "mirror", suffix: "repairs", column: "repairs", help: "Unexplained differences repaired."),
+        Series(subject: "mirror", suffix: "needs_owner", column: "owner_action", help: "Whether an owner must act."),
         Series(subject: "sink", suffix: "rows", column: "rows", help: "Rows that it has written."),
         Series(subject: "sink", suffix: "failed", column: "error", help: "Whether it has an error."),
     ]

@@ -100,9 +100,9 @@ struct SystemColumns: Sendable {
             .mirror,
             all: """
                 tenant schema mirror catalog source slot state position lag_bytes lag_ms verify_interval verified_at
-                verify_result verify_repair repairs
+                verify_result verify_repair repairs publication failover
                 """,
-            owner: "error verify_error"),
+            owner: "error verify_error owner_action"),
         "operators": .init(
             all: """
                 stream position operator rows_in emitted filtered late buffered rows_out failed last_error state_bytes

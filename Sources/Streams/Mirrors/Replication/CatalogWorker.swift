@@ -214,6 +214,7 @@ final class CatalogWorker: Sendable {
             return try turn.hold(check: check) {
                 let source = try configuration.makeSource(catalog, check)
                 defer { source.close() }
+                source.use(shared.mirrors(of: catalog, in: tables.catalog).first?.state.settings.slot ?? SlotOptions())
                 let server = BlockingStatements(base: configuration.server.statements.withLock { $0 }, check: check)
                 return try body(
                     Replication(

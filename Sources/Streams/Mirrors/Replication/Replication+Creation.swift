@@ -4,19 +4,51 @@ internal import Catalog
 
 /// These methods expect `shared.task` to be held.
 extension Replication {
-    /// Throws one error that lists all that has to be changed at the source.
-    func requireSetup() throws(LeibrixError) {
+    /// The options of new mirrors, with those that the catalog's others have chosen. Throws one error that lists all
+    /// that has to be changed at the source.
+    func prepare(_ given: MirrorOptions) throws(LeibrixError) -> MirrorOptions {
+        var options = given
+        if let present = mirrors.first?.state.settings.slot {
+            guard given.slot.publication == nil || given.slot.publication == present.publication else {
+                throw LeibrixError(
+                    .invalidOption, "the mirrors of catalog \"\(catalog)\" use another publication",
+                    hint: "They share one. Create a second catalog for this one.")
+            }
+            let follows = given.slot.followsFailover
+            guard follows == nil || follows == (present.followsFailover ?? false) else {
+                throw LeibrixError(
+                    .invalidOption, "the mirrors of catalog \"\(catalog)\" have another value of failover",
+                    hint: "They share one slot. ALTER MIRROR … SET changes it for all of them.")
+            }
+            options.slot = present
+        }
+        options.slot = try source.choose(options.slot, isFirst: mirrors.isEmpty)
         let missing = try source.missingSetup(needsSlot: followed.isEmpty)
-        guard !missing.isEmpty else { return }
+        if missing.isEmpty { return options }
         let steps = missing.count == 1 ? missing : missing.enumerated().map { "\($0 + 1). \($1)" }
         throw LeibrixError(
             .sourceUnavailable, "the source of catalog \"\(catalog)\" is not set up for mirrors",
             hint: steps.joined(separator: "\n"))
     }
 
+    /// ALTER MIRROR … SET
+    func alter(_ id: TableID, _ options: MirrorOptions) throws {
+        var slot = try stored(id).state.settings.slot
+        if let follows = options.slot.followsFailover {
+            slot.followsFailover = follows
+            slot = try source.choose(slot, isFirst: false)
+        }
+        try shared.log.hold(check: check) {
+            try update(mirrors.filter { $0.id == id || $0.state.settings.slot != slot }.map(\.id)) { mirror in
+                mirror.state.settings.slot = slot
+                if mirror.id == id { options.alter(&mirror.state.settings) }
+            }
+        }
+    }
+
     /// `empty` has the mirror's name and owner. Returns notices.
     func create(_ empty: TableDefinition, from name: [String], _ options: MirrorOptions) throws -> [LeibrixError] {
-        try requireSetup()
+        let options = try prepare(options)
         let new = try newMirror(empty, from: name, options, beside: mirrors)
         try snapshot(SnapshotRequest(ids: [new.id], new: [new], requested: new.id))
         try noteMirrors()
@@ -39,7 +71,7 @@ extension Replication {
         -> [LeibrixError?]
     {
         let refusals: [ErrorCode] = [.incompatibleSchema, .undefinedSourceTable, .duplicateObject, .permissionDenied]
-        let existing = mirrors
+        let (existing, options) = (mirrors, try prepare(options))
         var new: [MirroredTable] = []
         var refused: [TableID: LeibrixError] = [:]
         for (empty, name) in wanted {
@@ -79,7 +111,7 @@ extension Replication {
                 .duplicateObject, "\(table.text) already has the mirror \"\(other.table.name)\"",
                 hint: "A view gives it a second name.")
         }
-        try source.requirePrivileges(on: table)
+        try source.requireSetup(for: table)
         if options.keepsDefinitions { try addGeneratedColumns(to: &table, earlier: nil, owner: empty.owner) }
         return try MirroredTable(empty, of: table, options, catalog: catalog, engine)
     }

@@ -110,6 +110,10 @@ extension Replication {
             } catch {
                 // A snapshot finds that out itself.
                 guard error.code == .incompatibleSchema else { throw error }
+                // The owner may have done one thing, and have another left to do.
+                if let mirror = watched.mirror, error.isMendable, error.ownerAction != mirror.state.ownerAction {
+                    try stop([mirror.id], because: error)
+                }
                 return .refused
             }
         }
@@ -141,7 +145,7 @@ extension Replication {
             if let obstacle = Cascade.obstacle(to: key, of: later, parent) { throw obstacle }
         }
         try update([mirror.id]) { mirror in
-            (mirror.origin.failure, mirror.state.awaitsSource) = (nil, false)
+            (mirror.origin.failure, mirror.state.awaitsSource, mirror.state.ownerAction) = (nil, false, nil)
             mirror.state.staleReason = "what had stopped it has gone"
         }
         Log.info("mirrors.restarted", .text("mirror", mirror.table.name))

@@ -272,7 +272,7 @@ struct Replication {
         try update(ids) { mirror in
             Log.warning("mirrors.stopped", .text("mirror", mirror.table.name), .text("error", error.message))
             mirror.origin.failure = "\(error.message). \(error.hint ?? "REFRESH MIRROR takes a new snapshot.")"
-            mirror.state.awaitsSource = error.isMendable
+            (mirror.state.awaitsSource, mirror.state.ownerAction) = (error.isMendable, error.ownerAction)
         }
         shared.checks.withLock { checks in for id in ids { checks[id] = nil } }
     }

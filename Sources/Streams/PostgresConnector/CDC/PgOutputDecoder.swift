@@ -17,6 +17,7 @@ struct PgOutputDecoder {
 
     private let tables: [FollowedTable]
     private let end: UInt64
+    private let encoding: SourceEncoding
     private let numbers: [UInt64: Int]
     /// For each column in a table's last description in the log, its place today. None if the description is unknown.
     private var places: [Int: [Int?]] = [:]
@@ -26,8 +27,8 @@ struct PgOutputDecoder {
     private var commitLSN: UInt64? { transaction?.position }
     private(set) var hasEnded = false
 
-    init(_ tables: [FollowedTable], until end: UInt64? = nil) {
-        (self.tables, self.end) = (tables, end ?? .max)
+    init(_ tables: [FollowedTable], until end: UInt64?, _ encoding: SourceEncoding) {
+        (self.tables, self.end, self.encoding) = (tables, end ?? .max, encoding)
         numbers = Dictionary(zip(tables.map(\.table.oid), tables.indices)) { $1 }
     }
 
@@ -70,6 +71,7 @@ struct PgOutputDecoder {
             guard let table = try wantedTable(&reader) else { break }
             guard places[table] != nil else { return [.altered(table: table, nil)] }
             do throws(LeibrixError) { return [try row(of: table, isUpdate: kind == "U", &reader)] } catch {
+                guard [.incompatibleSchema, .sourceCorrupt].contains(error.code) else { throw error }
                 return [.unreadable(table: table, reason: error.message)]
             }
         case "T":
@@ -101,7 +103,8 @@ struct PgOutputDecoder {
         places[table] = nil
         for _ in 0..<(try reader.bigEndian(2)) {
             try reader.take(1)
-            let (name, type, modifier) = (try reader.terminatedText(), try reader.bigEndian(4), try reader.bigEndian(4))
+            let name = try encoding.text(try reader.take(reader.rest.prefix { $0 != 0 }.count + 1).dropLast())
+            let (type, modifier) = (try reader.bigEndian(4), try reader.bigEndian(4))
             let declared = "\(type) \(Int32(truncatingIfNeeded: modifier))"
             let known = (described.columns + described.formerColumns).first {
                 $0.name == name && $0.declared == declared
@@ -144,9 +147,13 @@ struct PgOutputDecoder {
             case "u": if let place { values[place] = Value?.none }
             case "t":
                 let bytes = try reader.take(try reader.bigEndian(4))
-                if let place {
-                    values[place] = try columns[place].value(postgres: String(decoding: bytes, as: UTF8.self))
+                guard let place else { break }
+                guard let text = try encoding.text(bytes) else {
+                    throw LeibrixError(
+                        .incompatibleSchema,
+                        "column \"\(columns[place].name)\" has text in \(encoding.name) without a UTF-8 form")
                 }
+                values[place] = try columns[place].value(postgres: text)
             default: throw LogReader.malformed
             }
         }

@@ -1,6 +1,6 @@
-// Logical replication. A slot and its publication share one name. Only positions that are durable here are confirmed,
-// so a slot that is ahead of ours, or missing, means that changes were lost. `LogHistory` tells whether a slot that
-// is not has the log that was applied.
+// Logical replication. A slot has a publication of the same name, or reads one that the tables' owner keeps. Only
+// positions that are durable here are confirmed, so a slot that is ahead of ours, or missing, means that changes were
+// lost. For any other slot `LogHistory` tells whether its log is the one that was applied.
 package import Base
 package import Catalog
 package import Columnar
@@ -8,57 +8,46 @@ package import Mirrors
 internal import Platform
 
 package final class PostgresChangeSource: ChangeSource {
-    private static let controlSilenceSeconds = 30
-    /// A server that decodes a large transaction of other tables answers rarely.
-    private static let replicationSilenceSeconds = 120
-    private static let controlLockWaitMS = 500
     private static let sampleRowsMax = 64
     private static let probeNanos: UInt64 = 250_000_000
-    private static let hurriedStatusNanos: UInt64 = 20_000_000
 
-    package var anchor: LogAnchor? { decoder.anchor ?? firstAnchor }
+    package var anchor: LogAnchor? { stream?.anchor ?? firstAnchor }
     package let lastTransaction: GlobalTransaction? = nil
-    private let address: PostgresAddress
-    private let check: CancellationCheck
-    private var control: SourceConnection?
+    private let server: SourceServer
+    private var options = SlotOptions()
+    /// Whether the catalog has no mirror yet.
+    private var isFirst = false
     private var snapshot: SourceConnection?
-    private var stream: SourceConnection?
-    private var slot = ""
-    private var decoder = PgOutputDecoder([])
+    private var stream: SlotStream?
     private var firstAnchor: LogAnchor?
-    /// A message that was received and is not decoded yet.
-    private var unread: [UInt8]?
-    private var events: ArraySlice<ChangeEvent> = []
-    /// Zero confirms nothing.
-    private var confirmed: UInt64 = 0
-    private var status: (due: UInt64, period: UInt64) = (0, 0)
 
     package init(_ catalog: CatalogSpec, check: @escaping CancellationCheck) {
-        address = PostgresAddress(
-            catalog.options.merging(catalog.secrets) { $1 }.filter { PostgresAddress.options.contains($0.key) })
-        self.check = check
+        let given = catalog.options.merging(catalog.secrets) { $1 }.filter { PostgresAddress.options.contains($0.key) }
+        server = SourceServer(PostgresAddress(given), check: check)
     }
 
     private func withControl<T>(_ body: (SourceConnection) throws(LeibrixError) -> T) throws(LeibrixError) -> T {
-        if control == nil {
-            let new = try SourceConnection(
-                address, isReplication: false, silenceSeconds: Self.controlSilenceSeconds, check: check)
-            // The planner overestimates recursive queries, and would compile them each time.
-            // Without a search path, expressions and views are written with the schemas of all that is not built in.
-            try new.rows("SET lock_timeout = \(Self.controlLockWaitMS); SET jit = off; SET search_path = ''")
-            control = new
-        }
-        // After an error the connection is not kept.
-        guard let connection = control.take() else { throw LogReader.malformed }
-        let result = try body(connection)
-        control = connection
-        return result
+        try server.withControl(body)
     }
 
-    /// The first column of a result.
     @discardableResult
-    private func ask(_ sql: String) throws(LeibrixError) -> [String] {
-        try withControl { (connection) throws(LeibrixError) in try connection.rows(sql).map { $0[0] } }
+    private func ask(_ sql: String) throws(LeibrixError) -> [String] { try server.ask(sql) }
+
+    package func use(_ options: SlotOptions) { self.options = options }
+
+    package func choose(_ wanted: SlotOptions, isFirst: Bool) throws(LeibrixError) -> SlotOptions {
+        var chosen = wanted
+        try withControl { (connection) throws(LeibrixError) in
+            guard wanted.followsFailover != true || connection.serverVersion >= 170_000 else {
+                throw LeibrixError(
+                    .notSupported, "failover needs PostgreSQL 17 or later",
+                    hint: "Leave it out: after a failover the mirrors then take a new snapshot.")
+            }
+            let offered = OwnersPublication(OwnersPublication.defaultName, connection)
+            if isFirst, wanted.publication == nil, try offered.exists() { chosen.publication = offered.name }
+        }
+        (options, self.isFirst) = (chosen, isFirst)
+        return chosen
     }
 
     package func repairsGap(_ error: LeibrixError) -> Bool { true }
@@ -72,22 +61,27 @@ package final class PostgresChangeSource: ChangeSource {
         // Hosted services grant replication in ways of their own, so the server is asked instead of its catalog.
         var refusal: LeibrixError?
         do throws(LeibrixError) {
-            _ = try SourceConnection(
-                address, isReplication: true, silenceSeconds: Self.controlSilenceSeconds, check: check)
+            _ = try server.connectForReplication(silenceSeconds: SourceServer.controlSilenceSeconds)
         } catch { refusal = error }
-        try check()
-        return setup.missing(needsSlot: needsSlot, replicationRefusal: refusal)
+        try server.check()
+        return setup.missing(needsPublication: needsSlot && options.publication == nil, replicationRefusal: refusal)
     }
 
-    package func requirePrivileges(on table: SourceTable) throws(LeibrixError) {
-        try withControl { (connection) throws(LeibrixError) in try connection.requirePrivileges(on: table) }
+    package func requireSetup(for table: SourceTable) throws(LeibrixError) {
+        try withControl { (connection) throws(LeibrixError) in
+            try connection.requirePrivileges(on: table, publishes: options.publication == nil, isFirst: isFirst)
+        }
     }
 
     package func describe(_ name: [String], slot: String, keepsDefinitions: Bool) throws(LeibrixError) -> SourceTable? {
-        try withControl { (connection) throws(LeibrixError) in
-            try connection.describe(
-                schema: name.count > 1 ? name[0] : "public", name: name[name.count - 1], publication: slot,
-                keepsDefinitions: keepsDefinitions)
+        let (schema, table) = (name.count > 1 ? name[0] : "public", name[name.count - 1])
+        return try withControl { (connection) throws(LeibrixError) -> SourceTable? in
+            guard let publication = options.publication else {
+                return try connection.describe(
+                    schema: schema, name: table, publication: slot, keepsDefinitions: keepsDefinitions)
+            }
+            return try OwnersPublication(publication, connection)
+                .describe(schema: schema, name: table, keepsDefinitions: keepsDefinitions)
         }
     }
 
@@ -116,7 +110,12 @@ package final class PostgresChangeSource: ChangeSource {
     }
 
     package func versions(of paths: [[String]]) throws(LeibrixError) -> [String] {
-        try withControl { (connection) throws(LeibrixError) in try connection.versions(of: paths) }
+        try withControl { (connection) throws(LeibrixError) -> [String] in
+            let versions = try connection.versions(of: paths)
+            guard let publication = options.publication else { return versions }
+            let common = try OwnersPublication(publication, connection).version()
+            return versions.map { $0.isEmpty ? $0 : $0 + common }
+        }
     }
 
     package func path(ofRenamed table: SourceTable) throws(LeibrixError) -> [String]? {
@@ -133,8 +132,8 @@ package final class PostgresChangeSource: ChangeSource {
         -> UInt64
     {
         snapshot = nil
-        let connection = try SourceConnection(
-            address, isReplication: true, silenceSeconds: Self.replicationSilenceSeconds + waitMS / 1_000, check: check)
+        let connection = try server.connectForReplication(
+            silenceSeconds: SourceServer.replicationSilenceSeconds + waitMS / 1_000)
         // The server itself has to give up: while it waits for a lock, it does not notice that its client has gone.
         try connection.rows(
             """
@@ -143,16 +142,7 @@ package final class PostgresChangeSource: ChangeSource {
               ('statement_timeout', 'transaction_timeout', 'idle_in_transaction_session_timeout', 'idle_session_timeout')
             """)
         // The publication comes first: the log is decoded with the catalog as it was at each position.
-        if isNew, try ask("SELECT 1 FROM pg_publication WHERE pubname = '\(slot)'").isEmpty {
-            try ask("CREATE PUBLICATION \(slot) WITH (publish_via_partition_root = true)")
-        }
-        try checkPublication(slot)
-        let published = try published(in: slot)
-        for table in tables where published[table.oid] == nil {
-            try Self.yieldingToDDL { () throws(LeibrixError) in
-                try connection.rows("ALTER PUBLICATION \(slot) ADD TABLE \(table.relation)")
-            }
-        }
+        if options.publication == nil { try publish(tables, in: slot, isNew: isNew, on: connection) }
         try connection.rows("BEGIN READ ONLY ISOLATION LEVEL REPEATABLE READ")
         // Only a new slot gives a snapshot with its exact position.
         let name = isNew ? slot : makeSlotName() + " TEMPORARY"
@@ -161,6 +151,21 @@ package final class PostgresChangeSource: ChangeSource {
         guard let halves, halves.count == 2 else { throw LogReader.malformed }
         snapshot = connection
         return halves[0] << 32 | halves[1]
+    }
+
+    private func publish(_ tables: [SourceTable], in slot: String, isNew: Bool, on connection: SourceConnection)
+        throws(LeibrixError)
+    {
+        if isNew, try ask("SELECT 1 FROM pg_publication WHERE pubname = '\(slot)'").isEmpty {
+            try ask(OwnersPublication.createStatement(slot))
+        }
+        try checkPublication(slot)
+        let published = try published(in: slot)
+        for table in tables where published[table.oid] == nil {
+            try Self.yieldingToDDL { () throws(LeibrixError) in
+                try connection.rows("ALTER PUBLICATION \(slot) ADD TABLE \(table.relation)")
+            }
+        }
     }
 
     package func scan(_ table: SourceTable, _ row: ([Value]) throws(LeibrixError) -> Void) throws(LeibrixError) {
@@ -196,7 +201,10 @@ package final class PostgresChangeSource: ChangeSource {
         try Self.yieldingToDDL { () throws(LeibrixError) in
             try snapshot.rows("LOCK TABLE \(table.relation) IN ACCESS SHARE MODE")
             if try snapshot.isRewritten(table) { throw .scanYielded }
-            try body(snapshot)
+            do throws(LeibrixError) { try body(snapshot) } catch {
+                guard SourceEncoding.isUntranslatable(error) else { throw error }
+                throw LeibrixError(.incompatibleSchema, "\(table.text) has text without a UTF-8 form: \(error.message)")
+            }
         }
     }
 
@@ -223,97 +231,29 @@ package final class PostgresChangeSource: ChangeSource {
     package func endSnapshot() { snapshot = nil }
 
     package func follow(_ tables: [FollowedTable], slot: String, _ range: LogRange) throws(LeibrixError) {
-        let position = range.after
-        (stream, self.slot, decoder, events, confirmed) = (
-            nil, slot, PgOutputDecoder(tables, until: range.until), [], 0
-        )
-        unread = nil
-        // Keepalives tell that the end of a range is reached, and others wait for that.
-        status = (0, range.until == nil ? 1_000_000_000 : Self.hurriedStatusNanos)
-        try waitUntilInactive(slot)
-        let found = try withControl { (connection) throws(LeibrixError) in try connection.slot(slot, having: position) }
+        (stream, firstAnchor) = (nil, range.anchor)
+        try server.waitUntilInactive(slot)
+        let found = try withControl { (connection) throws(LeibrixError) in
+            try connection.slot(slot, having: range.after)
+        }
         guard let found else {
             throw LeibrixError(.changesLost, "replication slot \(slot) is missing, invalidated, or at another position")
         }
         try checkPublication(slot)
-        firstAnchor = range.anchor
         // Earlier releases stored no anchor.
-        if range.anchor == nil || position > range.applied {
-            firstAnchor = LogHistory.anchor(at: max(position, 1) - 1, startTime: found.startTime)
+        if range.anchor == nil || range.after > range.applied {
+            firstAnchor = LogHistory.anchor(at: max(range.after, 1) - 1, startTime: found.startTime)
         }
-        if range.until == position { return }
-        guard let anchor = range.anchor, position == range.applied else { return try startStream(at: position) }
-        var history = LogHistory(anchor, confirmed: found.confirmed, startTime: found.startTime)
-        try startStream(at: min(history.start, position))
-        let next = history.start < position ? try reread(until: position, into: &history) : nil
-        if !history.isConfirmed {
-            let reason = "the source's log may lack the last applied commit, as after a restore or a failover"
-            // Beyond what the slot of the earlier history was confirmed to, in case that one comes back.
-            firstAnchor = LogHistory.anchor(at: position, startTime: found.startTime)
-            events += tables.indices.map { .doubted(table: $0, reason: reason) }
-            events.append(.commit(position: position, micros: nil))
-        }
-        unread = next
+        if range.until == range.after { return }
+        stream = try SlotStream(server, slot: slot, found, options, tables, range)
     }
 
-    private func startStream(at position: UInt64) throws(LeibrixError) {
-        let connection = try SourceConnection(
-            address, isReplication: true, silenceSeconds: Self.replicationSilenceSeconds, check: check)
-        try connection.rows(
-            """
-            START_REPLICATION SLOT \(slot) LOGICAL \(Self.text(of: position))
-            (proto_version '1', publication_names '\(slot)')
-            """)
-        stream = connection
-    }
+    package func next(waits: Bool) throws(LeibrixError) -> ChangeEvent? { try stream?.next(waits: waits) }
 
-    private static func text(of position: UInt64) -> String {
-        [position >> 32, position & 0xFFFF_FFFF].map { String($0, radix: 16) }.joined(separator: "/")
-    }
-
-    /// Skips the transactions that are applied already. Returns the first message behind them.
-    private func reread(until end: UInt64, into history: inout LogHistory) throws(LeibrixError) -> [UInt8] {
-        var keepaliveDue: UInt64 = 0
-        while true {
-            if Clock.system.monotonicNanos() >= keepaliveDue {
-                try sendStatus()
-                keepaliveDue = Clock.system.monotonicNanos() + Self.hurriedStatusNanos
-            }
-            guard let message = try stream?.receive(waits: true),
-                let progress = try PgOutputDecoder.progress(in: message)
-            else { continue }
-            if progress.position >= end { return message }
-            if let transaction = progress.begun { history.received(transaction) }
-        }
-    }
-
-    package func next(waits: Bool) throws(LeibrixError) -> ChangeEvent? {
-        while events.isEmpty, !decoder.hasEnded {
-            // Also inside a long transaction, or the server would time the connection out.
-            if Clock.system.monotonicNanos() >= status.due { try sendStatus() }
-            if unread == nil { unread = try stream?.receive(waits: waits) }
-            guard let message = unread.take() else { return nil }
-            events = try decoder.events(in: message)[...]
-        }
-        return events.popFirst()
-    }
-
-    package func confirm(_ position: UInt64) throws(LeibrixError) {
-        confirmed = position
-        try sendStatus()
-    }
-
-    /// r · written u64 · flushed u64 · applied u64 · time u64 · 1, which asks for a keepalive
-    private func sendStatus() throws(LeibrixError) {
-        status.due = Clock.system.monotonicNanos() + status.period
-        let numbers = [confirmed, confirmed, confirmed, 0].flatMap { number in
-            (1...8).map { UInt8(truncatingIfNeeded: number >> (64 - 8 * $0)) }
-        }
-        try stream?.send([UInt8(ascii: "r")] + numbers + [1])
-    }
+    package func confirm(_ position: UInt64) throws(LeibrixError) { try stream?.confirm(position) }
 
     package func bytes(after position: UInt64) throws(LeibrixError) -> Int64 {
-        try checkPublication(slot)
+        if let stream { try checkPublication(stream.slot) }
         return try ask("SELECT greatest(0, pg_current_wal_flush_lsn() - '0/0' - \(position))").first.flatMap {
             Int64($0)
         } ?? 0
@@ -321,7 +261,10 @@ package final class PostgresChangeSource: ChangeSource {
 
     package func position(after transaction: GlobalTransaction, movedFrom slot: String) -> UInt64? { nil }
 
-    package func endFollowing() { stream = nil }
+    package func endFollowing() {
+        firstAnchor = anchor
+        stream = nil
+    }
 
     package func capture(only tables: [SourceTable], slot: String) throws(LeibrixError) {
         let wanted = Set(tables.map(\.oid))
@@ -336,11 +279,14 @@ package final class PostgresChangeSource: ChangeSource {
     /// The publication goes first, since it is what can make the source refuse writes.
     package func dropSlot(_ slot: String) throws(LeibrixError) {
         try ask("DROP PUBLICATION IF EXISTS \(slot)")
-        try waitUntilInactive(slot)
+        try server.waitUntilInactive(slot)
         try ask("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '\(slot)'")
     }
 
-    package func close() { (control, snapshot, stream) = (nil, nil, nil) }
+    package func close() {
+        (snapshot, stream) = (nil, nil)
+        server.close()
+    }
 
     /// The names of a publication's tables, by OID.
     private func published(in slot: String) throws(LeibrixError) -> [UInt64: String] {
@@ -354,7 +300,9 @@ package final class PostgresChangeSource: ChangeSource {
         return Dictionary(found.map { (UInt64($0[0]) ?? 0, $0[1]) }) { $1 }
     }
 
+    /// The slot's own. An owner's is checked with each table.
     private func checkPublication(_ slot: String) throws(LeibrixError) {
+        guard options.publication == nil else { return }
         let whole = try ask(
             """
             SELECT 1 FROM pg_publication p WHERE pubname = '\(slot)'
@@ -363,14 +311,5 @@ package final class PostgresChangeSource: ChangeSource {
               AND coalesce(to_jsonb(r) ->> 'prqual', to_jsonb(r) ->> 'prattrs') IS NOT NULL)
             """)
         if whole.isEmpty { throw LeibrixError(.changesLost, "publication \(slot) was dropped or restricted") }
-    }
-
-    /// The server takes a moment to notice that the last connection is closed.
-    private func waitUntilInactive(_ slot: String) throws(LeibrixError) {
-        for _ in 0..<250 {
-            if try ask("SELECT 1 FROM pg_replication_slots WHERE slot_name = '\(slot)' AND active").isEmpty { return }
-            Pause.milliseconds(20)
-        }
-        throw LeibrixError(.sourceUnavailable, "another process is using replication slot \(slot)")
     }
 }

@@ -4,6 +4,12 @@ internal import Base
 internal import Catalog
 internal import Mirrors
 
+extension LeibrixError {
+    fileprivate static let identityProblem = "has no usable replica identity"
+
+    var lacksReplicaIdentity: Bool { code == .incompatibleSchema && message.hasSuffix(Self.identityProblem) }
+}
+
 extension SourceConnection {
     /// The identity is the table's OID, its kind, and the files of its partitions, which change its rows without a trace
     /// in the log.
@@ -21,7 +27,7 @@ extension SourceConnection {
         let key = found.compactMap { row in Int(row[10]).map { ($0, row[5]) } }.sorted(by: <).map(\.1)
         guard key.count == Int(first[9]) || key.isEmpty && first[1] == "rp" && first[2] == "f" else {
             throw .mendable(
-                "\(schema).\(name) has no usable replica identity",
+                "\(schema).\(name) \(LeibrixError.identityProblem)",
                 hint: "Give it a primary key, or run there: ALTER TABLE \(sqlIdentifierIfNeeded(schema))."
                     + "\(sqlIdentifierIfNeeded(name)) REPLICA IDENTITY FULL;")
         }
@@ -143,7 +149,7 @@ extension SourceConnection {
 
     /// Publishing such a table would make the source refuse its own UPDATE and DELETE.
     private static func unusableIdentity(of table: String, hint: String) -> LeibrixError {
-        LeibrixError(.incompatibleSchema, "\(table) has no usable replica identity", hint: hint)
+        LeibrixError(.incompatibleSchema, "\(table) \(LeibrixError.identityProblem)", hint: hint)
     }
 
     private struct Family {

@@ -5,7 +5,6 @@ internal import Mirrors
 /// Names are quoted for SQL.
 struct PostgresSetup {
     let user: String
-    let database: String
     let walLevel: String
     let isStandby: Bool
     let mayReplicate: Bool
@@ -16,7 +15,7 @@ struct PostgresSetup {
     let senders: Int
 
     /// `replicationRefusal` is why a replication connection failed.
-    func missing(needsSlot: Bool, replicationRefusal: LeibrixError?) -> [String] {
+    func missing(needsPublication: Bool, replicationRefusal: LeibrixError?) -> [String] {
         if isStandby { return ["The server is a standby, where no publication can be created. Name its primary."] }
         func setting(_ assignment: String) -> String {
             "Run there as a superuser, then restart the server: ALTER SYSTEM SET \(assignment);"
@@ -48,10 +47,10 @@ struct PostgresSetup {
                         + "Connect to the server itself, not through a pooler.")
             }
         }
-        if needsSlot, !mayCreate {
+        if needsPublication, !mayCreate {
             missing.append(
-                "User \(user) may not create a publication. Run there: GRANT CREATE ON DATABASE \(database) TO \(user);"
-            )
+                "User \(user) may not create a publication. As the tables' owner, run there: "
+                    + OwnersPublication.createStatement(OwnersPublication.defaultName))
         }
         return missing
     }
@@ -74,40 +73,57 @@ extension SourceConnection {
     func setup() throws(LeibrixError) -> PostgresSetup {
         let found = try rows(
             """
-            SELECT quote_ident(current_user), quote_ident(current_database()), current_setting('wal_level'),
+            SELECT quote_ident(current_user), current_setting('wal_level'),
               pg_is_in_recovery(), rolreplication OR rolsuper, has_database_privilege(current_database(), 'CREATE'),
               current_setting('max_replication_slots'), (SELECT count(*) FROM pg_replication_slots WHERE NOT temporary),
               current_setting('max_wal_senders'), (SELECT count(*) FROM pg_stat_replication)
             FROM pg_roles WHERE rolname = current_user
-            """, width: 10)
+            """, width: 9)
         guard let row = found.first else { throw LogReader.malformed }
-        let counts = row[6...].map { Int($0) ?? 0 }
+        let counts = row[5...].map { Int($0) ?? 0 }
         return PostgresSetup(
-            user: row[0], database: row[1], walLevel: row[2], isStandby: row[3] == "t", mayReplicate: row[4] == "t",
-            mayCreate: row[5] == "t", slotsMax: counts[0], slots: counts[1], sendersMax: counts[2], senders: counts[3])
+            user: row[0], walLevel: row[1], isStandby: row[2] == "t", mayReplicate: row[3] == "t",
+            mayCreate: row[4] == "t", slotsMax: counts[0], slots: counts[1], sendersMax: counts[2], senders: counts[3])
     }
 
-    /// Only its owner can add a table to a publication.
-    func requirePrivileges(on table: SourceTable) throws(LeibrixError) {
+    /// The statements that let the user read a table.
+    func missingGrants(on oid: UInt64) throws(LeibrixError) -> [String] {
+        try rows(
+            """
+            SELECT format('GRANT USAGE ON SCHEMA %s TO %I;', relnamespace::regnamespace, current_user) FROM pg_class
+            WHERE oid = \(oid) AND NOT has_schema_privilege(relnamespace, 'USAGE')
+            UNION ALL SELECT format('GRANT SELECT ON %s TO %I;', oid::regclass, current_user) FROM pg_class
+            WHERE oid = \(oid) AND NOT has_table_privilege(oid, 'SELECT')
+            """
+        ).map { $0[0] }
+    }
+
+    /// `publishes`: the table is to be added to the slot's own publication, which only its owner can do.
+    func requirePrivileges(on table: SourceTable, publishes: Bool, isFirst: Bool) throws(LeibrixError) {
         let found = try rows(
             """
-            SELECT quote_ident(current_user), relowner::regrole, relnamespace::regnamespace, quote_ident(relname),
-              pg_has_role(relowner, 'USAGE'), has_schema_privilege(relnamespace, 'USAGE'), row_security_active(oid)
+            SELECT quote_ident(current_user), relowner::regrole, pg_has_role(relowner, 'USAGE'), row_security_active(oid),
+              CASE relkind WHEN 'p' THEN '' ELSE 'ONLY ' END || oid::regclass
             FROM pg_class WHERE oid = \(table.oid)
-            """, width: 7)
+            """, width: 5)
         guard let row = found.first else { return }
-        let (user, name) = (row[0], "\(row[2]).\(row[3])")
-        let usage = row[5] == "t" ? "" : "GRANT USAGE ON SCHEMA \(row[2]) TO \(user); "
-        if row[4] != "t" {
+        let (user, grants) = (row[0], try missingGrants(on: table.oid))
+        if publishes, row[2] != "t" {
+            let name = OwnersPublication.defaultName
+            let publish =
+                try OwnersPublication(name, self).exists()
+                ? "ALTER PUBLICATION \(name) ADD TABLE \(row[4]);" : OwnersPublication.createStatement(name, for: row[4])
+            let catalog = isFirst ? "" : "This catalog has a publication of its own, so mirror the table in a new one. "
             throw LeibrixError(
                 .permissionDenied, "user \(user) does not own \(table.text), so it cannot publish its changes",
-                hint: "Connect as \(row[1]), or run there: \(usage)ALTER TABLE \(name) OWNER TO \(user);")
+                hint: "\(catalog)As \(row[1]), run there: " + (grants + [publish]).joined(separator: " "))
         }
-        if !usage.isEmpty {
+        guard grants.isEmpty else {
             throw LeibrixError(
-                .permissionDenied, "user \(user) may not read \(table.text)", hint: "Run there: \(usage.dropLast())")
+                .permissionDenied, "user \(user) may not read \(table.text)",
+                hint: "Run there: " + grants.joined(separator: " "))
         }
-        if row[6] == "t" {
+        if row[3] == "t" {
             throw LeibrixError(
                 .permissionDenied, "row-level security hides rows of \(table.text) from user \(user)",
                 hint: "Run there: ALTER ROLE \(user) BYPASSRLS;")

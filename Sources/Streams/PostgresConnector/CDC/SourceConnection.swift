@@ -27,6 +27,8 @@ final class SourceConnection {
         }
     }
 
+    var serverVersion: Int { base.serverVersion }
+
     private func renew() {
         deadline.nanos.withLock { [silenceNanos] in $0 = Clock.system.monotonicNanos() + silenceNanos }
     }
