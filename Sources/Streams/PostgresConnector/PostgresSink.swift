@@ -1,5 +1,6 @@
 // Rows and epoch are one PostgreSQL transaction. The epoch lives in leibrix_sink_epochs, beside the target table, and
 // is advanced by compare-and-set, which fences a second writer. Rows go by COPY; upserts through a temporary table.
+// A sink without a key has two more rows there, IDENTITY/rows and IDENTITY/digest, which are its `SinkTally`.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -15,7 +16,7 @@ package enum PostgresSinks {
     }
 }
 
-final class PostgresSink: ReplacingSink {
+final class PostgresSink: ReplacingSink, TallyingSink {
     /// A row of CSV for COPY, and where its values are.
     private struct Line: Equatable {
         var bytes: [UInt8]
@@ -42,6 +43,7 @@ final class PostgresSink: ReplacingSink {
     private var replacement: String?
     private var identity = ""
     private var epoch: Int64 = 0
+    private(set) var tally: SinkTally?
 
     init(_ spec: ConnectorSpec, _ context: ConnectorContext, _ options: inout OptionReader) throws(LeibrixError) {
         var given: [String: String] = [:]
@@ -96,7 +98,30 @@ final class PostgresSink: ReplacingSink {
             """)
         (session, self.identity) = ((connection, target), identity)
         epoch = found.first?.first?.flatMap { Int64($0) } ?? 0
+        if key.isEmpty {
+            let values = tallyNames.map { "(SELECT epoch FROM \(epochTable) WHERE sink = \($0))" }
+            let numbers = try connection.rows("SELECT \(values[0]), \(values[1])").joined().map { Int64($0 ?? "") ?? 0 }
+            tally = SinkTally(rows: numbers.first ?? 0, digest: numbers.last ?? 0)
+        }
         return epoch == 0 ? nil : epoch
+    }
+
+    private var tallyNames: [String] { ["rows", "digest"].map { sqlString("\(identity)/\($0)") } }
+
+    func tally(of parts: [SinkRows]) throws(LeibrixError) -> SinkTally {
+        guard let target = session?.target else { throw LeibrixError(.internal, "the sink is not connected") }
+        return Self.tally(of: try lines(parts, target))
+    }
+
+    /// The hash is stored, so it must not change: FNV-1a, with a last step that spreads it over the low bits of a sum.
+    private static func tally(of lines: [Line]) -> SinkTally {
+        var sum: UInt64 = 0
+        for line in lines {
+            var hash: UInt64 = 0xCBF2_9CE4_8422_2325
+            for byte in line.bytes { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01B3 }
+            sum &+= (hash ^ hash >> 32) &* 0x9E37_79B9_7F4A_7C15
+        }
+        return SinkTally(rows: Int64(lines.count), digest: Int64(bitPattern: sum))
     }
 
     func hasRows() throws(LeibrixError) -> Bool {
@@ -105,9 +130,16 @@ final class PostgresSink: ReplacingSink {
 
     func commit(_ parts: [SinkRows], epoch new: Int64) throws(LeibrixError) {
         let (connection, target) = try advance(to: new, after: "BEGIN;")
-        try write(parts, epoch: new, connection, target)
-        try connection.rows("COMMIT")
-        epoch = new
+        let lines = try write(parts, epoch: new, connection, target)
+        let total = tally.map { $0 + Self.tally(of: lines) }
+        let count = total.map { total in
+            """
+            INSERT INTO \(epochTable) VALUES (\(tallyNames[0]), \(total.rows)), (\(tallyNames[1]), '\(total.digest)')
+            ON CONFLICT (sink) DO UPDATE SET epoch = excluded.epoch;
+            """
+        }
+        try connection.rows((count ?? "") + "COMMIT")
+        (epoch, tally) = (new, total)
     }
 
     /// The rows are upserted in one open transaction. Deleting all of them first would cascade, and fire triggers.
@@ -137,17 +169,23 @@ final class PostgresSink: ReplacingSink {
         return (connection, target)
     }
 
+    /// Returns the lines, those that were rejected included.
+    @discardableResult
     private func write(_ parts: [SinkRows], epoch: Int64, _ connection: LibPQConnection, _ target: PostgresTarget)
-        throws(LeibrixError)
+        throws(LeibrixError) -> [Line]
     {
         deadLetters?.discard()
         let lines = try lines(parts, target)
-        guard let deadLetters else { return try write(lines[...], connection, target) }
+        guard let deadLetters else {
+            try write(lines[...], connection, target)
+            return lines
+        }
         try connection.rows("SET CONSTRAINTS ALL IMMEDIATE")
         try writeAccepted(lines[...], connection, target) { line, error in
             deadLetters.add(parts[line.part].batch.row(line.row), reason: error.message)
         }
         try deadLetters.write(epoch: epoch)
+        return lines
     }
 
     private func write(_ lines: ArraySlice<Line>, _ connection: LibPQConnection, _ target: PostgresTarget)

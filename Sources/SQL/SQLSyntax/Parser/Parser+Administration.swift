@@ -93,6 +93,11 @@ extension Parser {
         if accept("sink") {
             let name = try objectName("a sink")
             if isAt("set") { return .stream(.alterSink(name, try setOptions())) }
+            if accept("continue") {
+                let allowsRepeats = accept("with", "repeats")
+                try expectEnd()
+                return .stream(.continueSink(name, allowsRepeats: allowsRepeats))
+            }
             return .stream(.pauseSink(name, isPaused: try pauseOrResume()))
         }
         if accept("mirror") { return try alterMirror() }

@@ -9,6 +9,8 @@ public enum StreamStatement: Sendable, Hashable {
     case alterSource(ObjectName, AlterSourceAction)
     /// ALTER SINK name PAUSE | RESUME
     case pauseSink(ObjectName, isPaused: Bool)
+    /// ALTER SINK name CONTINUE [WITH REPEATS]
+    case continueSink(ObjectName, allowsRepeats: Bool)
     /// ALTER SINK name SET (option = value, …)
     case alterSink(ObjectName, [StatementOption])
     /// RESTORE FROM CHECKPOINT n [FORCE]; `position` is the number's.
@@ -33,7 +35,7 @@ public enum StreamStatement: Sendable, Hashable {
         case .mirror(let statement): statement.tag
         case .drop(let drop): "DROP \(drop.kind.rawValue)"
         case .alterSource: "ALTER SOURCE"
-        case .pauseSink, .alterSink: "ALTER SINK"
+        case .pauseSink, .continueSink, .alterSink: "ALTER SINK"
         case .restore: "RESTORE"
         case .refreshView: "REFRESH MATERIALIZED VIEW"
         case .subscribe: "SUBSCRIBE"

@@ -45,6 +45,16 @@ extension StreamHandler {
         try await host.pool.run { () throws(LeibrixError) in try host.setPaused(isPaused, sink: object) }
     }
 
+    /// ALTER SINK name CONTINUE [WITH REPEATS]
+    func continueSink(_ name: SQLSyntax.ObjectName, allowsRepeats: Bool, _ host: StreamHost) async throws(LeibrixError)
+        -> [LeibrixError]
+    {
+        let object = try ownedSink(name, host)
+        return try await host.pool.run { () throws(LeibrixError) in
+            try SinkBacklogs(host).continueBehindTarget(object, allowsRepeats: allowsRepeats)
+        }
+    }
+
     /// ALTER SINK name SET (option = value, …)
     func alter(sink name: SQLSyntax.ObjectName, _ options: [StatementOption], _ parsed: ParsedQuery, _ host: StreamHost)
         async throws(LeibrixError)

@@ -87,10 +87,14 @@ package struct StreamHandler: StatementWork {
             if create.ifNotExists, let notice = existing(name, host) { return [notice] }
             let object = try lookup(create, name, parsed)
             try await made(object, create.name, create.orReplace, nil, host)
-        case .drop(let drop): return try await self.drop(drop, parsed, host)
+        case .drop(let drop):
+            let backlogs = SinkBacklogs(host)
+            return try await self.drop(drop, parsed, host) + backlogs.discarded
         case .mirror(let mirror): return try await MirrorHandler(context).perform(mirror)
         case .alterSource(let name, let action): try await alter(name, action, parsed, host)
         case .pauseSink(let name, let isPaused): try await setPaused(isPaused, sink: name, host)
+        case .continueSink(let name, let allowsRepeats):
+            return try await continueSink(name, allowsRepeats: allowsRepeats, host)
         case .alterSink(let name, let options):
             try await alter(sink: name, options, parsed, host)
             return options.compactMap(\.retentionWarning)

@@ -46,6 +46,26 @@ package protocol ReplacingSink: TransactionalSink {
     func commitReplacement(epoch: Int64) throws(LeibrixError)
 }
 
+/// How many rows a sink has appended, and the sum of their hashes. It names rows whatever their epochs are.
+package struct SinkTally: Sendable, Equatable {
+    package var rows: Int64
+    package var digest: Int64
+
+    package init(rows: Int64 = 0, digest: Int64 = 0) { (self.rows, self.digest) = (rows, digest) }
+
+    package static func + (left: SinkTally, right: SinkTally) -> SinkTally {
+        SinkTally(rows: left.rows &+ right.rows, digest: left.digest &+ right.digest)
+    }
+}
+
+/// A sink whose target commits a tally with the epoch. A restored server can then find the rows that its target has.
+package protocol TallyingSink: TransactionalSink {
+    /// The target's, as of `recover` or the last commit. nil for a sink that keeps none.
+    var tally: SinkTally? { get }
+    /// Of these rows alone. Follows `recover`.
+    func tally(of rows: [SinkRows]) throws(LeibrixError) -> SinkTally
+}
+
 extension OptionReader {
     package mutating func replacesRows(key: [Int]) throws(LeibrixError) -> Bool {
         guard try boolean("replace_rows") == true else { return false }

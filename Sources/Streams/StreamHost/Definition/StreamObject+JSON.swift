@@ -25,6 +25,9 @@ extension StreamObject {
         if let stateTTLMicros { members.append(.init("state_ttl", .integer(stateTTLMicros))) }
         if delivery.isPaused { members.append(.init("paused", .bool(true))) }
         add("identity", delivery.inheritedIdentity)
+        if case let offset = delivery.inheritedEpochOffset, offset != 0 {
+            members.append(.init("epoch_offset", .integer(offset)))
+        }
         if let pinnedColumns { members.append(.init("pinned", .array(pinnedColumns.map { .string($0) }))) }
         add("input", input)
         add("connector", connector)
@@ -76,6 +79,7 @@ extension StreamObject {
         stateTTLMicros = json["state_ttl"]?.integer
         lateName = json["late"]?.string
         delivery.inheritedIdentity = json["identity"]?.string
+        delivery.inheritedEpochOffset = json["epoch_offset"]?.integer ?? 0
         pinnedColumns = json["pinned"]?.array?.compactMap(\.string)
         input = json["input"]?.string
         connector = json["connector"]?.string

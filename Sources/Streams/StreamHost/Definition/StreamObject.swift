@@ -21,6 +21,8 @@ public struct StreamObject: Sendable, Hashable {
         var mayCopyInput = true
         /// What the sink that it continues was called at its target.
         var inheritedIdentity: String?
+        /// See `SinkLedger.epochOffset`.
+        var inheritedEpochOffset: Int64 = 0
         /// ALTER SINK … PAUSE
         var isPaused = false
     }

@@ -224,7 +224,9 @@ package struct TableReshaping: Sendable {
             else {
                 throw Self.waiting(for: sink)
             }
-            objects[place].delivery.inheritedIdentity = writer(of: sink)?.identity
+            let ledger = writer(of: sink)?.lastLedger
+            objects[place].delivery.inheritedIdentity = ledger?.identity
+            objects[place].delivery.inheritedEpochOffset = ledger?.epochOffset ?? 0
         }
         let maintenance = ViewMaintenance(host)
         // One that has failed would keep the table in the feed.

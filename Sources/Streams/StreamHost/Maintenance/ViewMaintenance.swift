@@ -88,6 +88,7 @@ package struct ViewMaintenance: Sendable {
                     (object.delivery.inheritedIdentity, object.delivery.mayCopyInput) = (
                         chosen.delivery.inheritedIdentity, true
                     )
+                    object.delivery.inheritedEpochOffset = chosen.delivery.inheritedEpochOffset
                     return object
                 }
                 try park(current.filter { $0.kind == .sink }, reason: TableReshaping.suspension)

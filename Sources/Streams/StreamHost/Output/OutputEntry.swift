@@ -34,3 +34,27 @@ struct OutputEntry: Sendable {
 
     func weight(_ row: Int) -> Int { weights.isEmpty ? 1 : Int(weights[row]) }
 }
+
+extension [OutputEntry] {
+    var rowCount: Int { reduce(0) { $0 + $1.rows.count } }
+
+    /// Without the rows of records up to a position, and so many more.
+    func dropping(through position: Int64, andThen count: Int) -> [OutputEntry] {
+        var count = count
+        return compactMap { entry in
+            let later = entry.rows.drop { entry.page.epoch($0) <= position }
+            let left = later.dropFirst(count)
+            count -= later.count - left.count
+            return left.isEmpty ? nil : left == entry.rows ? entry : OutputEntry(entry.page, left)
+        }
+    }
+
+    func prefix(rows count: Int) -> [OutputEntry] {
+        var count = count
+        return compactMap { entry in
+            let kept = entry.rows.prefix(count)
+            count -= kept.count
+            return kept.isEmpty ? nil : OutputEntry(entry.page, kept)
+        }
+    }
+}

@@ -54,10 +54,7 @@ final class ConnectorWriter: SinkWriter, @unchecked Sendable {
 
     func write(_ given: [OutputEntry], through position: Int64) throws(LeibrixError) {
         if hasFailed { try recover() }
-        let entries = given.compactMap { entry -> OutputEntry? in
-            let left = entry.rows.drop { entry.page.epoch($0) <= decided?.position ?? .min }
-            return left.isEmpty ? nil : left == entry.rows ? entry : OutputEntry(entry.page, left)
-        }
+        let entries = given.dropping(through: decided?.position ?? .min, andThen: 0)
         hasFailed = !entries.isEmpty
         if entries.isEmpty { return }
         let batches = entries.compactMap { $0.batch.withDecimals(types) }

@@ -82,6 +82,14 @@ final class SinkRunner: Sendable {
     var failureCount: Int { state.withLock { $0.failures } }
     var backlogRows: Int { buffer.end - state.withLock { $0.cursor } }
 
+    /// Rows that it has not written. One that has not reached its target since the start knows that from its ledger.
+    var unwrittenRows: Int {
+        guard !isOpen, let ledger = (writer as? TransactionalWriter)?.lastLedger,
+            let cursor = buffer.cursor(after: max(ledger.committed ?? createdAt, createdAt))
+        else { return backlogRows }
+        return buffer.end - cursor - ledger.skippedRows
+    }
+
     /// Resuming closes the circuit breaker, and counts retries from the start.
     func setPaused(_ isPaused: Bool) {
         state.withLock { state in
@@ -153,6 +161,47 @@ final class SinkRunner: Sendable {
 
     private final class Outcome: Sendable {
         let failure = Lock<LeibrixError?>(nil)
+        let notice = Lock<LeibrixError?>(nil)
+    }
+
+    /// ALTER SINK … CONTINUE. Returns the statement's notice. Blocks.
+    func continueBehindTarget(allowsRepeats: Bool) throws(LeibrixError) -> LeibrixError? {
+        guard let writer = writer as? TransactionalWriter else {
+            throw LeibrixError(
+                .streamNotSupported, "the target of this sink cannot be ahead of it",
+                hint: "CONTINUE is for Kafka, PostgreSQL and lake sinks that are not sharded.")
+        }
+        guard !state.withLock({ $0.isSuspended }) else {
+            throw LeibrixError(
+                .objectInUse, "sinks do not run on this server",
+                hint: "Resume the restored server first, or this sink by ALTER SINK … RESUME.", sqlState: "55000")
+        }
+        let (bell, outcome) = (Doorbell(), Outcome())
+        pool.start { [self] in
+            do throws(LeibrixError) {
+                try checkAccess()
+                // The writer disconnects, whatever it finds.
+                state.withLock { $0.isOpen = false }
+                let notice = try access.restricting { () throws(LeibrixError) in
+                    try writer.continueBehindTarget(allowsRepeats: allowsRepeats) { epoch, rows in
+                        buffer.take(0, after: max(epoch ?? createdAt, createdAt), rowsMax: rows).entries
+                    }
+                }
+                outcome.notice.withLock { $0 = notice }
+                state.withLock { state in
+                    (state.failures, state.status.error) = (0, nil)
+                    state.pacing.succeeded()
+                }
+            } catch { outcome.failure.withLock { $0 = error } }
+            bell.ring()
+        }
+        guard bell.wait(milliseconds: StreamHostLimits.sinkWaitMS) else {
+            throw LeibrixError(
+                .sourceUnavailable, "the sink's target does not answer", hint: "leibrix.sinks shows whether it goes on.")
+        }
+        wake()
+        if let error = outcome.failure.withLock({ $0 }) { throw error }
+        return outcome.notice.withLock { $0 }
     }
 
     private func writeCollected() {

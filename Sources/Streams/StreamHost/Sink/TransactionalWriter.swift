@@ -2,7 +2,8 @@
 // holds the sink's identity and brackets the epoch, for two cases that the target cannot tell:
 //
 // - it has forgotten the epoch (Kafka expires offsets, Iceberg expires snapshots): resume at `committed`;
-// - its epoch is beyond `attempted`: this data directory is a restored copy whose epochs name other rows, so stop.
+// - its epoch is beyond `attempted`: this data directory is a restored copy whose epochs may name other rows, so stop
+//   until `continueBehindTarget` has settled which rows the target lacks.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -20,10 +21,8 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
     private let types: [DataType]
     private let path: String?
     private let configuration: StreamHostConfiguration
-    /// Does not change once the writer is open.
-    private(set) var identity = "leibrix-" + Value.hexadecimal(Random.bytes(12))
-    private var committed: Int64?
-    private var attempted: Int64?
+    private var ledger = SinkLedger() { didSet { published.withLock { [ledger] in $0 = ledger } } }
+    private let published = Lock<SinkLedger?>(nil)
     private var isConnected = false
     /// While the first rows are staged: the epoch of the last.
     private var staged: Result<Int64, LeibrixError>?
@@ -46,15 +45,29 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
         followsSchema = (sink as? any ReplacingSink)?.followsSchema ?? false
     }
 
+    /// nil until it has been read. Any thread.
+    var lastLedger: SinkLedger? { published.withLock { $0 } }
+
     /// Before it starts: goes on under the name of a sink whose epochs were at most `position`.
-    func inherit(_ identity: String, before position: Int64) { (self.identity, attempted) = (identity, position) }
+    func inherit(_ identity: String, epochOffset: Int64, before position: Int64) {
+        (ledger.identity, ledger.epochOffset, ledger.attempted) = (identity, epochOffset, position)
+    }
+
+    /// When the server has replayed its log, before it adds to it. See `SinkLedger.sharedThrough`.
+    func noteStart(at position: Int64) throws(LeibrixError) {
+        guard let stored = try SinkLedger.read(path) else { return }
+        ledger = stored
+        guard stored.tracksStarts, stored.sharedThrough == nil else { return }
+        ledger.sharedThrough = position
+        try save()
+    }
 
     /// Before it starts: rows are staged until `commitReplacement`.
     func beginReplacement(after position: Int64) { staged = .success(position) }
 
     func commitReplacement() throws(LeibrixError) {
         guard let epoch = try staged?.get(), let sink = sink as? any ReplacingSink else { return }
-        try commit(epoch: epoch) { () throws(LeibrixError) in try sink.commitReplacement(epoch: epoch) }
+        try commit(epoch: epoch) { (own) throws(LeibrixError) in try sink.commitReplacement(epoch: own) }
         staged = nil
     }
 
@@ -64,17 +77,9 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
     var notice: String? { sink.notice }
 
     func open() throws(LeibrixError) -> Int64? {
-        if let path, Files.exists(path) {
-            let json = try JSON.parse(utf8: try Files.read(path))
-            guard let stored = json["identity"]?.string else {
-                throw LeibrixError(
-                    .streamStateCorrupt, "a sink's state cannot be read", detail: path,
-                    hint: "Drop the sink and create it again.")
-            }
-            (identity, committed, attempted) = (stored, json["committed"]?.integer, json["attempted"]?.integer)
-        }
+        ledger = try SinkLedger.read(path) ?? ledger
         try recover()
-        return committed
+        return ledger.committed
     }
 
     static func unalterable(_ option: SpecOption) -> LeibrixError {
@@ -113,21 +118,47 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
             sink = try makeSink(options) ?? sink
             newOptions.withLock { if $0 == options { $0 = nil } }
         }
-        if let epoch = try sink.recover(identity: identity) {
-            guard epoch <= attempted ?? 0 else {
+        if let epoch = try sink.recover(identity: ledger.identity) {
+            guard !isAhead(epoch) else {
                 throw LeibrixError(
                     .streamStateCorrupt, "the target has epoch \(epoch), which this server never wrote",
-                    hint: "The server was restored from a backup: drop the sink and create it again.")
+                    hint: "The server was restored. Once the original is gone, run ALTER SINK … CONTINUE.")
             }
-            committed = max(epoch, committed ?? 0)
+            ledger.advance(to: epoch - ledger.epochOffset)
         }
+        (ledger.tally, ledger.sharedThrough) = ((sink as? any TallyingSink)?.tally, nil)
         try save()
-        try sink.resume(after: committed ?? 0)
+        try sink.resume(after: ledger.committed.map { $0 + ledger.epochOffset } ?? 0)
         if origin?.context.isNew == true, !key.isEmpty, !replacesRows, foundOtherRows.withLock({ $0 == nil }) {
             let hasRows = try sink.hasRows()
             foundOtherRows.withLock { $0 = hasRows }
         }
         isConnected = true
+    }
+
+    private func isAhead(_ targetEpoch: Int64) -> Bool { targetEpoch - ledger.epochOffset > ledger.attempted ?? 0 }
+
+    /// Settles where a sink goes on whose target is ahead. `backlog` gives about so many of the rows behind an epoch.
+    /// The next `open` connects again. Returns the statement's notice.
+    func continueBehindTarget(allowsRepeats: Bool, backlog: (_ after: Int64?, _ rows: Int) -> [OutputEntry])
+        throws(LeibrixError) -> LeibrixError
+    {
+        ledger = try SinkLedger.read(path) ?? ledger
+        isConnected = false
+        sink.close()
+        defer { sink.close() }
+        guard let epoch = try sink.recover(identity: ledger.identity), isAhead(epoch) else {
+            throw LeibrixError(
+                .objectInUse, "the target of the sink is not ahead of it",
+                hint: "ALTER SINK … RESUME restarts one that is paused or has failed.", sqlState: "55000")
+        }
+        let continuation = SinkContinuation(ledger, targetEpoch: epoch, hasKey: !key.isEmpty)
+        let decision = try continuation.decide(allowsRepeats: allowsRepeats, sink as? any TallyingSink, backlog) {
+            (entries) throws(LeibrixError) in try sinkRows(entries)
+        }
+        ledger = decision.ledger
+        try save()
+        return decision.notice
     }
 
     func write(_ entries: [OutputEntry], through position: Int64) throws(LeibrixError) {
@@ -136,7 +167,7 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
             guard case .success = staged, let sink = sink as? any ReplacingSink else { return }
             hasStagedRows = true
             self.staged = Result { () throws(LeibrixError) in
-                try sink.stage(try unwrittenRows(of: entries, through: position), epoch: position)
+                try sink.stage(try unwrittenRows(of: entries, through: position), epoch: position + ledger.epochOffset)
                 return position
             }
             return
@@ -144,46 +175,42 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
         if !isConnected || newOptions.withLock({ $0 != nil }) { try recover() }
         let rows = try unwrittenRows(of: entries, through: position)
         if rows.isEmpty { return }
-        try commit(epoch: position) { () throws(LeibrixError) in try sink.commit(rows, epoch: position) }
+        try commit(epoch: position) { (own) throws(LeibrixError) in try sink.commit(rows, epoch: own) }
     }
 
     private func unwrittenRows(of entries: [OutputEntry], through position: Int64) throws(LeibrixError) -> [SinkRows] {
         // A commit that reported an error may have happened.
-        var rows: [SinkRows] = []
-        var unwritten: [OutputEntry] = []
-        for whole in entries {
-            let left = whole.rows.drop { whole.page.epoch($0) <= committed ?? .min }
-            if left.isEmpty { continue }
-            let entry = left == whole.rows ? whole : OutputEntry(whole.page, left)
-            guard let batch = entry.batch.withDecimals(types) else { throw .notStreamed }
-            unwritten.append(entry)
-            rows.append(SinkRows(batch, weights: entry.weights) { entry.page.epoch(left.lowerBound + $0) })
-        }
+        let unwritten = entries.dropping(through: ledger.committed ?? .min, andThen: ledger.skippedRows)
+        var rows = try sinkRows(unwritten)
         if let remaining = try input?.remainingRows(after: unwritten, key: sink.key) {
             guard let batch = remaining.withDecimals(types) else { throw .notStreamed }
-            rows.append(SinkRows(batch, weights: []) { _ in position })
+            rows.append(SinkRows(batch, weights: []) { [offset = ledger.epochOffset] _ in position + offset })
         }
         return rows
     }
 
-    private func commit(epoch position: Int64, _ body: () throws(LeibrixError) -> Void) throws(LeibrixError) {
-        attempted = max(position, attempted ?? 0)
+    private func sinkRows(_ entries: [OutputEntry]) throws(LeibrixError) -> [SinkRows] {
+        let offset = ledger.epochOffset
+        return try entries.map { (entry) throws(LeibrixError) in
+            guard let batch = entry.batch.withDecimals(types) else { throw .notStreamed }
+            return SinkRows(batch, weights: entry.weights) { entry.page.epoch(entry.rows.lowerBound + $0) + offset }
+        }
+    }
+
+    /// `body` is given the target's epoch.
+    private func commit(epoch position: Int64, _ body: (Int64) throws(LeibrixError) -> Void) throws(LeibrixError) {
+        ledger.attempted = max(position, ledger.attempted ?? 0)
         try save()
         configuration.fault("sink-prepared")
         isConnected = false
-        try body()
+        try body(position + ledger.epochOffset)
         configuration.fault("sink-decided")
-        (isConnected, committed) = (true, position)
+        isConnected = true
+        (ledger.committed, ledger.skippedRows, ledger.tally) = (position, 0, (sink as? any TallyingSink)?.tally)
         try save()
     }
 
-    private func save() throws(LeibrixError) {
-        guard let path else { return }
-        let json: JSON = [
-            "identity": .string(identity), "committed": .optional(committed), "attempted": .optional(attempted),
-        ]
-        try configuration.disk.replaceFile(path, with: Array(json.text().utf8))
-    }
+    private func save() throws(LeibrixError) { try ledger.write(to: path, configuration.disk) }
 
     func close() { sink.close() }
 
