@@ -18,6 +18,8 @@ package struct S3Client: Sendable {
     package var connections = HTTPConnections()
     /// No proxy unless one is given: behind it a tenant's addresses could not be checked.
     package var environment = HTTPEnvironment([])
+    /// How long a request outlasts an outage. For work that nothing would try again, such as a restore.
+    package var outageWaitMS = 0
 
     /// nil without a key. The machine's own credentials are never used: they are not the tenant's.
     package init?(_ options: inout OptionReader) throws(LeibrixError) {
@@ -47,11 +49,11 @@ package struct S3Client: Sendable {
         _ method: String, _ location: String, query: [String: String] = [:], fields: [String] = [],
         body: [UInt8] = [], expected: [Int]
     ) throws(LeibrixError) -> [UInt8]? {
-        var (retries, mayHaveHappened) = (S3Retries(), false)
+        var (retries, mayHaveHappened) = (S3Retries(outageWaitMS: outageWaitMS), false)
         while true {
             let response: HTTPService.Response
             do throws(LeibrixError) { response = try attempt(method, location, query, fields, body) } catch {
-                guard error.code == .sourceUnavailable, retries.pause() else { throw error }
+                guard error.code == .sourceUnavailable, retries.pause(after: error.message) else { throw error }
                 mayHaveHappened = true
                 continue
             }
@@ -59,11 +61,10 @@ package struct S3Client: Sendable {
             mayHaveHappened = mayHaveHappened || response.mayHaveRepeated || response.status >= 500
             let code =
                 String(decoding: response.body, as: UTF8.self).enclosed(by: "<Code>", andLast: "</Code>")?.inside ?? ""
-            if S3Retries.isTransient(status: response.status, code: code), retries.pause() { continue }
+            let failure = "\(method) \(location): status \(response.status) \(code)"
+            if S3Retries.isTransient(status: response.status, code: code), retries.pause(after: failure) { continue }
             guard expected.contains(response.status) else {
-                throw LeibrixError(
-                    .sourceUnavailable, "\(method) \(location): status \(response.status) \(code)",
-                    hint: Self.hint(method, status: response.status))
+                throw LeibrixError(.sourceUnavailable, failure, hint: Self.hint(method, status: response.status))
             }
             // The object that is in the way of a conditional write may be its own earlier attempt's.
             guard method == "PUT", mayHaveHappened else { return nil }

@@ -100,8 +100,7 @@ final class Archiving: Sendable {
         try ledger.forgetVerdict()
         switch (mode, store as? SQLiteControlStore) {
         case (.follow(let bucket), let local?): return try follow(bucket, local)
-        case (.upload(let bucket, let ownership), let local?) where try DirectoryRole.of(directory) == .promoting:
-            try finishPromotion(bucket, ownership, local)
+        case (.upload, let local?) where try DirectoryRole.of(directory) == .promoting: try finishPromotion(local)
         case (.paused, _):
             Log.warning("archive.paused", .text("hint", RestoredDirectory.pauseNotice(directory)))
         default: break
@@ -162,10 +161,12 @@ final class Archiving: Sendable {
     // MARK: Promotion
 
     /// Fences the primary, if the archive can be restored. The next start makes the directory a primary's, so a crash at any point does no harm. Blocks.
-    func promote() throws(LeibrixError) {
-        guard case .follow(let bucket) = mode else { return }
-        try isPromoted.withLock { (isPromoted) throws(LeibrixError) in
-            if isPromoted { return }
+    /// Returns a warning where commits may be lost.
+    func promote() throws(LeibrixError) -> LeibrixError? {
+        guard isFollower else { return nil }
+        let bucket = try promotionBucket()
+        let warning = try isPromoted.withLock { (isPromoted) throws(LeibrixError) -> LeibrixError? in
+            if isPromoted { return nil }
             try DirectoryOrigin.require(bucket, of: directory)
             do throws(LeibrixError) { try ArchiveCheck(bucket).requireNewest(cache: cache) } catch {
                 throw LeibrixError(
@@ -173,18 +174,24 @@ final class Archiving: Sendable {
                     detail: "The primary has not been fenced.", hint: error.hint)
             }
             let ownership = Ownership(bucket, name: try OwnerName.of(directory))
-            try ArchiveRestore(bucket).takeOver(as: ownership, awaiting: settings.options)
+            let warning = try ArchiveRestore(bucket).takeOver(as: ownership, awaiting: settings.options)
             try DirectoryRole.promoting.assign(to: directory)
             isPromoted = true
+            return warning
         }
         Log.warning("archive.promoting", .text("url", bucket.location))
         settings.restart?()
+        return warning
     }
 
-    private func finishPromotion(_ bucket: any Bucket, _ ownership: Ownership, _ store: SQLiteControlStore)
-        throws(LeibrixError)
-    {
-        try ownership.confirm()
+    /// Once the primary is fenced, giving up would leave nobody to take writes.
+    private func promotionBucket() throws(LeibrixError) -> any Bucket {
+        try settings.bucket(at: settings.follow ?? "", outlastsOutage: true)
+    }
+
+    private func finishPromotion(_ store: SQLiteControlStore) throws(LeibrixError) {
+        let bucket = try promotionBucket()
+        try Ownership(bucket, name: try OwnerName.of(directory), ledger: ledger).confirm()
         _ = try ArchiveRestore(bucket).run(until: nil, into: store, cache: cache) {
             TenantParts.folder(of: $0.tenant, database: $0.database, directory)
         }

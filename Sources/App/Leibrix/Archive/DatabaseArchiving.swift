@@ -119,5 +119,5 @@ private struct FollowerLink: FollowerControl {
 
     var lastCommitMicros: Int64? { archiving.statuses[name]?.figures.lastCommitMicros }
 
-    func promote() throws(LeibrixError) { try archiving.promote() }
+    func promote() throws(LeibrixError) -> LeibrixError? { try archiving.promote() }
 }

@@ -10,7 +10,8 @@ package enum RestoredDirectory {
     package static func make(
         from url: String, until micros: Int64?, isPartial: Bool, resumes: Bool, _ configuration: Configuration
     ) throws(LeibrixError) -> [String] {
-        let (directory, bucket) = (try directory(configuration), try configuration.integrations.archive.bucket(at: url))
+        let directory = try directory(configuration)
+        let bucket = try configuration.integrations.archive.bucket(at: url, outlastsOutage: true)
         try Files.createDirectory(directory)
         guard try Files.list(directory).allSatisfy({ $0.name == "lost+found" }) else {
             throw LeibrixError(.duplicateObject, "\(directory) is not empty", hint: "Restore into a new directory.")
@@ -79,7 +80,7 @@ package enum RestoredDirectory {
                 throw LeibrixError(
                     .configuration, "--take-over needs archive.url", hint: "Give the archive's settings, as for serve.")
             }
-            let bucket = try settings.bucket(at: url)
+            let bucket = try settings.bucket(at: url, outlastsOutage: true)
             try DirectoryOrigin.require(bucket, of: directory)
             // For another attempt, since the name that proved it is replaced.
             try DirectoryOrigin.note(bucket, in: directory)

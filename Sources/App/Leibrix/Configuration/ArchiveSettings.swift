@@ -13,6 +13,7 @@ struct ArchiveSettings: Sendable {
     var credentialsFile: String?
     var options = ArchiveOptions()
     var lagMaxMS = 60_000
+    var outageWaitMS = 300_000
     /// Has the process stop, and start again with the same flags. Only `serve` can, so only it may follow. No setting.
     var restart: (@Sendable () -> Void)?
     /// What the process made of all this. No setting.
@@ -56,15 +57,16 @@ struct ArchiveSettings: Sendable {
         }
     }
 
-    func bucket(at url: String) throws(LeibrixError) -> any Bucket {
+    /// With `outlastsOutage`, requests wait for the store: for restores and promotions, which nothing tries again.
+    func bucket(at url: String, outlastsOutage: Bool = false) throws(LeibrixError) -> any Bucket {
         try check(url, url)
         let path = url.parts(between: "/").dropFirst().joined(separator: "/")
         if url.hasPrefix("file:") { return FolderBucket(root: "/" + path) }
         let (endpoint, region, file) = (endpoint, region, credentialsFile ?? "")
-        let connections = HTTPConnections()
+        let (connections, waitMS) = (HTTPConnections(), outlastsOutage ? outageWaitMS : 0)
         let client: @Sendable () throws(LeibrixError) -> S3Client = { () throws(LeibrixError) in
             var client = try S3Client.make("archive", endpoint: endpoint, region: region, credentialsFile: file)
-            client.connections = connections
+            (client.connections, client.outageWaitMS) = (connections, waitMS)
             return client
         }
         _ = try client()

@@ -86,6 +86,9 @@ extension Setting {
             "archive.max_lag", \.integrations.archive.lagMaxMS, .duration,
             "A follower that is further behind is not ready."),
         Setting(
+            "archive.outage_wait", \.integrations.archive.outageWaitMS, .duration,
+            "How long a restore or a promotion waits for an object store that is failing or silent."),
+        Setting(
             "follow", \.integrations.archive.follow, .text("URL"), "Archive that serve follows as a read-only replica."),
         Setting("threads", \.threads, .count(1...1_024), default: "processors", "Threads that execute statements."),
         Setting("stream_cores", \.streamCores, .count(1...64), "Processors that keyed streams are spread over; with 1 they run where rows are pushed."),

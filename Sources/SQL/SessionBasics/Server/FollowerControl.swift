@@ -4,6 +4,6 @@ package import Base
 package protocol FollowerControl: Sendable {
     /// When the last commit that the database has was made.
     var lastCommitMicros: Int64? { get }
-    /// Fences the primary, and has the server restart in its place. Blocks.
-    func promote() throws(LeibrixError)
+    /// Fences the primary, and has the server restart in its place. Returns a warning if commits may be lost. Blocks.
+    func promote() throws(LeibrixError) -> LeibrixError?
 }

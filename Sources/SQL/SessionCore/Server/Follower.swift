@@ -20,8 +20,8 @@ enum FollowerFunctions {
             ScalarFunction("lbx_pg_promote", [.integer], returns: .boolean, isVolatile: true) {
                 (values) throws(LeibrixError) in
                 guard case .integer(let number)? = values.first,
-                    let user = find(Int32(truncatingIfNeeded: number))?.user,
-                    user.isAdministrator, user.tenant == TenantRecord.defaultName
+                    let session = find(Int32(truncatingIfNeeded: number)),
+                    session.user.isAdministrator, session.user.tenant == TenantRecord.defaultName
                 else {
                     throw LeibrixError(
                         .permissionDenied, "permission denied for function pg_promote",
@@ -32,7 +32,7 @@ enum FollowerFunctions {
                         .objectInUse, "recovery is not in progress", hint: "Run it on a server started with --follow.",
                         sqlState: "55000")
                 }
-                try follower.promote()
+                if let warning = try follower.promote() { session.calls.withLock { $0.notices.append(warning) } }
                 return .boolean(true)
             })
     }

@@ -94,13 +94,24 @@ package struct ArchiveRestore {
 
     /// Makes `ownership` the archive's owner. When this returns, the previous one can add nothing to the definitions, nor
     /// to the databases that it has uploaded. With `pace`, a primary that runs is first given time to upload its last
-    /// commits. May be called again after a failure. Blocks.
-    package func takeOver(as ownership: Ownership, awaiting pace: ArchiveOptions? = nil) throws(LeibrixError) {
+    /// commits, and a warning is returned if it has not. May be called again after a failure. Blocks.
+    @discardableResult
+    package func takeOver(as ownership: Ownership, awaiting pace: ArchiveOptions? = nil) throws(LeibrixError)
+        -> LeibrixError?
+    {
         let epoch = try ownership.takeOver()
+        var warning: LeibrixError?
         if let pace, try !awaitHandover(pace) {
             Log.warning("archive.handover", .text("error", "the primary has not uploaded its last commits in time"))
+            let last = try Head.read(ControlSeries.folder, bucket).map(\.micros).flatMap { $0 > 0 ? timeText($0) : nil }
+            warning = LeibrixError(
+                .sourceUnavailable, "the primary has not handed over: commits that it had not uploaded are lost",
+                detail: last.map { "It last reached the archive at about \($0)." },
+                hint: "Stop it: while it is cut off from the archive, it goes on taking writes.", sqlState: "01000")
+            warning?.level = .warning
         }
         for name in try control.fence(epoch: epoch)?.databases ?? [] { try Series(bucket, name).fence(epoch: epoch) }
+        return warning
     }
 
     /// The tenants of the newest definitions whose first database has been uploaded. Blocks.
