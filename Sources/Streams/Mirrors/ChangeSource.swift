@@ -55,6 +55,9 @@ package protocol ChangeSource: AnyObject {
     /// nothing, where the source cannot read those columns so.
     func scanBatches(_ table: SourceTable, places: [Int], _ batch: (Batch) throws(LeibrixError) -> Void)
         throws(LeibrixError) -> Bool
+    /// As `scan`, for the rows of one partition, which is named as in `SourceTable.partitionMarks`.
+    func scan(partition: String, of table: SourceTable, _ row: ([Value]) throws(LeibrixError) -> Void)
+        throws(LeibrixError)
     func endSnapshot()
 
     /// Throws `changesLost` where the range is not in the log in full. The first events are `doubted` where the log
@@ -109,6 +112,10 @@ extension ChangeSource {
     package func scanBatches(_ table: SourceTable, places: [Int], _ batch: (Batch) throws(LeibrixError) -> Void)
         throws(LeibrixError) -> Bool
     { false }
+
+    package func scan(partition: String, of table: SourceTable, _ row: ([Value]) throws(LeibrixError) -> Void)
+        throws(LeibrixError)
+    { try scan(table, row) }
 
     /// For a source whose log has the generated columns.
     package func generationExpressions(of table: SourceTable) throws(LeibrixError) -> [Int: String] { [:] }

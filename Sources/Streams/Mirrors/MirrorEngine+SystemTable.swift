@@ -119,7 +119,7 @@ extension MirrorEngine {
             return MirrorStatus(
                 state: .retrying, error: "the source has not been heard from for \(silence / 1_000_000_000) s")
         }
-        status.error = mirror.state.doubt.map { "it may differ from its source until it is verified: \($0)" }
+        status.error = mirror.state.unverifiedReason.map { "it may differ from its source until it is verified: \($0)" }
         return status
     }
 

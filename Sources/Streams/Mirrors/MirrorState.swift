@@ -16,12 +16,16 @@ struct MirrorState: Sendable, Equatable {
     var doubt: String?
     /// Whether a verification has begun since the doubt last arose.
     var isDoubtInCheck = false
+    /// Partitions whose rows from before they were attached are yet to be loaded.
+    var newPartitions: [String] = []
     var settings = MirrorSettings()
     /// How often a scheduled verification has found a difference, and had it repaired.
     var repairCount: Int64 = 0
     /// When the last snapshot or verification ended.
     var provenMicros: Int64 = 0
     var verification: Verification?
+
+    var unverifiedReason: String? { doubt ?? (newPartitions.isEmpty ? nil : "its table has a new partition") }
 
     mutating func raiseDoubt(_ reason: String) { (doubt, isDoubtInCheck) = (doubt ?? reason, false) }
 }
@@ -43,6 +47,7 @@ extension MirrorState {
             "verify_repair": .bool(settings.repairsDifferences), "repairs": .integer(repairCount),
             "publication": .optional(settings.slot.publication), "owner_action": .optional(ownerAction),
             "failover": settings.slot.followsFailover.map(JSON.bool) ?? .null,
+            "new_partitions": JSON(names: newPartitions),
             "proven_micros": .integer(provenMicros), "verified_micros": .optional(verification?.micros),
             "verified": .optional(verification?.result.rawValue),
             "different_ranges": .optional(verification?.differentRanges), "awaits_source": .bool(awaitsSource),
@@ -58,6 +63,7 @@ extension MirrorState {
         settings.repairsDifferences = json["verify_repair"]?.bool ?? false
         (settings.slot.publication, ownerAction) = (json["publication"]?.string, json["owner_action"]?.string)
         settings.slot.followsFailover = json["failover"]?.bool
+        newPartitions = json["new_partitions"]?.names ?? []
         guard let result = json["verified"]?.string.flatMap(Verification.Result.init(rawValue:)) else { return }
         verification = Verification(
             result: result, micros: json["verified_micros"]?.integer ?? 0,

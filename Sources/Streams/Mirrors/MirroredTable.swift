@@ -273,6 +273,12 @@ enum MirrorLimits {
     static let refusalRestNanos: ClosedRange<UInt64> = 30_000_000_000...86_400_000_000_000
     /// Followed schemas add no view to a catalog that has so many.
     static let followedViewsMax = 2_000
+    /// Mirrors that get new columns in one commit, during which their rows are there twice.
+    static let migratedTablesMax = 50
+    /// The missing rows of a new partition are committed in parts of this size.
+    static let partitionBytesMax = 16 << 20
+    /// Rows of a source transaction that cascades have deleted, and that are remembered in case the log has them too.
+    static let cascadedRowsMax = 100_000
     static let formerColumnsMax = 256
     static let filterBytesMax = 16 << 10
     /// The same for a verification, during which the catalog's log is not applied.

@@ -73,6 +73,9 @@ package struct SourceTable: Sendable, Equatable {
     package var rewriteMarks: [String] = []
     /// Changes when the table is created again, which a session can keep out of the log. nil where that is not known.
     package var creationTime: String?
+    /// For each partition that has rows, a text that changes when they may have changed without a trace in the log. Its
+    /// first word names the partition. nil for other tables, and as an earlier release stored it.
+    package var partitionMarks: [String]?
     /// Columns as they were before a migration: the log may still have rows of that time.
     package var formerColumns: [Column] = []
     package var foreignKeys: [SourceForeignKey] = []
@@ -147,9 +150,18 @@ package struct SourceTable: Sendable, Equatable {
             || creationTime != nil && creationTime != later.creationTime
     }
 
+    /// The partitions that a later description has gained. nil where one of the others has changed.
+    func partitions(addedIn later: SourceTable) -> [String]? {
+        guard identity.prefix(while: { $0 != " " }) == later.identity.prefix(while: { $0 != " " }),
+            let old = partitionMarks.map(Set.init), let new = later.partitionMarks, old.isStrictSubset(of: new)
+        else { return nil }
+        return new.filter { !old.contains($0) }.map { String($0.prefix { $0 != " " }) }
+    }
+
     func isDescribed(by later: SourceTable) -> Bool {
         isContinued(by: later) && capture == later.capture && rewriteMarks == later.rewriteMarks
             && path == later.path && foreignKeys == later.foreignKeys && creationTime == later.creationTime
+            && partitionMarks == later.partitionMarks
             && columns.elementsEqual(later.columns) {
                 ($0.isComputed, $0.generation, $0.collations.rows) == ($1.isComputed, $1.generation, $1.collations.rows)
             }
@@ -166,6 +178,7 @@ extension SourceTable {
             "schema": .string(schema), "name": .string(name), "identity": .string(identity),
             "columns": .array(columns.map(\.coded)), "key": .array(key.map(JSON.string)),
             "capture": .optional(capture), "creation_time": .optional(creationTime),
+            "partition_marks": partitionMarks.map(JSON.init(names:)) ?? .null,
             "rewrite_marks": .array(rewriteMarks.map(JSON.string)),
             "former_columns": .array(formerColumns.map(\.coded)), "has_column_list": .bool(hasColumnList),
             "has_ordered_enums": .bool(hasOrderedEnums), "foreign_keys": .array(foreignKeys.map(\.coded)),
@@ -185,7 +198,7 @@ extension SourceTable {
         else { return nil }
         self.init(schema: schema, name: name, identity: identity, columns: columns, key: texts("key"))
         (capture, rewriteMarks) = (json["capture"]?.string, texts("rewrite_marks"))
-        creationTime = json["creation_time"]?.string
+        (creationTime, partitionMarks) = (json["creation_time"]?.string, json["partition_marks"]?.names)
         formerColumns = json["former_columns"]?.array?.compactMap(Column.init(coded:)) ?? []
         hasColumnList = json["has_column_list"]?.bool ?? false
         hasOrderedEnums = json["has_ordered_enums"]?.bool ?? false

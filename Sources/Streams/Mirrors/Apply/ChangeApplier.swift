@@ -29,6 +29,11 @@ final class ChangeApplier {
     private var doubted: Set<Int>
     /// Tables whose doubt this applier has stored.
     private var flagged: Set<Int> = []
+    /// By table: the rows that cascades have deleted in this source transaction, and how many have each identity.
+    /// MySQL logs those that a DELETE of several tables has removed itself after their parent.
+    private var cascaded: [Int: [[Value]: Int]] = [:]
+    /// Tables that cascades have changed since the last commit.
+    private var cascadeTargets: Set<Int> = []
     private(set) var position: UInt64
     private(set) var isBetweenTransactions = true
     /// When the source committed the last transaction.
@@ -47,7 +52,7 @@ final class ChangeApplier {
         tables = try mirrors.map { mirror in
             try blaming(mirror.id) { try TableChanges(mirror, computing: GeneratedColumns(of: mirror, statements)) }
         }
-        doubted = Set(mirrors.indices.filter { mirrors[$0].state.doubt != nil })
+        doubted = Set(mirrors.indices.filter { mirrors[$0].state.unverifiedReason != nil })
     }
 
     var hasChanges: Bool { transaction != nil }
@@ -59,6 +64,7 @@ final class ChangeApplier {
         isBetweenTransactions = false
         switch event {
         case .row(let table, let old, let new, let isCascading):
+            if isDeletedByCascade(table, old: old, new: new) { break }
             try change(table, old: old, new: new)
             if isCascading, let old { try cascade(from: table, old: old, new: new, depth: 0) }
         case .redescribed(let table): redescribed.insert(table)
@@ -72,7 +78,17 @@ final class ChangeApplier {
             throw MirrorInterruption.rejected(ids[table], LeibrixError(.incompatibleSchema, reason))
         case .commit(let end, let micros):
             (position, commitMicros, isBetweenTransactions) = (max(position, end), micros ?? commitMicros, true)
+            cascaded = [:]
         }
+    }
+
+    private func isDeletedByCascade(_ table: Int, old: [Value?]?, new: [Value?]?) -> Bool {
+        guard cascaded[table] != nil, let row = new ?? old else { return false }
+        let identity = tables[table].identity(ofSource: row)
+        guard let count = cascaded[table]?[identity] else { return false }
+        // A new row of that identity is there to be deleted.
+        cascaded[table]?[identity] = new == nil && count > 1 ? count - 1 : nil
+        return new == nil
     }
 
     private func change(_ table: Int, old: [Value?]?, new: [Value?]?) throws {
@@ -107,6 +123,15 @@ final class ChangeApplier {
                 for (column, value) in zip(link.columns, values) { changed[column] = value }
                 return (row, changed)
             }
+            if !rows.isEmpty { cascadeTargets.insert(link.child) }
+            for row in changes where cascaded[link.child]?.count ?? 0 < MirrorLimits.cascadedRowsMax {
+                let identity = tables[link.child].identity(ofSource: row.new ?? row.old)
+                if row.new == nil {
+                    cascaded[link.child, default: [:]][identity, default: 0] += 1
+                } else {
+                    cascaded[link.child]?[identity] = nil
+                }
+            }
             // All first, or a cascade that comes back to this table would find some of them again.
             for row in changes { try change(link.child, old: row.old, new: row.new) }
             for row in changes { try cascade(from: link.child, old: row.old, new: row.new, depth: depth + 1) }
@@ -128,6 +153,7 @@ final class ChangeApplier {
         self.transaction = nil
         do throws(LeibrixError) { try transaction.commit() } catch { throw blame(forSize: error) }
         for table in tables { table.bytes = 0 }
+        cascadeTargets = []
     }
 
     private func doubt(_ table: Int, _ reason: String) throws(LeibrixError) {
@@ -139,7 +165,7 @@ final class ChangeApplier {
     private func flush(_ table: Int) throws {
         do throws(LeibrixError) { try tables[table].flush(try openTransaction()) } catch {
             switch error.code {
-            case .constraint where doubted.contains(table):
+            case .constraint where doubted.contains(table) || cascadeTargets.contains(table):
                 throw MirrorInterruption.needsSnapshot(ids[table], reason: "the log has omitted changes")
             case .constraint: throw MirrorInterruption.rejected(ids[table], error)
             case .incompatibleSchema: throw MirrorInterruption.needsSnapshot(ids[table], reason: error.message)

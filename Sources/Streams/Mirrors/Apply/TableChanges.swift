@@ -40,10 +40,7 @@ final class TableChanges {
     /// False where the log lacks values of a row that the filter may admit: the row is left out.
     func apply(old: [Value?]?, new: [Value?]?, _ transaction: MirrorTransaction) throws(LeibrixError) -> Bool {
         var previous: [Value]?
-        if let old {
-            let row = mapping.sources.map { $0.flatMap { old[$0] } ?? Value.null }
-            previous = try remove(row, needsValues: new?.contains(.none) == true, transaction.base)
-        }
+        if let old { previous = try remove(mirrorRow(old), needsValues: new?.contains(.none) == true, transaction.base) }
         guard let new else { return true }
         let known = mapping.sources.enumerated().map { column, source -> Value? in
             guard let source else { return Value.null }
@@ -58,6 +55,15 @@ final class TableChanges {
         addedByKey[identity(row), default: []].append(added.count)
         load(row)
         return true
+    }
+
+    private func mirrorRow(_ source: [Value?]) -> [Value] { mapping.sources.map { $0.flatMap { source[$0] } ?? .null } }
+
+    func identity(ofSource row: [Value?]) -> [Value] { identity(mirrorRow(row)) }
+
+    /// For a table with a key: whether a transaction sees a row of this one's.
+    func hasKey(of row: [Value], _ base: TableTransaction) throws(LeibrixError) -> Bool {
+        try !find([mapping.key.map { row[$0] }], base).isEmpty
     }
 
     /// Returns the row as it was, if that is known or needed.
@@ -77,7 +83,7 @@ final class TableChanges {
         return try base.values(table, stored)
     }
 
-    private static func size(of value: Value) -> Int {
+    static func size(of value: Value) -> Int {
         switch value {
         case .string(let text): 8 + text.utf8.count
         case .blob(let bytes): 8 + bytes.count

@@ -73,11 +73,12 @@ extension Replication {
         let refusals: [ErrorCode] = [.incompatibleSchema, .undefinedSourceTable, .duplicateObject, .permissionDenied]
         let (existing, options) = (mirrors, try prepare(options))
         var new: [MirroredTable] = []
+        var names: Set<[String]> = []
         var refused: [TableID: LeibrixError] = [:]
         for (empty, name) in wanted {
             do throws(LeibrixError) {
                 // Names that differ at the source can meet here, as a.b_c and a_b.c do.
-                if new.contains(where: { $0.table.schema == empty.schema && $0.table.name == empty.name }) {
+                if names.contains([empty.schema, empty.name]) {
                     throw LeibrixError(
                         .duplicateObject, "another table of this import gets the name \"\(empty.name)\"",
                         hint: "CREATE MIRROR gives it another.")
@@ -88,6 +89,7 @@ extension Replication {
                 }
                 if isThere { continue }
                 new.append(try newMirror(empty, from: name, options, beside: existing))
+                names.insert([empty.schema, empty.name])
             } catch {
                 guard refusals.contains(error.code) else { throw error }
                 refused[empty.id] = error

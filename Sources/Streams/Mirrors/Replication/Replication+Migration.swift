@@ -80,6 +80,11 @@ extension Replication {
         } else if mirror.source.isDescribed(by: current) {
             throw unexplained
         }
+        try migrate(mirror, by: try planInPlace(mirror, to: current, alteration), at: alteration?.position)
+    }
+
+    /// Throws `needsSnapshot` where the rows cannot stay.
+    func planInPlace(_ mirror: MirroredTable, to current: SourceTable, _ alteration: Alteration?) throws -> Migration {
         try blaming(mirror.id) {
             let migration = try migration(of: mirror, to: current, alteration)
             // A column that is read here may get other values by taking another's name.
@@ -88,10 +93,17 @@ extension Replication {
             if let reason = migration.reloadReason ?? refiltered.first {
                 throw MirrorInterruption.needsSnapshot(mirror.id, reason: reason)
             }
+            return migration
+        }
+    }
+
+    /// `position` is that of the logged statement, if there is one.
+    func migrate(_ mirror: MirroredTable, by migration: Migration, at position: UInt64?) throws {
+        try blaming(mirror.id) {
             do {
-                try reshapeInPlace(mirror.id, migration, addsKey: true) { (transaction) throws(LeibrixError) in
-                    guard let alteration else { return }
-                    try mirror.mark.advance(to: alteration.position, nil, in: engine, transaction)
+                try reshapeInPlace([(mirror.id, migration)], addsKey: true) { (transaction) throws(LeibrixError) in
+                    guard let position else { return }
+                    try mirror.mark.advance(to: position, nil, in: engine, transaction)
                     try mirror.mark.setLastTransaction(nil, in: engine, transaction)
                 }
             } catch let error as LeibrixError where error.code == .streamRejected {
@@ -101,21 +113,29 @@ extension Replication {
         }
     }
 
-    /// Commits a new description and definition, and no new rows. `also` adds to that transaction.
+    /// Commits new descriptions and definitions, and no new rows. `also` adds to that transaction.
     func reshapeInPlace(
-        _ id: TableID, _ migration: Migration, addsKey: Bool, also: (MirrorTransaction) throws(LeibrixError) -> Void
+        _ migrations: [(id: TableID, migration: Migration)], addsKey: Bool,
+        also: (MirrorTransaction) throws(LeibrixError) -> Void
     ) throws {
-        let catalog = engine.catalog
-        let change = try change(of: id, migration, addsKey: addsKey, in: catalog)
+        var (catalog, changes) = (engine.catalog, [MirrorChange]())
         let transaction = try MirrorTransaction(engine)
-        try transaction.reshape(id, migration, addsKey: addsKey)
-        if let change { try transaction.adaptViews(change, from: catalog) }
-        try transaction.update(id) { mirror in
-            mirror.source = migration.table
-            if let doubt = migration.doubt { mirror.state.raiseDoubt(doubt) }
+        for (id, migration) in migrations {
+            let change = try change(of: id, migration, addsKey: addsKey, in: catalog)
+            try transaction.reshape(id, migration, addsKey: addsKey)
+            if let change {
+                try transaction.adaptViews(change, from: catalog)
+                catalog = change.catalog
+                changes.append(change)
+            }
+            try transaction.update(id) { mirror in
+                mirror.source = migration.table
+                mirror.state.newPartitions += migration.newPartitions
+                if let doubt = migration.doubt { mirror.state.raiseDoubt(doubt) }
+            }
         }
         try also(transaction)
-        try suspendingReaders(for: change.map { [$0] } ?? [], transaction) { try transaction.commit() }
+        try suspendingReaders(for: changes, transaction) { try transaction.commit() }
     }
 
     /// Runs the commit of a transaction that changes definitions, while the readers that cannot follow it rest.

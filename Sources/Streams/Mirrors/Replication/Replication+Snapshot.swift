@@ -18,7 +18,8 @@ internal import TableEngine
 
 struct SnapshotRequest {
     var ids: Set<TableID>
-    var new: [MirroredTable] = []
+    let new: [MirroredTable]
+    private let newIDs: Set<TableID>
     /// The mirror whose failure is thrown.
     var requested: TableID?
     /// Whether only the key ranges that differ are replaced.
@@ -30,9 +31,10 @@ struct SnapshotRequest {
 
     init(ids: Set<TableID>, new: [MirroredTable] = [], requested: TableID? = nil, repairs: Bool = false) {
         (self.ids, self.new, self.requested, self.repairs) = (ids, new, requested, repairs)
+        newIDs = Set(new.map(\.id))
     }
 
-    func creates(_ id: TableID) -> Bool { new.contains { $0.id == id } }
+    func creates(_ id: TableID) -> Bool { newIDs.contains(id) }
 }
 
 /// These methods expect `shared.task` to be held, and take the log themselves.
@@ -231,7 +233,7 @@ extension Replication {
             try blaming(id) {
                 var migration = try self.migration(of: mirror, to: table, nil)
                 if try reshapesFirst(id, migration) {
-                    try reshapeInPlace(id, migration.keepingStoredLabels, addsKey: false) {
+                    try reshapeInPlace([(id, migration.keepingStoredLabels)], addsKey: false) {
                         (transaction) throws(LeibrixError) in
                         try transaction.update(id, leave)
                     }

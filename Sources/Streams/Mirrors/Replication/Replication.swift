@@ -81,7 +81,11 @@ struct Replication {
     func follow() throws {
         try readers.resume([], check: check)
         try dropUnusedSlots()
-        try handlingInterruptions { followed.isEmpty || isPaused ? try watch() : try applyLog() }
+        let isApplying = !followed.isEmpty && !isPaused
+        let wasInterrupted = try handlingInterruptions { isApplying ? try applyLog() : try watch() }
+        guard wasInterrupted, isApplying else { return }
+        source.endFollowing()
+        try handlingInterruptions(migrateChangedTables)
     }
 
     /// Without a log to apply, tables that are still captured must not come to harm their source.
@@ -204,10 +208,14 @@ struct Replication {
         }
     }
 
-    /// Deals with the mirror that `body` stopped at, so that the others can go on.
-    func handlingInterruptions(_ body: () throws -> Void) throws {
+    /// Deals with the mirror that `body` stopped at, so that the others can go on. Returns whether it did stop.
+    @discardableResult
+    func handlingInterruptions(_ body: () throws -> Void) throws -> Bool {
         do {
-            do { try body() } catch MirrorInterruption.altered(let id, let alteration) {
+            do {
+                try body()
+                return false
+            } catch MirrorInterruption.altered(let id, let alteration) {
                 try migrate(try stored(id), alteration)
             } catch MirrorInterruption.rejected(let id, let error) {
                 let mirror = try stored(id)
@@ -227,6 +235,7 @@ struct Replication {
         } catch let error as LeibrixError where error.code == .changesLost {
             try loseLog(error)
         }
+        return true
     }
 
     func loseLog(_ error: LeibrixError) throws(LeibrixError) {
@@ -262,19 +271,27 @@ struct Replication {
     func leaveLog(_ ids: [TableID], because reason: String, movingTo path: [String]? = nil) throws(LeibrixError) {
         try update(ids) { mirror in
             guard mirror.isFollowed else { return }
-            Log.info("mirrors.snapshot_due", .text("mirror", mirror.table.name), .text("reason", reason))
-            mirror.state.staleReason = reason
+            mirror.leaveLog(because: reason)
             if let path { mirror.source.move(to: path) }
         }
     }
 
     func stop(_ ids: [TableID], because error: LeibrixError) throws(LeibrixError) {
-        try update(ids) { mirror in
-            Log.warning("mirrors.stopped", .text("mirror", mirror.table.name), .text("error", error.message))
-            mirror.origin.failure = "\(error.message). \(error.hint ?? "REFRESH MIRROR takes a new snapshot.")"
-            (mirror.state.awaitsSource, mirror.state.ownerAction) = (error.isMendable, error.ownerAction)
-        }
+        try update(ids) { $0.stop(because: error) }
         shared.checks.withLock { checks in for id in ids { checks[id] = nil } }
+    }
+}
+
+extension MirroredTable {
+    mutating func leaveLog(because reason: String) {
+        Log.info("mirrors.snapshot_due", .text("mirror", table.name), .text("reason", reason))
+        state.staleReason = reason
+    }
+
+    mutating func stop(because error: LeibrixError) {
+        Log.warning("mirrors.stopped", .text("mirror", table.name), .text("error", error.message))
+        origin.failure = "\(error.message). \(error.hint ?? "REFRESH MIRROR takes a new snapshot.")"
+        (state.awaitsSource, state.ownerAction) = (error.isMendable, error.ownerAction)
     }
 }
 

@@ -29,7 +29,8 @@ struct TaskSchedule {
     mutating func next(of mirrors: [MirroredTable], nanos: UInt64, micros: Int64) -> Task? {
         let stale = mirrors.filter { $0.isRunning && !$0.isFollowed }.map(\.id)
         snapshots = snapshots.filter { stale.contains($0.key) }
-        verifications = verifications.filter { entry in mirrors.contains { $0.id == entry.key } }
+        let ids = Set(mirrors.map(\.id))
+        verifications = verifications.filter { ids.contains($0.key) }
         // Together they come back at one moment of the source. After a failure one must not hold up the others.
         recent = recent.filter { ($0.value.last?.upperBound ?? 0) + MirrorLimits.snapshotPeriodNanos > nanos }
         let untried = stale.filter { snapshots[$0] == nil && !isResting($0, nanos: nanos) }
@@ -40,8 +41,11 @@ struct TaskSchedule {
         }
         let due = mirrors.filter { mirror in
             let elapsedMS = (micros - mirror.state.provenMicros) / 1_000
-            return mirror.isFollowed && verifications[mirror.id]?.untilNanos ?? 0 <= nanos
-                && (mirror.state.doubt != nil || elapsedMS >= mirror.state.settings.verifyIntervalMS ?? .max)
+            let (state, pause) = (mirror.state, verifications[mirror.id] ?? Pause())
+            // A new partition costs no scan of the whole table, so it need not wait for the last one's rest.
+            let hasRested = pause.untilNanos <= nanos || !state.newPartitions.isEmpty && pause.failures == 0
+            return mirror.isFollowed && hasRested
+                && (state.unverifiedReason != nil || elapsedMS >= state.settings.verifyIntervalMS ?? .max)
         }
         return due.min { $0.state.provenMicros < $1.state.provenMicros }.map {
             Task(ids: [$0.id], isVerification: true)

@@ -19,6 +19,8 @@ struct Migration {
     private var replaced: Set<String> = []
     private(set) var reloadReason: String?
     private(set) var doubt: String?
+    /// They may have brought rows that the log does not have.
+    private(set) var newPartitions: [String] = []
 
     /// Throws `incompatibleSchema` where not even a new snapshot helps.
     init(from old: SourceTable, to current: SourceTable, _ alteration: Alteration?) throws(LeibrixError) {
@@ -128,7 +130,8 @@ struct Migration {
 
     /// Whether the stored rows, and the rest of the log, can still be trusted.
     private mutating func judgeRows(_ alteration: Alteration?) {
-        if alteration?.mayChangeValues == true || old.mayHaveOtherRows(than: table) {
+        newPartitions = old.partitions(addedIn: table) ?? []
+        if alteration?.mayChangeValues == true || newPartitions.isEmpty && old.mayHaveOtherRows(than: table) {
             doubt = "\(old.text) was altered or created again, which may have changed rows"
         }
         // Earlier releases did not know of them.
@@ -139,7 +142,7 @@ struct Migration {
             table.formerColumns.contains { $0.name == column.name && $0.number != column.number }
         }
         let isUnexplained = alteration == nil && old.columns.first?.number == nil && !old.isContinued(by: table)
-        if old.identity != table.identity {
+        if old.identity != table.identity, newPartitions.isEmpty {
             reloadReason = "\(old.text) was replaced, or its partitions changed"
         } else if old.capture != nil, old.capture != table.capture {
             reloadReason = "the changes of \(old.text) were not published for a while"

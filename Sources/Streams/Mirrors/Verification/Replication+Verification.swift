@@ -65,12 +65,13 @@ extension Replication {
 
     /// A difference is repaired where the mirror is in doubt, which `verify_repair` makes it.
     func verifyInBackground(_ id: TableID) throws {
+        guard try stored(id).state.newPartitions.isEmpty else { return try loadNewPartitions(of: id) }
         guard try verify(id, isBackground: true).differentRanges > 0, try stored(id).state.doubt != nil else { return }
         try snapshot(SnapshotRequest(ids: [id], repairs: true))
     }
 
     /// Steps 1 and 2. nil where they have to be repeated.
-    private func align(_ id: TableID, waitMS: Int) throws -> (MirroredTable, TableTransaction)? {
+    func align(_ id: TableID, waitMS: Int) throws -> (MirroredTable, TableTransaction)? {
         var mirror = try followedMirror(id)
         guard try isUnchanged(mirror) else {
             if let horizon = try source.schemaHorizon() { try advance(to: horizon) }
@@ -128,7 +129,8 @@ extension Replication {
                 mirror.state.verification = Verification(
                     result: ranges == 0 ? .equal : .different, micros: now, differentRanges: ranges)
                 if ranges == 0, mirror.state.isDoubtInCheck { mirror.state.doubt = nil }
-                guard ranges > 0, isBackground, mirror.state.settings.repairsDifferences, mirror.state.doubt == nil
+                guard ranges > 0, isBackground, mirror.state.settings.repairsDifferences,
+                    mirror.state.unverifiedReason == nil
                 else { return }
                 // As a doubt, the repair is tried again after a failure or a crash.
                 mirror.state.raiseDoubt("a scheduled verification has found a difference")

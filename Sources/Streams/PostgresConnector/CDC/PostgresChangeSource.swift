@@ -169,12 +169,28 @@ package final class PostgresChangeSource: ChangeSource {
     }
 
     package func scan(_ table: SourceTable, _ row: ([Value]) throws(LeibrixError) -> Void) throws(LeibrixError) {
+        try scanning(table) { (snapshot) throws(LeibrixError) in try read(table, where: "", snapshot, row) }
+    }
+
+    /// Through the table above it, since the user may have privileges on that alone.
+    package func scan(partition: String, of table: SourceTable, _ row: ([Value]) throws(LeibrixError) -> Void)
+        throws(LeibrixError)
+    {
         try scanning(table) { (snapshot) throws(LeibrixError) in
-            let yieldToWaiters = try waiterProbe(snapshot)
-            try snapshot.query(table.selection) { (texts) throws(LeibrixError) in
-                try row(try table.row(postgres: texts))
-                try yieldToWaiters()
-            }
+            let bounds = try snapshot.rows("SELECT pg_get_partition_constraintdef(\(UInt32(partition) ?? 0))")
+            try read(table, where: bounds.first?[0] ?? "", snapshot, row)
+        }
+    }
+
+    private func read(
+        _ table: SourceTable, where condition: String, _ snapshot: SourceConnection,
+        _ row: ([Value]) throws(LeibrixError) -> Void
+    ) throws(LeibrixError) {
+        let yieldToWaiters = try waiterProbe(snapshot)
+        let query = table.selection + (condition.isEmpty ? "" : " WHERE " + condition)
+        try snapshot.query(query) { (texts) throws(LeibrixError) in
+            try row(try table.row(postgres: texts))
+            try yieldToWaiters()
         }
     }
 

@@ -56,7 +56,7 @@ extension SourceConnection {
         // TRUNCATE and VACUUM FULL change only the file; ALTER COLUMN … USING also a column's row in the catalog.
         table.rewriteMarks = [first[3], found.map { $0[12] }.joined(separator: " ")]
         // A partitioned table has no file. A partition that was detached and attached again has changes that were not sent.
-        if first[1] == "pp" { table.rewriteMarks = [family.attachments] }
+        if first[1] == "pp" { (table.rewriteMarks, table.partitionMarks) = ([family.attachments], family.marks) }
         table.generatedColumns = Dictionary(generated.map { (Int($0[4]) ?? 0, $0[5]) }) { $1 }
         if keepsDefinitions, !generated.isEmpty {
             let uses = try collationUses(ofTable: oid)
@@ -156,6 +156,8 @@ extension SourceConnection {
         var files = ""
         /// Changes whenever a partition is attached.
         var attachments = ""
+        /// The same for each partition that has a file.
+        var marks: [String] = []
         var ancestors: [[String]] = []
         var partitions: [[String]] = []
         /// Numbers of the columns that were added to a partition with a default.
@@ -183,10 +185,14 @@ extension SourceConnection {
               (SELECT string_agg(r.attnum::text, ' ') FROM pg_attribute a JOIN pg_attribute r USING (attname)
                WHERE a.attrelid = c.oid AND a.atthasmissing AND r.attrelid = \(oid)),
               (SELECT md5(string_agg(pg_relation_filenode(oid)::text, ',' ORDER BY oid)) FROM below WHERE level > 0),
-              (SELECT md5(string_agg(h.xmin::text, ',' ORDER BY inhrelid)) FROM pg_inherits h JOIN below b ON inhparent = b.oid)
+              (SELECT md5(string_agg(h.xmin::text, ',' ORDER BY inhrelid)) FROM pg_inherits h JOIN below b ON inhparent = b.oid),
+              (WITH RECURSIVE path(oid, attached) AS (
+                 SELECT c.oid, '' UNION ALL SELECT inhparent, attached || ' ' || h.xmin
+                 FROM pg_inherits h JOIN path ON inhrelid = path.oid WHERE path.oid <> \(oid))
+               SELECT c.oid || ' ' || pg_relation_filenode(c.oid) || min(attached) FROM path WHERE path.oid = \(oid))
             FROM (TABLE below UNION TABLE above) m JOIN pg_class c ON c.oid = m.oid
             JOIN pg_namespace n ON n.oid = c.relnamespace ORDER BY m.level, c.oid
-            """, width: 11)
+            """, width: 12)
         var family = Family(files: members.first?[9] ?? "", attachments: members.first?[10] ?? "")
         for member in members {
             let (level, path, kind) = (member[0], [member[1], member[2]], member[3])
@@ -195,6 +201,7 @@ extension SourceConnection {
                 continue
             }
             if level == "1" { family.partitions.append(path) }
+            if level == "1", !member[11].isEmpty { family.marks.append(member[11]) }
             family.filledColumns.formUnion(member[8].split(separator: " ").map { String($0) })
             try check(
                 member, named: (level == "1" && member[4] == "t" ? "partition " : "") + path.joined(separator: "."))

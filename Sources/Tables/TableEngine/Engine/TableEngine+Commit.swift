@@ -24,6 +24,7 @@ extension TableTransaction {
         let isPublished: Bool
         do throws(LeibrixError) {
             try engine.requireWritable()
+            if writesMirrors, ownVersion != nil { try engine.overlay(self, isCommitting: true) }
             guard let durability else { return try commitInMemory(number: nil) }
             if let load { try await load.drain() }
             let position: LSN

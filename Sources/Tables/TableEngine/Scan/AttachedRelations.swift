@@ -68,8 +68,10 @@ extension TableEngine {
     /// For a statement that has met definitions which their commit has yet to announce.
     package func announceNewest() { announce(published.withLock { $0 }) }
 
-    /// Definitions that a transaction alone sees.
-    func overlay(_ transaction: TableTransaction) throws(LeibrixError) {
+    /// Definitions that a transaction alone sees. One that writes mirrors runs no queries, and may define a thousand
+    /// tables: it gets its overlay only at its commit, which finds names that other relations have.
+    func overlay(_ transaction: TableTransaction, isCommitting: Bool = false) throws(LeibrixError) {
+        guard isCommitting || !transaction.writesMirrors else { return }
         let result = relations.withLock { attached -> Result<Bool, LeibrixError> in
             guard let attached else { return .success(false) }
             for schema in transaction.catalog.schemas { attached.catalog.addSchema(schema.name) }
