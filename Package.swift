@@ -337,7 +337,7 @@ let tests: [(path: String, uses: [String])] = [
     ]),
     ("Streams/ConnectorsTests", ["Connectors", "PostgresInput", "DuckDBKit", "StreamEngine", "SQLPlanning", "Catalog", "Columnar", "Base", "Platform"]),
     ("Streams/CheckpointSegmentsTests", ["CheckpointSegments", "Base", "Platform"]),
-    ("Streams/MirrorsTests", ["Mirrors", "MySQLConnector", "Catalog", "Columnar", "Base", "Platform"]),
+    ("Streams/MirrorsTests", ["Mirrors", "MySQLConnector", "PostgresConnector", "Catalog", "Columnar", "Base", "Platform"]),
     ("Streams/LookupCacheTests", ["LookupCache", "Columnar", "Base", "Platform"]),
     ("Streams/StreamOracleTests", ["Nexmark", "StreamEngine", "DuckDBKit", "SQLPlanning", "Columnar", "Base", "Platform"]),
     ("Streams/StreamHostTests", [

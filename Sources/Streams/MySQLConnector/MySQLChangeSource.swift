@@ -22,7 +22,7 @@ package final class MySQLChangeSource: ChangeSource {
 
     /// A purged log or another server is for an operator to judge: the next snapshot may meet the same fate, or be
     /// that of an unrelated database.
-    package func repairsGap(_ error: LeibrixError) -> Bool { error.message == BinlogStream.rewound.message }
+    package func repairsGap(_ error: LeibrixError) -> Bool { error.sqlState == BinlogStream.rewound.sqlState }
 
     package func use(_ options: SlotOptions) {}
 

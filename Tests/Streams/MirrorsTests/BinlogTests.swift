@@ -24,6 +24,16 @@ import Testing
         #expect(statement == .alter(["s", "t"], Alteration()))
     }
 
+    @Test(arguments: [
+        ("ENGINE = BLACKHOLE", true), ("COMMENT 'x' ENGINE = InnoDB", true), ("FORCE", true),
+        ("REORGANIZE PARTITION p INTO (PARTITION p VALUES IN (1))", true), ("ADD KEY (a) PARTITION BY KEY ()", true),
+        ("COMMENT 'engine'", false), ("ADD PARTITION (PARTITION q VALUES IN (2))", false), ("ADD KEY (a)", false),
+    ])
+    func rebuildsAreNotHarmless(clause: String, rebuilds: Bool) {
+        let statement = LoggedStatement(Array("ALTER TABLE t \(clause)".utf8)[...], schema: "s")
+        #expect(statement == (rebuilds ? .rebuild(["s", "t"]) : .harmless))
+    }
+
     @Test func foreignKeysAreReadFromTheDefinition() {
         let keys = SourceForeignKey.all(
             in: """

@@ -127,17 +127,17 @@ with running:
             CREATE TABLE notes (n int); INSERT INTO notes VALUES (1), (1); CREATE VIEW recent AS TABLE notes""")
         equal(up(uri.replace("app@", "postgres@"))[0], 0)
         equal(store.execute(SLOTS).fetchall(), [])
-        for count in 2, 3, 1:
+        for count in 2, 4, 2:
             status, output = up(uri, "--live", PGPASSWORD="p@ss &word")
-            statements = re.findall(r"(?:ALTER|GRANT) [^;]*;", output)
+            statements = re.findall(r"(?:ALTER|GRANT|CREATE) [^;]*;", output)
             assert status != 0 and len(statements) == count, output
-            equal(bool(store.execute(SLOTS).fetchall()), count == 1)
+            assert "OWNER TO" not in output, output
             for sql in statements:
                 store.execute(sql)
         status, output = up(uri, "--live", PGPASSWORD="p@ss &word")
         assert status == 0 and "notes 2 rows STREAMING 2 of 2 mirrors" in output, output
         store.execute(re.search(r"SELECT pg_drop.*;", output)[0])
-        equal(store.execute(SLOTS).fetchall(), [])
+        equal(store.execute(SLOTS).fetchall(), [("leibrix",)])
         for arguments, words in [([FOLDER], "postgresql://"), ([uri, "--refresh", "1s"], "--refresh")]:
             status, output = up(*arguments, "--live")
             assert status != 0 and words in output, output

@@ -1,4 +1,4 @@
-"""Generated migrations under writes and kills, on PostgreSQL and MariaDB: mirrors and sinks end equal to their source.
+"""Generated migrations under writes, kills and restores, on PostgreSQL and MariaDB: mirrors and sinks end equal.
 
 usage: migrations.py LEIBRIX FOLDER [CHECK...]
 TEST_SEED and TEST_MIGRATIONS choose the run.
@@ -6,6 +6,7 @@ TEST_SEED and TEST_MIGRATIONS choose the run.
 import itertools
 import os
 import random
+import signal
 
 from check import done, equal
 from mysql_peer import CATALOG, USER, MySQL
@@ -95,7 +96,24 @@ def lake_rows(application, sink):
     return attempt(application.query(application.main, "loaded"))
 
 
-def follow(application, catalog, rows):
+def follow(application, catalog, peer, connect):
+    """`connect` returns a function that runs a statement at the source, and returns its rows."""
+    def rows(sql):
+        return application.execute(sql)
+
+    def restore():
+        """The source loses some writes, and makes others beyond the mirrors' position before they notice."""
+        peer.save_disk()
+        application.execute = connect()
+        application.write()
+        eventually(lambda: attempt(application.query(main)), rows(application.query(main)))
+        server.__exit__()
+        peer.restore_disk()
+        application.execute = connect()
+        for _ in range(20):
+            application.write()
+        server.restart()
+
     print(f"     seed {SEED}")
     schema, main = application.schema, application.main
     application.write()
@@ -105,7 +123,9 @@ def follow(application, catalog, rows):
     for sink, replaces in sinks.items():
         server.execute(f"""CREATE SINK {sink} AS SELECT * FROM {main} INTO ICEBERG (path = '{FOLDER}/lake/db/{sink}',
             primary_key = 'id', follow_schema = true, replace_rows = {replaces}, commit_interval = '100ms')""")
-    for _ in range(MIGRATIONS):
+    for number in range(MIGRATIONS):
+        if number % 10 == 5:
+            restore()
         application.write()
         application.migrate()
         application.write()
@@ -135,15 +155,21 @@ with running:
         source = Postgres()
         source.execute("CREATE SCHEMA app")
         server.execute(f"CREATE CATALOG pg WITH (type = 'postgres', {source.options})")
-        follow(Application(source.execute, "app", is_postgres=True), "pg", source.rows)
+
+        def run(sql):
+            cursor = source.execute(sql)
+            return cursor.description and cursor.fetchall()
+
+        follow(Application(run, "app", is_postgres=True), "pg", source, lambda: run)
 
     @checked
     def mariadb():
         """MariaDB's migrations need no manual step"""
         mysql = MySQL()
+        mysql.stop_signal = signal.SIGTERM
         source = mysql.session()
         source(USER)
         server.execute(CATALOG.format("my", mysql.port))
-        follow(Application(source, "shop", is_postgres=False), "my", source)
+        follow(Application(source, "shop", is_postgres=False), "my", mysql, mysql.session)
 
 done()

@@ -359,6 +359,52 @@ with running:
         server.expect("TABLE coded", [])
 
     @checked
+    def computed():
+        """a cascade into computed columns is repaired, and a DELETE may log children after their parent"""
+        source("""CREATE TABLE team (id int PRIMARY KEY); INSERT INTO team VALUES (1), (2), (3);
+            CREATE TABLE member (id int PRIMARY KEY, team int, assigned int AS (team IS NOT NULL) VIRTUAL,
+                FOREIGN KEY (team) REFERENCES team (id) ON DELETE SET NULL);
+            CREATE TABLE task (id int PRIMARY KEY, team int, FOREIGN KEY (team) REFERENCES team (id) ON DELETE CASCADE);
+            INSERT INTO member (id, team) VALUES (1, 1), (2, 3); INSERT INTO task VALUES (1, 2), (2, 2), (3, 3)""")
+        server.execute("IMPORT MIRRORS FROM shop LIMIT TO (team, member, task)")
+        source("DELETE team, task FROM team JOIN task ON task.team = team.id WHERE team.id = 2")
+        same("task")
+        source("DELETE FROM team WHERE id = 1")
+        same("member")
+        server.is_sound("member")
+        equal(server.reloads("task"), 0)
+
+    @checked
+    def dumped():
+        """a table that is put back without the binlog, or loses rows to other partitions, is repaired"""
+        create = "CREATE TABLE dumped (id int PRIMARY KEY, a int); INSERT INTO dumped VALUES (1, {0}), (2, {0})".format
+        source(f"""{create(1)}; CREATE TABLE listed (id int PRIMARY KEY) PARTITION BY LIST (id)
+            (PARTITION p VALUES IN (1, 2), PARTITION q VALUES IN (3)); INSERT INTO listed VALUES (1), (2)""")
+        server.execute("IMPORT MIRRORS FROM shop LIMIT TO (dumped, listed)")
+        # The time of a table's creation has whole seconds.
+        eventually(lambda: source("""SELECT now() > create_time + INTERVAL 1 SECOND FROM information_schema.tables
+            WHERE table_name = 'dumped'"""), [(1,)])
+        mysql.session()(f"SET sql_log_bin = 0; DROP TABLE dumped; {create(2)}")
+        source("ALTER TABLE listed REORGANIZE PARTITION p INTO (PARTITION p VALUES IN (1))")
+        same("dumped")
+        server.expect("TABLE listed", [(1,)])
+
+    @checked
+    def settings():
+        """settings under which a table's rows could not be read are found before it is mirrored"""
+        source("CREATE TABLE documents (id int PRIMARY KEY, doc json)")
+        server.refuses("CREATE MIRROR documents FROM shop.documents WITH (failover = true)", "for PostgreSQL")
+        cases = [("log_bin_compress", "ON", "OFF", "documents")]
+        if IS_MYSQL:
+            mysql.session()("SET sql_generate_invisible_primary_key = ON; CREATE TABLE hidden (a int)")
+            cases = [("binlog_row_value_options", "PARTIAL_JSON", "''", "documents"),
+                     ("show_gipk_in_create_table_and_information_schema", "OFF", "ON", "hidden")]
+        for name, bad, good, table in cases:
+            source(f"SET GLOBAL {name} = {bad}")
+            server.refuses(f"CREATE MIRROR {table} FROM shop.{table}", name)
+            source(f"SET GLOBAL {name} = {good}")
+
+    @checked
     def passing_keys():
         """a cascading key that exists only between two checks, and a table that is renamed, are followed"""
         for name in "above", "below", "moving_on":
@@ -404,7 +450,7 @@ with running:
 
     @checked
     def reset():
-        """a binlog that was reset stops the mirror, also when it has grown past the position again"""
+        """a binlog that was reset leads to a new snapshot, also when it has grown past the position again"""
         statement = "RESET BINARY LOGS AND GTIDS" if IS_MYSQL else "RESET MASTER"
         for (name,) in server.rows("SELECT mirror FROM leibrix.mirrors"):
             server.execute(f"DROP MIRROR {name} CASCADE")
@@ -417,9 +463,8 @@ with running:
         server.__exit__()
         source(f"{statement}; INSERT INTO regrown VALUES (2); INSERT INTO regrown VALUES (3)")
         server.restart()
-        server.reports("mirror", "regrown", "STOPPED", "reset")
-        server.execute("VERIFY MIRROR regrown REPAIR")
         same("regrown", "id")
+        equal(server.reloads("regrown"), 1)
 
     @checked
     def failover():

@@ -83,6 +83,19 @@ class Peer:
             self.process = subprocess.Popen(self.command, stdout=log, stderr=log, user=self.user, cwd=self.folder)
         eventually(self.is_ready, seconds=120)
 
+    def save_disk(self):
+        """Copies its data while it is stopped."""
+        self.stop()
+        subprocess.run(["cp", "-aT", "data", "copy"], check=True, cwd=self.folder)
+        self.start()
+
+    def restore_disk(self):
+        """Goes back to that copy."""
+        self.stop()
+        shutil.rmtree(f"{self.folder}/data")
+        os.rename(f"{self.folder}/copy", f"{self.folder}/data")
+        self.start()
+
     def is_ready(self):
         with socket.socket() as probe:
             return probe.connect_ex(("127.0.0.1", self.port)) == 0

@@ -318,7 +318,7 @@ with running:
             source.execute("""UPDATE pg_attribute SET attmissingval = (SELECT attmissingval FROM pg_attribute
                 WHERE attrelid = 'donor'::regclass AND attname = 'x')
                 WHERE attrelid = 'audited'::regclass AND attname = 'x'""")
-            server.execute("ALTER MIRROR audited SET (verify_interval = '1s')")
+            server.execute("ALTER MIRROR audited SET (verify_interval = '1s', verify_repair = false)")
             server.expect(result, [("DIFFERENT", True)])
             server.execute("ALTER MIRROR audited SET (verify_interval = 'off')")
             login = {"Authorization": "Basic YWRtaW46cA=="}
@@ -338,14 +338,16 @@ with running:
         """neither a snapshot that waits for an open transaction, nor one that is too large, holds up other mirrors"""
         small = Leibrix("--table-memory", "8MB", folder=f"{server.folder}/small")
         source.execute("""CREATE TABLE lively (id int PRIMARY KEY); CREATE TABLE huge (id int, body text PRIMARY KEY);
-            CREATE TABLE events (id int PRIMARY KEY) PARTITION BY LIST (id)""")
+            CREATE TABLE events (id int PRIMARY KEY) PARTITION BY LIST (id);
+            CREATE TABLE events0 PARTITION OF events FOR VALUES IN (0)""")
         source.execute("INSERT INTO huge VALUES (0, 'kept')")
         small.execute(f"CREATE CATALOG shop WITH (type = 'postgres', {source.options})")
         for name in "lively", "huge", "events":
             small.execute(f"CREATE MIRROR {name} FROM shop.{name}")
         with psycopg.connect(source.uri) as blocker:
             blocker.execute("SELECT txid_current()")
-            source.execute("CREATE TABLE events1 PARTITION OF events DEFAULT; INSERT INTO events VALUES (1)")
+            source.execute("""DROP TABLE events0; CREATE TABLE events1 PARTITION OF events DEFAULT;
+                INSERT INTO events VALUES (1)""")
             small.reports("mirror", "events", "SNAPSHOTTING", "partitions changed")
             source.execute("INSERT INTO lively VALUES (1)")
             small.expect("TABLE lively", [(1,)])

@@ -578,6 +578,48 @@ def throttling():
     equal(one(serve("copy"), "SELECT sum(n) FROM t"), 6)
 
 
+class AbsentStore(UnsteadyStore):
+    """Turns as many requests away as `refusals` says, from the next one on that has `trigger` in its path."""
+
+    def __init__(self):
+        super().__init__()
+        self.trigger, self.refusals = "", 0
+
+    def answer(self, request):
+        with self.lock:
+            if self.refusals and self.trigger in request.path:
+                self.trigger, self.refusals = "", self.refusals - 1
+                return 503, {}, b"<Error><Code>SlowDown</Code></Error>"
+            self.count, self.created = 0, 1
+        return super().answer(request)
+
+
+@checked
+def waiting():
+    """restores and promotions wait for a store that is away, and a promotion without a handover warns"""
+    global url
+    store, url = AbsentStore(), "s3://logs/prod"
+    pathlib.Path(folder, "keys").write_text("test:testtest")
+    options = ["--archive-endpoint", store.uri, "--archive-credentials-file", f"{folder}/keys"]
+    server = primary("main", *options)
+    server.execute("CREATE TABLE t AS SELECT 1 AS n")
+    settle(server)
+    server.process.kill()
+    server.process.wait()
+    store.trigger, store.refusals = "/chunks/", 1000
+    refused("store.waiting", "restore", url, "--data", "copy/data", "--archive-outage-wait", "3s", *options)
+    store.trigger, store.refusals = "/chunks/", 8
+    run("restore", url, "--data", "copy/data", *options)
+    follower = serve("follower", "--follow", url, "--archive-interval", "100ms", *options)
+    log, warnings = pathlib.Path(follower.folder, "log"), []
+    with follower.connect() as client:
+        client.add_notice_handler(lambda notice: warnings.append((notice.severity, notice.message_primary)))
+        equal(one(client, "SELECT pg_promote()"), True)
+    store.trigger, store.refusals = "/owners/2", 8
+    equal(warnings, [("WARNING", "the primary has not handed over: commits that it had not uploaded are lost")])
+    until(lambda: "archive.promoted" in log.read_text())
+
+
 def upgrade():
     """the last release's backups and archive restore, and its server goes on with the archive"""
     server = primary("main", program=EARLIER)

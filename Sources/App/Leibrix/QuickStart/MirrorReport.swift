@@ -64,7 +64,8 @@ struct MirrorReport {
         let streaming = mirrors.count { $0[2] == "STREAMING" }
         progress.line("\(streaming) of \(mirrors.count) mirrors follow their source.")
         if let slot = mirrors.first(where: { $0[4].hasPrefix("leibrix_") })?[4] {
-            let isOwners = try await !rows("SELECT publication FROM leibrix.mirrors WHERE publication IS NOT NULL").isEmpty
+            let isOwners = try await !rows("SELECT publication FROM leibrix.mirrors WHERE publication IS NOT NULL")
+                .isEmpty
             progress.line(
                 """
                 While Leibrix is stopped, PostgreSQL keeps its log for the replication slot \(slot).

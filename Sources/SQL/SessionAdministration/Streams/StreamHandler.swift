@@ -77,11 +77,12 @@ package struct StreamHandler: StatementWork {
             let name = try context.names.streamName(create.name)
             if create.ifNotExists, let notice = existing(name, host) { return [notice] }
             let (object, query) = try sink(create, name, parsed)
+            let backlogs = SinkBacklogs(host)
             try await made(object, create.name, create.orReplace, query, host)
             var options = create.options
             if case .connector(let connector)? = create.target { options += connector.options }
             return ViewMaintenance(host).notices(of: name.name, hasLostEvents: false) + host.missedRows(of: name.name)
-                + options.compactMap(\.retentionWarning)
+                + options.compactMap(\.retentionWarning) + backlogs.discarded
         case .createLookup(let create):
             let name = try context.names.streamName(create.name)
             if create.ifNotExists, let notice = existing(name, host) { return [notice] }

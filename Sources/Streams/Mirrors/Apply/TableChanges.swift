@@ -40,7 +40,9 @@ final class TableChanges {
     /// False where the log lacks values of a row that the filter may admit: the row is left out.
     func apply(old: [Value?]?, new: [Value?]?, _ transaction: MirrorTransaction) throws(LeibrixError) -> Bool {
         var previous: [Value]?
-        if let old { previous = try remove(mirrorRow(old), needsValues: new?.contains(.none) == true, transaction.base) }
+        if let old {
+            previous = try remove(mirrorRow(old), needsValues: new?.contains(.none) == true, transaction.base)
+        }
         guard let new else { return true }
         let known = mapping.sources.enumerated().map { column, source -> Value? in
             guard let source else { return Value.null }

@@ -82,8 +82,8 @@ struct Replication {
         try readers.resume([], check: check)
         try dropUnusedSlots()
         let isApplying = !followed.isEmpty && !isPaused
-        let wasInterrupted = try handlingInterruptions { isApplying ? try applyLog() : try watch() }
-        guard wasInterrupted, isApplying else { return }
+        let mayConcernOthers = try handlingInterruptions { isApplying ? try applyLog() : try watch() }
+        guard mayConcernOthers, isApplying else { return }
         source.endFollowing()
         try handlingInterruptions(migrateChangedTables)
     }
@@ -208,7 +208,8 @@ struct Replication {
         }
     }
 
-    /// Deals with the mirror that `body` stopped at, so that the others can go on. Returns whether it did stop.
+    /// Deals with the mirror that `body` stopped at, so that the others can go on. Returns whether it stopped at
+    /// something that may have happened to other tables too: the log names each of its own statements' tables.
     @discardableResult
     func handlingInterruptions(_ body: () throws -> Void) throws -> Bool {
         do {
@@ -217,6 +218,7 @@ struct Replication {
                 return false
             } catch MirrorInterruption.altered(let id, let alteration) {
                 try migrate(try stored(id), alteration)
+                return alteration == nil
             } catch MirrorInterruption.rejected(let id, let error) {
                 let mirror = try stored(id)
                 let current = try blaming(id) { try describe(mirror) }

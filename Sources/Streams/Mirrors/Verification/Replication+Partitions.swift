@@ -8,6 +8,7 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import Platform
 internal import TableEngine
 
 extension Replication {

@@ -33,8 +33,11 @@ final class BinlogStream {
         LeibrixError(.changesLost, "binlog file \(position.file) was purged or reset before it was read")
     }
 
+    /// Its SQLSTATE tells it from the other gaps.
     static var rewound: LeibrixError {
-        LeibrixError(.changesLost, "the binlog lacks the last applied transaction: it was reset, or the server restored")
+        LeibrixError(
+            .changesLost, "the binlog lacks the last applied transaction: it was reset, or the server restored",
+            sqlState: "XX001")
     }
 
     var isReadable: Bool { connection.isReadable }

@@ -55,7 +55,8 @@ struct OwnersPublication {
         guard let oid = described?.oid, let entry = try entry(schema: schema, table: table) else { return nil }
         if let (problem, statement) = defect(of: entry) {
             let grants = try connection.missingGrants(on: oid)
-            throw .needsOwner(problem, hint: "As its owner, run there: " + (grants + [statement]).joined(separator: " "))
+            throw .needsOwner(
+                problem, hint: "As its owner, run there: " + (grants + [statement]).joined(separator: " "))
         }
         described?.capture = entry.capture
         return described

@@ -42,13 +42,16 @@ final class SlotStream {
         decoder = PgOutputDecoder(tables, until: range.until, encoding)
         status = (0, range.until == nil ? Self.statusNanos : Self.hurriedStatusNanos)
         advanced = (facts.confirmed, 0)
-        let failover = options.followsFailover == facts.followsFailover ? nil : options.followsFailover
+        var alteration: String?
+        if let wanted = options.followsFailover, wanted != facts.followsFailover {
+            alteration = "ALTER_REPLICATION_SLOT \(slot) (FAILOVER \(wanted))"
+        }
         guard let anchor = range.anchor, range.after == range.applied else {
-            try start(at: range.after, settingFailover: failover)
+            try start(at: range.after, after: alteration)
             return
         }
         var history = LogHistory(anchor, confirmed: facts.confirmed, startTime: facts.startTime)
-        try start(at: min(history.start, range.after), settingFailover: failover)
+        try start(at: min(history.start, range.after), after: alteration)
         if history.start < range.after { try reread(until: range.after, into: &history) }
         if history.isConfirmed { return }
         // Beyond what the slot of the earlier history was confirmed to, in case that one comes back.
@@ -58,9 +61,9 @@ final class SlotStream {
         events.append(.commit(position: range.after, micros: nil))
     }
 
-    private func start(at position: UInt64, settingFailover failover: Bool? = nil) throws(LeibrixError) {
+    private func start(at position: UInt64, after statement: String?) throws(LeibrixError) {
         let new = try server.connectForReplication(silenceSeconds: SourceServer.replicationSilenceSeconds)
-        if let failover { try new.rows("ALTER_REPLICATION_SLOT \(slot) (FAILOVER \(failover))") }
+        if let statement { try new.rows(statement) }
         if !encoding.isUTF8 { try new.rows("SET client_encoding = \(sqlString(encoding.name))") }
         try new.rows(
             "START_REPLICATION SLOT \(slot) LOGICAL \(Self.text(of: position)) "
@@ -113,8 +116,8 @@ final class SlotStream {
             // The server remembers a flushed position for as long as the connection lasts.
             (connection, unread, flushed, advanced) = (nil, nil, 0, (position, now + Self.advanceNanos))
             try server.waitUntilInactive(slot)
-            try server.ask("SELECT 1 FROM pg_replication_slot_advance('\(slot)', '\(Self.text(of: position))')")
-            try start(at: position)
+            try start(
+                at: position, after: "SELECT pg_replication_slot_advance('\(slot)', '\(Self.text(of: position))')")
         }
         try sendStatus()
     }

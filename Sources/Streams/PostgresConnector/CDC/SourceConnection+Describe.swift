@@ -5,9 +5,13 @@ internal import Catalog
 internal import Mirrors
 
 extension LeibrixError {
-    fileprivate static let identityProblem = "has no usable replica identity"
+    private static let replicaIdentity = "replica identity"
 
-    var lacksReplicaIdentity: Bool { code == .incompatibleSchema && message.hasSuffix(Self.identityProblem) }
+    var lacksReplicaIdentity: Bool { subject?.constraint == Self.replicaIdentity }
+
+    fileprivate func aboutReplicaIdentity(of path: [String]) -> LeibrixError {
+        about(Subject(schema: path[0], table: path[1], constraint: Self.replicaIdentity))
+    }
 }
 
 extension SourceConnection {
@@ -26,10 +30,11 @@ extension SourceConnection {
         }
         let key = found.compactMap { row in Int(row[10]).map { ($0, row[5]) } }.sorted(by: <).map(\.1)
         guard key.count == Int(first[9]) || key.isEmpty && first[1] == "rp" && first[2] == "f" else {
-            throw .mendable(
-                "\(schema).\(name) \(LeibrixError.identityProblem)",
+            throw LeibrixError.mendable(
+                "\(schema).\(name) has no usable replica identity",
                 hint: "Give it a primary key, or run there: ALTER TABLE \(sqlIdentifierIfNeeded(schema))."
-                    + "\(sqlIdentifierIfNeeded(name)) REPLICA IDENTITY FULL;")
+                    + "\(sqlIdentifierIfNeeded(name)) REPLICA IDENTITY FULL;"
+            ).aboutReplicaIdentity(of: [schema, name])
         }
         let family = try family(of: oid, key: key)
         let invariants = try invariants(of: oid, publication: publication)
@@ -148,8 +153,9 @@ extension SourceConnection {
         """
 
     /// Publishing such a table would make the source refuse its own UPDATE and DELETE.
-    private static func unusableIdentity(of table: String, hint: String) -> LeibrixError {
-        LeibrixError(.incompatibleSchema, "\(table) \(LeibrixError.identityProblem)", hint: hint)
+    private static func unusableIdentity(of table: String, _ member: [String], hint: String) -> LeibrixError {
+        LeibrixError(.incompatibleSchema, "\(table) has no usable replica identity", hint: hint)
+            .aboutReplicaIdentity(of: [member[1], member[2]])
     }
 
     private struct Family {
@@ -223,12 +229,12 @@ extension SourceConnection {
         }
         if isFull, member[7] == "t" {
             throw Self.unusableIdentity(
-                of: "\(name), with REPLICA IDENTITY FULL and a generated column,",
+                of: "\(name), with REPLICA IDENTITY FULL and a generated column,", member,
                 hint: "Give it a primary key and REPLICA IDENTITY DEFAULT.")
         }
         guard isFull || hasKey else {
             throw Self.unusableIdentity(
-                of: name,
+                of: name, member,
                 hint: "Give each partition the key of its table as replica identity, or REPLICA IDENTITY FULL.")
         }
     }

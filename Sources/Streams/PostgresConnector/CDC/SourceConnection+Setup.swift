@@ -112,7 +112,8 @@ extension SourceConnection {
             let name = OwnersPublication.defaultName
             let publish =
                 try OwnersPublication(name, self).exists()
-                ? "ALTER PUBLICATION \(name) ADD TABLE \(row[4]);" : OwnersPublication.createStatement(name, for: row[4])
+                ? "ALTER PUBLICATION \(name) ADD TABLE \(row[4]);"
+                : OwnersPublication.createStatement(name, for: row[4])
             let catalog = isFirst ? "" : "This catalog has a publication of its own, so mirror the table in a new one. "
             throw LeibrixError(
                 .permissionDenied, "user \(user) does not own \(table.text), so it cannot publish its changes",

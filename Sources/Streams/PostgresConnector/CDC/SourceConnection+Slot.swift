@@ -20,7 +20,8 @@ extension SourceConnection {
             AND \(position) BETWEEN confirmed_flush_lsn - '0/0' AND pg_current_wal_insert_lsn() - '0/0'
             """, width: 4
         ).first.map {
-            SlotFacts(confirmed: UInt64($0[0]) ?? 0, startTime: $0[1], followsFailover: $0[2] == "true", encoding: $0[3])
+            SlotFacts(
+                confirmed: UInt64($0[0]) ?? 0, startTime: $0[1], followsFailover: $0[2] == "true", encoding: $0[3])
         }
     }
 

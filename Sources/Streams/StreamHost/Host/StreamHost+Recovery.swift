@@ -62,7 +62,7 @@ extension StreamHost {
         state.withLock { $0.checkpoints = records }
         let restored = try restoreNewest(records, objects, checkpoints, directory)
         try replay(directory, from: restored, objects)
-        noteStartOfSinks()
+        SinkBacklogs(self).noteStart(at: state.withLock { $0.position })
         rememberFailures(objects)
         // Positions are never used twice, also where the directory was moved away.
         let last = max(first, objects.map(\.createdAt).max() ?? 0)

@@ -65,10 +65,7 @@ extension StreamHost {
         if let sink = try configuration.connectors.makeTransactionalSink(spec, context) {
             let writer = TransactionalWriter(sink, types: columns.map(\.type), path: path, configuration)
             writer.origin = (spec, context)
-            if let inheritedIdentity {
-                let offset = object.delivery.inheritedEpochOffset
-                writer.inherit(inheritedIdentity, epochOffset: offset, before: object.createdAt)
-            }
+            if let inheritedIdentity { writer.inherit(inheritedIdentity, as: object) }
             if writer.replacesRows, !isRecovering {
                 try SinkInput.requireFirstRows(of: object, self)
                 writer.beginReplacement(after: object.createdAt)
@@ -97,13 +94,6 @@ extension StreamHost {
         try runner.writeAll(through: position, waitMS: nil) { () throws(LeibrixError) in try writer.commitReplacement()
         }
         configuration.fault("sink-replaced")
-    }
-
-    /// After the log is replayed, and before anything is added to it.
-    func noteStartOfSinks() {
-        let (sinks, position) = state.withLock { ($0.sinks, $0.position) }
-        // The sink reports a ledger that cannot be read or written when it opens.
-        for sink in sinks.values { try? (sink.writer as? TransactionalWriter)?.noteStart(at: position) }
     }
 
     func startSink(_ object: StreamObject) {

@@ -2,6 +2,7 @@ internal import Base
 internal import Columnar
 internal import Connectors
 internal import Platform
+internal import StreamEngine
 
 /// What a transactional sink keeps in its local file. Epochs are this server's, unless they are called the target's.
 struct SinkLedger {

@@ -34,6 +34,7 @@ final class SinkRunner: Sendable {
         var isRefused = false
         /// Its target has not answered in time: stopping does not wait for it.
         var isUnresponsive = false
+        var discardedRows = 0
     }
 
     /// Rows written at once.
@@ -82,8 +83,11 @@ final class SinkRunner: Sendable {
     var failureCount: Int { state.withLock { $0.failures } }
     var backlogRows: Int { buffer.end - state.withLock { $0.cursor } }
 
+    /// What it had not written when it was dropped.
+    var discardedRows: Int { state.withLock { $0.discardedRows } }
+
     /// Rows that it has not written. One that has not reached its target since the start knows that from its ledger.
-    var unwrittenRows: Int {
+    private var unwrittenRows: Int {
         guard !isOpen, let ledger = (writer as? TransactionalWriter)?.lastLedger,
             let cursor = buffer.cursor(after: max(ledger.committed ?? createdAt, createdAt))
         else { return backlogRows }
@@ -197,7 +201,8 @@ final class SinkRunner: Sendable {
         }
         guard bell.wait(milliseconds: StreamHostLimits.sinkWaitMS) else {
             throw LeibrixError(
-                .sourceUnavailable, "the sink's target does not answer", hint: "leibrix.sinks shows whether it goes on.")
+                .sourceUnavailable, "the sink's target does not answer", hint: "leibrix.sinks shows whether it goes on."
+            )
         }
         wake()
         if let error = outcome.failure.withLock({ $0 }) { throw error }
@@ -420,6 +425,7 @@ final class SinkRunner: Sendable {
             let givesUp = state.withLock { $0.isUnresponsive } || waitedMS >= StreamHostLimits.sinkWaitMS
             if writer.batching != nil, givesUp { break }
         }
+        if isDropped { state.withLock { [rows = unwrittenRows] in $0.discardedRows = rows } }
         buffer.release(hold)
     }
 }

@@ -48,9 +48,10 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
     /// nil until it has been read. Any thread.
     var lastLedger: SinkLedger? { published.withLock { $0 } }
 
-    /// Before it starts: goes on under the name of a sink whose epochs were at most `position`.
-    func inherit(_ identity: String, epochOffset: Int64, before position: Int64) {
-        (ledger.identity, ledger.epochOffset, ledger.attempted) = (identity, epochOffset, position)
+    /// Before it starts: goes on under the name of a sink whose epochs were before this one's creation.
+    func inherit(_ identity: String, as sink: StreamObject) {
+        (ledger.identity, ledger.attempted) = (identity, sink.createdAt)
+        ledger.epochOffset = sink.delivery.inheritedEpochOffset
     }
 
     /// When the server has replayed its log, before it adds to it. See `SinkLedger.sharedThrough`.
@@ -120,6 +121,11 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
         }
         if let epoch = try sink.recover(identity: ledger.identity) {
             guard !isAhead(epoch) else {
+                // Or the next start would vouch for what this server has logged since.
+                if ledger.sharedThrough == nil {
+                    ledger.sharedThrough = ledger.committed ?? 0
+                    try save()
+                }
                 throw LeibrixError(
                     .streamStateCorrupt, "the target has epoch \(epoch), which this server never wrote",
                     hint: "The server was restored. Once the original is gone, run ALTER SINK … CONTINUE.")
