@@ -57,7 +57,7 @@ with running:
         server.expect("SELECT DISTINCT v FROM notes", [("mistake",)])
         server.restart()
         server.is_sound("notes")
-        equal(server.rows(shown("notes", "verify_result")), [(None,)])
+        equal((server.reloads("notes"), server.rows(shown("notes", "verify_result"))), (0, [(None,)]))
         server.__exit__()
         source.restore_disk()
         source.execute("INSERT INTO notes VALUES (3, 'new')")

@@ -42,6 +42,10 @@ struct PgOutputDecoder {
         return (begun.position, begun)
     }
 
+    static func isRelation(_ message: [UInt8]) -> Bool {
+        message.first == UInt8(ascii: "w") && message.dropFirst(25).first == UInt8(ascii: "R")
+    }
+
     private static func begin(_ reader: inout LogReader) throws(LeibrixError) -> LogAnchor {
         let position = try reader.bigEndian(8)
         return LogAnchor(position: position, hashing: try reader.take(12))

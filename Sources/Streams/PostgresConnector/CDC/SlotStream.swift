@@ -80,8 +80,10 @@ final class SlotStream {
         let period = exchange(&status.period, with: Self.hurriedStatusNanos)
         defer { status.period = period }
         while unread == nil {
-            guard let message = try receive(waits: true), let progress = try PgOutputDecoder.progress(in: message)
-            else { continue }
+            guard let message = try receive(waits: true) else { continue }
+            // A table is described only once on each connection.
+            if PgOutputDecoder.isRelation(message) { events += try decoder.events(in: message) }
+            guard let progress = try PgOutputDecoder.progress(in: message) else { continue }
             if progress.position >= end {
                 unread = message
             } else if let transaction = progress.begun {
