@@ -368,9 +368,9 @@ with running:
             INSERT INTO member (id, team) VALUES (1, 1), (2, 3); INSERT INTO task VALUES (1, 2), (2, 2), (3, 3)""")
         server.execute("IMPORT MIRRORS FROM shop LIMIT TO (team, member, task)")
         source("DELETE team, task FROM team JOIN task ON task.team = team.id WHERE team.id = 2")
-        same("task")
+        same("task", "*")
         source("DELETE FROM team WHERE id = 1")
-        same("member")
+        same("member", "*")
         server.is_sound("member")
         equal(server.reloads("task"), 0)
 
@@ -386,7 +386,7 @@ with running:
             WHERE table_name = 'dumped'"""), [(1,)])
         mysql.session()(f"SET sql_log_bin = 0; DROP TABLE dumped; {create(2)}")
         source("ALTER TABLE listed REORGANIZE PARTITION p INTO (PARTITION p VALUES IN (1))")
-        same("dumped")
+        same("dumped", "*")
         server.expect("TABLE listed", [(1,)])
 
     @checked

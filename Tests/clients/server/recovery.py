@@ -548,7 +548,8 @@ class UnsteadyStore(cloud.Service):
                 return 409 if is_conditional else 503, {}, b"<Error><Code>SlowDown</Code></Error>"
             if "prefix" in request.query:
                 names = sorted(name for name in self.objects if name.startswith(request.query["prefix"]))
-                return 200, {}, "".join(f"<Key>{name}</Key>" for name in names).encode()
+                items = "".join(f"<Contents><Key>{name}</Key></Contents>" for name in names)
+                return 200, {}, f"<ListBucketResult><IsTruncated>false</IsTruncated>{items}</ListBucketResult>".encode()
             if request.method == "GET":
                 return (200, {}, self.objects[key]) if key in self.objects else (404, {}, b"")
             if is_conditional and key in self.objects:

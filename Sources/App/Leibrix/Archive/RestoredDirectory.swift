@@ -46,7 +46,8 @@ package enum RestoredDirectory {
     package static func verify(_ url: String, _ configuration: Configuration) throws(LeibrixError)
         -> (lines: [String], problems: Int)
     {
-        let reports = try ArchiveCheck(try configuration.integrations.archive.bucket(at: url)).run()
+        let bucket = try configuration.integrations.archive.bucket(at: url, outlastsOutage: true)
+        let reports = try ArchiveCheck(bucket).run()
         var lines: [String] = []
         for report in reports {
             lines.append(report.subject + (report.spans.isEmpty ? ": no time can be restored" : ":"))

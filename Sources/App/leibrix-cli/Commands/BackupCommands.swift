@@ -112,6 +112,7 @@ enum RestoreCommand: Command {
 /// How `restore` and `verify` reach an archive's bucket.
 enum ArchiveFlags {
     static let all = [
+        Arguments.Flag("archive-outage-wait", placeholder: "DURATION", "How long to wait for a failing store. [5min]"),
         Arguments.Flag("archive-endpoint", placeholder: "URL", "For s3://bucket/folder: the object store. [Amazon S3]"),
         Arguments.Flag("archive-region", placeholder: "NAME", "The bucket's region. [us-east-1]"),
         Arguments.Flag("archive-credentials-file", placeholder: "PATH", "File with KEY:SECRET for the bucket."),
@@ -127,6 +128,9 @@ enum ArchiveFlags {
             }
         }
         if let data { flags.append(("data", data)) }
+        if let wait = arguments.value("archive-outage-wait") ?? Environment.variables["LEIBRIX_ARCHIVE_OUTAGE_WAIT"] {
+            flags.append(("archive.outage_wait", wait))
+        }
         return try Configuration.load(flags: flags, environment: [:], file: nil).configuration
     }
 }

@@ -9,6 +9,8 @@ extension Replication {
     func prepare(_ given: MirrorOptions) throws(LeibrixError) -> MirrorOptions {
         var options = given
         if let present = mirrors.first?.state.settings.slot {
+            // First, since the server may not know such an option at all.
+            _ = try source.choose(given.slot, isFirst: false)
             guard given.slot.publication == nil || given.slot.publication == present.publication else {
                 throw LeibrixError(
                     .invalidOption, "the mirrors of catalog \"\(catalog)\" use another publication",
