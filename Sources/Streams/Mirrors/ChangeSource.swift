@@ -7,15 +7,21 @@ package import Columnar
 /// A position is a place in the log between two transactions, and grows with it. A slot names one reader's claim on
 /// the log: positions are comparable under one slot only.
 package protocol ChangeSource: AnyObject {
-    /// Whether a gap in the log is repaired by a new snapshot without being asked.
-    var repairsGaps: Bool { get }
+    /// Whether a gap in the log, which `error` has reported, is repaired by a new snapshot without being asked.
+    func repairsGap(_ error: LeibrixError) -> Bool
+
+    /// Before any other call: what the catalog's mirrors have chosen.
+    func use(_ options: SlotOptions)
+    /// For new mirrors, or a changed option: checks the options against the server, and uses them. With `isFirst` the
+    /// catalog has no mirror yet, and the server may have something ready for it.
+    func choose(_ options: SlotOptions, isFirst: Bool) throws(LeibrixError) -> SlotOptions
 
     /// All tables and views outside the system's schemas.
     func tables() throws(LeibrixError) -> [ListedTable]
     /// What has to be changed at the server before it can have a mirror, each as a sentence with the statement to run.
     func missingSetup(needsSlot: Bool) throws(LeibrixError) -> [String]
-    /// Throws `permissionDenied`, with the statement that grants what is missing.
-    func requirePrivileges(on table: SourceTable) throws(LeibrixError)
+    /// Throws `permissionDenied` or `incompatibleSchema`, with the statement that a table needs before it is mirrored.
+    func requireSetup(for table: SourceTable) throws(LeibrixError)
 
     /// nil where there is no such table. Throws `incompatibleSchema` for one whose changes cannot be captured, or
     /// only with harm to the source.
@@ -49,13 +55,17 @@ package protocol ChangeSource: AnyObject {
     /// nothing, where the source cannot read those columns so.
     func scanBatches(_ table: SourceTable, places: [Int], _ batch: (Batch) throws(LeibrixError) -> Void)
         throws(LeibrixError) -> Bool
+    /// As `scan`, for the rows of one partition, which is named as in `SourceTable.partitionMarks`.
+    func scan(partition: String, of table: SourceTable, _ row: ([Value]) throws(LeibrixError) -> Void)
+        throws(LeibrixError)
     func endSnapshot()
 
-    /// Throws `changesLost` where the range is not in the log in full.
+    /// Throws `changesLost` where the range is not in the log in full. The first events are `doubted` where the log
+    /// can be read, but may not be the one that was applied so far.
     func follow(_ tables: [FollowedTable], slot: String, _ range: LogRange) throws(LeibrixError)
     /// nil where nothing is there; with `waits`, after a fraction of a second.
     func next(waits: Bool) throws(LeibrixError) -> ChangeEvent?
-    /// Identifies the log that was read. nil where the slot does that.
+    /// Identifies the log that was read.
     var anchor: LogAnchor? { get }
     /// The last one that `next` has ended, or the one before the range. nil where it has no known name.
     var lastTransaction: GlobalTransaction? { get }
@@ -73,6 +83,16 @@ package protocol ChangeSource: AnyObject {
     /// Does nothing where the slot does not exist.
     func dropSlot(_ slot: String) throws(LeibrixError)
     func close()
+}
+
+/// What all mirrors of a catalog have in common, since they share a slot.
+package struct SlotOptions: Sendable, Equatable {
+    /// One that the tables' owner keeps. nil where the slot has its own.
+    package var publication: String?
+    /// Whether the slot is synchronized to standbys. nil leaves that to the server's administrator.
+    package var followsFailover: Bool?
+
+    package init() {}
 }
 
 package struct ListedTable: Sendable {
@@ -93,6 +113,10 @@ extension ChangeSource {
         throws(LeibrixError) -> Bool
     { false }
 
+    package func scan(partition: String, of table: SourceTable, _ row: ([Value]) throws(LeibrixError) -> Void)
+        throws(LeibrixError)
+    { try scan(table, row) }
+
     /// For a source whose log has the generated columns.
     package func generationExpressions(of table: SourceTable) throws(LeibrixError) -> [Int: String] { [:] }
     package func sampleRows(of table: SourceTable) throws(LeibrixError) -> [[Value]] { [] }
@@ -110,6 +134,8 @@ package struct LogRange {
     package var after: UInt64
     /// The last event is a commit at exactly this position.
     package var until: UInt64?
+    /// The slot's stored position. A snapshot reads the log from its own, which may be before or after that.
+    package var applied: UInt64
     package var anchor: LogAnchor?
     /// The one that ends at `after`, if it is known.
     package var lastTransaction: GlobalTransaction?
@@ -132,6 +158,12 @@ package struct LogAnchor: Equatable {
 
     package init(position: UInt64, digest: UInt64) {
         (self.position, self.digest) = (position, digest & (1 << Self.digestBits - 1))
+    }
+
+    /// The digest is stored, so it must not change: FNV-1a, folded.
+    package init(position: UInt64, hashing bytes: some Sequence<UInt8>) {
+        let digest = bytes.reduce(UInt64(0xCBF2_9CE4_8422_2325)) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
+        self.init(position: position, digest: digest ^ digest >> 32)
     }
 }
 
@@ -170,13 +202,20 @@ package enum ChangeEvent {
 
 extension LeibrixError {
     private static let mendableNote = "A later migration of the source may change that."
+    private static let ownerNote = "Only an owner at the source can change that."
 
     /// An `incompatibleSchema` that the source's description shows. A mirror that it stops restarts when it has gone.
     package static func mendable(_ message: String, hint: String?) -> LeibrixError {
         LeibrixError(.incompatibleSchema, message, detail: mendableNote, hint: hint)
     }
 
-    var isMendable: Bool { detail == Self.mendableNote }
+    /// The same where the mirror's user cannot mend it. The hint has the statement.
+    package static func needsOwner(_ message: String, hint: String) -> LeibrixError {
+        LeibrixError(.incompatibleSchema, message, detail: ownerNote, hint: hint)
+    }
+
+    var isMendable: Bool { detail == Self.mendableNote || ownerAction != nil }
+    var ownerAction: String? { detail == Self.ownerNote ? hint : nil }
 
     /// A scan has to be repeated: DDL has changed its table since the snapshot, or waits for it at the source, where
     /// writers would queue behind that DDL.

@@ -9,13 +9,13 @@ extension MirrorEngine {
     package func importableTables(of catalog: String, options: [SpecOption], check: @escaping CancellationCheck)
         async throws(LeibrixError) -> [(path: [String], isImplied: Bool, isView: Bool, mirror: DatasetName?)]
     {
-        let importsViews = try MirrorOptions(options, isNew: false).keepsDefinitions
+        let options = try MirrorOptions(options, isNew: false)
         return try await runTask(of: catalog, check: check) { replication in
-            try replication.requireSetup()
+            _ = try replication.prepare(options)
             let known = SchemaFollowing(of: catalog, in: replication.engine).known
             let names = replication.localNames
             return try replication.source.tables().map { table -> Importable in
-                let (isView, name) = (table.isView && importsViews, names[table.path])
+                let (isView, name) = (table.isView && options.keepsDefinitions, names[table.path])
                 return (
                     table.path, (table.isImplied || isView) && (name != nil || known[table.path] == nil), isView, name
                 )
@@ -55,7 +55,7 @@ extension MirrorEngine {
         }
     }
 
-    /// Returns when the snapshot is committed: for each mirror, why it could not be created.
+    /// Returns when the snapshot is committed: for each mirror, why it could not be created, or a warning.
     package func create(
         _ mirrors: [(table: [String], dataset: DatasetName)], from catalog: String, owner: String,
         options: [SpecOption], check: @escaping CancellationCheck
@@ -81,8 +81,7 @@ extension MirrorEngine {
             WantedView(path: $0.table, name: $0.dataset, owner: owner)
         }
         if !newViews.isEmpty {
-            let reasons = try await worker(catalog).importViews(newViews, check: check)
-            for (path, reason) in reasons { failures[path] = LeibrixError(.notSupported, reason) }
+            failures.merge(try await worker(catalog).importViews(newViews, check: check)) { $1 }
         }
         return mirrors.map { failures[$0.table] }
     }

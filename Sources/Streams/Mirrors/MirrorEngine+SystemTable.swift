@@ -9,7 +9,8 @@ extension MirrorEngine {
         [mirrorsTable(tenant: tenant), unmirroredTable(tenant: tenant)]
     }
 
-    /// leibrix.unmirrored: the tables and views that are left out, and the columns and types that mirrors lack.
+    /// leibrix.unmirrored: the tables and views that are left out, the columns and types that mirrors lack, and what
+    /// can differ from the source because of a collation.
     private func unmirroredTable(tenant: String) -> SystemTable {
         let columns = ["tenant", "catalog", "source", "column_name", "reason"].map { DataType.Field($0, .varchar) }
         return SystemTable(schema: "leibrix", name: "unmirrored", columns: columns) {
@@ -32,7 +33,8 @@ extension MirrorEngine {
                 rows += reasons.map { [following.catalog, $0.key.joined(separator: "."), nil, $0.value] }
             }
             for view in local.views.compactMap({ ImportedView($0) }) {
-                guard let reason = view.origin.failure else { continue }
+                let caveat = state(of: view.origin.catalog)?.views.withLock { $0.caveats[view.path] }
+                guard let reason = view.origin.failure ?? caveat else { continue }
                 rows.append([view.origin.catalog, view.path.joined(separator: "."), nil, reason])
             }
             for mirror in MirroredTable.all(in: local) {
@@ -41,6 +43,9 @@ extension MirrorEngine {
                     rows.append([catalog, source, column.name, "it is generated, and \(column.reason)"])
                 }
                 for column in mirror.source.mirroredColumns {
+                    if let use = column.collations.rows {
+                        rows.append([catalog, source, column.name, "its values can differ: its expression \(use)"])
+                    }
                     guard let type = column.lostType else { continue }
                     rows.append([catalog, source, column.name, "its type \(type) is mirrored as text"])
                 }
@@ -58,8 +63,13 @@ extension MirrorEngine {
         let verification = [
             DataType.Field("verify_interval", .varchar), DataType.Field("verified_at", .timestampTZ),
             DataType.Field("verify_result", .varchar), DataType.Field("verify_error", .varchar),
+            DataType.Field("verify_repair", .boolean), DataType.Field("repairs", .bigInt),
         ]
-        return SystemTable(schema: "leibrix", name: "mirrors", columns: texts + numbers + verification) {
+        let capture = [
+            DataType.Field("publication", .varchar), DataType.Field("failover", .boolean),
+            DataType.Field("owner_action", .varchar),
+        ]
+        return SystemTable(schema: "leibrix", name: "mirrors", columns: texts + numbers + verification + capture) {
             [weak self] () throws(LeibrixError) in
             guard let self else { return [] }
             let all = MirroredTable.all(in: tables.catalog)
@@ -67,8 +77,13 @@ extension MirrorEngine {
             return all.map { mirror in
                 let names = [tenant, mirror.table.schema, mirror.table.name, mirror.origin.catalog, mirror.source.text]
                 let isPaused = paused[mirror.origin.catalog] == true
+                let slot = mirror.state.settings.slot
+                let capture: [Value] = [
+                    .optional(slot.publication), .boolean(slot.followsFailover == true),
+                    .optional(mirror.state.ownerAction),
+                ]
                 return names.map(Value.string) + self.progress(of: mirror, isPaused: isPaused)
-                    + self.verification(of: mirror)
+                    + self.verification(of: mirror) + capture
             }
         }
     }
@@ -104,7 +119,7 @@ extension MirrorEngine {
             return MirrorStatus(
                 state: .retrying, error: "the source has not been heard from for \(silence / 1_000_000_000) s")
         }
-        status.error = mirror.state.doubt.map { "it may differ from its source until it is verified: \($0)" }
+        status.error = mirror.state.unverifiedReason.map { "it may differ from its source until it is verified: \($0)" }
         return status
     }
 
@@ -120,8 +135,9 @@ extension MirrorEngine {
                 "it differs from its source in \(last.differentRanges) key ranges. VERIFY MIRROR … REPAIR reloads them."
         }
         return [
-            .optional(mirror.state.verifyIntervalMS.map { CalendarDuration(milliseconds: $0).description }),
+            .optional(mirror.state.settings.verifyIntervalMS.map { CalendarDuration(milliseconds: $0).description }),
             .optional(micros: last?.micros), .optional(last?.result.rawValue.uppercased()), .optional(error),
+            .boolean(mirror.state.settings.repairsDifferences), .integer(mirror.state.repairCount),
         ]
     }
 }

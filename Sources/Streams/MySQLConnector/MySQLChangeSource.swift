@@ -8,7 +8,6 @@ package import Mirrors
 internal import Platform
 
 package final class MySQLChangeSource: ChangeSource {
-    package let repairsGaps = false
     private let server: MySQLServer
     private var snapshot: MySQLSnapshot?
     private var stream: BinlogStream?
@@ -21,12 +20,28 @@ package final class MySQLChangeSource: ChangeSource {
         server = MySQLServer(catalog, check: check)
     }
 
+    /// A purged log or another server is for an operator to judge: the next snapshot may meet the same fate, or be
+    /// that of an unrelated database.
+    package func repairsGap(_ error: LeibrixError) -> Bool { error.sqlState == BinlogStream.rewound.sqlState }
+
+    package func use(_ options: SlotOptions) {}
+
+    package func choose(_ options: SlotOptions, isFirst: Bool) throws(LeibrixError) -> SlotOptions {
+        guard options == SlotOptions() else {
+            throw LeibrixError(
+                .invalidOption, "publication and failover are options for PostgreSQL",
+                hint: "Leave them out. A mirror of MySQL follows a failover by GTIDs.")
+        }
+        return options
+    }
+
     package func tables() throws(LeibrixError) -> [ListedTable] { try server.tables() }
 
     package func missingSetup(needsSlot: Bool) throws(LeibrixError) -> [String] { try server.missingSetup() }
 
-    package func requirePrivileges(on table: SourceTable) throws(LeibrixError) {
+    package func requireSetup(for table: SourceTable) throws(LeibrixError) {
         try server.requirePrivileges(on: table)
+        try server.requireReadableRows(of: table)
     }
 
     package func describe(_ name: [String], slot: String, keepsDefinitions: Bool) throws(LeibrixError) -> SourceTable? {
@@ -120,7 +135,7 @@ package final class MySQLChangeSource: ChangeSource {
         else { return try server.statements(of: [], at: start.fileStart).readAnchor() }
         guard files.contains(where: { $0.file == place.file && $0.offset > place.offset }),
             try server.statements(of: [], at: place).readAnchor() == anchor
-        else { throw BinlogStream.lost(start) }
+        else { throw BinlogStream.rewound }
         return anchor
     }
 

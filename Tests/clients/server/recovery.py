@@ -548,7 +548,8 @@ class UnsteadyStore(cloud.Service):
                 return 409 if is_conditional else 503, {}, b"<Error><Code>SlowDown</Code></Error>"
             if "prefix" in request.query:
                 names = sorted(name for name in self.objects if name.startswith(request.query["prefix"]))
-                return 200, {}, "".join(f"<Key>{name}</Key>" for name in names).encode()
+                items = "".join(f"<Contents><Key>{name}</Key></Contents>" for name in names)
+                return 200, {}, f"<ListBucketResult><IsTruncated>false</IsTruncated>{items}</ListBucketResult>".encode()
             if request.method == "GET":
                 return (200, {}, self.objects[key]) if key in self.objects else (404, {}, b"")
             if is_conditional and key in self.objects:
@@ -576,6 +577,48 @@ def throttling():
     run("restore", url, "--data", "copy/data", *options)
     equal((len(store.requests) > 10, len({request.client for request in store.requests})), (True, 1))
     equal(one(serve("copy"), "SELECT sum(n) FROM t"), 6)
+
+
+class AbsentStore(UnsteadyStore):
+    """Turns as many requests away as `refusals` says, from the next one on that has `trigger` in its path."""
+
+    def __init__(self):
+        super().__init__()
+        self.trigger, self.refusals = "", 0
+
+    def answer(self, request):
+        with self.lock:
+            if self.refusals and self.trigger in request.path:
+                self.trigger, self.refusals = "", self.refusals - 1
+                return 503, {}, b"<Error><Code>SlowDown</Code></Error>"
+            self.count, self.created = 0, 1
+        return super().answer(request)
+
+
+@checked
+def waiting():
+    """restores and promotions wait for a store that is away, and a promotion without a handover warns"""
+    global url
+    store, url = AbsentStore(), "s3://logs/prod"
+    pathlib.Path(folder, "keys").write_text("test:testtest")
+    options = ["--archive-endpoint", store.uri, "--archive-credentials-file", f"{folder}/keys"]
+    server = primary("main", *options)
+    server.execute("CREATE TABLE t AS SELECT 1 AS n")
+    settle(server)
+    server.process.kill()
+    server.process.wait()
+    store.trigger, store.refusals = "/chunks/", 1000
+    refused("store.waiting", "restore", url, "--data", "copy/data", "--archive-outage-wait", "3s", *options)
+    store.trigger, store.refusals = "/chunks/", 8
+    run("restore", url, "--data", "copy/data", *options)
+    follower = serve("follower", "--follow", url, "--archive-interval", "100ms", *options)
+    log, warnings = pathlib.Path(follower.folder, "log"), []
+    with follower.connect() as client:
+        client.add_notice_handler(lambda notice: warnings.append((notice.severity, notice.message_primary)))
+        equal(one(client, "SELECT pg_promote()"), True)
+    store.trigger, store.refusals = "/owners/2", 8
+    equal(warnings, [("WARNING", "the primary has not handed over: commits that it had not uploaded are lost")])
+    until(lambda: "archive.promoted" in log.read_text())
 
 
 def upgrade():

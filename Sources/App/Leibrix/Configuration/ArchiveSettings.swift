@@ -17,6 +17,7 @@ struct ArchiveSettings: Sendable {
     var extensions: String?
     var options = ArchiveOptions()
     var lagMaxMS = 60_000
+    var outageWaitMS = 300_000
     /// Has the process stop, and start again with the same flags. Only `serve` can, so only it may follow. No setting.
     var restart: (@Sendable () -> Void)?
     /// What the process made of all this. No setting.
@@ -67,18 +68,19 @@ struct ArchiveSettings: Sendable {
         }
     }
 
-    func bucket(at url: String) throws(LeibrixError) -> any Bucket {
+    /// With `outlastsOutage`, requests wait for the store: for restores and promotions, which nothing tries again.
+    func bucket(at url: String, outlastsOutage: Bool = false) throws(LeibrixError) -> any Bucket {
         try check(url, url)
         let path = url.parts(between: "/").dropFirst().joined(separator: "/")
         if url.hasPrefix("file:") { return FolderBucket(root: "/" + path) }
         let folder = ExtensionFolder.expected(extensions)
         let chain = usesCredentialChain ? AWSCredentialChain(extensionDirectory: folder, clock: .system) : nil
         let (endpoint, region, file) = (endpoint, region, credentialsFile ?? "")
-        let connections = HTTPConnections()
+        let (connections, waitMS) = (HTTPConnections(), outlastsOutage ? outageWaitMS : 0)
         let client: @Sendable () throws(LeibrixError) -> S3Client = { () throws(LeibrixError) in
             var client = try S3Client.make(
                 "archive", endpoint: endpoint, region: region, credentialsFile: file, chain: chain)
-            client.connections = connections
+            (client.connections, client.outageWaitMS) = (connections, waitMS)
             return client
         }
         // A role that cannot be had just now is an outage like the store's own.

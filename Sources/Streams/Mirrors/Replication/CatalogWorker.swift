@@ -46,11 +46,11 @@ final class CatalogWorker: Sendable {
         }
     }
 
-    /// Returns why views are left out.
+    /// See `ViewImport.run`.
     func importViews(_ new: [WantedView], check: @escaping CancellationCheck) async throws(LeibrixError)
-        -> [[String]: String]
+        -> [[String]: LeibrixError]
     {
-        try await statements.run { [self] () throws(LeibrixError) -> [[String]: String] in
+        try await statements.run { [self] () throws(LeibrixError) -> [[String]: LeibrixError] in
             defer { followerDue.ring() }
             return try holding(shared.viewImport, check: check) { try ViewImport($0).run(adding: new) }
         }
@@ -214,6 +214,7 @@ final class CatalogWorker: Sendable {
             return try turn.hold(check: check) {
                 let source = try configuration.makeSource(catalog, check)
                 defer { source.close() }
+                source.use(shared.mirrors(of: catalog, in: tables.catalog).first?.state.settings.slot ?? SlotOptions())
                 let server = BlockingStatements(base: configuration.server.statements.withLock { $0 }, check: check)
                 return try body(
                     Replication(

@@ -81,7 +81,11 @@ struct Replication {
     func follow() throws {
         try readers.resume([], check: check)
         try dropUnusedSlots()
-        try handlingInterruptions { followed.isEmpty || isPaused ? try watch() : try applyLog() }
+        let isApplying = !followed.isEmpty && !isPaused
+        let mayConcernOthers = try handlingInterruptions { isApplying ? try applyLog() : try watch() }
+        guard mayConcernOthers, isApplying else { return }
+        source.endFollowing()
+        try handlingInterruptions(migrateChangedTables)
     }
 
     /// Without a log to apply, tables that are still captured must not come to harm their source.
@@ -166,10 +170,11 @@ struct Replication {
         continuing transaction: MirrorTransaction? = nil
     ) throws -> ChangeApplier {
         let applier = try ChangeApplier(mirrors, engine, statements, mark, at: start, continuing: transaction)
-        let last = start == mark.position(in: engine) ? mark.lastTransaction(in: engine) : nil
-        try source.follow(
-            mirrors.map { FollowedTable(table: $0.source, after: start) }, slot: mark.slot,
-            LogRange(after: start, until: end, anchor: mark.anchor(in: engine), lastTransaction: last))
+        let applied = mark.position(in: engine)
+        let range = LogRange(
+            after: start, until: end, applied: applied, anchor: mark.anchor(in: engine),
+            lastTransaction: start == applied ? mark.lastTransaction(in: engine) : nil)
+        try source.follow(mirrors.map { FollowedTable(table: $0.source, after: start) }, slot: mark.slot, range)
         return applier
     }
 
@@ -203,11 +208,17 @@ struct Replication {
         }
     }
 
-    /// Deals with the mirror that `body` stopped at, so that the others can go on.
-    func handlingInterruptions(_ body: () throws -> Void) throws {
+    /// Deals with the mirror that `body` stopped at, so that the others can go on. Returns whether it stopped at
+    /// something that may have happened to other tables too: the log names each of its own statements' tables.
+    @discardableResult
+    func handlingInterruptions(_ body: () throws -> Void) throws -> Bool {
         do {
-            do { try body() } catch MirrorInterruption.altered(let id, let alteration) {
+            do {
+                try body()
+                return false
+            } catch MirrorInterruption.altered(let id, let alteration) {
                 try migrate(try stored(id), alteration)
+                return alteration == nil
             } catch MirrorInterruption.rejected(let id, let error) {
                 let mirror = try stored(id)
                 let current = try blaming(id) { try describe(mirror) }
@@ -226,13 +237,14 @@ struct Replication {
         } catch let error as LeibrixError where error.code == .changesLost {
             try loseLog(error)
         }
+        return true
     }
 
     func loseLog(_ error: LeibrixError) throws(LeibrixError) {
         if try failOver() { return }
         Log.warning("mirrors.gap", .text("catalog", catalog), .text("error", error.message))
         let all = followed.map(\.id)
-        if source.repairsGaps { try leaveLog(all, because: error.message) } else { try stop(all, because: error) }
+        try source.repairsGap(error) ? leaveLog(all, because: error.message) : stop(all, because: error)
     }
 
     /// Continues at another server, behind the last applied transaction. That server may have ordered transactions
@@ -261,19 +273,27 @@ struct Replication {
     func leaveLog(_ ids: [TableID], because reason: String, movingTo path: [String]? = nil) throws(LeibrixError) {
         try update(ids) { mirror in
             guard mirror.isFollowed else { return }
-            Log.info("mirrors.snapshot_due", .text("mirror", mirror.table.name), .text("reason", reason))
-            mirror.state.staleReason = reason
+            mirror.leaveLog(because: reason)
             if let path { mirror.source.move(to: path) }
         }
     }
 
     func stop(_ ids: [TableID], because error: LeibrixError) throws(LeibrixError) {
-        try update(ids) { mirror in
-            Log.warning("mirrors.stopped", .text("mirror", mirror.table.name), .text("error", error.message))
-            mirror.origin.failure = "\(error.message). \(error.hint ?? "REFRESH MIRROR takes a new snapshot.")"
-            mirror.state.awaitsSource = error.isMendable
-        }
+        try update(ids) { $0.stop(because: error) }
         shared.checks.withLock { checks in for id in ids { checks[id] = nil } }
+    }
+}
+
+extension MirroredTable {
+    mutating func leaveLog(because reason: String) {
+        Log.info("mirrors.snapshot_due", .text("mirror", table.name), .text("reason", reason))
+        state.staleReason = reason
+    }
+
+    mutating func stop(because error: LeibrixError) {
+        Log.warning("mirrors.stopped", .text("mirror", table.name), .text("error", error.message))
+        origin.failure = "\(error.message). \(error.hint ?? "REFRESH MIRROR takes a new snapshot.")"
+        (state.awaitsSource, state.ownerAction) = (error.isMendable, error.ownerAction)
     }
 }
 

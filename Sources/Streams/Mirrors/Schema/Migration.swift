@@ -19,6 +19,8 @@ struct Migration {
     private var replaced: Set<String> = []
     private(set) var reloadReason: String?
     private(set) var doubt: String?
+    /// They may have brought rows that the log does not have.
+    private(set) var newPartitions: [String] = []
 
     /// Throws `incompatibleSchema` where not even a new snapshot helps.
     init(from old: SourceTable, to current: SourceTable, _ alteration: Alteration?) throws(LeibrixError) {
@@ -128,14 +130,19 @@ struct Migration {
 
     /// Whether the stored rows, and the rest of the log, can still be trusted.
     private mutating func judgeRows(_ alteration: Alteration?) {
-        if alteration?.mayChangeValues == true || old.mayHaveOtherRows(than: table) {
-            doubt = "\(old.text) was altered in a way that may have converted values"
+        newPartitions = old.partitions(addedIn: table) ?? []
+        if alteration?.mayChangeValues == true || newPartitions.isEmpty && old.mayHaveOtherRows(than: table) {
+            doubt = "\(old.text) was altered or created again, which may have changed rows"
+        }
+        // Earlier releases did not know of them.
+        if table.hasComputedColumns, !old.hasComputedColumns, !old.cascades.isEmpty {
+            doubt = "a cascade may have outdated the computed columns of \(old.text)"
         }
         let reusesName = table.columns.contains { column in
             table.formerColumns.contains { $0.name == column.name && $0.number != column.number }
         }
         let isUnexplained = alteration == nil && old.columns.first?.number == nil && !old.isContinued(by: table)
-        if old.identity != table.identity {
+        if old.identity != table.identity, newPartitions.isEmpty {
             reloadReason = "\(old.text) was replaced, or its partitions changed"
         } else if old.capture != nil, old.capture != table.capture {
             reloadReason = "the changes of \(old.text) were not published for a while"

@@ -25,7 +25,7 @@ extension Replication {
                 source.endSnapshot()
                 // TRUNCATE and rewrites ignore the source's snapshots.
                 if checksums.differentRanges > 0, try !isUnchanged(mirror) { continue }
-                try record(checksums, of: id)
+                try record(checksums, of: id, isBackground: isBackground)
                 return checksums
             } catch let error as LeibrixError
                 where [.lockNotAvailable, LeibrixError.scanYielded.code].contains(error.code)
@@ -63,14 +63,15 @@ extension Replication {
         return LeibrixError(.validationFailed, "\(subject) was repaired: \(extent) were reloaded", sqlState: "00000")
     }
 
-    /// A difference is repaired only where it was suspected: otherwise somebody should find out its cause.
+    /// A difference is repaired where the mirror is in doubt, which `verify_repair` makes it.
     func verifyInBackground(_ id: TableID) throws {
+        guard try stored(id).state.newPartitions.isEmpty else { return try loadNewPartitions(of: id) }
         guard try verify(id, isBackground: true).differentRanges > 0, try stored(id).state.doubt != nil else { return }
         try snapshot(SnapshotRequest(ids: [id], repairs: true))
     }
 
     /// Steps 1 and 2. nil where they have to be repeated.
-    private func align(_ id: TableID, waitMS: Int) throws -> (MirroredTable, TableTransaction)? {
+    func align(_ id: TableID, waitMS: Int) throws -> (MirroredTable, TableTransaction)? {
         var mirror = try followedMirror(id)
         guard try isUnchanged(mirror) else {
             if let horizon = try source.schemaHorizon() { try advance(to: horizon) }
@@ -119,7 +120,7 @@ extension Replication {
         return checksums
     }
 
-    private func record(_ checksums: RangeChecksums, of id: TableID) throws {
+    private func record(_ checksums: RangeChecksums, of id: TableID, isBackground: Bool) throws {
         let (ranges, now) = (Int64(checksums.differentRanges), clock.wallMicros())
         try withLog {
             try update([id]) { mirror in
@@ -128,6 +129,12 @@ extension Replication {
                 mirror.state.verification = Verification(
                     result: ranges == 0 ? .equal : .different, micros: now, differentRanges: ranges)
                 if ranges == 0, mirror.state.isDoubtInCheck { mirror.state.doubt = nil }
+                guard ranges > 0, isBackground, mirror.state.settings.repairsDifferences,
+                    mirror.state.unverifiedReason == nil
+                else { return }
+                // As a doubt, the repair is tried again after a failure or a crash.
+                mirror.state.raiseDoubt("a scheduled verification has found a difference")
+                mirror.state.repairCount += 1
             }
         }
         shared.failures.withLock { $0[id] = nil }

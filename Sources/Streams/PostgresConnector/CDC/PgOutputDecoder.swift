@@ -2,7 +2,7 @@
 //
 //   k  end of log u64 · time u64 · reply u8                    keepalive
 //   w  start u64 · end u64 · time u64 · one of:
-//      B  commit LSN u64 · …
+//      B  commit LSN u64 · time u64 · transaction id u32
 //      C  flags u8 · commit LSN u64 · end LSN u64 · time u64
 //      R  OID u32 · schema · name · identity u8 · count u16 · (flags u8 · name · type u32 · modifier i32)…
 //      I, U, D  OID u32 · [K or O · tuple] · [N · tuple]       tuple: count u16 · (n | u | t · length u32 · text)…
@@ -17,16 +17,38 @@ struct PgOutputDecoder {
 
     private let tables: [FollowedTable]
     private let end: UInt64
+    private let encoding: SourceEncoding
     private let numbers: [UInt64: Int]
     /// For each column in a table's last description in the log, its place today. None if the description is unknown.
     private var places: [Int: [Int?]] = [:]
-    /// Where the open transaction commits.
-    private var commitLSN: UInt64?
+    /// The open transaction, and the last one that has ended.
+    private var transaction: LogAnchor?
+    private(set) var anchor: LogAnchor?
+    private var commitLSN: UInt64? { transaction?.position }
     private(set) var hasEnded = false
 
-    init(_ tables: [FollowedTable], until end: UInt64? = nil) {
-        (self.tables, self.end) = (tables, end ?? .max)
+    init(_ tables: [FollowedTable], until end: UInt64?, _ encoding: SourceEncoding) {
+        (self.tables, self.end, self.encoding) = (tables, end ?? .max, encoding)
         numbers = Dictionary(zip(tables.map(\.table.oid), tables.indices)) { $1 }
+    }
+
+    /// How far a message between two transactions shows the log to have been sent, and the transaction that it begins.
+    static func progress(in message: [UInt8]) throws(LeibrixError) -> (position: UInt64, begun: LogAnchor?)? {
+        var reader = LogReader(message[...])
+        if try reader.byte() == UInt8(ascii: "k") { return (try reader.bigEndian(8), nil) }
+        try reader.take(24)
+        guard try reader.byte() == UInt8(ascii: "B") else { return nil }
+        let begun = try begin(&reader)
+        return (begun.position, begun)
+    }
+
+    static func isRelation(_ message: [UInt8]) -> Bool {
+        message.first == UInt8(ascii: "w") && message.dropFirst(25).first == UInt8(ascii: "R")
+    }
+
+    private static func begin(_ reader: inout LogReader) throws(LeibrixError) -> LogAnchor {
+        let position = try reader.bigEndian(8)
+        return LogAnchor(position: position, hashing: try reader.take(12))
     }
 
     mutating func events(in message: [UInt8]) throws(LeibrixError) -> [ChangeEvent] {
@@ -38,10 +60,10 @@ struct PgOutputDecoder {
         let kind = UnicodeScalar(try reader.byte())
         switch kind {
         case "B":
-            commitLSN = try reader.bigEndian(8)
+            transaction = try Self.begin(&reader)
             if commitLSN ?? 0 >= end { return [progress(to: end, micros: nil)] }
         case "C":
-            commitLSN = nil
+            anchor = transaction.take()
             try reader.take(9)
             let position = try reader.bigEndian(8)
             return [progress(to: position, micros: Int64(bitPattern: try reader.bigEndian(8)) &+ Self.epochMicros)]
@@ -53,6 +75,7 @@ struct PgOutputDecoder {
             guard let table = try wantedTable(&reader) else { break }
             guard places[table] != nil else { return [.altered(table: table, nil)] }
             do throws(LeibrixError) { return [try row(of: table, isUpdate: kind == "U", &reader)] } catch {
+                guard [.incompatibleSchema, .sourceCorrupt].contains(error.code) else { throw error }
                 return [.unreadable(table: table, reason: error.message)]
             }
         case "T":
@@ -84,7 +107,8 @@ struct PgOutputDecoder {
         places[table] = nil
         for _ in 0..<(try reader.bigEndian(2)) {
             try reader.take(1)
-            let (name, type, modifier) = (try reader.terminatedText(), try reader.bigEndian(4), try reader.bigEndian(4))
+            let name = try encoding.text(try reader.take(reader.rest.prefix { $0 != 0 }.count + 1).dropLast())
+            let (type, modifier) = (try reader.bigEndian(4), try reader.bigEndian(4))
             let declared = "\(type) \(Int32(truncatingIfNeeded: modifier))"
             let known = (described.columns + described.formerColumns).first {
                 $0.name == name && $0.declared == declared
@@ -127,9 +151,13 @@ struct PgOutputDecoder {
             case "u": if let place { values[place] = Value?.none }
             case "t":
                 let bytes = try reader.take(try reader.bigEndian(4))
-                if let place {
-                    values[place] = try columns[place].value(postgres: String(decoding: bytes, as: UTF8.self))
+                guard let place else { break }
+                guard let text = try encoding.text(bytes) else {
+                    throw LeibrixError(
+                        .incompatibleSchema,
+                        "column \"\(columns[place].name)\" has text in \(encoding.name) without a UTF-8 form")
                 }
+                values[place] = try columns[place].value(postgres: text)
             default: throw LogReader.malformed
             }
         }

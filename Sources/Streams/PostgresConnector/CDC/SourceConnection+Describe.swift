@@ -4,6 +4,16 @@ internal import Base
 internal import Catalog
 internal import Mirrors
 
+extension LeibrixError {
+    private static let replicaIdentity = "replica identity"
+
+    var lacksReplicaIdentity: Bool { subject?.constraint == Self.replicaIdentity }
+
+    fileprivate func aboutReplicaIdentity(of path: [String]) -> LeibrixError {
+        about(Subject(schema: path[0], table: path[1], constraint: Self.replicaIdentity))
+    }
+}
+
 extension SourceConnection {
     /// The identity is the table's OID, its kind, and the files of its partitions, which change its rows without a trace
     /// in the log.
@@ -20,10 +30,11 @@ extension SourceConnection {
         }
         let key = found.compactMap { row in Int(row[10]).map { ($0, row[5]) } }.sorted(by: <).map(\.1)
         guard key.count == Int(first[9]) || key.isEmpty && first[1] == "rp" && first[2] == "f" else {
-            throw .mendable(
+            throw LeibrixError.mendable(
                 "\(schema).\(name) has no usable replica identity",
                 hint: "Give it a primary key, or run there: ALTER TABLE \(sqlIdentifierIfNeeded(schema))."
-                    + "\(sqlIdentifierIfNeeded(name)) REPLICA IDENTITY FULL;")
+                    + "\(sqlIdentifierIfNeeded(name)) REPLICA IDENTITY FULL;"
+            ).aboutReplicaIdentity(of: [schema, name])
         }
         let family = try family(of: oid, key: key)
         let invariants = try invariants(of: oid, publication: publication)
@@ -50,9 +61,16 @@ extension SourceConnection {
         // TRUNCATE and VACUUM FULL change only the file; ALTER COLUMN … USING also a column's row in the catalog.
         table.rewriteMarks = [first[3], found.map { $0[12] }.joined(separator: " ")]
         // A partitioned table has no file. A partition that was detached and attached again has changes that were not sent.
-        if first[1] == "pp" { table.rewriteMarks = [family.attachments] }
+        if first[1] == "pp" { (table.rewriteMarks, table.partitionMarks) = ([family.attachments], family.marks) }
         table.generatedColumns = Dictionary(generated.map { (Int($0[4]) ?? 0, $0[5]) }) { $1 }
-        if keepsDefinitions { table.computable = generated.map(makeColumn) }
+        if keepsDefinitions, !generated.isEmpty {
+            let uses = try collationUses(ofTable: oid)
+            table.computable = generated.map(makeColumn).map { column in
+                var column = column
+                column.collations = uses[column.number ?? 0] ?? CollationUse()
+                return column
+            }
+        }
         if first[16] == "t" { table.foreignKeys = try foreignKeys(of: oid) }
         return table
     }
@@ -135,14 +153,17 @@ extension SourceConnection {
         """
 
     /// Publishing such a table would make the source refuse its own UPDATE and DELETE.
-    private static func unusableIdentity(of table: String, hint: String) -> LeibrixError {
+    private static func unusableIdentity(of table: String, _ member: [String], hint: String) -> LeibrixError {
         LeibrixError(.incompatibleSchema, "\(table) has no usable replica identity", hint: hint)
+            .aboutReplicaIdentity(of: [member[1], member[2]])
     }
 
     private struct Family {
         var files = ""
         /// Changes whenever a partition is attached.
         var attachments = ""
+        /// The same for each partition that has a file.
+        var marks: [String] = []
         var ancestors: [[String]] = []
         var partitions: [[String]] = []
         /// Numbers of the columns that were added to a partition with a default.
@@ -170,10 +191,14 @@ extension SourceConnection {
               (SELECT string_agg(r.attnum::text, ' ') FROM pg_attribute a JOIN pg_attribute r USING (attname)
                WHERE a.attrelid = c.oid AND a.atthasmissing AND r.attrelid = \(oid)),
               (SELECT md5(string_agg(pg_relation_filenode(oid)::text, ',' ORDER BY oid)) FROM below WHERE level > 0),
-              (SELECT md5(string_agg(h.xmin::text, ',' ORDER BY inhrelid)) FROM pg_inherits h JOIN below b ON inhparent = b.oid)
+              (SELECT md5(string_agg(h.xmin::text, ',' ORDER BY inhrelid)) FROM pg_inherits h JOIN below b ON inhparent = b.oid),
+              (WITH RECURSIVE path(oid, attached) AS (
+                 SELECT c.oid, '' UNION ALL SELECT inhparent, attached || ' ' || h.xmin
+                 FROM pg_inherits h JOIN path ON inhrelid = path.oid WHERE path.oid <> \(oid))
+               SELECT c.oid || ' ' || pg_relation_filenode(c.oid) || min(attached) FROM path WHERE path.oid = \(oid))
             FROM (TABLE below UNION TABLE above) m JOIN pg_class c ON c.oid = m.oid
             JOIN pg_namespace n ON n.oid = c.relnamespace ORDER BY m.level, c.oid
-            """, width: 11)
+            """, width: 12)
         var family = Family(files: members.first?[9] ?? "", attachments: members.first?[10] ?? "")
         for member in members {
             let (level, path, kind) = (member[0], [member[1], member[2]], member[3])
@@ -182,6 +207,7 @@ extension SourceConnection {
                 continue
             }
             if level == "1" { family.partitions.append(path) }
+            if level == "1", !member[11].isEmpty { family.marks.append(member[11]) }
             family.filledColumns.formUnion(member[8].split(separator: " ").map { String($0) })
             try check(
                 member, named: (level == "1" && member[4] == "t" ? "partition " : "") + path.joined(separator: "."))
@@ -203,12 +229,12 @@ extension SourceConnection {
         }
         if isFull, member[7] == "t" {
             throw Self.unusableIdentity(
-                of: "\(name), with REPLICA IDENTITY FULL and a generated column,",
+                of: "\(name), with REPLICA IDENTITY FULL and a generated column,", member,
                 hint: "Give it a primary key and REPLICA IDENTITY DEFAULT.")
         }
         guard isFull || hasKey else {
             throw Self.unusableIdentity(
-                of: name,
+                of: name, member,
                 hint: "Give each partition the key of its table as replica identity, or REPLICA IDENTITY FULL.")
         }
     }

@@ -65,7 +65,7 @@ extension StreamHost {
         if let sink = try configuration.connectors.makeTransactionalSink(spec, context) {
             let writer = TransactionalWriter(sink, types: columns.map(\.type), path: path, configuration)
             writer.origin = (spec, context)
-            if let inheritedIdentity { writer.inherit(inheritedIdentity, before: object.createdAt) }
+            if let inheritedIdentity { writer.inherit(inheritedIdentity, as: object) }
             if writer.replacesRows, !isRecovering {
                 try SinkInput.requireFirstRows(of: object, self)
                 writer.beginReplacement(after: object.createdAt)
