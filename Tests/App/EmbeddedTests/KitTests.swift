@@ -2,6 +2,7 @@ internal import Base
 internal import Leibrix
 internal import Platform
 internal import Testing
+internal import Waiting
 
 /// The test kit itself: what it says holds, and what does not hold it says.
 @Suite(.serialized) struct KitTests {
@@ -33,7 +34,8 @@ internal import Testing
         return sums.filter { ($0.key + 1) * 10 <= second }.flatMap { $0.value.values }
     }
 
-    @Test(arguments: [1, 2, 3] as [UInt64]) func windowsSurviveCrashes(_ seed: UInt64) async throws {
+    @Test(arguments: UInt64(1)...sized(3, soak: 50))
+    func windowsSurviveCrashes(_ seed: UInt64) async throws {
         let kit = try await StreamTestKit(seed: seed)
         _ = try await kit.db.createSource("readings", of: Reading.self, eventTime: "ts", delay: .seconds(5))
         try await kit.db.execute(

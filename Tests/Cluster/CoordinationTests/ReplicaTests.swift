@@ -1,6 +1,7 @@
 import Coordination
 import Platform
 import Testing
+import Waiting
 
 @Suite struct ReplicaTests {
     private enum Message {
@@ -11,7 +12,7 @@ import Testing
     }
 
     /// Messages are delayed, reordered and lost while the anchor's state keeps changing.
-    @Test(arguments: 0..<20 as Range<UInt64>)
+    @Test(arguments: UInt64(0)..<sized(20, soak: 1_000))
     func noReplicaAnswersFromAStateOlderThanOneThatWasShown(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         var (anchor, replicas) = (GrantedLeases(), [HeldLease](repeating: HeldLease(), count: 3))

@@ -2,6 +2,7 @@ import Base
 import Coordination
 import Platform
 import Testing
+import Waiting
 
 @Suite struct SpreadTests {
     private typealias Holders = [Int64: [String]]
@@ -27,7 +28,7 @@ import Testing
 
     @Test(arguments: SpreadStrategy.allCases, 1...3)
     func aNewWorkerTakesItsShareAndNothingElseMoves(strategy: SpreadStrategy, copies: Int) {
-        for seed in UInt64(0)..<6 {
+        for seed in UInt64(0)..<sized(6, soak: 100) {
             let rows = Self.days(seed: seed)
             var placed = place(strategy, rows, copies: copies, on: 0..<copies, from: [:])
             for count in copies + 1...7 {
@@ -46,7 +47,7 @@ import Testing
     /// Also after workers came one by one: of six periods for each worker, none answers for more than twelve.
     @Test(arguments: [SpreadStrategy.roundRobin, .capacity], 1...2)
     func everyRangeIsDivided(strategy: SpreadStrategy, copies: Int) {
-        for seed in UInt64(0)..<6 {
+        for seed in UInt64(0)..<sized(6, soak: 100) {
             let rows = Self.days(seed: seed)
             var placed: Holders = [:]
             for count in 1...7 {

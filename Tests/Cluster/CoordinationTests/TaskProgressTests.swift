@@ -1,5 +1,6 @@
 import TaskProtocol
 import Testing
+import Waiting
 
 private func report(_ task: Int, term: Int64 = 1, watermark: Int64?, silenceMS: Int64 = 0) -> TaskReport {
     var report = TaskReport(group: "g", index: task, term: term)
@@ -61,7 +62,8 @@ extension TaskProgress {
     }
 
     /// Tasks move, stop and lose their memory, and so does the home. Reports are late, lost and doubled.
-    @Test(arguments: 0..<UInt64(40)) func noWindowClosesEarlyAndAllCloseInTheEnd(seed: UInt64) {
+    @Test(arguments: UInt64(0)..<sized(40, soak: 1_000))
+    func noWindowClosesEarlyAndAllCloseInTheEnd(seed: UInt64) {
         let world = World(seed: seed)
         var home = TaskProgress(count: 3)
         // Task 2 has no rows. Each of the others reads up to this time.

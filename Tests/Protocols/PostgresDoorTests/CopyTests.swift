@@ -2,10 +2,12 @@ import Base
 import Columnar
 import DuckDBKit
 import Platform
-@testable import PostgresDoor
 import Reactor
 import Session
 import Testing
+import Waiting
+
+@testable import PostgresDoor
 @testable import ValueFormats
 
 /// COPY FROM's data, cut anywhere, as the rows that a statement gets.
@@ -46,7 +48,8 @@ import Testing
         }
     }
 
-    @Test(arguments: [1, 2, 3, 4] as [UInt64]) func rowsAreThoseThatWereSentHoweverTheyAreCut(seed: UInt64) throws {
+    @Test(arguments: UInt64(1)...sized(4, soak: 100))
+    func rowsAreThoseThatWereSentHoweverTheyAreCut(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         let isCSV = seed % 2 == 0
         let format = isCSV ? CopyFormat(kind: .csv, delimiter: 0x2C, null: "") : CopyFormat(kind: .text, delimiter: 9, null: "\\N")

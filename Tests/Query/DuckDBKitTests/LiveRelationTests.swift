@@ -4,6 +4,7 @@ import Columnar
 import DuckDBKit
 import Synchronization
 import Testing
+import Waiting
 
 /// A relation of BIGINT n, whose rows a test sets for each token, with a bit a row for what the token sees.
 private final class Numbers: LiveRelation {
@@ -145,7 +146,7 @@ private final class Numbers: LiveRelation {
     }
 
     /// Every vector with all, some or no rows hidden, under filters of every kind of verdict.
-    @Test(arguments: [UInt64(1), 2, 3]) func hiddenRowsAreNotRead(seed: UInt64) throws {
+    @Test(arguments: UInt64(1)...sized(3, soak: 100)) func hiddenRowsAreNotRead(seed: UInt64) throws {
         var random = Generator(seed: seed)
         let numbers = Numbers(-5, 2_000_000)
         let (_, connection, _) = try open(numbers)

@@ -3,6 +3,7 @@ import Columnar
 import DuckDBKit
 import Platform
 import Testing
+import Waiting
 
 /// The same rows in a table of DuckDB's own and in row groups of ours must answer alike.
 @Suite struct RelationsScanTests {
@@ -78,7 +79,9 @@ import Testing
         }
     }
 
-    static let seeds: [UInt64] = [1, Random.integer(UInt64.self) % 1_000_000]
+    static let seeds: [UInt64] = [1] + (0..<sized(1, soak: 20)).map { _ in randomSeed() }
+
+    private static func randomSeed() -> UInt64 { Random.integer(UInt64.self) % 1_000_000 }
 
     @Test(arguments: seeds) func everyTypeAndEncodingIsReadAlike(_ seed: UInt64) throws {
         for nulls in [true, false] {

@@ -3,6 +3,7 @@ import CheckpointSegments
 import Foundation
 import Platform
 import Testing
+import Waiting
 
 @Suite struct SegmentTests {
     /// Records as a table of groups has them: a key, and states that are mostly equal.
@@ -16,7 +17,7 @@ import Testing
         return BytePatch.apply(patch, to: &bytes, spare: &spare, bytesMax: 1 << 20) ? bytes : nil
     }
 
-    @Test(arguments: 0..<6 as Range<UInt64>) func patchesOfRecordsAreSmall(seed: UInt64) throws {
+    @Test(arguments: UInt64(0)..<sized(6, soak: 100)) func patchesOfRecordsAreSmall(seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed)
         var records = (0..<4_000).map { Self.record($0, 1) }
         let old = Array(records.joined())

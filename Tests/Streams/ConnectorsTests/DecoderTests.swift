@@ -1,8 +1,10 @@
 internal import Base
 internal import Columnar
-@testable internal import Connectors
 internal import Platform
 internal import Testing
+internal import Waiting
+
+@testable internal import Connectors
 
 /// Records in any cut give the same rows, and what does not read is told with its reason.
 @Suite struct DecoderTests {
@@ -109,7 +111,7 @@ internal import Testing
         #expect(bad.count == 1 && bad[0].hasPrefix("9: the record is longer"))
     }
 
-    @Test(arguments: [1, 2, 3, 4, 5, 6, 7, 8] as [UInt64]) func cutsDoNotMatter(_ seed: UInt64) throws {
+    @Test(arguments: UInt64(1)...sized(8, soak: 200)) func cutsDoNotMatter(_ seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed)
         var json = ""
         var csv = "id,name,price\n"
@@ -132,7 +134,7 @@ internal import Testing
         }
     }
 
-    @Test(arguments: [1, 2, 3, 4] as [UInt64]) func anyBytesAreTaken(_ seed: UInt64) throws {
+    @Test(arguments: UInt64(1)...sized(4, soak: 200)) func anyBytesAreTaken(_ seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed)
         let alphabet = Array("{}[]\",:\\\n 0123456789.eE+-tfnaul\u{e9}".utf8) + [0, 255]
         for _ in 0..<200 {

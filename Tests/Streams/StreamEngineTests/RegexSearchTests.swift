@@ -1,6 +1,7 @@
 internal import Base
 internal import Platform
 internal import Testing
+internal import Waiting
 
 @testable internal import StreamEngine
 
@@ -33,7 +34,7 @@ internal import Testing
 
     @Test func equalsTheBacktrackingMatcher() throws {
         var translated: Int = 0
-        for seed in UInt64(0)..<2_500 {
+        for seed in UInt64(0)..<sized(2_500, soak: 50_000) {
             var maker: RandomExpressions = RandomExpressions(random: SeededGenerator(seed: seed))
             let source: String = pattern(&maker, depth: 3) + pattern(&maker, depth: maker.below(2))
             let parsed = try #require(RegexPattern(source, ignoresCase: seed % 7 == 0, dotAll: seed % 2 == 0))

@@ -4,6 +4,7 @@ internal import Foundation
 internal import Platform
 internal import StreamEngine
 internal import Testing
+internal import Waiting
 
 /// The first rows of groups, over the whole stream and not of each batch.
 @Suite struct TopTests {
@@ -28,7 +29,7 @@ internal import Testing
     }
 
     @Test func equalsTheSortedRows() throws {
-        for seed in 0..<20 as Range<UInt64> {
+        for seed in UInt64(0)..<sized(20, soak: 1_000) {
             var generator = SeededGenerator(seed: seed)
             let rows: [[Value]] = (0..<Int(generator.next() % 200)).map { index in
                 [.integer(Int64(generator.next() % 4)), .integer(Int64(generator.next() % 50)), at(Int64(index))]

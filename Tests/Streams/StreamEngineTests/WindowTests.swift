@@ -3,10 +3,11 @@ internal import Columnar
 internal import Platform
 internal import StreamEngine
 internal import Testing
+internal import Waiting
 
 @Suite struct WindowTests {
     /// Rows of one batch in any order, far apart: each window has its own, as in a batch query over all of them.
-    @Test(arguments: 0..<40 as Range<UInt64>) func takesRowsInAnyOrder(_ seed: UInt64) throws {
+    @Test(arguments: UInt64(0)..<sized(40, soak: 1_000)) func takesRowsInAnyOrder(_ seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed)
         let rows = (0..<60).map { _ in
             [Value.integer(Int64(generator.next() % 2)), .integer(Int64(generator.next() % 20)), at(Int64(generator.next() % 120))]

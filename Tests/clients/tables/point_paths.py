@@ -6,7 +6,7 @@ import sys
 from collections import Counter
 from pathlib import Path
 
-from check import checked, done, equal
+from check import checked, done, equal, sized
 from own_server import Server, refusal
 
 program, folder = sys.argv[1:3]
@@ -51,7 +51,7 @@ with Server(program, folder, "--threads", "2") as server:
         """joins by key give the rows that DuckDB gives, with a transaction's own changes"""
         choices = random.Random(SEED)
         server.execute("BEGIN; DELETE FROM item WHERE id % 10 = 3; UPDATE line SET item = item + 1 WHERE id % 4 = 0")
-        for _ in range(80):
+        for _ in range(sized(80, 2000)):
             sql = random_join(choices)
             scanned = sql + " LIMIT 100000"
             assert is_nested_loop(sql) and not is_nested_loop(scanned), sql

@@ -13,7 +13,7 @@ import Testing
         let seed = UInt64(Date().timeIntervalSince1970)
         print("garbage seed \(seed)")
         var random = SeededRandom(seed: seed)
-        for _ in 0..<60 {
+        for _ in 0..<(SeedRun.isSoak ? 3_000 : 60) {
             let connection = try server.connect()
             connection.setReceiveTimeout(seconds: 60)
             let bytes = (0..<(1 + random.below(300))).map { _ in UInt8(truncatingIfNeeded: random.next()) }

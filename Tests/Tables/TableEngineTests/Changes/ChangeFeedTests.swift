@@ -5,6 +5,7 @@ import DuckDBKit
 import Platform
 import Synchronization
 import Testing
+import Waiting
 import WriteAheadLog
 
 @testable import TableEngine
@@ -296,7 +297,7 @@ private struct Replica {
 
 @Suite struct SinkEpochTests {
     @Test func epochsAreWhereTheirRowsAre() async throws {
-        for seed in UInt64(1)...6 {
+        for seed in UInt64(1)...sized(6, soak: 200) {
             var bench = try await DurableBench(seed: seed)
             let table = try await bench.createTable("t")
             var acknowledged: UInt64 = 0
