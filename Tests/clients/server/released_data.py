@@ -1,7 +1,7 @@
 """The data directories in Tests/stored/VERSION.tar.xz open whole. usage: released_data.py PROGRAM FOLDER
 
 Each was written by that release, which was killed while its last rows were in the logs alone. A later release's has all
-that the earlier ones have. They are never written again.
+that the earlier ones have. They are never written again. 0.4.0 was released twice, and 0.4.0-2 is of commit afa4f55f.
 """
 import hashlib
 import json
@@ -59,6 +59,15 @@ ANSWERS = {
         ("admin", "SELECT count(*) > 0 FROM leibrix.dataset_indexes WHERE column_name = 'n'", "t"),
         ("admin", "SELECT sum(n) FROM keyed", "3"),
     ],
+    "0.4.0-2": [
+        ("admin", "SELECT count(*), sum(id), sum(num), count(DISTINCT url) FROM packed", "6000|17997000|153000|6000"),
+        ("admin", "SELECT count(*) FROM packed WHERE digest = md5(id::text) AND round(price * 100) = id", "6000"),
+        ("admin", "SELECT url FROM packed WHERE id = 4321", "https://shop.example/catalog/section/4321/item?page=2"),
+        ("admin", "SELECT contype FROM pg_constraint WHERE conrelid = 'packed'::regclass ORDER BY 1", "f\np"),
+        ("admin", "SELECT count(*), sum(k.n) FROM packed JOIN keyed_nums k ON k.n = num", "6000|153000"),
+        ("admin", "SELECT id, size, twice FROM app.boxes ORDER BY size", "2|small|4\n1|large|2"),
+        ("admin", "TABLE app.smallest", "small|6"),
+    ],
 }
 REFUSED = [
     ("INSERT INTO shop.orders (who, total) VALUES ('w', -1)", psycopg.errors.CheckViolation),
@@ -69,7 +78,7 @@ REFUSED = [
 
 
 def numbers(release):
-    return [int(part) for part in release.split(".")]
+    return [int(part) for part in re.split("[.-]", release)]
 
 
 def psql(server, user, sql):
@@ -94,6 +103,8 @@ def opens_whole(release):
         equal([type(failure(server.execute, sql)) for sql, _ in REFUSED], [error for _, error in REFUSED])
         if numbers(release) >= [0, 4, 0]:
             assert "answer" in str(json.loads(get(server.http_port, "/api/v1/saved-queries")[1]))
+        if numbers(release) >= [0, 4, 0, 2]:
+            assert "takings" in str(json.loads(get(server.http_port, "/api/v1/models/packed")[1]))
         server.execute("INSERT INTO trades VALUES ('new', 960, '2026-01-01 00:30:00')")
     with server:
         until(lambda: psql(server, "admin", "SELECT count(*) FROM big") == "101\n")
