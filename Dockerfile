@@ -6,8 +6,10 @@
 #   docker run -e ADMIN_PASSWORD=… -p 5433:5433 -p 8080:8080 -v leibrix:/var/lib/leibrix leibrix
 #
 # docs/operating/containers.md has the rest.
-FROM debian:12-slim
-COPY dist/leibrix_*_amd64.deb /tmp/leibrix.deb
+FROM --platform=linux/amd64 debian:12-slim
+# dist/ may also have the packages of earlier versions.
+ARG VERSION=0.5.0
+COPY dist/leibrix_${VERSION}_amd64.deb /tmp/leibrix.deb
 # The user's id is fixed for volumes and for Kubernetes. Masters start etcd, health checks use curl, and tini collects
 # the processes that a crashed tenant leaves behind.
 RUN groupadd --system --gid 999 leibrix \

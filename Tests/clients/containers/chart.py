@@ -107,6 +107,7 @@ def _():
     """the chart is well-formed, of this version, and refuses values that would leave the cluster open"""
     output(HELM, "lint", "--strict", CHART, *VALUES)
     equal(yaml.safe_load((CHART / "Chart.yaml").read_text())["appVersion"], output(PROGRAM, "version").split()[1])
+    assert f"ARG VERSION={output(PROGRAM, 'version').split()[1]}\n" in (CHART.parents[2] / "Dockerfile").read_text()
     for values, reason in [
         ("tls.allowPlaintext=true", "admin.existingSecret"),
         ("admin.password=p,tls.gatewaySecret=s", "tls.clusterSecret"),
@@ -134,6 +135,8 @@ def _():
         if workload["kind"] == "StatefulSet":
             equal(workload["spec"]["serviceName"], workload["metadata"]["name"])
             assert own["Service"]["publishNotReadyAddresses"]
+        else:
+            equal(own["Service"]["sessionAffinity"], "ClientIP")
 
 
 @checked

@@ -85,9 +85,10 @@ worker:
   # What cluster.zone is: the pod's `node`, its `label` topology.kubernetes.io/zone, or `none`.
   zoneFrom: node
   # Threads follow these limits. Unless `settings` says otherwise, datasets get 50% of the memory, statements 25% and
-  # tables 15%.
+  # tables 15%. The request for one processor lets a worker be scheduled on a small node; raise it to the limit for
+  # steady query times.
   resources:
-    requests: {cpu: "4", memory: 8Gi}
+    requests: {cpu: "1", memory: 8Gi}
     limits: {cpu: "4", memory: 8Gi}
   settings: {}
   env: []
@@ -104,7 +105,8 @@ worker:
 gateway:
   replicas: 2
   imageTag: ""
-  service: {type: ClusterIP, annotations: {}}
+  # A console's sign-in is known to one gateway only, so ClientIP keeps each client with its gateway.
+  service: {type: ClusterIP, annotations: {}, sessionAffinity: ClientIP}
   # Also serve the MySQL protocol on port 3307, and Flight SQL on 8815.
   mysql: false
   flight: false

@@ -10,6 +10,7 @@ metadata:
   {{- end }}
 spec:
   type: {{ .Values.gateway.service.type }}
+  sessionAffinity: {{ .Values.gateway.service.sessionAffinity | default "ClientIP" }}
   selector:
     {{- include "leibrix.selector" $context | nindent 4 }}
   ports:
