@@ -491,6 +491,8 @@ let precompiled: [CXXSetting] = {
 let linkPaths: [LinkerSetting] = [
     .unsafeFlags(deps.flatMap { ["-L\($0)/duckdb/lib", "-Xlinker", "-rpath", "-Xlinker", "\($0)/duckdb/lib"] }),
     .unsafeFlags(deps.flatMap { ["-L\($0)/kafka", "-Xlinker", "-rpath", "-Xlinker", "\($0)/kafka"] }),
+    // Only other systems than Debian 12 have libpg_query here.
+    .unsafeFlags(deps.flatMap { ["-L\($0)/postgres/lib", "-Xlinker", "-rpath", "-Xlinker", "\($0)/postgres/lib"] }),
     // Every edit ends with two links of the whole server, and lld takes a fraction of gold's time.
     .unsafeFlags(["-use-ld=lld"], .when(configuration: .debug)),
 ]
