@@ -6,7 +6,7 @@ WIDTH ?= 8
 BUILD = SWIFT="$(SWIFT)" scripts/build-debug
 BUILD_TESTS = $(BUILD) --build-tests
 
-.PHONY: setup server debug-server build library run test check lint bench docs fmt fuzz soak examples install package clean
+.PHONY: setup server debug-server build library run path test test-all check lint bench docs fmt fuzz soak examples install package clean
 
 setup:
 	@scripts/setup
@@ -30,22 +30,30 @@ library: build
 
 # The demo: TPC-H and two dashboard pages, loaded and served. SCALE=3 for more, ONCE=1 to leave after the table.
 # FROM=PATH_OR_URI serves your own tables instead.
-# Until there is a release build, the demo runs on the debug build, which the tests need too.
-RUN_BUILD = $(if $(FROM)$(wildcard $(or $(SCRATCH),.build)/release/leibrix),release,debug)
-run: $(if $(filter release,$(RUN_BUILD)),server,debug-server)
-	$(if $(filter release,$(RUN_BUILD)),$(or $(SCRATCH),.build),.build)/$(RUN_BUILD)/leibrix $(if $(FROM),up "$$FROM",demo --scale $(or $(SCALE),1)) $(if $(ONCE),--once)
+# Both take the release build if there is one, and otherwise the debug build, which the tests need too.
+HAS_RELEASE = $(wildcard $(or $(SCRATCH),.build)/release/leibrix)
+RUN_BUILD = $(if $(HAS_RELEASE),server,debug-server)
+RUN_FOLDER = $(if $(HAS_RELEASE),$(or $(SCRATCH),.build)/release,.build/debug)
+SPEED_NOTE = $(if $(HAS_RELEASE),,@echo 'This is the debug build, which adds some milliseconds to every query. For full speed, run `make build` once.')
+run: $(RUN_BUILD)
+	$(if $(FROM),$(SPEED_NOTE))
+	$(RUN_FOLDER)/leibrix $(if $(FROM),up "$$FROM",demo --scale $(or $(SCALE),1)) $(if $(ONCE),--once)
 
-# What only the tests start is fetched while they compile.
-test:
+# The `leibrix` command for the tutorials, from the same build as `make run`.
+path: $(RUN_BUILD)
+	$(SPEED_NOTE)
+	@echo 'To use the leibrix command, run this in each terminal:'
+	@echo '  export PATH="$(abspath $(RUN_FOLDER)):$$PATH"'
+
+# `test` runs the first tier of Tests/manifest.txt, and `test-all` both. What only the tests start is fetched while they compile.
+test test-all:
 	@scripts/setup
 	@scripts/setup --tests & $(BUILD_TESTS) && wait $$!
-	scripts/test --width $(WIDTH) --retry
+	scripts/test $(if $(filter test,$@),--tier 1) --width $(WIDTH) --retry
 
-# One suite, and no more built than it needs: make check T=SessionTests, or a part of it: F=PointTests.
+# One script, logic file, area or Swift target, and no more built than it needs: make check T=SessionTests. F=PointTests takes a part of a target.
 check:
-	@scripts/setup
-	LEIBRIX_ONLY=$(T) $(BUILD_TESTS)
-	LEIBRIX_ONLY=$(T) scripts/test --width $(WIDTH) --filter '^$(T)\.$(F)'
+	SWIFT="$(SWIFT)" scripts/test --build --width $(WIDTH) $(T) $(if $(F),--filter '^$(T)\.$(F)')
 
 lint:
 	scripts/lint
@@ -73,7 +81,7 @@ fuzz:
 	@scripts/setup
 	scripts/fuzz $(or $(SECONDS),60)
 
-# Longer runs of the same tests: clients of every kind for an hour (SECONDS), a thousand refreshes under load, thousands of generated queries.
+# Longer runs of both tiers: clients of every kind for an hour (SECONDS), a thousand refreshes under load, thousands of generated queries.
 # It begins with the release build, whose optimiser may fail where a debug build does not.
 soak: build
 	@scripts/setup --tests
@@ -95,7 +103,7 @@ install: $(if $(filter .build/release/leibrix,$(BINARY)),library)
 	@scripts/setup --package
 	scripts/install $(BINARY) "$(DESTDIR)" $(PREFIX)
 
-# dist/: a .deb, a .tar.gz and a Python wheel for any Debian 12.
+# dist/: a .deb, a .tar.gz and a Python wheel for Debian 12.
 package: $(if $(filter .build/release/leibrix,$(BINARY)),library)
 	@scripts/setup --package
 	scripts/package $(BINARY)

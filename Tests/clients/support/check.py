@@ -4,11 +4,15 @@ import signal
 import sys
 import traceback
 
+sys.path.append(os.path.abspath(f"{__file__}/../../.."))
+from runner import manifest  # noqa: E402
+
 # The threads of the Swift tests block signals. Servers started here would inherit that, and never see SIGTERM.
 signal.pthread_sigmask(signal.SIG_SETMASK, [])
 
-# As scripts/test does: tests assert fast paths over small data, where the plain plan may well be the cheaper one.
-os.environ.setdefault("LEIBRIX_PLAN_BY_COST", "false")
+# As scripts/test does, for a script that is started in another way.
+if manifest.asserts_routes(sys.argv[0]):
+    os.environ.setdefault("LEIBRIX_PLAN_BY_COST", "false")
 
 failures = 0
 passed = 0

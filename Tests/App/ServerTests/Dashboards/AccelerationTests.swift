@@ -1,25 +1,9 @@
-// The result cache, partial aggregates and rollups of a real server, judged by the same queries with acceleration off.
+// The routes of a real server. The scripts in Tests/clients/dashboards test acceleration's answers.
 import Foundation
 import PostgresClient
 import Testing
 
 @Suite struct AccelerationTests {
-    @Test(
-        arguments: scriptCases([
-            "cache_stories.py", "rollup_stories.py", "bounded_stories.py", "worker_stories.py", "random_sequences.py",
-            "eviction_stories.py", "tutorial.py", "kernel_sequences.py", "index_stories.py", "check_stories.py",
-            "table_sequences.py", "plan_reuse.py", "join_sequences.py", "level_sequences.py", "spread_joins.py",
-        ]))
-    func script(_ name: String) throws {
-        let folder = TemporaryFolder("dashboards")
-        let arguments = ["-B", "\(ClientTests.folder)/dashboards/\(name)", BuiltExecutable.leibrix, folder.path]
-        let result = try CommandResult.run(BuiltExecutable.python("venv-lake"), arguments, seconds: 850)
-        #expect(result.status == 0 && result.output.contains(" passed, 0 failed"), "\(result.output)")
-    }
-
-    @Test(.enabled(if: PostgresServer.isInstalled, "PostgreSQL 15 is not installed"))
-    func numericSums() throws { try script("numeric_sums.py") }
-
     /// Each query of the dataset logic files, when it is new and when it is repeated.
     @Test func explainRouteAgreesWithTheLog() throws {
         let session = try SharedServer.get().server.connect()

@@ -1,4 +1,4 @@
-// Real drivers that write: each script against a server of its own, and pgbench with the sums of TPC-B checked.
+// pgbench against a server of its own, with the sums of TPC-B checked.
 import Foundation
 import PostgresClient
 import Testing
@@ -7,34 +7,6 @@ import Testing
     private func serve() throws -> (server: ServerProcess, folder: TemporaryFolder) {
         let folder = TemporaryFolder("writers")
         return (try ServerProcess(dataDirectory: folder.path + "/data"), folder)
-    }
-
-    @Test(arguments: [
-        ("venv-clients", "tables/tables_psycopg3.py"), ("venv-clients", "tables/tables_asyncpg.py"), ("venv-clients", "tables/tables_pg8000.py"),
-        ("venv-clients", "tables/tables_sqlalchemy.py"), ("venv-sa14", "tables/tables_sqlalchemy.py"), ("venv-clients", "tables/tables_sessions.py"), ("venv-clients", "tables/tables_values.py"),
-        ("venv-clients", "tables/tables_definitions.py"),
-        ("venv-clients", "tables/tables_isolation.py"), ("venv-clients", "tables/tables_concurrent_ddl.py"),
-        ("venv-clients", "tables/tables_effects.py"), ("venv-clients", "tables/tables_inputs.py"),
-        ("venv-clients", "tables/tables_rights.py"),
-        ("venv-clients", "tables/tables_databases.py"), ("venv-clients", "tables/tables_pgdump.py"),
-    ])
-    func python(environment: String, script: String) throws {
-        let (server, folder) = try serve()
-        defer { withExtendedLifetime(folder) {} }
-        let result = try CommandResult.run(
-            BuiltExecutable.python(environment), ["\(ClientTests.folder)/\(script)", "\(server.pgPort)"],
-            environment: ["PYTHONDONTWRITEBYTECODE": "1"], seconds: 800)
-        let failed = result.output.split(separator: "\n").filter { !$0.hasPrefix("ok ") }.joined(separator: "\n")
-        #expect(result.status == 0 && result.output.contains(" passed, 0 failed"), "\(script) ended with \(result.status):\n\(failed)")
-        #expect(server.stop() == 0)
-    }
-
-    @Test func jdbc() throws {
-        let (server, folder) = try serve()
-        defer { withExtendedLifetime(folder) {} }
-        let result = try CommandResult.run(
-            "/usr/bin/java", ["-cp", "/usr/share/java/postgresql.jar", "\(ClientTests.folder)/tables/TablesJdbc.java", "\(server.pgPort)"], seconds: 240)
-        #expect(result.status == 0 && result.output.contains(" passed, 0 failed"), "\(result.output)")
     }
 
     private func pgbench(_ server: ServerProcess, _ arguments: [String]) throws -> String {

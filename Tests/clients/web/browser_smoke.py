@@ -1,0 +1,50 @@
+"""The shortest way through the console in Chromium: a file's dashboard, and a click that filters it.
+
+usage: browser_smoke.py LEIBRIX FOLDER
+"""
+import pathlib
+import sys
+
+from browser import Tab, card, launch, problems
+from check import checked, done, equal
+from own_server import Server
+from playwright.sync_api import expect, sync_playwright
+
+program, folder = sys.argv[1:3]
+COUNTRIES = ["Kenya", "Japan", "Japan"]
+# The browser shares the processors with other tests.
+PATIENCE_MS = 120_000
+
+lake = pathlib.Path(folder, "lake")
+lake.mkdir(parents=True)
+(lake / "orders.csv").write_text("country,amount\n" + "".join(f"{COUNTRIES[n % 3]},{n}\n" for n in range(300)))
+server = Server(program, folder)
+server.command[1:2] = ["up", str(lake)]
+expect.set_options(timeout=PATIENCE_MS)
+
+with server, sync_playwright() as playwright:
+    server.execute("REFRESH DATASET orders")
+    page = Tab(launch(playwright), server, folder, "#explore?from=orders").page
+    page.set_default_timeout(PATIENCE_MS)
+    rows = page.locator(f"{card('Rows')} .figure")
+
+    @checked
+    def dashboard():
+        """Explore lays out a page from the file's columns"""
+        expect(rows).to_have_text("300")
+        expect(page.locator(card("country"))).to_contain_text("Japan")
+
+    @checked
+    def filtering():
+        """a click on a value filters the page, and a reload keeps the filter"""
+        page.get_by_role("region", name="country").get_by_role("button", name="Kenya", exact=True).click()
+        expect(rows).to_have_text("100")
+        page.reload()
+        expect(rows).to_have_text("100")
+
+    @checked
+    def no_problems():
+        """no script failed, and nothing was asked of another host"""
+        equal(problems, [])
+
+done()
