@@ -96,11 +96,11 @@ def scaled(count: int, scale: float, least: int = 1) -> int:
     return max(round(count * scale), least)
 
 
-def fraction(key: str, stream: int, skew: int = 1) -> str:
+def fraction(key: str, stream: int, skew: float = 1) -> str:
     """SQL for a repeatable random number from 0 to 1. A higher `skew` makes small ones more frequent."""
     return f"pow(hash({key}, {stream}) % 1000000 / 1000000, {skew})"
 
 
-def pick(count: int, key: str, stream: int, skew: int = 1) -> str:
+def pick(count: int, key: str, stream: int, skew: float = 1) -> str:
     """The same for an integer below `count`."""
     return f"floor({count} * {fraction(key, stream, skew)})::int"

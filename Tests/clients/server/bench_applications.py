@@ -78,6 +78,7 @@ def answers():
     if os.environ.get("LEIBRIX_SOAK"):
         return passes("--check")
     passes("--check", "--storage", "datasets", "web", "ssb", "mart", "explore", "grafana", "devops", "iot")
+    passes("--check", "--storage", "datasets", "erp", "usage", "billing", "desk")
     passes("--check", "--storage", "tables", "ssb")
     passes("--check", "--only", "looker", "mart-numeric")
 

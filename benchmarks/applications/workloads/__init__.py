@@ -2,7 +2,7 @@ from collections.abc import Callable
 from functools import partial
 
 from ..workload import Workload
-from . import devops, explore, grafana, iot, mart, ssb, web
+from . import billing, desk, devops, erp, explore, grafana, iot, mart, ssb, usage, web
 
 # By name, from a scale. Shop is not among them: its queries are another project's.
 GENERATED: dict[str, Callable[[float], Workload]] = {
@@ -15,4 +15,8 @@ GENERATED: dict[str, Callable[[float], Workload]] = {
     "grafana": grafana.workload,
     "devops": devops.workload,
     "iot": iot.workload,
+    "erp": erp.workload,
+    "usage": usage.workload,
+    "billing": billing.workload,
+    "desk": desk.workload,
 }
