@@ -1,5 +1,6 @@
 #include "../aggregates/aggregate.hpp"
 #include "SQL/DuckDBPostgres/dialect.hpp"
+#include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 #include "../reruns/reruns.hpp"
 #include "../rows/rows.hpp"
 #include "../stored/stored.hpp"
@@ -198,7 +199,8 @@ static void NormalizeBound(Binder &binder, FactsState &state, BoundStatement &st
 	}
 	if (state.extraction) {
 		ExtractSubquery(rules, *state.extraction, statement);
-	} else if (state.stored) {
+	} else if (state.stored && !HasLockedFilters(binder.context)) {
+		// A locked filter would be lifted like any other, to where the visitor's conditions stand.
 		UseStoredSubqueries(rules, *state.stored);
 	}
 }

@@ -266,6 +266,10 @@ idx_t CountRestricted(ClientContext &context, const vector<std::pair<string, str
 	return restricted.size();
 }
 
+bool HasLockedFilters(ClientContext &context) {
+	return RowPolicies::Of(context)->guards_all;
+}
+
 bool HasRowPolicy(ClientContext &context, const ScanBindData &scan) {
 	return scan.is_restricted || RowPolicies::Of(context)->Restricts(RowPolicies::Key(scan.schema, scan.name));
 }
