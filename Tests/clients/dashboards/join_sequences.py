@@ -44,7 +44,7 @@ def look_up_to_one_joins(server):
             f" WHERE {condition.format(n=1, **{name: name for name in related.DIMENSIONS})}"
         )
         # Where the result of IN is more than a filter, it can be NULL.
-        equal((sql, has_join(session, sql)), (sql, "NOT IN" in condition or " OR " in condition))
+        equal((sql, has_join(session, sql)), (sql, "NOT IN" in condition or " OR s.store IN" in condition))
 
 
 def follow_a_table(server):

@@ -1,5 +1,6 @@
 // The order of DuckDB's rules, which is that of Optimizer::RunBuiltInOptimizers, and the few of them that the reference
 // mode keeps.
+#include "../passes/passes.hpp"
 #include "guards.hpp"
 
 #include "duckdb/main/client_config.hpp"
@@ -236,6 +237,8 @@ void RunRules(OptimizerExtensionInput &input, Plan &plan) {
 	if (IsReferenceMode(input.context)) {
 		RunReferenceRules(run);
 	} else {
+		// Here and not among the passes, since the planner of acceleration makes a lookup of the join as it is written.
+		JoinOpenRanges(input, plan);
 		auto skipped = input.context.registered_state->Get<SkippedRules>(SkippedRules::KEY);
 		for (auto &step : Steps()) {
 			if (!skipped || !skipped->rules.count(step.type)) {

@@ -47,7 +47,6 @@ const Pass PASSES[] = {
 	{"optimizer", nullptr, GuardRewriter, nullptr},
 	{"long_disjunctions", nullptr, FactorDisjunctions, nullptr, FOR_SPEED},
 	{"coalesce_guards", nullptr, GuardCoalesce, nullptr},
-	{"open_ranges", nullptr, JoinOpenRanges, nullptr, FOR_SPEED},
 	{"copy_barriers", nullptr, PlaceCopyBarriers, nullptr},
 	// Last: it hides expressions from the other passes.
 	{"effects", nullptr, OrderSideEffects, nullptr},
