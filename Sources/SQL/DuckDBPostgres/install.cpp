@@ -142,6 +142,7 @@ char *lbx_dialect_macro(duckdb_connection connection, const char *statement) {
 			return Drafts::Define(context, info.type, info.name, nullptr);
 		}
 		auto &info = parsed.Cast<CreateStatement>().info->Cast<CreateMacroInfo>();
+		context.ClearInterrupt();
 		TranslateMacro(context, info);
 		Drafts::Define(context, info.type, info.name, info.Copy());
 	});
@@ -172,6 +173,9 @@ static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectStat
 		is_postgres = Translate(*connection.context, *statement, state.dialect, state.order);
 		is_guarded = is_postgres && QueryOf(*statement) && caution.guards && GuardSubqueries(*connection.context, *QueryOf(*statement));
 	};
+	// An interrupt of the statement before is still set if that left its result open. DuckDB clears it only when it
+	// binds, and whoever stops this statement interrupts again.
+	connection.context->ClearInterrupt();
 	connection.context->RunFunctionInTransaction(translate, false);
 	bool widens = caution.widens && is_postgres && QueryOf(*statement);
 	if (widens) {

@@ -209,6 +209,7 @@ char *lbx_query_tree(duckdb_connection connection, const char *sql, lbx_tree_for
 		}
 		if (form == LBX_TREE_IN_DIALECT || form == LBX_TREE_EXACT) {
 			bool is_exact = form == LBX_TREE_EXACT;
+			own.context->ClearInterrupt();
 			own.context->RunFunctionInTransaction([&]() { lbx::Translate(*own.context, *statements[0], state->dialect, state->order, true, is_exact); }, false);
 		}
 		auto tree = lbx::TreeWriter::Of(statements[0]->Cast<SelectStatement>(), form == LBX_TREE_SPARSE);
