@@ -16,7 +16,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from runner.manifest import CLIENTS, ROOT, TOOLS, Row
+from runner.manifest import CHOSEN_BY_TIMING, CLIENTS, ROOT, TOOLS, Row
 
 TIMEOUT_SECONDS, SOAK_TIMEOUT_SECONDS, SERVER_SECONDS_MAX = 900, 10_800, 600
 PROGRAMS = {"bash": ["/bin/bash"], "java": ["/usr/bin/java", "-cp", "/usr/share/java/postgresql.jar"]}
@@ -55,9 +55,8 @@ def library() -> Path:
 def server_environment(row: Row | None) -> dict[str, str]:
     """What a test's servers get beyond users' defaults. The caller's environment overrides it."""
     settings = {"SWIFT_BACKTRACE": "enable=yes,threads=all,color=no"}
-    # Over small data a debug build's plain plan may well be measured as the cheaper one.
     if row is not None and "routes" in row.options:
-        settings["LEIBRIX_PLAN_BY_COST"] = "false"
+        settings |= dict.fromkeys(CHOSEN_BY_TIMING, "false")
     return settings | dict(os.environ)
 
 

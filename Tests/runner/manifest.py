@@ -11,6 +11,8 @@ CLIENTS = ROOT / "Tests/clients"
 TIERS = ("1", "2")
 NOT_SCHEDULED = ("manual", "part")
 UNMEASURED = "?"
+# The settings that +routes turns off. Over small data they change a plan at random.
+CHOSEN_BY_TIMING = ("LEIBRIX_PLAN_BY_COST", "LEIBRIX_STORED_SUBQUERIES")
 SCRIPT_SUFFIXES = (".py", ".sh", ".java", ".c")
 # What `+needs=` may name. Without it a script is reported as missing, which fails CI.
 TOOLS = {

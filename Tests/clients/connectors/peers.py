@@ -234,7 +234,7 @@ class Leibrix(own_server.Server):
         """Runs TEST_EARLIER on this server's directory for a while."""
         current = self.command
         # It would refuse a setting that it does not know.
-        self.command = ["env", "-u", "LEIBRIX_PLAN_BY_COST", EARLIER, *current[1:]]
+        self.command = ["env", "-u", "LEIBRIX_PLAN_BY_COST", "-u", "LEIBRIX_STORED_SUBQUERIES", EARLIER, *current[1:]]
         self.restart()
         yield
         self.__exit__()

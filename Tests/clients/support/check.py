@@ -12,7 +12,8 @@ signal.pthread_sigmask(signal.SIG_SETMASK, [])
 
 # As scripts/test does, for a script that is started in another way.
 if manifest.asserts_routes(sys.argv[0]):
-    os.environ.setdefault("LEIBRIX_PLAN_BY_COST", "false")
+    for variable in manifest.CHOSEN_BY_TIMING:
+        os.environ.setdefault(variable, "false")
 
 failures = 0
 passed = 0
@@ -20,7 +21,8 @@ passed = 0
 
 def allow_earlier_releases():
     """They refuse to start with a variable that they do not know. Call it before the first server starts."""
-    os.environ.pop("LEIBRIX_PLAN_BY_COST", None)
+    for variable in manifest.CHOSEN_BY_TIMING:
+        os.environ.pop(variable, None)
 
 
 def sized(short, long):

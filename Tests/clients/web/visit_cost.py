@@ -39,7 +39,7 @@ PAGE = [
     *(("dimension", name) for name in DIMENSIONS.split()),
     *(("measure", key) for key in ("sum:amount", "sum:quantity", "count", "unique:customer_key")),
 ]
-del os.environ["LEIBRIX_PLAN_BY_COST"]
+del os.environ["LEIBRIX_PLAN_BY_COST"], os.environ["LEIBRIX_STORED_SUBQUERIES"]
 
 
 def visit(browser, server, store):

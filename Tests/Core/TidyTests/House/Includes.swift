@@ -17,7 +17,7 @@ struct IncludeRule {
     }
 
     private func plugin(of included: String, from path: String) -> String? {
-        var parts = included.hasPrefix("..") ? Array(path.split(separator: "/").dropLast()) : ["Sources"]
+        var parts: [Substring] = included.hasPrefix("..") ? path.split(separator: "/").dropLast() : ["Sources"]
         for part in included.split(separator: "/") {
             if part == ".." { _ = parts.popLast() } else { parts.append(part) }
         }

@@ -1,0 +1,99 @@
+"""Stored subqueries and leibrix.query_shapes on a real server. PlannerTests has the cases of the planner.
+
+stored_stories.py LEIBRIX FOLDER
+"""
+
+import itertools
+import sys
+
+import visits
+from check import checked, done, equal
+from own_server import Server, refusal
+from visits import last_query, wait_until
+
+program, folder = sys.argv[1:]
+DAYS = 10
+REPORT = """
+    SELECT v.ts, v.device, v.amount, md5(repeat(v.page, 40)) AS token, r.rate FROM visits v
+    LEFT JOIN LATERAL (SELECT rate FROM rates WHERE since <= v.ts ORDER BY since DESC LIMIT 1) r ON true"""
+minutes = itertools.count()
+
+
+def tile():
+    since = f"TIMESTAMP '{visits.FIRST_DAY}' + INTERVAL '{next(minutes)} minutes'"
+    return f"SELECT device, sum(amount * rate), max(token) FROM report WHERE ts >= {since} GROUP BY 1"
+
+
+def reads_stored_rows(session):
+    """Runs one more tile, and compares its answer with the plain plan's."""
+    sql = tile()
+    found = visits.answer(session, sql)
+    (fast_paths,) = last_query(admin, sql, "fast_paths")
+    session.execute("SET acceleration = off")
+    equal(found, visits.answer(session, sql))
+    session.execute("RESET acceleration")
+    return "stored subquery" in (fast_paths or "")
+
+
+def load_rates(rate):
+    rows = f"SELECT TIMESTAMP '{visits.FIRST_DAY}' + INTERVAL (i) DAY AS since, (i + {rate})::INT AS rate FROM range(9) r(i)"
+    visits.write(f"{folder}/lake/rates.parquet", rows)
+    admin.execute("CREATE DATASET IF NOT EXISTS rates FROM lake.rates")
+    admin.execute("REFRESH DATASET rates")
+
+
+def learn():
+    for _ in range(3):
+        admin.execute(tile())
+
+    def is_stored():
+        ready = "SELECT count(*) FROM leibrix.stored_subqueries WHERE state = 'READY'"
+        return visits.value(admin, ready) > 0
+
+    wait_until(is_stored, "a stored subquery")
+    assert reads_stored_rows(admin)
+
+
+# A plan that measures as slower would keep its statements from teaching.
+with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
+    admin = server.connect()
+    visits.create_lake(admin, f"{folder}/lake", DAYS)
+    visits.create(admin, "visits")
+    load_rates(1)
+    admin.execute(f"CREATE VIEW report AS {REPORT}")
+
+    @checked
+    def learning():
+        """a view that tiles repeat is stored, and listed with its datasets and hits"""
+        learn()
+        listed = "SELECT datasets, rows, hits > 0 FROM leibrix.stored_subqueries WHERE state = 'READY'"
+        equal(admin.execute(listed).fetchall(), [("rates, visits", DAYS * visits.DAY_ROWS + 50, True)])
+
+    @checked
+    def access():
+        """privileges are those of the statement as written, and a policy filters the shared rows"""
+        admin.execute("CREATE USER web PASSWORD 'p'")
+        with server.connect("web") as web:
+            equal(refusal(web, tile()).sqlstate, "42501")
+            admin.execute("GRANT SELECT ON report TO web")
+            admin.execute("CREATE POLICY phones ON visits TO web USING (device = 'phone')")
+            equal([row[0] for row in web.execute(tile())], ["phone"])
+            assert reads_stored_rows(web)
+            shown = web.execute("SELECT query, rows, reason FROM leibrix.stored_subqueries").fetchall()
+            equal(set(shown), {("<insufficient privilege>", None, None)})
+
+    @checked
+    def refresh():
+        """after a refresh the old rows serve nobody"""
+        load_rates(2)
+        assert not reads_stored_rows(admin)
+
+    @checked
+    def shapes():
+        """statements that differ in their literals are one shape"""
+        sql = """SELECT calls, cpu_ms, max_elapsed_ms >= mean_elapsed_ms FROM leibrix.query_shapes
+            WHERE "user" = 'admin' AND query LIKE '%max%token%'"""
+        ((calls, cpu_ms, is_ordered),) = admin.execute(sql).fetchall()
+        assert calls > 3 and cpu_ms > 0 and is_ordered, (calls, cpu_ms, is_ordered)
+
+done()
