@@ -84,8 +84,7 @@ final class TenantParts: Sendable {
             ? nil
             : try StreamHost(
                 Self.streams(tenant.name, configuration, storage, rules, cluster, datasets), store: definitions,
-                database: engine,
-                tables: tables, isWaiting: true)
+                database: engine, tables: tables, isWaiting: true)
         mirrors = streams.map { [tables] in
             MirrorEngine(tables, $0, tenant: tenant.name, store: principals.store, rules)
         }
