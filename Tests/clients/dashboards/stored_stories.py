@@ -36,7 +36,8 @@ def reads_stored_rows(session):
 
 
 def load_rates(rate):
-    rows = f"SELECT TIMESTAMP '{visits.FIRST_DAY}' + INTERVAL (i) DAY AS since, (i + {rate})::INT AS rate FROM range(9) r(i)"
+    since = f"TIMESTAMP '{visits.FIRST_DAY}' + INTERVAL (i) DAY"
+    rows = f"SELECT {since} AS since, (i + {rate})::INT AS rate FROM range(9) r(i)"
     visits.write(f"{folder}/lake/rates.parquet", rows)
     admin.execute("CREATE DATASET IF NOT EXISTS rates FROM lake.rates")
     admin.execute("REFRESH DATASET rates")
