@@ -26,6 +26,7 @@ struct BucketClient: Sendable {
     private static let retryPausesMS = [100, 400, 1_600]
     /// A request that has timed out is not repeated.
     private static let retryNanos: UInt64 = 10_000_000_000
+    private static let redirectsMax: Int = 5
     private static let pagesMax = 100_000
 
     /// By the names of a catalog's options. `endpoint` has its scheme.
@@ -131,8 +132,6 @@ struct BucketClient: Sendable {
     {
         let scheme = settings["use_ssl"] == "false" ? "http" : "https"
         var service = try HTTPService(settings["endpoint"] ?? "\(scheme)://s3.\(region).amazonaws.com")
-        // A proxy would take a loopback address for its own machine.
-        let exemption = ["localhost", "127.0.0.1", "::1"].contains(service.host) ? ["no_proxy=*"] : []
         let (name, query) = (HTTPService.escaped(bucket), AWSSigner.query(query))
         var path = "/" + HTTPService.escaped(key, keeping: "/")
         // Amazon's certificates do not cover a bucket with a dot in its name.
@@ -150,9 +149,28 @@ struct BucketClient: Sendable {
             fields = signer.fields(
                 "GET", host: service.hostField, path: service.basePath + path, query: query, body: [])
         }
+        var response = try send(to: service, query.isEmpty ? path : path + "?" + query, fields: fields)
+        // The signature is for the first address alone. The loader's guard checks each further host.
+        for _ in 0..<Self.redirectsMax {
+            guard [301, 302, 303, 307, 308].contains(response.status), let location = response.location,
+                response.bucketRegion == nil || response.bucketRegion == region
+            else { break }
+            let address = location.hasPrefix("/") ? service.origin + location : location
+            let pieces = address.split(separator: "/", maxSplits: 3, omittingEmptySubsequences: false)
+            service = try HTTPService(pieces.prefix(3).joined(separator: "/"))
+            response = try send(to: service, "/" + (pieces.dropFirst(3).first ?? ""), fields: [])
+        }
+        return response
+    }
+
+    private func send(to service: HTTPService, _ target: String, fields: [String]) throws(LeibrixError)
+        -> HTTPService.Response
+    {
+        // A proxy would take a loopback address for its own machine.
+        let isLocal = ["localhost", "127.0.0.1", "::1"].contains { ("." + service.host).hasSuffix("." + $0) }
+        let environment = HTTPEnvironment((isLocal ? ["no_proxy=*"] : []) + ChildProcess.environment)
         return try service.response(
-            "GET", query.isEmpty ? path : path + "?" + query, fields: fields, body: [],
-            HTTPEnvironment(exemption + ChildProcess.environment), connections: session.connections)
+            "GET", target, fields: fields, body: [], environment, connections: session.connections)
     }
 
     private static func failure(_ path: String, _ response: HTTPService.Response) -> LeibrixError {
