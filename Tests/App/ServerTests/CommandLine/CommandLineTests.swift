@@ -58,8 +58,8 @@ import Testing
         let server = try ServerProcess(dataDirectory: folder.path + "/data", arguments: ["--extensions", empty])
         let uri = "127.0.0.1:\(server.pgPort)"
         #expect(try run("sql", uri, "-c", "CREATE TABLE t (a int); INSERT INTO t VALUES (1)").status == 0)
-        let wanted = try run(
-            "sql", uri, "-c", "CREATE CATALOG c WITH (type = 'iceberg', uri = 'file://\(empty)'); CREATE DATASET d FROM c.a.b; REFRESH DATASET d")
+        let catalog = "CREATE CATALOG c WITH (type = 'postgres', uri = 'postgresql://admin@\(uri)/leibrix')"
+        let wanted = try run("sql", uri, "-c", catalog + "; CREATE DATASET d FROM c.public.t; REFRESH DATASET d")
         #expect(wanted.status == 1 && wanted.output.contains("the DuckDB extension") && wanted.output.contains("--extensions"), "\(wanted.output)")
         let missing = try run("serve", "--data", folder.path + "/other", "--extensions", folder.path + "/none")
         #expect(missing.status == 2 && missing.output.contains("extensions are not in"), "\(missing.output)")

@@ -197,10 +197,9 @@ import Waiting
         let stage = try Stage()
         _ = try stage.admin.query("ALTER TENANT acme SET (memory = '64MB')")
         let (ana, bea) = (try stage.connect("ana"), try stage.connect("bea"))
-        // Texts that a function makes of small ones.
-        let texts = "SELECT repeat('x', 1000000 + range::int) AS s FROM range(20)"
+        // A quantile keeps its values in memory that the engine does not count.
         let error = failure { () throws(ClientError) in
-            _ = try ana.query("SELECT max(length(replace(s, 'x', repeat('y', 40)))) FROM (\(texts)) q, range(20)")
+            _ = try ana.query("SELECT quantile_disc(range, 0.5) FROM range(400000000)")
         }?.server
         #expect(error?.sqlState == "57P02" && error?.detail?.contains("memory") == true, "\(String(describing: error))")
         #expect(try value(bea, "SELECT 1") == "1")
