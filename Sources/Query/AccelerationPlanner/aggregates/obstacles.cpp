@@ -47,7 +47,7 @@ void ScanObstacles::Report(ClientContext &context, LogicalOperator &plan, QueryF
 		if (known != obstacles.end() && known->second.is_decisive && rows > decisive_rows) {
 			std::tie(facts.declined, decisive_rows) = std::tuple(known->second.text, rows);
 		}
-		if (facts.relations.size() > 1 && rows * LARGE_SHARE >= largest) {
+		if (facts.relations.size() > 1 && !obstacles.empty() && rows * LARGE_SHARE >= largest) {
 			NoteRewrite(context, "fast path for " + scan->name,
 			            known != obstacles.end() ? known->second.text : "no aggregate reads its rows");
 		}
