@@ -9,6 +9,7 @@
 #include "passes.hpp"
 
 #include "duckdb/planner/expression/list.hpp"
+#include "duckdb/planner/expression_iterator.hpp"
 #include "duckdb/planner/operator/logical_any_join.hpp"
 #include "duckdb/planner/operator/logical_comparison_join.hpp"
 #include "duckdb/planner/operator/logical_filter.hpp"
@@ -66,6 +67,23 @@ Bound OpenRange(ClientContext &context, const Expression &range, const Expressio
 	                                            BoundSortKey(context, *bound, test.Copy(), order));
 }
 
+// Whether it divides or reads a text, which programs guard by an earlier condition. A hash join computes each side for
+// all its rows.
+bool NeedsGuard(const Expression &value) {
+	if (!value.CanThrow() || value.IsFoldable()) {
+		return false;
+	}
+	bool is_call = value.GetExpressionClass() == ExpressionClass::BOUND_FUNCTION;
+	bool converts = is_call || value.GetExpressionClass() == ExpressionClass::BOUND_CAST;
+	bool divides = is_call && value.Cast<BoundFunctionExpression>().function.name.find_first_of("/%") != string::npos;
+	bool needs = false;
+	ExpressionIterator::EnumerateChildren(value, [&](const Expression &child) {
+		bool is_text = child.return_type.id() == LogicalTypeId::VARCHAR && !child.IsFoldable();
+		needs = needs || divides || (converts && is_text) || NeedsGuard(child);
+	});
+	return needs;
+}
+
 // The condition as comparisons between the sides, one of them an equality; empty if it cannot be written so.
 vector<JoinCondition> HashConditions(ClientContext &context, LogicalAnyJoin &join) {
 	vector<Bound> parts;
@@ -77,6 +95,9 @@ vector<JoinCondition> HashConditions(ClientContext &context, LogicalAnyJoin &joi
 	vector<JoinCondition> conditions;
 	bool has_key = false, has_range = false;
 	for (auto &part : parts) {
+		if (&part != &parts[0] && NeedsGuard(*part)) {
+			return {};
+		}
 		if (part->GetExpressionType() == ExpressionType::CONJUNCTION_OR) {
 			auto &terms = part->Cast<BoundConjunctionExpression>().children;
 			idx_t test = terms[1]->GetExpressionType() == ExpressionType::OPERATOR_IS_NULL;
