@@ -35,16 +35,7 @@ package struct ResultKey: Hashable, Sendable {
         unsafe plan.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
     }
 
-    fileprivate var bytes: Int { parameters.reduce(sql.utf8.count + plan.count) { $0 + Self.bytes(of: $1) } }
-
-    private static func bytes(of value: Value) -> Int {
-        switch value {
-        case .string(let text): 48 + text.utf8.count
-        case .blob(let bytes): 48 + bytes.count
-        case .list(let items): items.reduce(48) { $0 + bytes(of: $1) }
-        default: 48
-        }
-    }
+    fileprivate var bytes: Int { sql.utf8.count + plan.count + parameters.memoryBytes }
 }
 
 /// A whole answer in memory of its own.
@@ -86,7 +77,7 @@ package final class ResultCache: Sendable {
     /// Equal concurrent queries run once. Those that wait look into the cache afterwards, and run by themselves if the
     /// first failed, was cancelled or was too large.
     package let running = SingleFlight<ResultKey, Void>()
-    private let reserve: @Sendable (_ bytes: Int) -> Bool
+    package let reserve: @Sendable (_ bytes: Int) -> Bool
     private let state: Lock<State>
     private let reservedBytes = Lock(0)
 

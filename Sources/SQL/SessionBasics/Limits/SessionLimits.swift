@@ -21,6 +21,9 @@ package enum SessionLimits {
     static let descriptionsMax = 2_048
     /// Prepared statements, and shapes of statements, kept for all sessions.
     package static let plansMax = 2_048
+    /// About what parsing and planning a statement take, for each byte and for each token of its text.
+    static let plannedBytesPerTextByte: Int = 10
+    static let plannedBytesPerToken: Int = 500
     /// Bytes of a statement's text shown in leibrix.queries.
     static let shownTextBytesMax = 4_096
     /// Bytes of rows that a cursor without SCROLL may have given and still be moved back.

@@ -33,6 +33,8 @@ package struct CalledFunctions {
     private(set) var isUsed = false
     package var notices: [LeibrixError] = []
     var replay: Replay?
+    /// Of the answers and their arguments.
+    var memory: MemoryReservation?
     /// Answers that the run has taken.
     private(set) var taken = 0
 
@@ -86,6 +88,9 @@ extension SQLSession {
         for call in wanted where !calls.withLock({ $0.isAnswered(call) }) {
             try control.check()
             let rows = try await answer(call, control)
+            let memory: MemoryReservation = calls.withLock { $0.memory } ?? makeReservation()
+            try memory.add(rows.reduce(call.arguments.map(Value.optional).memoryBytes) { $0 + 48 + $1.memoryBytes })
+            calls.withLock { $0.memory = memory }
             let isStable = tableCatalog.function(call.function).map { $0.volatility != "VOLATILE" } ?? false
             calls.withLock { $0.add(rows, of: call, isStable: isStable) }
         }

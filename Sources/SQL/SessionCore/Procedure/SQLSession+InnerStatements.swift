@@ -1,5 +1,5 @@
 public import Base
-package import Columnar
+internal import Columnar
 internal import DuckDBKit
 internal import Platform
 internal import SQLSyntax
@@ -13,9 +13,13 @@ extension SQLSession {
         }
     }
 
+    package func makeReservation() -> MemoryReservation { MemoryReservation(beside: server.results) }
+
     /// Runs a statement within this one, and takes all its rows.
     package func answer(to sql: String) async throws(LeibrixError) -> ProcedureAnswer {
-        if case .transaction = try server.parsed.parse(sql).statement {
+        let planning: MemoryReservation = makeReservation()
+        defer { withExtendedLifetime(planning) {} }
+        if case .transaction = try server.parsed.parse(sql, reserving: planning).statement {
             throw LeibrixError(
                 .notSupported, "invalid transaction termination",
                 hint: "A block is one transaction: EXCEPTION undoes parts of it.", sqlState: "2D000")
@@ -28,13 +32,12 @@ extension SQLSession {
         default: break
         }
         let execution = try await execute(statement, parameters: []).finished()
-        var answer = ProcedureAnswer(columns: execution.columns)
+        var answer = ProcedureAnswer(columns: execution.columns, memory: makeReservation())
         while let batch = try await execution.next() {
-            guard answer.rows.count + batch.rowCount <= ProcedureAnswer.rowsMax else {
+            do throws(LeibrixError) { try answer.append(batch) } catch {
                 await execution.close().finished()
-                throw ProcedureAnswer.tooMany
+                throw error
             }
-            for row in 0..<batch.rowCount { answer.rows.append(batch.row(row)) }
         }
         // Variables hold a character(n) as tables do, without the blanks that clients get.
         for place in answer.columns.indices where answer.columns[place].declared?.oid == 1_042 {
@@ -73,21 +76,4 @@ package struct RoutineNesting {
             depth, triggers, ownsTransaction, isLent, cursorReader
         )
     }
-}
-
-/// Rows of one statement of a block.
-package struct ProcedureAnswer {
-    package static let rowsMax = 1_000_000
-    package static var tooMany: LeibrixError {
-        LeibrixError(.limitExceeded, "a query of a block gives more than \(rowsMax) rows", hint: "Aggregate, or LIMIT.")
-    }
-
-    package var columns: [ResultColumn]
-    package var rows: [[Value]] = []
-    /// Rows that it gave or changed.
-    package var count = 0
-    /// The first word of its tag.
-    package var command = ""
-
-    package var fields: [DataType.Field] { columns.map { DataType.Field($0.name, $0.type) } }
 }

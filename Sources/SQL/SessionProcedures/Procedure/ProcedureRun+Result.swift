@@ -6,12 +6,18 @@ internal import SQLSyntax
 internal import SessionCore
 
 package struct ProcedureResult {
-    var rows: [[Value]] = []
+    private(set) var rows: [[Value]] = []
+    private(set) var memoryBytes: Int = 0
     /// What a trigger has returned; nil is NULL.
     package var record: [Value]?
     var hasReturned = false
     /// What anyelement and its kin stand for in this call.
     var polymorphic: [String: String] = [:]
+
+    mutating func append(_ answer: ProcedureAnswer) {
+        rows += answer.rows
+        memoryBytes += answer.memory.bytes
+    }
 }
 
 extension ProcedureRun {
@@ -42,10 +48,12 @@ extension ProcedureRun {
             let outputs = (function?.parameters ?? []).enumerated().filter(\.element.isResult).compactMap { variables["$\($0.offset + 1)"] }
             values = outputs.count < resultTypes.count ? outputs.flatMap { $0.fields.map(\.sql) } : outputs.map(\.sql)
         }
-        result.rows += try await session.answer(to: "SELECT " + texts(values)).rows
+        result.append(try await session.answer(to: "SELECT " + texts(values)))
     }
 
     func returnRows(_ query: String) async throws(LeibrixError) {
+        // Throws if there is no room to plan it.
+        _ = try session.server.parsed.parse(query, reserving: session.makeReservation())
         guard case .rows(let columns) = try await session.prepare(StatementText(sql: query), parameterTypes: []).outcome, function?.returnsVoid == false else {
             return try await take(try await session.answer(to: query), nil)
         }
@@ -58,7 +66,7 @@ extension ProcedureRun {
         let answer = try await session.answer(to: "WITH lbx_rows (\(names.joined(separator: ", "))) AS (\(query)\n) SELECT \(try texts(values)) FROM lbx_rows")
         guard result.rows.count + answer.rows.count <= ProcedureAnswer.rowsMax else { throw ProcedureAnswer.tooMany }
         try await take(answer, nil)
-        result.rows += answer.rows
+        result.append(answer)
     }
 
     /// The fields of an expression that is a row; nil where it is NULL.

@@ -26,6 +26,7 @@ extension ProcedureRun {
 
     func filled(_ range: Range<Int>, without left: Range<Int>? = nil) throws(LeibrixError) -> String {
         var part = ProcedureText(text, range, variables)
+        part.memory = session.makeReservation()
         if conflictRule != .variable { part.conflicts = (conflictRule, session.context.planner.namespace) }
         return try part.filled(without: left)
     }
@@ -72,7 +73,9 @@ extension ProcedureRun {
             }
             let statements = try splitStatements(sql).map { statement throws(LeibrixError) in
                 let text = try SQLText(statement.sql)
-                return try ProcedureText(text, 0..<text.bytes.count, given).filled()
+                var part = ProcedureText(text, 0..<text.bytes.count, given)
+                part.memory = session.makeReservation()
+                return try part.filled()
             }
             for statement in statements.dropLast() { _ = try await session.answer(to: statement) }
             return statements.last ?? ""

@@ -3,6 +3,7 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import Platform
 internal import SQLSyntax
 internal import SessionCore
 
@@ -27,9 +28,14 @@ package final class ProcedureRun: @unchecked Sendable {
     /// What the handler that runs has caught.
     var handled: LeibrixError?
     private(set) var conflictRule: ProcedureBlock.ConflictRule
+    /// Of the variables, the result and the notices.
+    private let memory: MemoryReservation
+    /// The session's notices that wait for the statement's end.
+    private var notices: (count: Int, bytes: Int) = (0, 0)
 
     init(session: SQLSession, text: SQLText, control: StatementControl, function: FunctionDefinition? = nil) {
         (self.session, self.text, self.control, self.function) = (session, text, control, function)
+        memory = session.makeReservation()
         // In DO the variable has always counted, and programs rely on that.
         conflictRule = function == nil ? .variable : function?.language == "sql" ? .column : .error
         variables.open(label: function?.name)
@@ -40,13 +46,28 @@ package final class ProcedureRun: @unchecked Sendable {
         if let place = variables.find(["found"])?.place { variables[place].fields = ProcedureVariable.plain("boolean", .boolean(isFound)).fields }
     }
 
+    /// After each step. A value was counted as part of an answer while it was made.
+    private func countMemory() throws(LeibrixError) {
+        session.calls.withLock { calls in
+            if calls.notices.count < notices.count { notices = (0, 0) }
+            for notice in calls.notices[notices.count...] {
+                notices.bytes += [notice.message, notice.detail, notice.hint].reduce(256) { $0 + ($1?.utf8.count ?? 0) }
+            }
+            notices.count = calls.notices.count
+        }
+        try memory.resize(to: variables.memoryBytes + result.memoryBytes + notices.bytes)
+    }
+
     // MARK: Blocks
 
     func run(_ block: ProcedureBlock) async throws(LeibrixError) -> Flow {
         conflictRule = block.conflictRule ?? conflictRule
         variables.open(label: block.label)
         defer { variables.close() }
-        for variable in block.variables { try await declare(variable) }
+        for variable in block.variables {
+            try await declare(variable)
+            try countMemory()
+        }
         for condition in block.handlers.flatMap(\.conditions) where condition != "others" { _ = try ProcedureConditions.state(of: condition) }
         let flow = try await block.handlers.isEmpty ? run(block.steps) : runGuarded(block)
         return block.label != nil && flow == .leaving(block.label, isNext: false) ? .next : flow
@@ -79,6 +100,7 @@ package final class ProcedureRun: @unchecked Sendable {
         for step in steps {
             try control.check()
             let flow = try await run(step)
+            try countMemory()
             if flow != .next { return flow }
         }
         return .next

@@ -18,6 +18,8 @@ package struct ProcedureText {
     private let isUpdate: Bool
     /// What becomes of a name that a variable and a column have, and where columns are found. Without it the variable counts.
     var conflicts: (rule: ProcedureBlock.ConflictRule, namespace: Namespace)?
+    /// Counts the text while it grows: a short statement may name a large variable many times.
+    var memory: MemoryReservation?
 
     package init(_ text: SQLText, _ range: Range<Int>, _ variables: ProcedureVariables) {
         let first = text.tokens.firstIndex { $0.start >= range.lowerBound } ?? text.tokens.count - 1
@@ -55,6 +57,7 @@ package struct ProcedureText {
                 result += text.string(copied..<max(copied, left.lowerBound))
                 copied = left.upperBound
             } else if let (sql, last) = try replacement(at: index, known) {
+                try memory?.resize(to: 2 * (result.utf8.count + sql.utf8.count))
                 result += text.string(copied..<token.start) + sql
                 if known?.items.contains(token.start) == true, kind(last + 1) != .dot, let name = text.name(text.tokens[last]) { result += " AS " + sqlIdentifier(name) }
                 (copied, index) = (text.tokens[last].end, last)

@@ -19,7 +19,7 @@ package struct ProcedureVariable {
             didSet { if let limits, case .fixedLength? = limits.modifier { type = limits.declaredType } }
         }
 
-        var sql: String { ProcedureText.cast(value.duckDBLiteral, to: type) }
+        var sql: String { ProcedureText.cast(value.splitText ?? value.duckDBLiteral, to: type) }
     }
 
     enum Shape {
@@ -42,6 +42,14 @@ package struct ProcedureVariable {
     var cursor: ProcedureCursor?
 
     var isRow: Bool { if case .plain = shape { false } else { true } }
+
+    var memoryBytes: Int {
+        if case .relation(let query) = shape {
+            query.utf8.count
+        } else {
+            fields.reduce(0) { $0 + $1.value.memoryBytes }
+        }
+    }
 
     /// As a whole.
     var sql: String {
@@ -72,6 +80,25 @@ package struct ProcedureVariable {
     }
 }
 
+extension Value {
+    /// A long array of integers or of texts as one text that the engine splits: ARRAY[…] takes kilobytes to plan for
+    /// each element. nil for any other value.
+    fileprivate var splitText: String? {
+        let separator: UInt8 = 31
+        guard case .list(let items) = self, items.count >= 1_000 else { return nil }
+        var texts: [String] = []
+        for item in items {
+            switch item {
+            case .integer(let number): texts.append(String(number))
+            case .string(let text) where !text.utf8.contains(separator): texts.append(text)
+            default: return nil
+            }
+        }
+        let joined: String = texts.joined(separator: String(UnicodeScalar(separator)))
+        return "string_to_array(\(sqlString(joined)), chr(\(separator)))"
+    }
+}
+
 package struct ProcedureVariables {
 
     package init() {}
@@ -85,13 +112,19 @@ package struct ProcedureVariables {
     /// The innermost last.
     private var scopes: [Scope] = []
     private var all: [ProcedureVariable] = []
+    private(set) var memoryBytes: Int = 0
 
     package mutating func open(label: String? = nil) { scopes.append(Scope(label: label, first: all.count)) }
-    mutating func close() { all.removeSubrange(scopes.removeLast().first...) }
+    mutating func close() {
+        let first: Int = scopes.removeLast().first
+        memoryBytes -= all[first...].reduce(0) { $0 + $1.memoryBytes }
+        all.removeSubrange(first...)
+    }
 
     package mutating func declare(_ name: String, _ variable: ProcedureVariable) {
         declare(name, at: all.count)
         all.append(variable)
+        memoryBytes += variable.memoryBytes
     }
 
     /// Another name of a variable that there is.
@@ -116,7 +149,10 @@ package struct ProcedureVariables {
 
     subscript(place: Int) -> ProcedureVariable {
         get { all[place] }
-        set { all[place] = newValue }
+        set {
+            memoryBytes += newValue.memoryBytes - all[place].memoryBytes
+            all[place] = newValue
+        }
     }
 
     subscript(name: String) -> ProcedureVariable? { find([name]).map { all[$0.place] } }
