@@ -59,6 +59,7 @@ let rooms: [Room] = [
     Room(0, "Query/CScanKernels", .c),
     Room(0, "Native/CConnectHooks", .c),
     Room(0, "Native/CHeap", .c),
+    Room(0, "Native/CHeapMeter", .c, links: ["stdc++"]),
     Room(0, "Native/COpenSSL", .c, links: ["ssl", "crypto"]),
     Room(0, "Native/CCurl", .c, links: ["curl"]),
     Room(0, "Native/CEdit", .c, links: ["edit"]),
@@ -300,7 +301,7 @@ let rooms: [Room] = [
     Room(6, "App/Benchmarks", uses: ["CBTree", "LearnedIndex", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore", "TableEngine", "Nexmark", "StreamEngine", "StreamHost", "PostgresClient", "SampleDashboards", "Leibrix"]),
     Room(6, "App/leibrix-bench", .executable, uses: ["Base", "Platform", "Leibrix", "Benchmarks"]),
     Room(6, "App/leibrix-cli", .executable, uses: [
-        "CConnectHooks", "Confinement",
+        "CConnectHooks", "CHeapMeter", "Confinement",
         "Leibrix", "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "WriteAheadLog", "DatasetEngine", "TableEngine", "PostgresClient", "CEdit",
     ]),
 ]

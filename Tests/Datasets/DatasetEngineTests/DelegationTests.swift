@@ -60,6 +60,9 @@ import Testing
             #expect(plan.split(separator: "\n").contains { $0.contains("at catalog lake") && $0.contains(piece) } == isSent, "\(sql)")
             #expect(try answer(sql) == bench.rows(sql), "\(sql)")
         }
+        // A filter on a volatile key must see the key's value, and not draw another.
+        let coins = "SELECT random() < 0.5 AS coin FROM t, range(50) GROUP BY 1"
+        #expect(try answer("SELECT bool_and(coin) FROM (\(coins)) WHERE coin") == [[true]])
         var chance = SeededGenerator(seed: 1)
         for number in 0..<80 {
             let sql = "FROM (\(Self.generated(depth: 2 + number % 2, &chance))) ORDER BY ALL"

@@ -48,8 +48,7 @@ with Server(program, folder, "--memory", "256MB", "--threads", "1") as server:
             "SELECT length(format(repeat('%1$s', 100000), repeat(note, 100000))) FROM t",
         ]:
             fails(sql, "53200")
-        # The allocator keeps some of what earlier statements have freed.
-        assert peak_megabytes() - before < 3 * 256, f"{before} MB, and then {peak_megabytes()} MB"
+        assert peak_megabytes() - before < 1.5 * 256, f"{before} MB, and then {peak_megabytes()} MB"
         equal(server.execute("SELECT length(repeat(note, 10000000) || note) FROM t").fetchall(), [(10000001,)] * 2)
 
     for item in ["{0} + {0}", "coalesce({0}, {0})", "CASE WHEN {0} > 0 THEN {0} END", "({0} BETWEEN 1 AND 2)::int"]:
@@ -111,6 +110,8 @@ with Server(program, folder, "--memory", "256MB", "--threads", "1") as server:
         "SELECT bool_or(repeat('a', 8000000) LIKE '%' || repeat('a_', 400) || i) FROM generate_series(1, 10000) i",
         "SELECT regexp_count(repeat(note, 3000000), 'a*x|a') FROM t",
         "SELECT to_jsonb(a) @> to_jsonb(list_reverse(a)) FROM (SELECT range(id, 300000) AS a FROM t) s",
+        "SELECT sqrt(repeat('7', 130000 + i % 2)::numeric) FROM generate_series(1, 2000) i",
+        "SET sql_dialect = duckdb; SELECT list_reduce(list_resize([note], 3000000, note), (x, y) -> x || y) FROM t",
     ]:
         check(f"timeout: {sql[:60]}", lambda sql=sql: fails(f"SET statement_timeout = 100; {sql}", "57014"))
 
@@ -126,6 +127,14 @@ with Server(program, folder, "--memory", "256MB", "--threads", "1") as server:
         """two long texts are not searched in each other"""
         fails("SELECT strpos(repeat(note, 8000000), repeat(note, 4000000) || 'x') FROM t", "54000")
         fails("SELECT jaro_similarity(repeat(note, 8000000), repeat(note, 4000000)) FROM t", "54000")
+
+    @checked
+    def _():
+        """a long run of combining marks is not sorted"""
+        marks = "repeat(chr(769) || chr(790), {})"
+        fails(f"SELECT normalize(note || {marks.format(500_000)}) FROM t", "54000")
+        sql = f"SELECT length(normalize(repeat('q' || {marks.format(500)}, 3)))"
+        equal(server.execute(sql).fetchall(), [(3003,)])
 
     @checked
     def _():

@@ -341,6 +341,20 @@ FAULTS = [
         "SELECT date_trunc('day', at) > timestamp '-infinity', date_trunc('day', at) <= timestamp 'infinity' "
         "FROM t_days",
     ),
+    Fault("none", "counted_values", "SELECT mode() WITHIN GROUP (ORDER BY pace) FROM t_paces"),
+    Fault("none", "counted_values", "SELECT club, mode() WITHIN GROUP (ORDER BY pace::real) FROM t_paces GROUP BY 1"),
+    Fault(
+        "none",
+        "counted_values",
+        "SELECT DISTINCT mode(pace) OVER (), cardinality(histogram(pace) OVER ())::int FROM t_paces",
+        "SELECT mode() WITHIN GROUP (ORDER BY pace), count(DISTINCT pace) FROM t_paces",
+    ),
+    Fault(
+        "none",
+        "counted_values",
+        "SELECT entropy(pace) = 0 FROM t_paces WHERE pace > 5",
+        "SELECT count(DISTINCT pace) = 1 FROM t_paces WHERE pace > 5",
+    ),
     Fault("24368", None, "SELECT count(*) FROM t_paces WHERE -pace > -2"),
     Fault("24247", None, "SELECT count(*) FROM t_bids WHERE (ARRAY[id, lot])[3] IS NULL"),
     Fault(

@@ -23,8 +23,6 @@ program, folder = sys.argv[1:3]
 SEED = int(sys.argv[3]) if len(sys.argv) > 3 else 1
 STATEMENTS = int(sys.argv[4]) if len(sys.argv) > 4 else sized(300, 20_000)
 STATEMENTS_PER_LOAD = 500
-# A race in DuckDB's execution that has no guard (its issue 25713). It is no matter of the plan, so this tries again.
-WINDOW_RACE = "Attempted to access index 0 within vector of size 0"
 # The settings of each way, and the first letter of its relations.
 WAYS = {
     "tables": ("RESET ALL", "t"),
@@ -85,9 +83,6 @@ with source_servers.postgres() as (postgres, options), Server(program, folder, "
         for way in ["tables"] if changed else ["tables", next(other_ways)]:
             text = re.sub(r"\bt(\d)\b", WAYS[way][1] + r"\1", sql)
             found = answer(sessions[way], text, changed)
-            for _ in range(3):
-                if "OVER ()" in text and WINDOW_RACE in str(found):
-                    found = answer(sessions[way], text, changed)
             runs[way] += 1
             if isinstance(found, psycopg.errors.FeatureNotSupported):
                 refusals[way] += 1

@@ -71,6 +71,16 @@ with source_servers.postgres() as (postgres, options):
                 with postgres.transaction(force_rollback=True), session.transaction(force_rollback=True):
                     equal(*((sql, own.execute(sql).rowcount, rows(own, "TABLE t_bids")) for own in (session, postgres)))
 
+    with Server(program, folder, "--result-cache", "0", "--threads", "2") as server:
+
+        @checked
+        def empty_branch():
+            """OVER () does not fail after a branch without rows (25713), as one run in fifty did"""
+            branches = "SELECT id FROM t_bids WHERE id * id > 100 UNION ALL SELECT id FROM t_bids"
+            sql = f"SELECT sum(id) OVER (), count(*) FILTER (WHERE id > 2) OVER (), max(id) OVER () FROM ({branches}) u"
+            for _ in range(300):
+                equal(server.execute(sql).fetchall(), [(28, 5, 7)] * 7)
+
     os.environ["LBX_UNGUARDED_RULES"] = "all"
     with Server(program, folder, *OPTIONS) as server:
 

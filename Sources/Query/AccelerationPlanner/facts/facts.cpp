@@ -1,5 +1,6 @@
 #include "../aggregates/aggregate.hpp"
 #include "SQL/DuckDBPostgres/dialect.hpp"
+#include "SQL/DuckDBPostgres/optimizer/optimizer.hpp"
 #include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 #include "../reruns/reruns.hpp"
 #include "../rows/rows.hpp"
@@ -316,7 +317,7 @@ char *lbx_facts_install(duckdb_connection connection) {
 		OptimizerExtension optimizer;
 		optimizer.pre_optimize_function = BeforeOptimizer;
 		optimizer.optimize_function = AfterOptimizer;
-		OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(optimizer));
+		AddOptimizerExtension(context, std::move(optimizer));
 		RegisterRerunPasses(context);
 	});
 }

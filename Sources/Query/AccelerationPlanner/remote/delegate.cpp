@@ -9,7 +9,6 @@
 #include "duckdb/function/function_binder.hpp"
 #include "duckdb/main/extension/extension_loader.hpp"
 #include "duckdb/optimizer/column_binding_replacer.hpp"
-#include "duckdb/optimizer/filter_pushdown.hpp"
 #include "duckdb/optimizer/optimizer.hpp"
 #include "duckdb/optimizer/optimizer_extension.hpp"
 #include "duckdb/optimizer/remove_unused_columns.hpp"
@@ -29,7 +28,7 @@ public:
 	void Run(unique_ptr<LogicalOperator> &plan) {
 		only_explains = plan->type == LogicalOperatorType::LOGICAL_EXPLAIN && plan->Cast<LogicalExplain>().explain_type != ExplainType::EXPLAIN_ANALYZE;
 		SplitAverages(*plan);
-		plan = FilterPushdown(optimizer, false).Rewrite(std::move(plan));
+		PushFiltersKeepingMarks(optimizer, plan);
 		RemoveUnusedColumns(optimizer).VisitOperator(*plan);
 		plan->ResolveOperatorTypes();
 		Visit(plan);

@@ -5,6 +5,7 @@
 // The other side of a join is computed here and sent to every shard, so tables and streams are read at the statement's one snapshot. Rows never go from shard
 // to shard.
 #include "../facts/facts.hpp"
+#include "SQL/DuckDBPostgres/optimizer/optimizer.hpp"
 #include "stages.hpp"
 
 #include "duckdb/optimizer/optimizer.hpp"
@@ -353,7 +354,7 @@ void lbx_stages_install(duckdb_connection connection, const lbx_dispatcher *disp
 	OptimizerExtension extension;
 	extension.optimizer_info = make_shared_ptr<Dispatcher>(*dispatcher);
 	extension.optimize_function = CutStages;
-	OptimizerExtension::Register(DBConfig::GetConfig(*reinterpret_cast<Connection *>(connection)->context), std::move(extension));
+	AddOptimizerExtension(*reinterpret_cast<Connection *>(connection)->context, std::move(extension));
 }
 
 void lbx_snapshot_set_shards(lbx_snapshot *snapshot, uint32_t count, uint32_t key, const char *version) {

@@ -14,6 +14,8 @@
 #include "../snapshot.cpp"
 // behind it: uses what it has
 #include "../caller.cpp"
+#include "../aggregate_states.cpp"
+#include "../heap.cpp"
 #include "../large_values.cpp"
 #include "../named.cpp"
 #include "../paths.cpp"

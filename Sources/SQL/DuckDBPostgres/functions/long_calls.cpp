@@ -1,6 +1,7 @@
 // DuckDB looks for an interrupt between chunks, and one call over 2,048 large values can take minutes. So
 //   1. such a chunk is computed a few rows at a time;
-//   2. a function whose time is the product of two lengths refuses a row that it could not finish soon.
+//   2. a function whose time is the product of two lengths refuses a row that it could not finish soon;
+//   3. each call over texts or nested values is a RunningCall.
 #include "long_calls.hpp"
 #include "../rewrites/expansion.hpp"
 #include "rows.hpp"
@@ -9,6 +10,19 @@
 #include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
 #include "duckdb/catalog/catalog_entry/schema_catalog_entry.hpp"
 #include "duckdb/common/vector_operations/vector_operations.hpp"
+#include "duckdb/planner/expression/bound_function_expression.hpp"
+#include "duckdb/planner/expression_iterator.hpp"
+#include "duckdb/planner/logical_operator_visitor.hpp"
+
+namespace duckdb {
+// Of the library, which does not ship their header. A character's properties begin with these two.
+struct utf8proc_property_struct {
+	int16_t category;
+	int16_t combining_class;
+};
+const utf8proc_property_struct *utf8proc_get_property(int32_t point);
+long utf8proc_iterate(const unsigned char *text, long length, int32_t *point);
+} // namespace duckdb
 
 namespace lbx {
 
@@ -129,12 +143,30 @@ void CheckBitCount(DataChunk &input) {
 	}
 }
 
+// A normal form sorts each run of combining marks by exchanging neighbours.
+void CheckCombiningMarks(DataChunk &input) {
+	static constexpr idx_t MARKS_MAX = 1000;
+	Row row(input);
+	for (row.row = 0; row.row < input.size(); row.row++) {
+		auto text = row.IsNull(0) ? std::string_view() : row.Text(0);
+		for (idx_t at = 0, marks = 0; text.size() > MARKS_MAX && at < text.size();) {
+			int32_t point = 0;
+			at += MaxValue(utf8proc_iterate(const_uchar_ptr_cast(text.data() + at), text.size() - at, &point), 1L);
+			marks = point > 0x7F && utf8proc_get_property(point)->combining_class > 0 ? marks + 1 : 0;
+			if (marks > MARKS_MAX) {
+				Fail("LBX-3006", "54000", "a character has more than 1000 combining marks\nRemove them first.");
+			}
+		}
+	}
+}
+
 void LimitCalls(const string &name, ScalarFunction &function) {
 	auto &types = function.arguments;
-	if (name == "bitstring") {
+	bool normalizes = name == "normalize" || name == "is_normalized" || name == "nfc_normalize";
+	if (auto check = name == "bitstring" ? CheckBitCount : normalizes ? CheckCombiningMarks : nullptr) {
 		function.SetFunctionCallback(
-			[body = function.GetFunctionCallback()](DataChunk &input, ExpressionState &state, Vector &result) {
-				CheckBitCount(input);
+			[check, body = function.GetFunctionCallback()](DataChunk &input, ExpressionState &state, Vector &result) {
+				check(input);
 				body(input, state, result);
 			});
 	}
@@ -146,7 +178,6 @@ void LimitCalls(const string &name, ScalarFunction &function) {
 	double limit = types.size() >= 2 && types[0] == TEXT && types[1] == TEXT ? ProductMax(name) : 0;
 	function.SetFunctionCallback(
 		[name, limit, body = function.GetFunctionCallback()](DataChunk &input, ExpressionState &state, Vector &result) {
-			RunningCall call(state);
 			auto bytes = SumBytes(input, 0, input.size());
 			// The product of two lengths is at most a quarter of their sum's square.
 			if (limit > 0 && double(bytes) * double(bytes) / 4 > limit) {
@@ -155,6 +186,35 @@ void LimitCalls(const string &name, ScalarFunction &function) {
 			bool is_sliced = bytes > SLICE_BYTES && input.size() > 1 && !input.AllConstant();
 			return is_sliced ? RunInSlices(body, input, state, result) : body(input, state, result);
 		});
+}
+
+// 3. Memory and interrupts
+
+// Volatile functions and those of the C API call Swift, which no exception may pass through.
+bool MayAllocateMuch(const ScalarFunction &function) {
+	auto may_be_large = [](const LogicalType &type) {
+		return type.id() == LogicalTypeId::ANY || type.id() == LogicalTypeId::TEMPLATE || type.IsNested() ||
+		       type.InternalType() == PhysicalType::VARCHAR;
+	};
+	return function.HasFunctionCallback() && !function.function_info &&
+	       function.GetStability() != FunctionStability::VOLATILE &&
+	       (may_be_large(function.GetReturnType()) || may_be_large(function.varargs) ||
+	        std::any_of(function.arguments.begin(), function.arguments.end(), may_be_large));
+}
+
+struct WatchedBody {
+	void operator()(DataChunk &input, ExpressionState &state, Vector &result) const {
+		RunningCall call(state);
+		body(input, state, result);
+	}
+
+	scalar_function_t body;
+};
+
+void Watch(ScalarFunction &function) {
+	if (MayAllocateMuch(function) && !function.function.target<WatchedBody>()) {
+		function.SetFunctionCallback(WatchedBody{function.GetFunctionCallback()});
+	}
 }
 
 } // namespace
@@ -168,9 +228,23 @@ void LimitLongCalls(ClientContext &context, Catalog &catalog) {
 			for (auto &function : entry.Cast<ScalarFunctionCatalogEntry>().functions.functions) {
 				WatchBinding(function);
 				LimitCalls(entry.name, function);
+				Watch(function);
 			}
 		});
 	}
+}
+
+void WatchBoundCalls(LogicalOperator &plan) {
+	for (auto &child : plan.children) {
+		WatchBoundCalls(*child);
+	}
+	LogicalOperatorVisitor::EnumerateExpressions(plan, [](unique_ptr<Expression> *expression) {
+		ExpressionIterator::EnumerateExpression(*expression, [](Expression &part) {
+			if (part.GetExpressionClass() == ExpressionClass::BOUND_FUNCTION) {
+				Watch(part.Cast<BoundFunctionExpression>().function);
+			}
+		});
+	});
 }
 
 } // namespace lbx

@@ -21,7 +21,14 @@ thread_local ThreadsCall threads_call;
 } // namespace
 
 RunningCall::RunningCall(ExpressionState &state) : outer(threads_call.context) {
-	threads_call = {state.root.executor && state.HasContext() ? &state.GetContext() : nullptr, UNCHECKED_BYTES};
+	auto context = state.root.executor && state.HasContext() ? &state.GetContext() : nullptr;
+	if (context && context->interrupted.load(std::memory_order_relaxed)) {
+		throw InterruptException();
+	}
+	if (auto limit = context ? MemoryLimit::Of(*context) : nullptr) {
+		scope.emplace(account.emplace(*context, *limit));
+	}
+	threads_call = {context, UNCHECKED_BYTES};
 }
 
 RunningCall::~RunningCall() {
@@ -33,7 +40,8 @@ void CheckRunningCall(idx_t bytes) {
 	if (call.context && call.context->interrupted.load(std::memory_order_relaxed)) {
 		throw InterruptException();
 	}
-	if (call.context && bytes > call.checked_bytes) {
+	// Where the heap is metered, the loop's allocations have been counted.
+	if (call.context && bytes > call.checked_bytes && !(HeapScope::SeesOperators() && HeapScope::RefusingLimit())) {
 		// It is there twice while it grows, and when it becomes the result.
 		auto &memory = BufferManager::GetBufferManager(*call.context);
 		memory.ReserveMemory(2 * bytes);

@@ -1,10 +1,14 @@
 // Loops deep inside a function have no statement at hand. They find it through their thread.
 #pragma once
+#include "Query/DuckDBScan/heap.hpp"
 #include "functions.hpp"
+
+#include <optional>
 
 namespace lbx {
 
-// While it lives, this thread computes a call for the state's statement.
+// While it lives, this thread computes a call for the state's statement, and what it allocates counts against the
+// memory limit. No call begins after an interrupt: a lambda makes any number of them for one row.
 class RunningCall {
 public:
 	explicit RunningCall(ExpressionState &state);
@@ -12,6 +16,8 @@ public:
 
 private:
 	ClientContext *const outer;
+	std::optional<HeapAccount> account;
+	std::optional<HeapScope> scope;
 };
 
 // For each round of a loop whose length or result depends on an argument. Throws if the statement was interrupted, or

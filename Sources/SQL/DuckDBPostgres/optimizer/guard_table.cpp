@@ -62,6 +62,10 @@ const Guard GUARDS[] = {
 	// The choice of window operators confuses partitions, and ignores a frame or an order. A RANGE of intervals misses
 	// rows.
 	{"window_operators", GuardWindowOperators, "24629, 24631"},
+	// An aggregate with OVER () fails now and then if the first branch of its input has no rows.
+	{"window_sinks", GuardWindowSinks, "22846, 25713"},
+	// mode, entropy and histogram miscount NaN.
+	{"counted_values", GuardCountedValues, "none"},
 };
 
 // For tests: `all`, or names of rules between commas. These run as DuckDB has them.

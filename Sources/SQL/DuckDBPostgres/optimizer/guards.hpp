@@ -34,6 +34,10 @@ void RemoveWrongJoinFilters(LogicalOperator &plan);
 GuardBody GuardDeliminator, GuardJoinElimination, GuardAntiJoinStatistics;
 // windows.cpp
 GuardBody GuardTopNWindows, GuardWindowSelfJoin, GuardWindowOperators;
+// window_sinks.cpp
+GuardBody GuardWindowSinks;
+// counted_values.cpp
+GuardBody GuardCountedValues;
 // expressions.cpp
 GuardBody GuardVolatileGroups, GuardVolatileCTEFilters, GuardVolatileOffsets, GuardExtractedFields;
 void ReplaceExpressionRules(Optimizer &optimizer, LogicalOperator &plan);

@@ -5,17 +5,25 @@
 
 #include "duckdb/common/enums/optimizer_type.hpp"
 #include "duckdb/optimizer/optimizer.hpp"
+#include "duckdb/optimizer/optimizer_extension.hpp"
 
 namespace lbx {
 
 // Once an instance. From then on Optimizer::Optimize runs the rules with their guards.
 void InstallOptimizer(ClientContext &context);
 
+// Registers an extension behind all others, but before the last steps, whose operators no extension knows. While no
+// statement runs.
+void AddOptimizerExtension(ClientContext &context, duckdb::OptimizerExtension extension);
+
 // Runs one rule with its guard. Call this and not the rule's class.
 void RunOptimizerRule(duckdb::Optimizer &optimizer, duckdb::OptimizerType rule,
                       unique_ptr<duckdb::LogicalOperator> &plan);
 
-// The same for JOIN_FILTER_PUSHDOWN, which replaces no operator.
+// FILTER_PUSHDOWN with its guard, for a plan that must keep its MARK joins.
+void PushFiltersKeepingMarks(duckdb::Optimizer &optimizer, unique_ptr<duckdb::LogicalOperator> &plan);
+
+// JOIN_FILTER_PUSHDOWN with its guard. It replaces no operator.
 void AddJoinFilters(duckdb::Optimizer &optimizer, duckdb::LogicalOperator &plan);
 
 // Must precede any use of `optimizer.rewriter`. The passes do that for the optimizer of a statement.

@@ -1,6 +1,8 @@
 // The order of DuckDB's rules, which is that of Optimizer::RunBuiltInOptimizers, and the few of them that the reference
 // mode keeps.
+#include "../functions/long_calls.hpp"
 #include "../passes/passes.hpp"
+#include "Query/DuckDBScan/heap.hpp"
 #include "guards.hpp"
 
 #include "duckdb/main/client_config.hpp"
@@ -253,6 +255,19 @@ void RunRules(OptimizerExtensionInput &input, Plan &plan) {
 	}
 }
 
+// These change how operators execute, in any mode, after the planner of acceleration and the cutting of stages.
+void RunLastSteps(OptimizerExtensionInput &input, Plan &plan) {
+	static GuardBody *const guards[] = {GuardOf("counted_values"), GuardOf("window_sinks")};
+	Optimization run{input.optimizer, plan, {}};
+	for (auto guard : guards) {
+		if (guard) {
+			guard(run, nullptr);
+		}
+	}
+	WatchBoundCalls(*plan);
+	CountAggregateStates(input.context, *plan);
+}
+
 } // namespace
 
 } // namespace lbx::optimizer
@@ -274,11 +289,31 @@ void InstallOptimizer(ClientContext &context) {
 	auto first = const_cast<OptimizerExtension *>(&*extensions.begin());
 	auto count = extensions.end() - extensions.begin();
 	std::rotate(first, first + count - 1, first + count);
+	OptimizerExtension last;
+	last.optimize_function = optimizer::RunLastSteps;
+	OptimizerExtension::Register(config, std::move(last));
+}
+
+void AddOptimizerExtension(ClientContext &context, OptimizerExtension extension) {
+	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(extension));
+	auto extensions = OptimizerExtension::Iterate(context);
+	auto first = const_cast<OptimizerExtension *>(&*extensions.begin());
+	std::stable_partition(first, first + (extensions.end() - extensions.begin()),
+	                      [](auto &own) { return own.optimize_function != optimizer::RunLastSteps; });
 }
 
 void RunOptimizerRule(Optimizer &optimizer, OptimizerType rule, unique_ptr<LogicalOperator> &plan) {
 	optimizer::Optimization run{optimizer, plan, {}};
 	optimizer::StepOf(rule).Run(run);
+}
+
+void PushFiltersKeepingMarks(Optimizer &optimizer, unique_ptr<LogicalOperator> &plan) {
+	auto step = optimizer::StepOf(OptimizerType::FILTER_PUSHDOWN);
+	step.body = [](optimizer::Optimization &run) {
+		run.plan = FilterPushdown(run.optimizer, false).Rewrite(std::move(run.plan));
+	};
+	optimizer::Optimization run{optimizer, plan, {}};
+	step.Run(run);
 }
 
 void AddJoinFilters(Optimizer &optimizer, LogicalOperator &plan) {

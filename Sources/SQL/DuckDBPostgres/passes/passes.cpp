@@ -77,7 +77,7 @@ void RegisterPasses(ClientContext &context) {
 	OptimizerExtension optimizer;
 	optimizer.pre_optimize_function = RunPhase<&Pass::before_optimizer>;
 	optimizer.optimize_function = RunPhase<&Pass::after_optimizer>;
-	OptimizerExtension::Register(DBConfig::GetConfig(context), std::move(optimizer));
+	AddOptimizerExtension(context, std::move(optimizer));
 }
 
 } // namespace lbx

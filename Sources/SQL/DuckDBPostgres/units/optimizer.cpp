@@ -1,9 +1,11 @@
 // One translation unit for DuckDB's optimizer rules and their guards.
+#include "../optimizer/counted_values.cpp"
 #include "../optimizer/dynamic_filters.cpp"
 #include "../optimizer/expressions.cpp"
 #include "../optimizer/guard_table.cpp"
 #include "../optimizer/joins.cpp"
 #include "../optimizer/rules.cpp"
+#include "../optimizer/window_sinks.cpp"
 #include "../optimizer/windows.cpp"
 #include "../passes/passes.cpp"
 #include "../passes/right_joins.cpp"

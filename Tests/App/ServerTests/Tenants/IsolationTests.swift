@@ -197,9 +197,12 @@ import Waiting
         let stage = try Stage()
         _ = try stage.admin.query("ALTER TENANT acme SET (memory = '64MB')")
         let (ana, bea) = (try stage.connect("ana"), try stage.connect("bea"))
-        // A quantile keeps its values in memory that the engine does not count.
+        // The rows that cursors hold have a limit of their own, and each of these statements stays within `memory`.
         let error = failure { () throws(ClientError) in
-            _ = try ana.query("SELECT quantile_disc(range, 0.5) FROM range(400000000)")
+            for number in 1...250 {
+                let rows = "SELECT repeat('x', 10000) || n FROM generate_series(1, 1000) n"
+                _ = try ana.query("DECLARE c\(number) SCROLL CURSOR WITH HOLD FOR \(rows); MOVE ALL IN c\(number)")
+            }
         }?.server
         #expect(error?.sqlState == "57P02" && error?.detail?.contains("memory") == true, "\(String(describing: error))")
         #expect(try value(bea, "SELECT 1") == "1")

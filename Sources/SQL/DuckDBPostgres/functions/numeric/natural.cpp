@@ -1,4 +1,5 @@
 #include "natural.hpp"
+#include "../running_call.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -6,6 +7,13 @@
 namespace lbx {
 
 static constexpr uint32_t SMALL_POWERS[] = {1, 10, 100, 1000, 10000, 100000, 1000000, 10000000, 100000000, 1000000000};
+
+// Products and quotients take the square of their length, and a root or a power needs many.
+static void CheckLongStep(size_t groups) {
+	if (groups > 100) {
+		CheckRunningCall();
+	}
+}
 
 static int CountOf(uint32_t group) {
 	int count = 0;
@@ -177,6 +185,7 @@ Natural operator*(const Natural &a, const Natural &b) {
 	Natural result;
 	result.groups.assign(a.groups.size() + b.groups.size(), 0);
 	for (size_t i = 0; i < a.groups.size(); i++) {
+		CheckLongStep(b.groups.size());
 		uint64_t carry = 0;
 		for (size_t j = 0; a.groups[i] != 0 && (j < b.groups.size() || carry); j++) {
 			carry += result.groups[i + j] + static_cast<uint64_t>(a.groups[i]) * (j < b.groups.size() ? b.groups[j] : 0);
@@ -209,6 +218,7 @@ Natural Natural::Divide(const Natural &a, const Natural &b, Natural &rest) {
 	left.groups.resize(a.groups.size() + 1, 0);
 	quotient.groups.assign(left.groups.size() - size, 0);
 	for (auto at = quotient.groups.size(); at > 0; at--) {
+		CheckLongStep(size);
 		auto top = left.groups.data() + at - 1 + size;
 		auto first = static_cast<uint64_t>(top[0]) * BASE + top[-1];
 		auto digit = first / divisor.groups[size - 1];
