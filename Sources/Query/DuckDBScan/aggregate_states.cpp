@@ -5,6 +5,7 @@
 #include "duckdb/main/client_context_state.hpp"
 #include "duckdb/planner/expression/bound_aggregate_expression.hpp"
 #include "duckdb/planner/expression/bound_window_expression.hpp"
+#include "duckdb/planner/operator/logical_aggregate.hpp"
 
 namespace lbx::states {
 
@@ -155,7 +156,7 @@ void EvaluateWindow(AggregateInputData &input, const WindowPartitionInput &parti
 
 void Count(AggregateFunction &function, unique_ptr<FunctionData> &data, const shared_ptr<StatementHeap> &heap) {
 	// No exception may pass through the C API's callbacks, and the collector of derived columns reserves for itself.
-	if (!function.destructor || function.destructor == Destroy || function.function_info ||
+	if (!function.destructor || dynamic_cast<CountedData *>(data.get()) || function.function_info ||
 	    function.name == "lbx_collect") {
 		return;
 	}
@@ -177,7 +178,15 @@ void CountAll(LogicalOperator &op, const shared_ptr<StatementHeap> &heap) {
 	if (op.type == LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY) {
 		for (auto &expression : op.expressions) {
 			auto &call = expression->Cast<BoundAggregateExpression>();
+			auto destructor = call.function.destructor;
 			Count(call.function, call.bind_info, heap);
+			// DuckDB's operators for totals and for partitions destroy their states after the bind data, which Destroy
+			// reads. So a total stays counted to the statement's end, and groups get a hash table, which has a copy.
+			if (op.Cast<LogicalAggregate>().groups.empty()) {
+				call.function.destructor = destructor;
+			} else if (call.function.destructor == Destroy) {
+				call.function.simple_update = nullptr;
+			}
 		}
 	} else if (op.type == LogicalOperatorType::LOGICAL_WINDOW) {
 		for (auto &expression : op.expressions) {

@@ -93,6 +93,8 @@ package struct ProcedureText {
                 hint: "Write the table's name before the column, or the function's before the variable.", sqlState: "42702")
         }
         guard variable.isRow else {
+            // Its constant is copied a few times on the way into the text.
+            try memory?.add(4 * variable.memoryBytes)
             // TG_ARGV counts from 0.
             return first == "tg_argv" && kind(last + 1) == .leftBracket ? ("(\(variable.sql))[1 + ", last + 1) : bracketed(variable.sql, last)
         }
