@@ -55,7 +55,8 @@ package final class ProcedureRun: @unchecked Sendable {
             }
             notices.count = calls.notices.count
         }
-        try memory.resize(to: variables.memoryBytes + result.memoryBytes + notices.bytes)
+        // Notices are copied twice when they are sent, all at once.
+        try memory.resize(to: variables.memoryBytes + result.memoryBytes + 3 * notices.bytes)
     }
 
     // MARK: Blocks
