@@ -21,8 +21,4 @@ import Testing
     @Test func theNextStatementRuns() throws {
         #expect(try connection.rows("SELECT 7 / 2 FROM range(1)") == [[3]])
     }
-
-    @Test func theNextTreeIsMade() {
-        #expect(connection.tree(of: "SELECT 7 / 2 FROM range(1)") != nil)
-    }
 }

@@ -110,7 +110,7 @@ with Server(program, folder, "--memory", "256MB", "--threads", "1") as server:
         "SELECT bool_or(repeat('a', 8000000) LIKE '%' || repeat('a_', 400) || i) FROM generate_series(1, 10000) i",
         "SELECT regexp_count(repeat(note, 3000000), 'a*x|a') FROM t",
         "SELECT to_jsonb(a) @> to_jsonb(list_reverse(a)) FROM (SELECT range(id, 300000) AS a FROM t) s",
-        "SELECT sqrt(repeat('7', 130000 + i % 2)::numeric) FROM generate_series(1, 2000) i",
+        "SELECT sqrt(repeat('7', 130000 + i % 2)::numeric) FROM generate_series(1, 100) i",
         "SET sql_dialect = duckdb; SELECT list_reduce(list_resize([note], 3000000, note), (x, y) -> x || y) FROM t",
     ]:
         check(f"timeout: {sql[:60]}", lambda sql=sql: fails(f"SET statement_timeout = 100; {sql}", "57014"))
