@@ -46,6 +46,25 @@ import Testing
         #expect(before.table(schema: "public", name: "a") != nil, "a copy is untouched")
     }
 
+    @Test func `Many tables are put and changed, and earlier copies stay as they were`() {
+        var catalog = TableCatalog()
+        var copies: [TableCatalog] = []
+        for number in 0..<UInt32(200) {
+            copies.append(catalog)
+            catalog.put(Self.table(16_384 + 2 * number, "public", "T\(number)"))
+            catalog.put(Self.table(16_384 + 2 * number, "public", "T\(number)", index: "Key\(number)"))
+        }
+        #expect(copies.map(\.tables.count) == Array(0..<200))
+        #expect(catalog.lookup(schema: "public", name: "key7") == .index(TableID(16_399), of: TableID(16_398)))
+        #expect(copies[7].lookup(schema: "public", name: "t7") == nil)
+        var other = copies[100]
+        other.remove(TableID(16_384))
+        let merged = catalog.moved(from: copies[100], onto: other)
+        #expect(merged.tables == Array(catalog.tables.dropFirst()))
+        #expect(
+            merged.table(schema: "public", name: "t0") == nil && merged.table(schema: "public", name: "t199") != nil)
+    }
+
     @Test func `Removing leaves others alone`() {
         var catalog = TableCatalog()
         catalog.put(Self.table(16_384, "public", "a", index: "a_pkey"))

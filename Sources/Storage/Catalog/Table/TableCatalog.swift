@@ -4,7 +4,7 @@
 // them is there, a finds "A", too, as it did when names were compared without regard to case. Schemas and types still are.
 internal import Synchronization
 
-/// An immutable value; copies are one reference. Changing a copy copies the maps once.
+/// An immutable value; copies are one reference. Putting a table copies a small part of the maps; other changes read all.
 public struct TableCatalog: Sendable {
     public static let publicSchema = "public"
 
@@ -18,17 +18,20 @@ public struct TableCatalog: Sendable {
         version = 0
     }
 
+    fileprivate typealias Tables = ShardedDictionary<TableID, TableDefinition>
+    fileprivate typealias Names = ShardedDictionary<RelationName, NamedRelation>
+
     /// Everything, for schemas and relations that are there.
     fileprivate final class Storage: Sendable {
         let schemas: [String: SchemaDefinition]
-        let tables: [TableID: TableDefinition]
+        let tables: Tables
         let views: [TableID: ViewDefinition]
         let sequences: [TableID: SequenceDefinition]
-        let names: [RelationName: NamedRelation]
+        let names: Names
         let types: [TableID: TypeDefinition]
         let functions: [TableID: FunctionDefinition]
         /// Relations with capitals in their names, by what is left without them.
-        let alike: [RelationName: NamedRelation]
+        let alike: Names
         let namesakes: Set<String>
         let secured: [TableID]
         private let twins = AtomicLazyReference<Box>()
@@ -44,31 +47,50 @@ public struct TableCatalog: Sendable {
             if !alike.isEmpty {
                 for (_, relations) in Dictionary(grouping: names.keys, by: \.schema) { found.add(among: relations.map(\.name)) }
             }
-            for table in tables.values { found.add(among: table.columns.map(\.name)) }
+            for (_, table) in tables.entries { found.add(among: table.columns.map(\.name)) }
             return twins.storeIfNil(Box(found)).names
         }
 
         init(
-            schemas: [String: SchemaDefinition] = [:], tables: [TableID: TableDefinition] = [:],
+            schemas: [String: SchemaDefinition] = [:], tables: Tables = Tables(),
             views: [TableID: ViewDefinition] = [:], sequences: [TableID: SequenceDefinition] = [:],
-            names: [RelationName: NamedRelation] = [:], types: [TableID: TypeDefinition] = [:], functions: [TableID: FunctionDefinition] = [:]
+            names: Names = Names(), types: [TableID: TypeDefinition] = [:],
+            functions: [TableID: FunctionDefinition] = [:]
         ) {
             self.types = types
             self.functions = functions
             namesakes = Set(types.values.filter(\.isNamesake).map(\.name) + functions.values.filter(\.isNamesake).map(\.name))
-            let securedTables = tables.compactMap { $1.rowSecurity.isEmpty ? nil : $0 }
+            let securedTables = tables.entries.compactMap { $1.rowSecurity.isEmpty ? nil : $0 }
             secured = (securedTables + views.compactMap { $1.rowSecurity.isEmpty ? nil : $0 }).sorted()
             self.schemas = schemas
             self.tables = tables
             self.views = views
             self.sequences = sequences
             self.names = names
-            var alike: [RelationName: NamedRelation] = [:]
+            alike = Self.adding(names.entries, toAlike: Names())
+        }
+
+        /// `old` with a table that is new, or keeps all its names.
+        init(_ old: Storage, putting table: TableDefinition, newNames: [RelationName: NamedRelation]) {
+            (schemas, views, sequences, types) = (old.schemas, old.views, old.sequences, old.types)
+            (functions, namesakes) = (old.functions, old.namesakes)
+            var (tables, names) = (old.tables, old.names)
+            tables[table.id] = table
+            for (name, relation) in newNames { names[name] = relation }
+            (self.tables, self.names, alike) = (tables, names, Self.adding(newNames, toAlike: old.alike))
+            let others = old.secured.filter { $0 != table.id }
+            secured = table.rowSecurity.isEmpty ? others : (others + [table.id]).sorted()
+        }
+
+        private static func adding(
+            _ names: some Sequence<(key: RelationName, value: NamedRelation)>, toAlike known: Names
+        ) -> Names {
+            var alike = known
             for (name, relation) in names {
                 let folded = TableCatalog.folded(name.name)
                 if folded != name.name { alike[RelationName(schema: name.schema, name: folded)] = relation }
             }
-            self.alike = alike
+            return alike
         }
     }
 
@@ -148,7 +170,9 @@ extension TableCatalog {
     public var schemas: [SchemaDefinition] { storage.schemas.values.sorted { $0.id < $1.id } }
 
     /// The table that an index belongs to. O(tables).
-    public func table(ofIndex id: TableID) -> TableDefinition? { storage.tables.values.first { $0.index(id) != nil } }
+    public func table(ofIndex id: TableID) -> TableDefinition? {
+        storage.tables.entries.first { $0.value.index(id) != nil }?.value
+    }
 
     /// The foreign keys of other tables (and its own) that reference a table. O(tables).
     public func foreignKeys(referencing id: TableID) -> [(table: TableDefinition, key: ForeignKey)] {
@@ -162,9 +186,9 @@ extension TableCatalog {
 
 extension TableCatalog {
     private mutating func change(
-        schemas: [String: SchemaDefinition]? = nil, tables: [TableID: TableDefinition]? = nil,
+        schemas: [String: SchemaDefinition]? = nil, tables: Tables? = nil,
         views: [TableID: ViewDefinition]? = nil, sequences: [TableID: SequenceDefinition]? = nil,
-        names: [RelationName: NamedRelation]? = nil, types: [TableID: TypeDefinition]? = nil, functions: [TableID: FunctionDefinition]? = nil
+        names: Names? = nil, types: [TableID: TypeDefinition]? = nil, functions: [TableID: FunctionDefinition]? = nil
     ) {
         storage = Storage(
             schemas: schemas ?? storage.schemas, tables: tables ?? storage.tables, views: views ?? storage.views,
@@ -177,17 +201,17 @@ extension TableCatalog {
         let (mine, old, own) = (mine.storage, old.storage, storage)
         change(
             schemas: merged(mine.schemas, from: old.schemas, onto: own.schemas, isSame: ==),
-            tables: merged(mine.tables, from: old.tables, onto: own.tables, isSame: ==),
+            tables: mine.tables.moved(from: old.tables, onto: own.tables),
             views: merged(mine.views, from: old.views, onto: own.views, isSame: ==),
             sequences: merged(mine.sequences, from: old.sequences, onto: own.sequences, isSame: ==),
-            names: merged(mine.names, from: old.names, onto: own.names, isSame: ==),
+            names: mine.names.moved(from: old.names, onto: own.names),
             types: merged(mine.types, from: old.types, onto: own.types, isSame: ==),
             functions: merged(mine.functions, from: old.functions, onto: own.functions, isSame: ==))
     }
 
     /// The names without those of one object (and of a table's indexes).
-    private func names(without id: TableID) -> [RelationName: NamedRelation] {
-        storage.names.filter { _, relation in
+    private func names(without id: TableID) -> Names {
+        storage.names.filter { relation in
             if case .index(_, let table) = relation { return table != id }
             return relation.id != id
         }
@@ -195,15 +219,24 @@ extension TableCatalog {
 
     /// Adds a table or replaces the one of its id, names of its indexes included. Names must be free: the caller has asked.
     public mutating func put(_ table: TableDefinition) {
-        var tables = storage.tables
-        var names = tables[table.id] == nil ? storage.names : names(without: table.id)
+        let (before, after) = (storage.tables[table.id].map(Self.names) ?? [:], Self.names(of: table))
+        if before.allSatisfy({ after[$0.key] == $0.value }) {
+            storage = Storage(storage, putting: table, newNames: after.filter { storage.names[$0.key] != $0.value })
+            return
+        }
+        var (tables, names) = (storage.tables, names(without: table.id))
         tables[table.id] = table
-        let schema = Self.folded(table.schema)
-        names[RelationName(schema: schema, name: table.name)] = .table(table.id)
+        for (name, relation) in after { names[name] = relation }
+        change(tables: tables, names: names)
+    }
+
+    private static func names(of table: TableDefinition) -> [RelationName: NamedRelation] {
+        let schema = folded(table.schema)
+        var names = [RelationName(schema: schema, name: table.name): NamedRelation.table(table.id)]
         for index in table.indexes {
             names[RelationName(schema: schema, name: index.name)] = .index(index.id, of: table.id)
         }
-        change(tables: tables, names: names)
+        return names
     }
 
     public mutating func put(_ view: ViewDefinition) {
