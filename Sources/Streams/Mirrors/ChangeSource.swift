@@ -7,9 +7,6 @@ package import Columnar
 /// A position is a place in the log between two transactions, and grows with it. A slot names one reader's claim on
 /// the log: positions are comparable under one slot only.
 package protocol ChangeSource: AnyObject {
-    /// Whether a gap in the log, which `error` has reported, is repaired by a new snapshot without being asked.
-    func repairsGap(_ error: LeibrixError) -> Bool
-
     /// Before any other call: what the catalog's mirrors have chosen.
     func use(_ options: SlotOptions)
     /// For new mirrors, or a changed option: checks the options against the server, and uses them. With `isFirst` the
@@ -41,8 +38,6 @@ package protocol ChangeSource: AnyObject {
     func path(ofRenamed table: SourceTable) throws(LeibrixError) -> [String]?
     /// Where the log will have shown every schema change made so far. nil for a log that shows none.
     func schemaHorizon() throws(LeibrixError) -> UInt64?
-    /// Whether the log has a schema change of the table after a position.
-    func isAltered(_ table: SourceTable, after position: UInt64) throws(LeibrixError) -> Bool
 
     func makeSlotName() throws(LeibrixError) -> String
     /// Starts capturing the tables, and opens a snapshot for `scan`. Returns the snapshot's position. Throws
@@ -65,6 +60,10 @@ package protocol ChangeSource: AnyObject {
     func follow(_ tables: [FollowedTable], slot: String, _ range: LogRange) throws(LeibrixError)
     /// nil where nothing is there; with `waits`, after a fraction of a second.
     func next(waits: Bool) throws(LeibrixError) -> ChangeEvent?
+    /// For a log that shows DDL: whether it has a schema change of a followed table after a position.
+    func isAltered(table: Int, after position: UInt64) throws(LeibrixError) -> Bool
+    /// For the same: the rest of the log has a followed table's rows as described. With nil they are skipped.
+    func redescribe(table: Int, as description: SourceTable?)
     /// Identifies the log that was read.
     var anchor: LogAnchor? { get }
     /// The last one that `next` has ended, or the one before the range. nil where it has no known name.
@@ -116,6 +115,9 @@ extension ChangeSource {
     package func scan(partition: String, of table: SourceTable, _ row: ([Value]) throws(LeibrixError) -> Void)
         throws(LeibrixError)
     { try scan(table, row) }
+
+    package func isAltered(table: Int, after position: UInt64) throws(LeibrixError) -> Bool { false }
+    package func redescribe(table: Int, as description: SourceTable?) {}
 
     /// For a source whose log has the generated columns.
     package func generationExpressions(of table: SourceTable) throws(LeibrixError) -> [Int: String] { [:] }
@@ -198,6 +200,15 @@ package enum ChangeEvent {
     case unreadable(table: Int, reason: String)
     /// Ends a transaction, with its commit time; without one it only reports progress.
     case commit(position: UInt64, micros: Int64?)
+
+    var table: Int? {
+        switch self {
+        case .row(let table, _, _, _), .truncate(let table), .redescribed(let table), .renamed(let table, _),
+            .altered(let table, _), .invalidated(let table), .doubted(let table, _), .unreadable(let table, _):
+            table
+        case .commit: nil
+        }
+    }
 }
 
 extension LeibrixError {

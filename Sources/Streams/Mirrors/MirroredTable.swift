@@ -202,6 +202,14 @@ struct SlotMark: Equatable {
         try transaction.base.setSinkEpoch(digestName, counter << LogAnchor.digestBits | anchor.digest)
     }
 
+    /// In the transaction that applies logged DDL.
+    func skipStatement(endingAt position: UInt64, in engine: TableEngine, _ transaction: MirrorTransaction)
+        throws(LeibrixError)
+    {
+        try advance(to: position, nil, in: engine, transaction)
+        try setLastTransaction(nil, in: engine, transaction)
+    }
+
     func lastTransaction(in engine: TableEngine) -> GlobalTransaction? {
         guard let name = engine.sinkNames.first(where: { $0.hasPrefix(transactionPrefix) }),
             let number = engine.sinkEpoch(name)

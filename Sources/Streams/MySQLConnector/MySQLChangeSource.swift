@@ -11,6 +11,7 @@ package final class MySQLChangeSource: ChangeSource {
     private let server: MySQLServer
     private var snapshot: MySQLSnapshot?
     private var stream: BinlogStream?
+    private var lookahead = BinlogLookahead([])
     private var end = UInt64.max
     private var firstAnchor: LogAnchor?
     package private(set) var lastTransaction: GlobalTransaction?
@@ -19,10 +20,6 @@ package final class MySQLChangeSource: ChangeSource {
     package init(_ catalog: CatalogSpec, check: @escaping CancellationCheck) {
         server = MySQLServer(catalog, check: check)
     }
-
-    /// A purged log or another server is for an operator to judge: the next snapshot may meet the same fate, or be
-    /// that of an unrelated database.
-    package func repairsGap(_ error: LeibrixError) -> Bool { error.sqlState == BinlogStream.rewound.sqlState }
 
     package func use(_ options: SlotOptions) {}
 
@@ -69,19 +66,11 @@ package final class MySQLChangeSource: ChangeSource {
 
     package func schemaHorizon() throws(LeibrixError) -> UInt64? { try server.logEnd().packed }
 
-    package func isAltered(_ table: SourceTable, after position: UInt64) throws(LeibrixError) -> Bool {
-        let end = try server.logEnd().packed
-        guard end > position else { return false }
-        var isAltered = false
-        try server.statements(of: [FollowedTable(table: table, after: position)], at: BinlogPosition(packed: position))
-            .read(to: end) { event in
-                switch event {
-                case .altered, .invalidated, .renamed: isAltered = true
-                default: break
-                }
-            }
-        return isAltered
+    package func isAltered(table: Int, after position: UInt64) throws(LeibrixError) -> Bool {
+        try lookahead.isAltered(table: table, after: position, server)
     }
+
+    package func redescribe(table: Int, as description: SourceTable?) { stream?.redescribe(table, as: description) }
 
     private func slotPrefix() throws(LeibrixError) -> String {
         let (uuid, id) = (try server.variable("server_uuid"), try server.variable("server_id"))
@@ -112,7 +101,7 @@ package final class MySQLChangeSource: ChangeSource {
         guard slot.hasPrefix(try slotPrefix()) else {
             throw LeibrixError(.changesLost, "the catalog now leads to another MySQL server")
         }
-        (stream, events, end) = (nil, [], range.until ?? .max)
+        (stream, events, end, lookahead) = (nil, [], range.until ?? .max, BinlogLookahead(tables))
         firstAnchor = try checked(range.anchor, before: start)
         lastTransaction = range.lastTransaction
         // A bounded range has transactions of its own, and others wait for it.
@@ -146,6 +135,7 @@ package final class MySQLChangeSource: ChangeSource {
                 endFollowing()
                 return .commit(position: end, micros: nil)
             }
+            lookahead.closeIfIdle()
             guard waits || stream.isReadable else { return nil }
             events = try stream.read()[...]
             // The log may be busy with other tables for long.
@@ -167,7 +157,7 @@ package final class MySQLChangeSource: ChangeSource {
 
     package func endFollowing() {
         firstAnchor = anchor
-        stream = nil
+        (stream, lookahead) = (nil, BinlogLookahead([]))
     }
 
     /// The server keeps nothing for a reader.
@@ -176,7 +166,7 @@ package final class MySQLChangeSource: ChangeSource {
     package func dropSlot(_ slot: String) {}
 
     package func close() {
-        (snapshot, stream) = (nil, nil)
+        (snapshot, stream, lookahead) = (nil, nil, BinlogLookahead([]))
         server.close()
     }
 }

@@ -9,8 +9,9 @@ extension MySQLServer {
 
     /// A stream of the tables' changes.
     func stream(_ tables: [FollowedTable], at start: BinlogPosition) throws(LeibrixError) -> BinlogStream {
-        var labels: [[Int]: String] = [:]
-        var hashColumns: [Int: Int] = [:]
+        // By what a migration would change: the stream outlasts one.
+        var labels: [[String]: String] = [:]
+        var hashColumns: [[String]: Int] = [:]
         var prepared: [String: Set<Int>] = [:]
         var unsearched: [BinlogPosition]?
         let lookups = BinlogDecoder.Lookups(
@@ -26,16 +27,15 @@ extension MySQLServer {
                 }
                 return prepared.removeValue(forKey: xid)
             },
-            label: { [self] (number, column, place) throws(LeibrixError) -> String? in
-                let (table, key) = (tables[number].table, [number, column, place])
+            label: { [self] (table, column, place) throws(LeibrixError) -> String? in
+                let key = table.path + ["\(column) \(place)", table.columns[column].declared, table.creationTime ?? ""]
                 if labels[key] == nil { labels[key] = try label(place, of: table.columns[column], in: table) }
                 return labels[key]
             },
-            hasHashColumns: { [self] (number, count) throws(LeibrixError) -> Bool? in
-                if hashColumns[number] ?? 0 < count {
-                    hashColumns[number] = try hashColumnCount(of: tables[number].table)
-                }
-                return hashColumns[number].map { $0 >= count }
+            hasHashColumns: { [self] (table, count) throws(LeibrixError) -> Bool? in
+                let key = table.path + [table.creationTime ?? ""]
+                if hashColumns[key] ?? 0 < count { hashColumns[key] = try hashColumnCount(of: table) }
+                return hashColumns[key].map { $0 >= count }
             })
         return try open(tables, at: start, lookups)
     }

@@ -226,6 +226,38 @@ with running:
         server.expect("TABLE places", [(2, 2)])
 
     @checked
+    def many_tables():
+        """a migration of many tables, with rows in between, needs few connections, and reloads only what it must"""
+        source("CREATE DATABASE many; USE many")
+        for n in range(24):
+            key = ", FOREIGN KEY (id) REFERENCES m5 (id) ON DELETE CASCADE" * (n == 20)
+            source(f"CREATE TABLE m{n} (id int PRIMARY KEY, a int{key}); INSERT INTO m{n} VALUES (0, 0)")
+        server.run("""IMPORT MIRRORS FROM shop.many INTO public;
+            CREATE VIEW of_m9 AS SELECT a FROM m9;
+            CREATE MATERIALIZED VIEW of_m3 AS SELECT count(*), sum(a) FROM m3;
+            ALTER MIRROR m0 PAUSE""")
+        changes = {5: "ADD note int DEFAULT 1 FIRST", 9: "DROP a", 13: "ADD note int; ALTER TABLE m13 ADD more int"}
+        for n in range(24):
+            source(f"ALTER TABLE m{n} {changes.get(n, 'ADD note int FIRST')}")
+            if n % 4 == 1:
+                source(f"INSERT INTO m{n} (id) VALUES (1); UPDATE m{n + 1} SET a = 1; UPDATE m0 SET note = {n}")
+        source("DELETE FROM m5 WHERE id = 0; UPDATE m3 SET a = 3; UPDATE m23 SET note = 23")
+        connections = "SHOW GLOBAL STATUS LIKE 'Connections'"
+        before = int(source(connections)[0][1])
+        server.execute("ALTER MIRROR m0 RESUME")
+        for n in set(range(24)) - {9}:
+            query = f"SELECT id, a, note FROM m{n} ORDER BY id"
+            eventually(lambda n=n: "note" in [column.name for column in server.execute(f"TABLE m{n}").description])
+            server.expect(query, source(query))
+        # MariaDB gives each table a new create_time, so verifications follow.
+        assert not IS_MYSQL or int(source(connections)[0][1]) - before < 48
+        server.expect("TABLE of_m3", [(1, 3)])
+        server.reports("mirror", "m9", "STOPPED", "was dropped")
+        equal([n for n in range(24) if server.reloads(f"m{n}")], [5, 13, 20])
+        server.execute(f"DROP MIRROR {', '.join(f'm{n}' for n in range(24))} CASCADE")
+        source("USE shop")
+
+    @checked
     def unlogged():
         """rows that the binlog omits are found: prepared XA transactions, triggers of logged statements, sql_log_bin"""
         mirror("audited")
@@ -436,14 +468,14 @@ with running:
 
     @checked
     def purged():
-        """a purged binlog stops the mirror and offers a new snapshot"""
+        """a purged binlog leads to a new snapshot"""
         mirror("behind")
         server.__exit__()
         newest = source("UPDATE behind SET a = 9; FLUSH BINARY LOGS; SHOW BINARY LOGS")[-1][0]
         eventually(lambda: len(source(f"PURGE BINARY LOGS TO '{newest}'; SHOW BINARY LOGS")), 1)
         server.restart()
-        server.reports("mirror", "behind", "STOPPED", "purged or reset before it was read. REFRESH MIRROR")
-        server.execute("REFRESH MIRROR behind")
+        same("behind")
+        equal(server.reloads("behind"), 1)
         source("UPDATE behind SET b = 9")
         same("behind")
         server.expect("SELECT state, lag_bytes FROM leibrix.mirrors WHERE mirror = 'behind'", [("STREAMING", 0)])
@@ -508,5 +540,23 @@ with running:
         server.is_sound("moving")
         equal(server.rows("SELECT verify_result FROM leibrix.mirrors WHERE mirror = 'moving'"), [("EQUAL",)])
         equal(server.reloads("moving"), 0)
+
+    @checked
+    def replaced():
+        """a server that was restored under a new identity, and lacks the last transaction, leads to a new snapshot"""
+        peer = MySQL(3)
+        peer.stop_signal = signal.SIGTERM
+        peer.session()(f"{USER}; CREATE TABLE undone (id int PRIMARY KEY); INSERT INTO undone VALUES (1)")
+        peer.save_disk()
+        server.run(f"{CATALOG.format('restored', peer.port)};\nCREATE MIRROR undone FROM restored.undone")
+        peer.session()("INSERT INTO undone VALUES (2)")
+        server.expect("SELECT count(*) FROM undone", [(2,)])
+        peer.command[peer.command.index("--server-id=3")] = "--server-id=4"
+        if IS_MYSQL:
+            os.remove(f"{peer.folder}/copy/auto.cnf")
+        peer.restore_disk()
+        peer.session()("INSERT INTO undone VALUES (3)")
+        server.expect("TABLE undone ORDER BY id", [(1,), (3,)])
+        server.is_sound("undone")
 
 done()

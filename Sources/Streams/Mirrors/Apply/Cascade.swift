@@ -14,18 +14,18 @@ struct Cascade {
     /// On the child's columns, unless somebody has dropped it.
     let index: TableID?
 
-    /// By parent. Throws `needsSnapshot` for a child whose parent is not among the mirrors: the snapshot says why.
+    /// By parent. Throws `needsSnapshot` for a child whose parent is not followed: the snapshot says why.
     static func all(among mirrors: [MirroredTable]) throws -> [[Cascade]] {
         var cascades = [[Cascade]](repeating: [], count: mirrors.count)
         let places = Dictionary(zip(mirrors.map(\.source.path), mirrors.indices)) { $1 }
-        for (child, mirror) in mirrors.enumerated() {
+        for (child, mirror) in mirrors.enumerated() where mirror.isFollowed {
             for key in mirror.source.cascades {
-                guard let parent = places[key.parent], obstacle(to: key, of: mirror, mirrors[parent]) == nil,
+                guard let parent = places[key.parent], mirrors[parent].isFollowed,
+                    obstacle(to: key, of: mirror, mirrors[parent]) == nil,
                     let columns = mirror.source.mirroredPlaces(key.columns),
                     let parentColumns = mirrors[parent].source.mirroredPlaces(key.parentColumns)
                 else {
-                    throw MirrorInterruption.needsSnapshot(
-                        mirror.id, reason: "changes of \(key.parent.joined(separator: ".")) cascade to it")
+                    throw MirrorInterruption.needsSnapshot(mirror.id, reason: reason(from: key.parent))
                 }
                 let numbers = mirror.table.attributeNumbers(key.columns)
                 let index = mirror.table.indexes.first { $0.columns == numbers }?.id
@@ -35,6 +35,8 @@ struct Cascade {
         }
         return cascades
     }
+
+    static func reason(from parent: [String]) -> String { "changes of \(parent.joined(separator: ".")) cascade to it" }
 
     /// Why a key's changes cannot be derived.
     static func obstacle(to key: SourceForeignKey, of child: MirroredTable, _ parent: MirroredTable?) -> LeibrixError? {

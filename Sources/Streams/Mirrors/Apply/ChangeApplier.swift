@@ -7,7 +7,7 @@ internal import TableEngine
 enum MirrorInterruption: Error {
     case needsSnapshot(TableID, reason: String)
     /// Its source has another description.
-    case altered(TableID, Alteration?)
+    case altered(TableID)
     case renamed(TableID, to: [String])
     /// The log does not fit its rows or columns.
     case rejected(TableID, LeibrixError)
@@ -16,13 +16,20 @@ enum MirrorInterruption: Error {
 
 /// Applies a log to a catalog's mirrors. A commit here holds whole source transactions and the position after them.
 final class ChangeApplier {
+    static let invalidationReason = "the log does not tell what became of its rows"
+
     private let engine: TableEngine
+    private let statements: BlockingStatements
     private let mark: SlotMark
-    private let ids: [TableID]
-    private let tables: [TableChanges]
-    private let mirrors: [MirroredTable]
+    let ids: [TableID]
+    private var tables: [TableChanges]
+    private var mirrors: [MirroredTable]
     /// By parent.
-    private let cascades: [[Cascade]]
+    private var cascades: [[Cascade]]
+    /// Tables whose mirrors have left the log. They keep their numbers.
+    private var left: Set<Int> = []
+    /// Set by `adopt`.
+    var hasAdopted = false
     private var transaction: MirrorTransaction?
     private var redescribed: Set<Int> = []
     /// Tables that may lack changes, so that a change of a missing row is no surprise.
@@ -49,19 +56,41 @@ final class ChangeApplier {
     ) throws {
         (self.engine, self.mark, self.position, self.transaction) = (engine, mark, position, transaction)
         (ids, self.mirrors, cascades) = (mirrors.map(\.id), mirrors, try Cascade.all(among: mirrors))
-        tables = try mirrors.map { mirror in
-            try blaming(mirror.id) { try TableChanges(mirror, computing: GeneratedColumns(of: mirror, statements)) }
-        }
+        self.statements = statements
+        tables = try mirrors.map { try Self.changes(of: $0, statements) }
         doubted = Set(mirrors.indices.filter { mirrors[$0].state.unverifiedReason != nil })
     }
 
+    private static func changes(of mirror: MirroredTable, _ statements: BlockingStatements) throws -> TableChanges {
+        try blaming(mirror.id) { try TableChanges(mirror, computing: GeneratedColumns(of: mirror, statements)) }
+    }
+
     var hasChanges: Bool { transaction != nil }
+    var followed: [MirroredTable] { mirrors.filter(\.isFollowed) }
+
+    /// Without open changes: goes on with mirrors that were migrated or have left the log. Returns the latter's numbers.
+    func adopt(_ changed: [MirroredTable]) throws -> Set<Int> {
+        precondition(!hasChanges)
+        for mirror in changed {
+            guard let table = ids.firstIndex(of: mirror.id) else { continue }
+            mirrors[table] = mirror
+            if mirror.isFollowed {
+                tables[table] = try Self.changes(of: mirror, statements)
+            } else {
+                left.insert(table)
+            }
+            if mirror.state.unverifiedReason != nil { doubted.insert(table) }
+        }
+        (cascades, hasAdopted) = (try Cascade.all(among: mirrors), true)
+        return left
+    }
 
     /// The mirrors whose descriptions have to be confirmed before the next commit.
     func takeRedescribed() -> [MirroredTable] { exchange(&redescribed, with: []).map { mirrors[$0] } }
 
     func apply(_ event: ChangeEvent) throws {
         isBetweenTransactions = false
+        if !left.isEmpty, let table = event.table, left.contains(table) { return }
         switch event {
         case .row(let table, let old, let new, let isCascading):
             if isDeletedByCascade(table, old: old, new: new) { break }
@@ -70,9 +99,9 @@ final class ChangeApplier {
         case .redescribed(let table): redescribed.insert(table)
         case .renamed(let table, let path): throw MirrorInterruption.renamed(ids[table], to: path)
         case .truncate(let table): try tables[table].truncate(try openTransaction())
-        case .altered(let table, let alteration): throw MirrorInterruption.altered(ids[table], alteration)
+        case .altered(let table, _): throw MirrorInterruption.altered(ids[table])
         case .invalidated(let table):
-            throw MirrorInterruption.needsSnapshot(ids[table], reason: "the log does not tell what became of its rows")
+            throw MirrorInterruption.needsSnapshot(ids[table], reason: Self.invalidationReason)
         case .doubted(let table, let reason): try doubt(table, reason)
         case .unreadable(let table, let reason):
             throw MirrorInterruption.rejected(ids[table], LeibrixError(.incompatibleSchema, reason))

@@ -20,12 +20,7 @@ extension Replication {
     /// Best effort: what it leaves, the next check finds.
     func migrateChangedTables() throws {
         let found = try describeChangedTables()
-        if !found.stale.isEmpty || !found.failures.isEmpty {
-            try update(Array(found.stale.keys) + found.failures.keys) { mirror in
-                if let reason = found.stale[mirror.id] { mirror.leaveLog(because: reason) }
-                if let error = found.failures[mirror.id] { mirror.stop(because: error) }
-            }
-        }
+        try leaveLog(stale: found.stale, failures: found.failures)
         // Streams and sinks may have to start again, which can fail for each mirror by itself.
         var single = found.plans.filter { engine.hasChangeReaders($0.mirror.id) }
         var rest = found.plans.filter { !engine.hasChangeReaders($0.mirror.id) }[...]
@@ -44,7 +39,6 @@ extension Replication {
         let alone = Set(single.map(\.mirror.id))
         shared.checks.withLock { checks in
             for (id, check) in found.checks where !alone.contains(id) { checks[id] = check }
-            for id in found.failures.keys { checks[id] = nil }
         }
         shared.taskDue.ring()
     }

@@ -71,16 +71,10 @@ extension Replication {
     }
 
     /// Gives a followed mirror its source's new description, in place where its rows stay valid.
-    func migrate(_ mirror: MirroredTable, _ alteration: Alteration?) throws {
+    func migrate(_ mirror: MirroredTable) throws {
         let current = try blaming(mirror.id) { try describe(mirror) }
-        let unexplained = MirrorInterruption.needsSnapshot(mirror.id, reason: "\(current.text) was altered repeatedly")
-        if let alteration {
-            // The description is that of the log's end.
-            if try source.isAltered(mirror.source, after: alteration.position) { throw unexplained }
-        } else if mirror.source.isDescribed(by: current) {
-            throw unexplained
-        }
-        try migrate(mirror, by: try planInPlace(mirror, to: current, alteration), at: alteration?.position)
+        if mirror.source.isDescribed(by: current) { throw mirror.unexplainedChange }
+        try migrate(mirror, by: try planInPlace(mirror, to: current, nil), at: nil)
     }
 
     /// Throws `needsSnapshot` where the rows cannot stay.
@@ -102,9 +96,7 @@ extension Replication {
         try blaming(mirror.id) {
             do {
                 try reshapeInPlace([(mirror.id, migration)], addsKey: true) { (transaction) throws(LeibrixError) in
-                    guard let position else { return }
-                    try mirror.mark.advance(to: position, nil, in: engine, transaction)
-                    try mirror.mark.setLastTransaction(nil, in: engine, transaction)
+                    if let position { try mirror.mark.skipStatement(endingAt: position, in: engine, transaction) }
                 }
             } catch let error as LeibrixError where error.code == .streamRejected {
                 // The other mirrors must not wait for a sink.
@@ -157,6 +149,8 @@ extension Replication {
 
 extension MirroredTable {
     var absenceMessage: String { "\(source.text) no longer exists" }
+
+    var unexplainedChange: MirrorInterruption { .needsSnapshot(id, reason: "\(source.text) was altered repeatedly") }
 
     var isDroppedAtSource: Bool { origin.failure?.hasPrefix(absenceMessage) == true }
 }

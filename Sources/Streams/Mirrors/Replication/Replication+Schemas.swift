@@ -7,8 +7,8 @@ internal import TableEngine
 
 /// What one run of following the log knows about its checks.
 struct SchemaCheck {
-    /// Differences that were seen, with the position by which the log should have explained them.
-    fileprivate var explainedBy: [TableID: UInt64] = [:]
+    /// Differences from a mirror's description, with the position by which the log should have explained them.
+    fileprivate var explainedBy: [TableID: (position: UInt64, description: SourceTable)] = [:]
     /// Whether the last check ran out of time before it had described every table that was due.
     fileprivate(set) var isIncomplete = false
 }
@@ -46,10 +46,15 @@ extension Replication {
         let watched =
             own.map { Watched(id: $0.id, table: $0.source, mirror: $0) }
             + claimed.filter { !ids.contains($0.key) }.map { Watched(id: $0.key, table: $0.value) }
+        // The log has explained those whose mirrors it has migrated, or taken out.
+        let described = Dictionary(own.filter(\.isFollowed).map { ($0.id, $0.source) }) { $1 }
+        schemas.explainedBy = schemas.explainedBy.filter { described[$0.key] == $0.value.description }
+        let awaited = Set(schemas.explainedBy.filter { position ?? 0 < $0.value.position }.keys)
         let versions = try versions(of: watched.map(\.table))
         let deadline = clock.monotonicNanos() + MirrorLimits.describeNanos
         schemas.isIncomplete = false
-        for (count, place) in duePlaces(watched, versions, isApplying: position != nil).enumerated() {
+        let due = duePlaces(watched, versions, isApplying: position != nil).filter { !awaited.contains(watched[$0].id) }
+        for (count, place) in due.enumerated() {
             schemas.isIncomplete = count > 0 && clock.monotonicNanos() > deadline
             if schemas.isIncomplete { break }
             let outcome = try examine(watched[place], among: all, &schemas, at: position)
@@ -127,8 +132,10 @@ extension Replication {
                 return .equal
             }
         }
-        if schemas.explainedBy[mirror.id] == nil { schemas.explainedBy[mirror.id] = try source.schemaHorizon() }
-        if position >= schemas.explainedBy[mirror.id] ?? 0 { throw MirrorInterruption.altered(mirror.id, nil) }
+        if schemas.explainedBy[mirror.id] == nil {
+            schemas.explainedBy[mirror.id] = try source.schemaHorizon().map { ($0, mirror.source) }
+        }
+        if position >= schemas.explainedBy[mirror.id]?.position ?? 0 { throw MirrorInterruption.altered(mirror.id) }
         return .harmless
     }
 
@@ -159,7 +166,7 @@ extension Replication {
         for (mirror, version) in zip(mirrors, try versions(of: mirrors.map(\.source))) {
             if let last = checks[mirror.id], last.outcome == .equal, last.version == version { continue }
             guard mirror.source.isContinued(by: try blaming(mirror.id, { try describe(mirror) })) else {
-                throw MirrorInterruption.altered(mirror.id, nil)
+                throw MirrorInterruption.altered(mirror.id)
             }
         }
     }

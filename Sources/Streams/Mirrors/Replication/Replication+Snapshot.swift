@@ -61,7 +61,7 @@ extension Replication {
                 try withLog { try stop([id], because: error) }
                 try leaveOut(id, because: error, &request)
                 continue
-            } catch MirrorInterruption.altered(let id, _) {
+            } catch MirrorInterruption.altered(let id) {
                 request.interruptions[id, default: 0] += 1
                 if request.creates(id), request.interruptions[id] == MirrorLimits.snapshotAttemptsMax {
                     try leaveOut(id, because: unsettled, &request)
@@ -106,7 +106,7 @@ extension Replication {
                     try load(plan.mirror, plan.migration, request, claim.mark, transaction)
                 }
             } catch let error as LeibrixError where error.code == LeibrixError.scanYielded.code {
-                throw MirrorInterruption.altered(plan.mirror.id, nil)
+                throw MirrorInterruption.altered(plan.mirror.id)
             }
         }
         source.endSnapshot()
@@ -147,7 +147,7 @@ extension Replication {
                 change.old.columns.map(\.definition) != change.new.columns.map(\.definition)
                 || change.old.columns.map(\.attributeNumber) != change.new.columns.map(\.attributeNumber)
             // A sink was created meanwhile: the next attempt prepares for it.
-            if readers.obstacle(to: change) != nil { throw MirrorInterruption.altered(mirror.id, nil) }
+            if readers.obstacle(to: change) != nil { throw MirrorInterruption.altered(mirror.id) }
             try transaction.adaptViews(change, from: catalog)
             catalog = change.catalog
             changes.append(change)
@@ -259,7 +259,7 @@ extension Replication {
     private func redescribe(_ mirror: MirroredTable, from earlier: SourceTable, _ mark: SlotMark) throws -> SourceTable
     {
         let table = try blaming(mirror.id) { try describe(mirror, slot: mark.slot) }
-        guard earlier.isContinued(by: table) else { throw MirrorInterruption.altered(mirror.id, nil) }
+        guard earlier.isContinued(by: table) else { throw MirrorInterruption.altered(mirror.id) }
         return table
     }
 

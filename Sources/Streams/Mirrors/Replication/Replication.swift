@@ -106,16 +106,16 @@ struct Replication {
         let start = mark.position(in: engine)
         var schemas = SchemaCheck()
         try inspect(&schemas, at: start)
-        // The applier knows the indexes of cascades.
-        let indexes = followed.map(\.table.indexes)
         let applier = try beginApplying(followed, mark, after: start, until: nil)
         var checkDue: UInt64 = 0
         while !shared.log.isWanted {
             if version != engine.catalog.version {
                 version = engine.catalog.version
-                let current = self.followed
-                if current.map(\.id) != followed.map(\.id) { return }
-                if current.map(\.table.indexes) != indexes { return }
+                // The applier knows the indexes of cascades.
+                let isSame = self.followed.elementsEqual(applier.followed) {
+                    $0.id == $1.id && $0.table.indexes == $1.table.indexes
+                }
+                if !isSame || applier.followed.isEmpty { return }
             }
             try readGroup(into: applier, mayCommit: true)
             let isCheckDue = clock.monotonicNanos() >= checkDue
@@ -133,7 +133,9 @@ struct Replication {
             if applier.position > start || behind == 0 || shared.status.withLock({ $0.state != .retrying }) {
                 reportStreaming(lagBytes: behind)
             }
-            let restNanos = schemas.isIncomplete ? MirrorLimits.describeNanos : MirrorLimits.checkNanos
+            // While the log explains changed tables, describing them ahead of it would only slow it down.
+            let hurries = !exchange(&applier.hasAdopted, with: false) && schemas.isIncomplete
+            let restNanos = hurries ? MirrorLimits.describeNanos : MirrorLimits.checkNanos
             checkDue = clock.monotonicNanos() + restNanos
         }
     }
@@ -192,33 +194,30 @@ struct Replication {
         var waits = true
         while true {
             try check()
-            let event = try source.next(waits: waits)
+            var event = try source.next(waits: waits)
             let now = clock.monotonicNanos()
-            if let event {
-                shared.status.withLock { $0.heardNanos = now }
-                // The rows before a logged schema change cannot be read again once the mirror has been migrated.
-                if case .altered(let table, .some) = event, mayCommit {
-                    guard applier.isBetweenTransactions else { return try applier.apply(.invalidated(table: table)) }
-                    try commit(applier)
-                }
-                try applier.apply(event)
+            if event != nil { shared.status.withLock { $0.heardNanos = now } }
+            while mayCommit, applier.isBetweenTransactions, let first = event, first.isLoggedDDL {
+                event = try followDDL(from: first, applier)
             }
+            // Inside a transaction, the rows before it cannot be committed first.
+            if mayCommit, case .altered(let table, .some)? = event { event = .invalidated(table: table) }
+            if let event { try applier.apply(event) }
             waits = !applier.isBetweenTransactions
             if !waits, event == nil || now >= deadline { return }
         }
     }
 
-    /// Deals with the mirror that `body` stopped at, so that the others can go on. Returns whether it stopped at
-    /// something that may have happened to other tables too: the log names each of its own statements' tables.
+    /// Deals with the mirror that `body` stopped at, so that the others can go on. Returns whether there was one: the
+    /// same may have happened to other tables.
     @discardableResult
     func handlingInterruptions(_ body: () throws -> Void) throws -> Bool {
         do {
             do {
                 try body()
                 return false
-            } catch MirrorInterruption.altered(let id, let alteration) {
-                try migrate(try stored(id), alteration)
-                return alteration == nil
+            } catch MirrorInterruption.altered(let id) {
+                try migrate(try stored(id))
             } catch MirrorInterruption.rejected(let id, let error) {
                 let mirror = try stored(id)
                 let current = try blaming(id) { try describe(mirror) }
@@ -243,8 +242,7 @@ struct Replication {
     func loseLog(_ error: LeibrixError) throws(LeibrixError) {
         if try failOver() { return }
         Log.warning("mirrors.gap", .text("catalog", catalog), .text("error", error.message))
-        let all = followed.map(\.id)
-        try source.repairsGap(error) ? leaveLog(all, because: error.message) : stop(all, because: error)
+        try leaveLog(followed.map(\.id), because: error.message)
     }
 
     /// Continues at another server, behind the last applied transaction. That server may have ordered transactions
@@ -276,6 +274,16 @@ struct Replication {
             mirror.leaveLog(because: reason)
             if let path { mirror.source.move(to: path) }
         }
+    }
+
+    /// For many mirrors in one commit: those that need a snapshot, and those that stop.
+    func leaveLog(stale: [TableID: String], failures: [TableID: LeibrixError]) throws(LeibrixError) {
+        if stale.isEmpty, failures.isEmpty { return }
+        try update(Array(stale.keys) + failures.keys) { mirror in
+            if mirror.isFollowed, let reason = stale[mirror.id] { mirror.leaveLog(because: reason) }
+            if mirror.isRunning, let error = failures[mirror.id] { mirror.stop(because: error) }
+        }
+        shared.checks.withLock { checks in for id in failures.keys { checks[id] = nil } }
     }
 
     func stop(_ ids: [TableID], because error: LeibrixError) throws(LeibrixError) {

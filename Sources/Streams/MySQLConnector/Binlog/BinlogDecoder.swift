@@ -5,8 +5,8 @@
 //   rows       id u48 · flags u16 · [size u16 · extra] · count packed · present bits (twice for updates) ·
 //              (null bits · values)…
 //
-// Rows carry no column names. A statement that changes a followed table's columns therefore interrupts it, so rows are
-// never read with another layout than the one that wrote them.
+// Rows carry no column names. A statement that changes a followed table's columns is therefore an event, after which the
+// table is redescribed, so rows are never read with another layout than the one that wrote them.
 internal import Base
 internal import CMariaDB
 internal import Columnar
@@ -54,13 +54,14 @@ struct BinlogDecoder {
         /// The tables that an XA transaction changes which was prepared before the stream began. nil if unknown.
         var prepared: (_ xid: String) throws(LeibrixError) -> Set<Int>?
         /// A label of an ENUM or SET. nil if unknown.
-        var label: (_ table: Int, _ column: Int, _ place: Int) throws(LeibrixError) -> String?
+        var label: (_ table: SourceTable, _ column: Int, _ place: Int) throws(LeibrixError) -> String?
         /// Whether the table has at least so many hidden hash columns. nil for a server that has none.
-        var hasHashColumns: (_ table: Int, _ count: Int) throws(LeibrixError) -> Bool?
+        var hasHashColumns: (_ table: SourceTable, _ count: Int) throws(LeibrixError) -> Bool?
     }
 
-    private let tables: [FollowedTable]
-    private let types: [[MySQLType]]
+    private var tables: [FollowedTable]
+    private var types: [[MySQLType]]
+    private let numbers: [[String]: Int]
     private let ignoresCase: Bool
     /// Without them, only statements are decoded.
     private let lookups: Lookups?
@@ -80,6 +81,13 @@ struct BinlogDecoder {
     init(_ tables: [FollowedTable], at position: BinlogPosition, ignoresCase: Bool, _ lookups: Lookups?) {
         (self.tables, self.position, self.ignoresCase, self.lookups) = (tables, position, ignoresCase, lookups)
         types = tables.map { $0.table.columns.map { MySQLType($0.declared) } }
+        numbers = Dictionary(zip(tables.map(\.table.path), tables.indices)) { first, _ in first }
+    }
+
+    /// Between two transactions. With nil, the table has no more events.
+    mutating func redescribe(_ table: Int, as description: SourceTable?) {
+        guard let description else { return tables[table].after = .max }
+        (tables[table].table, types[table]) = (description, description.columns.map { MySQLType($0.declared) })
     }
 
     /// The tables whose snapshots end before the current event does.
@@ -230,7 +238,7 @@ struct BinlogDecoder {
         let schema = try reader.terminatedText()
         try reader.take(1)
         let path = [schema, try reader.terminatedText()]
-        guard let table = tables.firstIndex(where: { $0.table.path == path }) else { return [] }
+        guard let table = numbers[path] else { return [] }
         touched.insert(table)
         guard let lookups, tables[table].after < position.packed else { return [] }
         let codes = try reader.take(try reader.packed())
@@ -240,7 +248,9 @@ struct BinlogDecoder {
         let fits =
             codes.count >= types[table].count + period && hashes.allSatisfy { $0 == BinlogColumn.hashCode }
             && hidden.prefix(period).allSatisfy { $0 == BinlogColumn.periodCode }
-        guard fits, let hasHashes = hashes.isEmpty ? true : try lookups.hasHashColumns(table, hashes.count) else {
+        guard fits,
+            let hasHashes = hashes.isEmpty ? true : try lookups.hasHashColumns(tables[table].table, hashes.count)
+        else {
             let reason =
                 "the binlog has \(codes.count) columns for \(tables[table].table.text), not \(types[table].count)"
             return [.unreadable(table: table, reason: reason)]
@@ -282,7 +292,7 @@ struct BinlogDecoder {
                     continue
                 }
                 values[column] = try columns[column].value(&reader) { (place) throws(LeibrixError) -> String in
-                    if let label = try lookups?.label(table, column, place) { return label }
+                    if let label = try lookups?.label(tables[table].table, column, place) { return label }
                     throw LeibrixError(.changesLost, "no row has this label any more")
                 }
             }

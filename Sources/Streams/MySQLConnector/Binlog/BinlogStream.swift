@@ -33,14 +33,14 @@ final class BinlogStream {
         LeibrixError(.changesLost, "binlog file \(position.file) was purged or reset before it was read")
     }
 
-    /// Its SQLSTATE tells it from the other gaps.
     static var rewound: LeibrixError {
         LeibrixError(
-            .changesLost, "the binlog lacks the last applied transaction: it was reset, or the server restored",
-            sqlState: "XX001")
+            .changesLost, "the binlog lacks the last applied transaction: it was reset, or the server restored")
     }
 
     var isReadable: Bool { connection.isReadable }
+
+    func redescribe(_ table: Int, as description: SourceTable?) { decoder.redescribe(table, as: description) }
 
     /// What the next event of the log means.
     func read() throws(LeibrixError) -> [ChangeEvent] { try decoder.events(in: try connection.readEvent()) }

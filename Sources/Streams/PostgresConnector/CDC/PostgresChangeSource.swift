@@ -50,8 +50,6 @@ package final class PostgresChangeSource: ChangeSource {
         return chosen
     }
 
-    package func repairsGap(_ error: LeibrixError) -> Bool { true }
-
     package func tables() throws(LeibrixError) -> [ListedTable] {
         try withControl { (connection) throws(LeibrixError) in try connection.tables() }
     }
@@ -124,7 +122,6 @@ package final class PostgresChangeSource: ChangeSource {
 
     /// The log has no DDL.
     package func schemaHorizon() -> UInt64? { nil }
-    package func isAltered(_ table: SourceTable, after position: UInt64) -> Bool { false }
 
     package func makeSlotName() -> String { "leibrix_" + Value.hexadecimal(Random.bytes(8)) }
 
