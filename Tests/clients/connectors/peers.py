@@ -140,6 +140,31 @@ class Postgres(Peer):
         return self.execute(sql).fetchall()
 
 
+class Standby(Postgres):
+    """Of PostgreSQL 17 or later, with the primary's failover slots."""
+
+    def __init__(self, primary):
+        self.primary = primary
+        super().__init__()
+
+    def prepare(self):
+        self.uri = f"postgresql://postgres@127.0.0.1:{self.port}/postgres"
+        copy = [f"{self.BIN}/pg_basebackup", "-d", self.primary.uri, "-D", "data", "-NRC", "-S", f"standby{self.port}",
+                "--checkpoint=fast"]
+        subprocess.run(copy, check=True, capture_output=True, user=self.user, cwd=self.folder)
+        command = [str(self.port) if word == str(self.primary.port) else word for word in self.primary.command]
+        return [*command, "--sync_replication_slots=on", "--hot_standby_feedback=on"]
+
+    def take_over(self):
+        """Is promoted, and then listens at the address of the primary, which is stopped."""
+        self.primary.stop()
+        self.execute("SELECT pg_promote()")
+        self.stop()
+        self.command[self.command.index(str(self.port))] = str(self.primary.port)
+        self.port, self.uri = self.primary.port, self.primary.uri
+        self.start()
+
+
 class ObjectStore(Peer):
     """SeaweedFS: S3, and an Iceberg REST catalog."""
 

@@ -9,7 +9,7 @@ import subprocess
 
 from check import done, equal
 from own_server import refusal
-from peers import EARLIER, FOLDER, PROGRAM, Leibrix, Postgres, checked, eventually, running
+from peers import EARLIER, FOLDER, PROGRAM, Leibrix, Postgres, Standby, checked, eventually, running
 
 # isort: split
 import psycopg
@@ -102,6 +102,8 @@ with running:
             "shout": "SELECT upper(name) FROM people",
             "ranked": "SELECT rank() OVER (ORDER BY name || 'x') FROM people",
             "chosen": "SELECT DISTINCT ON (code) id FROM people ORDER BY code, name",
+            "names": "SELECT array_agg(DISTINCT name) FROM people",
+            "paired": "SELECT id FROM people ORDER BY ROW(name, id) LIMIT 1",
             "larger": "SELECT greatest(name, 'b') FROM people",
             "both_logins": "SELECT login FROM people UNION SELECT login FROM people"}
         exact = {"named": "SELECT name, count(login) FROM people WHERE name LIKE 'a%' OR name = 'Bob' GROUP BY name",
@@ -119,6 +121,20 @@ with running:
         for name in exact:
             equal(sorted(server.rows(f"TABLE s.{name}")), sorted(there(f"TABLE {name}").fetchall()))
         drop_catalog("sorted")
+
+    def documents():
+        """the texts inside jsonb are ordered by the database's collation"""
+        there = database("english", "LOCALE_PROVIDER icu ICU_LOCALE 'en-US'")
+        there("""CREATE TABLE docs (id int PRIMARY KEY, doc jsonb);
+            CREATE VIEW low AS SELECT id FROM docs ORDER BY doc -> 'name' LIMIT 1;
+            CREATE VIEW lower AS SELECT id FROM docs WHERE doc -> 'name' < '"n"';
+            CREATE VIEW same AS SELECT count(DISTINCT doc) FROM docs WHERE doc -> 'name' = '"n"' """)
+        imported = server.rows("IMPORT MIRRORS FROM english.public INTO en WITH (keep_definitions = true)")
+        equal({row[1] for row in imported if row[2] == "CREATED"}, {"en.docs", "en.same"})
+        drop_catalog("english")
+
+    if source.VERSION >= 15:
+        checked(documents)
 
     @checked
     def publication():
@@ -193,6 +209,67 @@ with running:
             server.execute(f"ALTER MIRROR moved SET (failover = {value})")
             eventually(lambda: source.rows("SELECT failover FROM pg_replication_slots"), [(value,)])
             equal(server.rows("SELECT DISTINCT failover FROM leibrix.mirrors"), [(value,)])
+
+    def promoted():
+        """a failover slot continues a mirror without a scan; if the promoted standby has lagged, it is repaired"""
+        primary = Postgres()
+        primary.execute("CREATE TABLE seats (id int PRIMARY KEY)")
+        server.run(f"""CREATE CATALOG pair WITH (type = 'postgres', {primary.options});
+            CREATE MIRROR seats FROM pair.seats WITH (failover = true)""")
+        for first, lags in (0, False), (10, True):
+            standby = Standby(primary)
+            primary.execute(f"INSERT INTO seats VALUES ({first})")
+
+            def is_synchronized(primary=primary, standby=standby):
+                # A slot's copy lasts only once the original has advanced beyond the standby's start.
+                primary.execute("SELECT pg_log_standby_snapshot()")
+                return standby.rows("SELECT count(*) FROM pg_replication_slots WHERE synced AND NOT temporary")
+
+            eventually(is_synchronized, [(1,)], seconds=120, pause=0.5)
+            if lags:
+                standby.stop()
+            primary.execute(f"INSERT INTO seats VALUES ({first + 1})")
+            server.expect("SELECT max(id) FROM seats", [(first + 1,)])
+            server.__exit__()
+            primary.execute(f"INSERT INTO seats VALUES ({first + 2})")
+            if lags:
+                primary.stop()
+                standby.start()
+            standby.take_over()
+            primary = standby
+            primary.execute(f"INSERT INTO seats VALUES ({first + 3}); SELECT pg_switch_wal()")
+            server.restart()
+            server.expect("TABLE seats ORDER BY id", primary.rows("TABLE seats ORDER BY id"))
+            server.expect(shown("seats", "state, error, verify_result"),
+                          [("STREAMING", None, "REPAIRED" if lags else None)])
+            equal(server.reloads("seats"), 0)
+        drop_catalog("pair")
+
+    if source.VERSION >= 17:
+        checked(promoted)
+
+    @checked
+    def unpublished():
+        """changes are found that a table had while it was unlogged, or outside its publication's schema"""
+        there = database("wide")
+        tables = "TABLES IN SCHEMA public" if source.VERSION >= 15 else "ALL TABLES"
+        there(f"""CREATE PUBLICATION leibrix FOR {tables} WITH (publish_via_partition_root = true);
+            CREATE SCHEMA aside; CREATE TABLE bulk (id int PRIMARY KEY)""")
+        for name in "bulk_text", "away", "emptied":
+            there(f"CREATE TABLE {name} (id int PRIMARY KEY, note text)")
+        server.execute("IMPORT MIRRORS FROM wide.public")
+        server.execute("ALTER MIRROR bulk PAUSE")
+        for name in "bulk", "bulk_text":
+            there(f"ALTER TABLE {name} SET UNLOGGED; INSERT INTO {name} VALUES (1); ALTER TABLE {name} SET LOGGED")
+        there("ALTER TABLE away SET SCHEMA aside; INSERT INTO aside.away VALUES (1)")
+        there("ALTER TABLE aside.away SET SCHEMA public; TRUNCATE emptied; INSERT INTO emptied VALUES (1)")
+        there("VACUUM FULL emptied")
+        server.execute("ALTER MIRROR bulk RESUME")
+        for name in "bulk", "bulk_text", "away", "emptied":
+            server.expect(f"SELECT id FROM {name}", [(1,)])
+            server.is_sound(name)
+        equal((server.reloads("emptied"), server.rows(shown("emptied", "verify_result"))), (0, [(None,)]))
+        drop_catalog("wide")
 
     @checked
     def encodings():

@@ -59,6 +59,11 @@ struct OwnersPublication {
                 problem, hint: "As its owner, run there: " + (grants + [statement]).joined(separator: " "))
         }
         described?.capture = entry.capture
+        // Only a table that is listed cannot be unlogged for a while. The rewrite that ends this leaves the columns'
+        // rows alone, but unlike TRUNCATE and VACUUM FULL it makes a new TOAST table.
+        if !entry.isListed, let marks = described?.rewriteMarks, marks.count == 2 {
+            described?.rewriteMarks = [marks[0], entry.toastTable == "0" ? marks[0] : entry.toastTable]
+        }
         return described
     }
 
@@ -67,7 +72,8 @@ struct OwnersPublication {
         let table: String
         /// Empty where the publication does not exist.
         let version: String
-        /// The OID of the row that publishes the table by its name or its schema, `all`, or nothing.
+        /// The OID of the row that publishes the table by its name or its schema, `all`, or nothing. With a schema, it
+        /// also changes when the table has been in another one.
         let source: String
         let isListed: Bool
         let isRestricted: Bool
@@ -75,6 +81,7 @@ struct OwnersPublication {
         let ancestor: String
         let isWhole: Bool
         let hasGeneratedColumns: Bool
+        let toastTable: String
 
         var isPublished: Bool { !source.isEmpty || !ancestor.isEmpty }
         var capture: String { source + ":" + version }
@@ -109,7 +116,9 @@ struct OwnersPublication {
         func source(of relation: String) -> String {
             """
             coalesce((SELECT x.oid::text FROM pg_publication_rel x WHERE prpubid = p.oid AND prrelid = \(relation).oid),
-              (SELECT s.oid::text FROM \(schemaEntries) s WHERE pnpubid = p.oid AND pnnspid = \(relation).relnamespace),
+              (SELECT concat(s.oid, '.', (SELECT min(d.xmin::text) FROM pg_depend d WHERE objid = \(relation).oid
+                 AND classid = 'pg_class'::regclass AND refclassid = 'pg_namespace'::regclass))
+               FROM \(schemaEntries) s WHERE pnpubid = p.oid AND pnnspid = \(relation).relnamespace),
               CASE WHEN puballtables THEN 'all' END)
             """
         }
@@ -122,16 +131,17 @@ struct OwnersPublication {
                  SELECT c.oid UNION SELECT inhparent FROM pg_inherits JOIN above ON inhrelid = above.oid)
                SELECT min(a.oid::regclass::text) FROM above JOIN pg_class a USING (oid)
                WHERE a.oid <> c.oid AND a.relkind = 'p' AND \(source(of: "a")) IS NOT NULL),
-              pubinsert AND pubupdate AND pubdelete AND pubtruncate AND pubviaroot, to_jsonb(p) ->> 'pubgencols' <> 'n'
+              pubinsert AND pubupdate AND pubdelete AND pubtruncate AND pubviaroot, to_jsonb(p) ->> 'pubgencols' <> 'n',
+              c.reltoastrelid
             FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
             LEFT JOIN pg_publication p ON pubname = \(sqlString(name))
             LEFT JOIN pg_publication_rel r ON r.prpubid = p.oid AND r.prrelid = c.oid
             WHERE nspname = \(sqlString(schema)) AND c.relname = \(sqlString(table))
-            """, width: 8
+            """, width: 9
         ).first.map {
             Entry(
                 table: $0[0], version: $0[1], source: $0[2], isListed: $0[3] == "t", isRestricted: $0[4] == "t",
-                ancestor: $0[5], isWhole: $0[6] == "t", hasGeneratedColumns: $0[7] == "t")
+                ancestor: $0[5], isWhole: $0[6] == "t", hasGeneratedColumns: $0[7] == "t", toastTable: $0[8])
         }
     }
 }

@@ -1,5 +1,5 @@
 // Whether a stored query or expression can have other results here because of a collation. PostgreSQL has resolved the
-// collation of each call and of each sort key in the tree, so nothing is inferred from names or types. Where a sort may
+// collation of each call and of each sort key in the tree, except for the texts inside jsonb and records. Where a sort may
 // decide more than the order of the final rows, it counts as deciding them.
 internal import Mirrors
 
@@ -14,6 +14,11 @@ struct CollationAnalysis {
     private static let ordering: Set = ["min", "max", "array_sort"]
     private static let orderingTypes = ["text", "bpchar", "name", "array", "citext", "bttext", "btname", "btarray"]
     private static let orderingSuffixes = ["lt", "le", "gt", "ge", "cmp", "larger", "smaller"]
+    /// With DISTINCT they sort their values, and show that order.
+    private static let collecting: Set = ["array_agg", "json_agg", "jsonb_agg", "string_agg"]
+    /// The OIDs of `<` and `>`.
+    private static let sortedTypes = ["3242": "jsonb", "3243": "jsonb", "2990": "record", "2991": "record"]
+    private static let defaultCollation = "100"
     private static let caseless = ["iclike", "icnlike", "icregex"]
     private static let characterClasses = ["\\w", "\\W", "\\m", "\\M", "\\y", "\\Y", "[:"]
 
@@ -48,7 +53,10 @@ struct CollationAnalysis {
             case "AGGREF":
                 let arguments = tree.children("args", of: node)
                 for key in keys("aggorder", of: node, among: arguments, tree) { noteOrder(key.collation) }
-                for key in keys("aggdistinct", of: node, among: arguments, tree) { noteEquality(key.collation) }
+                let showsOrder = Self.collecting.contains(functions[node["aggfnoid"]] ?? "")
+                for key in keys("aggdistinct", of: node, among: arguments, tree) {
+                    if showsOrder { noteOrder(key.collation) } else { noteEquality(key.collation) }
+                }
             case "MINMAXEXPR", "ROWCOMPAREEXPR":
                 for id in (node.words["inputcollid"] ?? []) + (node.words["inputcollids"] ?? []) {
                     noteOrder(collations[id])
@@ -59,6 +67,11 @@ struct CollationAnalysis {
             }
             guard let name = Self.callFields.compactMap({ functions[node[$0]] }).first else { continue }
             let collation = collations[node["inputcollid"]]
+            if case let parts = name.split(separator: "_").map({ String($0) }), parts.count == 2 {
+                let inner = innerCollation(ofType: parts[0])
+                if Self.orderingSuffixes.contains(parts[1]) { noteOrder(inner) }
+                if parts[1] == "eq" || parts[1] == "ne" { noteEquality(inner) }
+            }
             if name == "lower" || name == "upper" { foldings.append(collation) }
             if let collation { addCall(name, collation, constants: tree.constantArguments(of: node)) }
         }
@@ -119,8 +132,17 @@ struct CollationAnalysis {
     {
         tree.children(clause, of: node).map { key in
             let reference = key["tleSortGroupRef"]
-            return (reference, targets.first { $0["ressortgroupref"] == reference }.flatMap { collation(of: $0, tree) })
+            let own = targets.first { $0["ressortgroupref"] == reference }.flatMap { collation(of: $0, tree) }
+            return (reference, own ?? innerCollation(ofType: Self.sortedTypes[key["sortop"]]))
         }
+    }
+
+    /// Of the texts inside a value. A record's fields are not looked at: it is the most different one that is known.
+    private func innerCollation(ofType type: String?) -> SourceCollation? {
+        if type == "jsonb" { return collations[Self.defaultCollation] }
+        guard type == "record" else { return nil }
+        let known = collations.values.sorted { $0.name < $1.name }
+        return known.first { !$0.equatesBytes } ?? known.first { !$0.ordersBytes }
     }
 
     /// Each kind of expression has its own name for the collation of its result.
