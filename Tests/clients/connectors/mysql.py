@@ -254,7 +254,8 @@ with running:
         server.expect("TABLE of_m3", [(1, 3)])
         server.reports("mirror", "m9", "STOPPED", "was dropped")
         equal([n for n in range(24) if server.reloads(f"m{n}")], [5, 13, 20])
-        server.execute(f"DROP MIRROR {', '.join(f'm{n}' for n in range(24))} CASCADE")
+        for n in reversed(range(24)):
+            server.execute(f"DROP MIRROR m{n} CASCADE")
         source("USE shop")
 
     @checked
