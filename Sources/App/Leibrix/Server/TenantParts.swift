@@ -266,7 +266,8 @@ final class TenantParts: Sendable {
         streams.connectors = configuration.connectors
         configuration.integrations.archive.running?.adjust(&streams)
         LookupSources.add(to: configuration.connectors, extensions: configuration.extensions)
-        ExternalConnectors.add(to: configuration.connectors, extensions: configuration.extensions)
+        let uploads = Files.absolute(configuration.dataDirectory ?? "") + "/scratch"
+        ExternalConnectors.add(to: configuration.connectors, extensions: configuration.extensions, scratch: uploads)
         return streams
     }
 

@@ -6,10 +6,10 @@ internal import WebSocketConnector
 
 /// The connectors to other systems that every server has.
 enum ExternalConnectors {
-    static func add(to registry: ConnectorRegistry, extensions: String?) {
+    static func add(to registry: ConnectorRegistry, extensions: String?, scratch: String) {
         let standard = ConnectorRegistry()
         KafkaConnector.add(to: standard)
-        LakeConnector.add(to: standard, extensions: ExtensionFolder.expected(extensions))
+        LakeConnector.add(to: standard, extensions: ExtensionFolder.expected(extensions), scratch: scratch)
         PostgresSinks.add(to: standard)
         WebSocketConnector.add(to: standard)
         registry.addMissing(from: standard)

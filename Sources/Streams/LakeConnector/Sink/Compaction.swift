@@ -115,13 +115,11 @@ extension LakeTable {
     func write(_ query: String, _ schema: TableSchema, partition: Int?, by writer: LakeWriter) throws(LeibrixError)
         -> [DataFile]
     {
-        try storage.createFolder(location + "/data")
-        var files = try IcebergTableWriter(location: try storage.resolve(location), query: query)
-            .copy(try storage.connection(), schema, .none, suffix: "-" + writer.identity)
-        for index in files.indices {
-            files[index].partition = partition
-            try storage.sync(files[index].path)
+        var files = try storage.writeDataFiles(of: location) { (folder) throws(LeibrixError) in
+            try IcebergTableWriter(location: folder, query: query)
+                .copy(try storage.connection(), schema, .none, suffix: "-" + writer.identity)
         }
+        for index in files.indices { files[index].partition = partition }
         return files
     }
 

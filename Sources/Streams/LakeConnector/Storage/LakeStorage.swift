@@ -4,6 +4,7 @@ internal import Columnar
 internal import Connectors
 internal import DuckDBKit
 internal import Glibc
+internal import IcebergWriter
 internal import LakeFormats
 internal import ObjectStore
 internal import Platform
@@ -22,18 +23,20 @@ final class LakeStorage: LakeFiles {
     private var s3: S3Client?
     private var hasTestedConditions = false
     private let extensions: String
+    private let scratch: String
     private let readsAvro: Bool
     private let checkPlace: PlaceCheck?
     private var engine: (database: Database, connection: Connection, relations: RelationCatalog)?
 
     /// `s3` has the options of `S3Client` that the user gave.
     init(
-        s3 settings: [String: String], role: RoleCredentials?, extensions: String, readsAvro: Bool,
+        s3 settings: [String: String], role: RoleCredentials?, folders: LakeConnector.Folders, readsAvro: Bool,
         checkPlace: PlaceCheck?, memory: ConnectorMemory.Reservation
     )
         throws(LeibrixError)
     {
-        (self.extensions, self.readsAvro, self.checkPlace, self.memory) = (extensions, readsAvro, checkPlace, memory)
+        (extensions, scratch) = (folders.extensions, folders.scratch)
+        (self.readsAvro, self.checkPlace, self.memory) = (readsAvro, checkPlace, memory)
         (ownSettings, self.settings, self.role) = (settings, settings, role)
         s3 = role == nil ? try Self.client(settings) : nil
     }
@@ -78,8 +81,7 @@ final class LakeStorage: LakeFiles {
     private func configureS3(_ connection: Connection) throws(LeibrixError) {
         guard let s3 else { return }
         try connection.loadExtension("\(extensions)/httpfs.duckdb_extension")
-        // The uploader sizes its buffers by the largest file that it has to allow for.
-        try connection.execute(s3.createSecretSQL + "; SET GLOBAL s3_uploader_max_filesize = '50GB'")
+        try connection.execute(s3.createSecretSQL)
     }
 
     /// An absolute path or an s3:// address that the tenant may use. Metadata can name anything, so every path comes
@@ -171,12 +173,53 @@ final class LakeStorage: LakeFiles {
     /// Writes a query's rows as a Parquet file that readers see whole or not at all.
     func writeParquet(_ query: String, to location: String) throws(LeibrixError) {
         let path = try resolve(location)
-        let target = try client(for: path) == nil ? Self.temporaryPath(beside: path) : path
-        try connection().execute("COPY (\(query)) TO \(sqlString(target)) (FORMAT parquet)")
-        guard target != path else { return }
+        func copy(to target: String) throws(LeibrixError) {
+            try connection().execute("COPY (\(query)) TO \(sqlString(target)) (FORMAT parquet)")
+        }
+        guard try client(for: path) == nil else {
+            return try withScratchFolder { (folder) throws(LeibrixError) in
+                try copy(to: folder + "/rows.parquet")
+                try write(path, try Files.read(folder + "/rows.parquet"), replacing: true)
+            }
+        }
+        let target = Self.temporaryPath(beside: path)
+        try copy(to: target)
         try File(target, .write).sync()
         try Files.move(target, to: path)
         try Files.syncDirectory(of: path)
+    }
+
+    /// Makes durable, in the table's folder `data`, the files that `body` writes for a table at a local path.
+    func writeDataFiles(of table: String, _ body: (_ table: String) throws(LeibrixError) -> [DataFile])
+        throws(LeibrixError) -> [DataFile]
+    {
+        let path = try resolve(table)
+        guard try client(for: path) != nil else {
+            try createFolder(path + "/data")
+            let files = try body(path)
+            for file in files {
+                try File(file.path, .write).sync()
+                try Files.syncDirectory(of: file.path)
+            }
+            return files
+        }
+        return try withScratchFolder { (folder) throws(LeibrixError) in
+            var files = try body(folder)
+            for index in files.indices {
+                let local = files[index].path
+                files[index].path = "\(path)/data/\(local.fileName)"
+                try write(files[index].path, try Files.read(local), replacing: true)
+            }
+            return files
+        }
+    }
+
+    /// DuckDB's own uploads have no checksum, which a bucket with Object Lock requires. So it writes to the disk.
+    private func withScratchFolder<T>(_ body: (String) throws(LeibrixError) -> T) throws(LeibrixError) -> T {
+        let folder = "\(scratch)/upload-\(Value.hexadecimal(Random.bytes(8)))"
+        try Files.createDirectory(folder)
+        defer { try? Files.removeTree(folder) }
+        return try body(folder)
     }
 
     private static func temporaryPath(beside path: String) -> String {
@@ -198,13 +241,6 @@ final class LakeStorage: LakeFiles {
             try Files.createDirectory(folder)
             try Files.syncDirectory(of: folder)
         }
-    }
-
-    /// Makes a file that DuckDB wrote durable.
-    func sync(_ path: String) throws(LeibrixError) {
-        guard try client(for: path) == nil else { return }
-        try File(path, .write).sync()
-        try Files.syncDirectory(of: path)
     }
 
     func names(in folder: String, containing text: String) throws(LeibrixError) -> [String] {
