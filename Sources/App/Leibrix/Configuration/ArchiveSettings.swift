@@ -1,6 +1,5 @@
 internal import Archive
 internal import Base
-internal import DatasetEngine
 internal import HTTPClient
 internal import ObjectStore
 internal import Platform
@@ -15,6 +14,8 @@ struct ArchiveSettings: Sendable {
     var usesCredentialChain = false
     /// The setting `extensions`, for the chain.
     var extensions: String?
+    /// In a tenant's process: the server's keys. No setting.
+    var serverRole: ArchiveRole.Keys?
     var options = ArchiveOptions()
     var lagMaxMS = 60_000
     var outageWaitMS = 300_000
@@ -73,18 +74,17 @@ struct ArchiveSettings: Sendable {
         try check(url, url)
         let path = url.parts(between: "/").dropFirst().joined(separator: "/")
         if url.hasPrefix("file:") { return FolderBucket(root: "/" + path) }
-        let folder = ExtensionFolder.expected(extensions)
-        let chain = usesCredentialChain ? AWSCredentialChain(extensionDirectory: folder, clock: .system) : nil
+        let role = usesCredentialChain ? serverRole ?? ArchiveRole.own(extensions: extensions) : nil
         let (endpoint, region, file) = (endpoint, region, credentialsFile ?? "")
         let (connections, waitMS) = (HTTPConnections(), outlastsOutage ? outageWaitMS : 0)
         let client: @Sendable () throws(LeibrixError) -> S3Client = { () throws(LeibrixError) in
             var client = try S3Client.make(
-                "archive", endpoint: endpoint, region: region, credentialsFile: file, chain: chain)
+                "archive", endpoint: endpoint, region: region, credentialsFile: file, role: role)
             (client.connections, client.outageWaitMS) = (connections, waitMS)
             return client
         }
         // A role that cannot be had just now is an outage like the store's own.
-        if chain == nil { _ = try client() }
+        if role == nil { _ = try client() }
         return S3Bucket("s3://" + path, client: client)
     }
 }

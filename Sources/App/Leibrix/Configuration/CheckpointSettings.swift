@@ -1,7 +1,6 @@
 internal import Base
 internal import Catalog
 internal import Columnar
-internal import DatasetEngine
 internal import HTTPClient
 internal import ObjectStore
 internal import Platform
@@ -52,19 +51,19 @@ public struct CheckpointSettings: Sendable, Hashable {
 }
 
 extension S3Client {
-    /// `group` is what the names of the three settings begin with. A `chain` takes the file's place.
+    /// `group` is what the names of the three settings begin with. A `role` takes the file's place.
     static func make(
-        _ group: String, endpoint: String?, region: String?, credentialsFile: String, chain: AWSCredentialChain? = nil
+        _ group: String, endpoint: String?, region: String?, credentialsFile: String, role: ArchiveRole.Keys? = nil
     ) throws(LeibrixError) -> S3Client {
-        let text = chain != nil ? "" : String(decoding: try Files.read(credentialsFile), as: UTF8.self)
+        let text = role != nil ? "" : String(decoding: try Files.read(credentialsFile), as: UTF8.self)
         let words = text.filter { !$0.isWhitespace }.parts(between: ":")
         var values =
-            try chain?.credentials(for: "the " + group)
+            try role?()
             ?? Dictionary(uniqueKeysWithValues: zip(["key", "secret", "session_token"], words))
         (values["endpoint"], values["region"]) = (endpoint, region ?? values["region"])
         var options = try OptionReader(
             values.map { SpecOption($0, .string($1)) }, subject: group, code: .configuration)
-        guard chain != nil || (2...3).contains(words.count), var client = try S3Client(&options) else {
+        guard role != nil || (2...3).contains(words.count), var client = try S3Client(&options) else {
             throw LeibrixError(
                 .configuration, "\(group).credentials_file is malformed",
                 hint: "Write KEY:SECRET or KEY:SECRET:SESSION_TOKEN.")

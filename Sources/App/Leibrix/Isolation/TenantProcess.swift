@@ -1,7 +1,7 @@
 // One tenant's process, as the server sees it.
 //
 //   server -> process   start, stop, alter, rows, drop, roles (calls); connection, end, principals (notes)
-//   process -> server   store.., principals.., roles, budget, enforcement (calls); closed, report (notes)
+//   process -> server   store.., principals.., roles, budget, enforcement, archive.role (calls); closed, report (notes)
 //
 // On a worker there are more: see `WorkerTenants`.
 //
@@ -68,9 +68,7 @@ final class TenantProcess: ConnectionTaker {
         share = ControlStoreShare(
             principals, tenant: start.tenant,
             settings: StreamHost.keyPrefix(start.tenant), SavedItems.keyPrefix(start.tenant))
-        // The process uploads its own logs. It passes none of these on to its loaders.
-        let identity = start.configuration.integrations.archive.usesCredentialChain ? ChildEnvironment.aws : []
-        let environment = ChildEnvironment.tenant + ChildEnvironment.backtrace + identity
+        let environment = ChildEnvironment.tenant + ChildEnvironment.backtrace
         child = try ChildProcess(program, ["tenant", start.tenant], environment: environment + ["LEIBRIX_LINK=\(ChildProcess.linkDescriptor)"])
         link = CallLink(child.link, name: "tenant", workers: Self.callsMax)
         let (link, share) = (link, share)

@@ -255,6 +255,7 @@ final class TenantProcesses: Sendable {
         switch name {
         case "roles": return .optional(argument.string.flatMap { role in objectNaming.withLock { $0 }?.call(role) })
         case "enforcement": return resources.enforcement(of: tenant)
+        case ArchiveRole.call: return try ArchiveRole.answer(configuration.integrations.archive)
         case "budget":
             let (held, more) = (argument["held"]?.integer ?? 0, argument["more"]?.integer ?? 0)
             return .integer(resources.claimDatasetMemory(for: tenant, held: held, more: more))

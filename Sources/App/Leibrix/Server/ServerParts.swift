@@ -84,6 +84,7 @@ final class ServerParts: Sendable {
         let directory = Files.absolute(start.configuration.dataDirectory ?? "")
         let loan = DiskReserve(directory).borrow()
         var configuration = start.configuration
+        configuration.integrations.archive.serverRole = ArchiveRole.of(server: server)
         configuration.integrations.archive.running = try Archiving(
             configuration.integrations.archive, directory: directory, isOnWorker: cluster != nil)
         try configuration.integrations.archive.running?.requireOwnArchive()

@@ -9,6 +9,9 @@ package import Platform
 package final class AWSCredentialChain: Sendable {
     /// Temporary credentials are handed out with five minutes left at least.
     private static let reuseNanos: UInt64 = 60_000_000_000
+    /// While lookups fail, the last credentials serve up to this age, and the lookup is repeated after `retryNanos`.
+    private static let ageMaxNanos: UInt64 = 180_000_000_000
+    private static let retryNanos: UInt64 = 5_000_000_000
     private static let options: [Substring: String] = [
         "key_id": "key", "secret": "secret", "session_token": "session_token", "region": "region",
     ]
@@ -16,7 +19,7 @@ package final class AWSCredentialChain: Sendable {
     private struct State {
         var connection: Connection?
         /// By profile.
-        var found: [String?: (settings: [String: String], untilNanos: UInt64)] = [:]
+        var found: [String?: (settings: [String: String], atNanos: UInt64, untilNanos: UInt64)] = [:]
     }
 
     private let extensionDirectory: String
@@ -38,9 +41,15 @@ package final class AWSCredentialChain: Sendable {
                     try LakeContext.makeInstance(["httpfs", "aws"], in: extensionDirectory).connect()
                 }
             state.connection = connection
-            let settings = try Self.find(profile, for: user, connection)
-            state.found[profile] = (settings, now + Self.reuseNanos)
-            return settings
+            do throws(LeibrixError) {
+                let settings = try Self.find(profile, for: user, connection)
+                state.found[profile] = (settings, now, now + Self.reuseNanos)
+                return settings
+            } catch {
+                guard let known = state.found[profile], now < known.atNanos + Self.ageMaxNanos else { throw error }
+                state.found[profile]?.untilNanos = clock.monotonicNanos() + Self.retryNanos
+                return known.settings
+            }
         }
     }
 
@@ -53,17 +62,21 @@ package final class AWSCredentialChain: Sendable {
             try AddressGuard.unrestricted { () throws(LeibrixError) in
                 try connection.execute("CREATE SECRET own (TYPE s3, PROVIDER credential_chain\(chosen))")
             }
-        } catch {
-            throw LeibrixError(
-                .sourceUnavailable, "the server has no AWS credentials for \(user)", detail: error.message,
-                hint: "Give it a role, a profile or AWS_ACCESS_KEY_ID, or use keys.")
-        }
+        } catch { throw missing(for: user, error.message) }
         let secret = try connection.rows("SELECT secret_string FROM duckdb_secrets(redact = false)").first?.first?.text
         try connection.execute("DROP SECRET own")
         var settings: [String: String] = [:]
         for pair in (secret ?? "").split(separator: ";").map({ $0.split(separator: "=", maxSplits: 1) }) {
             if pair.count == 2, let option = options[pair[0]] { settings[option] = String(pair[1]) }
         }
+        // The extension leaves such keys out, and requests would go unsigned.
+        guard settings["key"] != nil else { throw missing(for: user, "Those that were found have expired.") }
         return settings
+    }
+
+    private static func missing(for user: String, _ detail: String) -> LeibrixError {
+        LeibrixError(
+            .sourceUnavailable, "the server has no AWS credentials for \(user)", detail: detail,
+            hint: "Give it a role, a profile or AWS_ACCESS_KEY_ID, or use keys.")
     }
 }
