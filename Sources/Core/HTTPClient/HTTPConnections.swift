@@ -5,7 +5,7 @@ internal import Platform
 /// Connections that are kept between requests. A tenant's addresses are checked when a connection is opened, so only
 /// callers with the same rights may share one of these.
 package final class HTTPConnections: Sendable {
-    private static let idleMax = 8
+    private static let idleMax = 16
 
     private let idle = Lock<[CurlHandle]>([])
 

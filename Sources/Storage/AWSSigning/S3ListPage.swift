@@ -17,22 +17,20 @@ package struct S3ListPage: Sendable {
     /// nil for a body that is no whole listing.
     package init?(_ xml: [UInt8]) {
         var (object, isInPrefixes, isWhole) = (Object(), false, false)
-        for element in xml.split(separator: UInt8(ascii: "<")) {
-            guard let end = element.firstIndex(of: UInt8(ascii: ">")) else { continue }
-            let text = element[(end + 1)...]
-            switch String(decoding: element[..<end], as: UTF8.self) {
-            case "Key": object.key = Self.unescaped(text)
-            case "Size": object.bytes = Int64(Self.unescaped(text)) ?? 0
-            case "LastModified": object.modified = Self.unescaped(text)
+        for (tag, text) in ListingXML.tags(in: xml) {
+            switch tag {
+            case "Key": object.key = ListingXML.unescaped(text)
+            case "Size": object.bytes = Int64(ListingXML.unescaped(text)) ?? 0
+            case "LastModified": object.modified = ListingXML.unescaped(text)
             case "/Contents":
                 objects.append(object)
                 object = Object()
             case "CommonPrefixes": isInPrefixes = true
             case "/CommonPrefixes": isInPrefixes = false
-            case "Prefix" where isInPrefixes: prefixes.append(Self.unescaped(text))
-            case "IsTruncated": isTruncated = Self.unescaped(text) == "true"
-            case "NextContinuationToken" where !text.isEmpty: continuationToken = Self.unescaped(text)
-            case let tag where tag.hasPrefix("/List"): isWhole = true
+            case "Prefix" where isInPrefixes: prefixes.append(ListingXML.unescaped(text))
+            case "IsTruncated": isTruncated = ListingXML.unescaped(text) == "true"
+            case "NextContinuationToken" where !text.isEmpty: continuationToken = ListingXML.unescaped(text)
+            case _ where tag.hasPrefix("/List"): isWhole = true
             default: break
             }
         }
@@ -48,20 +46,5 @@ package struct S3ListPage: Sendable {
             (next["continuation-token"], next["start-after"]) = (nil, last.key)
         }
         return next == query ? nil : next
-    }
-
-    private static let entities: [Substring: String] = ["amp": "&", "lt": "<", "gt": ">", "quot": "\"", "apos": "'"]
-
-    private static func unescaped(_ bytes: ArraySlice<UInt8>) -> String {
-        let pieces = bytes.split(separator: UInt8(ascii: "&"), omittingEmptySubsequences: false)
-        var text = String(decoding: pieces[0], as: UTF8.self)
-        for piece in pieces.dropFirst() {
-            let end = piece.firstIndex(of: UInt8(ascii: ";")) ?? piece.endIndex
-            let name = String(decoding: piece[..<end], as: UTF8.self)
-            let number = name.hasPrefix("#x") ? UInt32(name.dropFirst(2), radix: 16) : UInt32(name.dropFirst())
-            text += entities[name[...]] ?? number.flatMap { Unicode.Scalar($0) }.map { String($0) } ?? ""
-            text += String(decoding: piece[end...].dropFirst(), as: UTF8.self)
-        }
-        return text
     }
 }

@@ -1,15 +1,16 @@
-"""What listings, polls and loads ask of a bucket, and how they sign. In a network namespace that has loopback alone.
+"""What listings, polls and loads ask of a bucket. In a network namespace that has loopback alone.
 
 lake_costs.py LEIBRIX FOLDER      With LEIBRIX_SOAK the lakes are large, and each request takes 50 ms.
 """
 
-import datetime as dt
 import io
+import itertools
 import json
 import os
 import subprocess
 import sys
 import time
+import urllib.parse
 import uuid
 
 import cloud
@@ -17,7 +18,7 @@ from check import checked, done, equal, sized
 
 cloud.isolate(keeping=["LEIBRIX_SOAK"])
 
-from imports import catalog, count, encoded, iceberg, ids, load, option_list, refused, rows  # noqa: E402
+from imports import Up, catalog, count, encoded, iceberg, ids, load, option_list, refused, rows, write  # noqa: E402
 from memory_bucket import MemoryBucket  # noqa: E402
 from own_server import Server  # noqa: E402
 
@@ -49,17 +50,17 @@ class ManyManifests:
 
     def __init__(self, prefix, name):
         self.prefix, self.name, self.manifests, self.io = prefix, name, [], load_file_io()
-        self.table = iceberg(f"{folder}/{prefix}").create_table("ns.t", ids(0).schema)
+        self.table = iceberg(f"{folder}/{uuid.uuid4()}").create_table("ns.t", ids(0).schema)
 
     def commit(self, more):
         files, scratch, schema = {}, f"{folder}/scratch.avro", self.table.schema()
         version, uri = len(self.manifests) + more, f"s3://lake/{self.prefix}/"
         for number in range(len(self.manifests), version):
             pq.write_table(ids(1, number).cast(schema.as_arrow()), content := io.BytesIO())
-            files[f"data/{number}.parquet"] = content.getvalue()
+            files[path := f"data/{self.table.metadata.table_uuid}/{number}.parquet"] = content.getvalue()
             data = DataFile.from_args(
                 content=0,
-                file_path=f"{uri}data/{number}.parquet",
+                file_path=uri + path,
                 file_format="PARQUET",
                 partition=Record(),
                 record_count=1,
@@ -75,13 +76,13 @@ class ManyManifests:
             self.manifests.append(manifest)
         with write_manifest_list(2, self.io.new_output(scratch), version, None, version, "null") as writer:
             writer.add_manifests(self.manifests)
-        files[f"metadata/snap-{version}.avro"] = open(scratch, "rb").read()
+        files[listed := f"metadata/snap-{uuid.uuid4()}.avro"] = open(scratch, "rb").read()
         snapshot = {
             "snapshot-id": version,
             "sequence-number": version,
             "timestamp-ms": 1,
             "schema-id": 0,
-            "manifest-list": f"{uri}metadata/snap-{version}.avro",
+            "manifest-list": uri + listed,
             "summary": {"operation": "append"},
         }
         files["metadata/" + self.name.format(version)] = json.dumps(
@@ -94,23 +95,6 @@ class ManyManifests:
             }
         )
         put(self.prefix, files)
-
-
-class Role(cloud.Service):
-    """A container's credential endpoint, whose keys are new each time."""
-
-    def answer(self, request):
-        expiry = dt.datetime.now(dt.timezone.utc) + dt.timedelta(minutes=10)
-        return (
-            200,
-            {},
-            {
-                "AccessKeyId": f"role{len(self.requests)}",
-                "SecretAccessKey": "secret",
-                "Token": "token",
-                "Expiration": expiry.strftime("%Y-%m-%dT%H:%M:%SZ"),
-            },
-        )
 
 
 os.environ.update(AWS_ACCESS_KEY_ID="environment", AWS_SECRET_ACCESS_KEY="secret", AWS_REGION="eu-west-1")
@@ -127,17 +111,37 @@ with Server(program, f"{folder}/server") as server:
             names = [marker] + [f"{data}{file:06}.parquet" for file in range(files)]
             objects.update({f"wide/ns{number % 3}/t{number}/{name}": b"" for name in names})
         store.put(objects)
-        for kind, wanted in ("files", tables), ("delta", tables // 2), ("iceberg", tables // 2):
-            source = catalog(server, type=kind, uri="s3://lake/wide", **store.options)
-            begun, _ = time.monotonic(), store.taken()
+        for kind, scheme, wanted in [
+            ("files", "s3", tables),
+            ("delta", "s3", tables // 2),
+            ("iceberg", "gs", tables // 2),
+        ]:
+            store.taken()
+            source = catalog(server, type=kind, uri=f"{scheme}://lake/wide", **store.options)
+            equal(len(store.taken()), 1)
             equal(len(rows(server, f"SHOW TABLES FROM {source}")), wanted)
-            print(f"     {kind}: {len(store.requests)} requests in {time.monotonic() - begun:.1f} s")
-            assert len(store.requests) <= 4 * tables + 8
+            assert len(store.requests) <= 3 * tables + 8
+
+        def is_imported(request):
+            return "list-type" not in request.query
+
+        begun, _ = time.monotonic(), store.taken()
+        up = Up(program, f"{folder}/up", "s3://lake/wide", "--with", f"endpoint={store.uri}", "--refresh", "1h")
+        # Its tables are empty shells, so it is ended when it begins to read the first.
+        up.process = subprocess.Popen(up.command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        try:
+            cloud.until(lambda: any(map(is_imported, store.requests)))
+            seconds = up.processor_seconds()
+        finally:
+            up.__exit__()
+        listing = list(itertools.takewhile(lambda request: not is_imported(request), store.taken()))
+        print(f"     up: {len(listing)} requests in {listing[-1].time - begun:.1f} s, {seconds:.1f} s of CPU")
+        assert len(listing) <= 3 * tables + 12
         store.remove("wide/")
 
     @checked
     def _():
-        """a listing finds every file once, whatever the size of its pages"""
+        """a listing finds every file once, whatever the size and the order of its pages"""
         names = [f"p={part}/part-{file}.parquet" for part in range(24) for file in range(11 if part == 20 else 1)]
         put("plain/t", {name: ids(1, number) for number, name in enumerate([*names, "p=a&b/part-0.parquet"])})
         put("plain/t", {"_temporary/_delta_log/0.json": "", "p=3/": ""})
@@ -149,6 +153,15 @@ with Server(program, f"{folder}/server") as server:
             equal({request.query.get("list-type") for request in refresh(name)}, {"2"})
             equal(count(server, name), 35)
             refused(server, f"CREATE DATASET x FROM {source}.hudi", "Hudi")
+        for store.page_keys, store.repeats, store.is_unordered in (
+            (4, True, False),
+            (10, True, False),
+            (10, False, True),
+            (1000, False, True),
+            (1000, False, False),
+        ):
+            refresh(name)
+            equal(rows(server, f"SELECT count(*), count(DISTINCT id) FROM {name}"), [(35, 35)])
 
     @checked
     def _():
@@ -161,8 +174,8 @@ with Server(program, f"{folder}/server") as server:
         put("delta/t", files)
         delay, store.delay = store.delay, 0
         names = [
-            load(server, catalog(server, type=kind, uri="s3://lake/delta", **store.options) + ".t")
-            for kind in ("files", "delta")
+            load(server, catalog(server, type=kind, uri=f"{scheme}://lake/delta", **store.options) + ".t")
+            for kind, scheme in [("files", "s3"), ("delta", "gs")]
         ]
         equal([len(refresh(name)) for name in names], [1, 1])
         put("delta/t", delta_log.append(commits, ids(1)))
@@ -181,8 +194,9 @@ with Server(program, f"{folder}/server") as server:
         ):
             (table := ManyManifests(f"{kind}/ns/t", pattern)).commit(manifests)
             source = catalog(server, type=kind, uri=f"s3://lake/{kind}", **store.options)
-            begun, _ = time.monotonic(), store.taken()
+            begun, seconds, _ = time.monotonic(), server.processor_seconds(), store.taken()
             name = load(server, f"{source}.ns.t")
+            seconds = server.processor_seconds() - seconds
             first = next(request.time for request in store.requests if request.path.endswith(".parquet"))
             equal(
                 (count(server, name), sum(request.path.endswith("-m0.avro") for request in store.requests)),
@@ -190,12 +204,55 @@ with Server(program, f"{folder}/server") as server:
             )
             assert len(idle := refresh(name)) <= 2
             table.commit(1)
-            others = [request for request in refresh(name) if not request.path.endswith(f"data/{manifests}.parquet")]
+            others = [request for request in refresh(name) if not request.path.endswith(f"/{manifests}.parquet")]
             print(
-                f"     {manifests} manifests: {first - begun:.1f} s to start, idle {len(idle)}, commit {len(others)}"
+                f"     {manifests} manifests: {first - begun:.1f} s to start, {seconds:.1f} s of CPU to READY; "
+                f"idle {len(idle)}, commit {len(others)}"
             )
             equal(count(server, name), manifests + 1)
             assert len(others) <= 10, [request.target for request in others]
+
+    @checked
+    def _():
+        """an Iceberg table that is dropped and written anew is seen, though its metadata has the same name"""
+        names = []
+        for manifests in 1, 2:
+            store.remove("again/")
+            ManyManifests("again/ns/t", "v1.metadata.json").commit(manifests)
+            names = names or [
+                load(server, catalog(server, type=kind, uri="s3://lake/again", **store.options) + ".ns.t")
+                for kind in ("files", "iceberg")
+            ]
+            equal([refresh(name) and count(server, name) for name in names], [manifests] * 2)
+
+    @checked
+    def _():
+        """Azure is listed by delimiter and page by page, and polled with two requests"""
+        azure = cloud.AzureBlobs(f"{folder}/azure")
+        azure.page_keys = 10
+        files = delta_log.append(0, ids(2), *DEFINITION) | {f"old/{number}.parquet": "" for number in range(300)}
+        for version in range(1, 30):
+            files |= delta_log.commit(version, {"commitInfo": {}})
+        write(f"{folder}/azure/box/wh/t", files)
+        write(f"{folder}/azure/box/wh/plain", {f"p=a b&{number}/part-0.parquet": ids(1) for number in range(12)})
+        address = {"type": "files", "endpoint": f"{azure.uri}/account", "account": "account"}
+        for uri, key in [
+            ("abfss://box@account.dfs.core.windows.net/wh", {"account_key": azure.KEY}),
+            ("az://box/wh", {"sas_token": "?sv=1&sig=" + urllib.parse.quote(azure.KEY, safe="")}),
+            ("az://box/wh", {"account_key": azure.KEY}),
+        ]:
+            source = catalog(server, uri=uri, **address, **key)
+            azure.requests.clear()
+            equal([row[1] for row in rows(server, f"SHOW TABLES FROM {source}")], ["plain", "t"])
+            assert len(azure.requests) < 20
+        name = load(server, f"{source}.t")
+        equal((count(server, name), count(server, load(server, f"{source}.plain"))), (2, 12))
+        azure.requests.clear()
+        refresh(name)
+        equal(len(azure.requests), 2)
+        write(f"{folder}/azure/box/wh/t", delta_log.append(30, ids(1)))
+        refresh(name)
+        equal(count(server, name), 3)
 
     @checked
     def _():
@@ -235,68 +292,6 @@ with Server(program, f"{folder}/server") as server:
             refused(server, f"CREATE SINK s AS SELECT * FROM feed INTO {kind} {options}", "If-None-Match")
         store.honours_conditions = True
         equal([key for key in store.keys if key.startswith("careless")], [])
-
-
-# The instance metadata service stays disabled, as `isolate` leaves it.
-role = Role()
-del os.environ["AWS_ACCESS_KEY_ID"], os.environ["AWS_SECRET_ACCESS_KEY"]
-os.environ.update(
-    AWS_CONTAINER_CREDENTIALS_FULL_URI=f"{role.uri}/credentials",
-    AWS_EC2_METADATA_SERVICE_ENDPOINT=role.uri,
-    AWS_ENDPOINT_URL=role.uri,
-)
-ARCHIVE = ["--archive-endpoint", store.uri, "--archive-credential-chain"]
-store.locked_prefix, store.delay = "archive/", 0
-store.taken()
-with Server(program, f"{folder}/role", "--archive-url", "s3://lake/archive", *ARCHIVE) as server:
-
-    def signers(prefix):
-        return {request.key for request in store.requests if request.path.startswith(f"/lake/{prefix}")}
-
-    @checked
-    def _():
-        """a sink signs with the server's role, for a tenant only with the grant and in its buckets"""
-        tenant = server.tenant("acme", f"buckets = ['s3://lake/acme'], hosts = ['{store.address}']")
-        tenant.execute("CREATE SOURCE feed (id bigint)")
-        sink = "CREATE SINK s AS SELECT * FROM feed INTO DELTA " + option_list(
-            path="s3://lake/acme/t", endpoint=store.uri, credential_chain="true", commit_interval="1 second"
-        )
-        refused(tenant, sink, "42501", "AWS credentials")
-        server.execute("ALTER TENANT acme SET (credentials = ['aws'])")
-        refused(tenant, sink.replace("/acme/", "/other/"), "42501")
-        tenant.execute(sink)
-
-        def is_committed(version):
-            return any(key.startswith(f"acme/t/_delta_log/{version:020}") for key in store.keys)
-
-        tenant.execute("INSERT INTO feed VALUES (1)")
-        cloud.until(lambda: is_committed(1))
-        assert all(key.startswith("role") for key in signers("acme"))
-        # Keys are looked up again after a minute.
-        for version in range(2, sized(2, 11)):
-            time.sleep(10)
-            tenant.execute("INSERT INTO feed VALUES (1)")
-            cloud.until(lambda version=version: is_committed(version))
-        assert len(signers("acme")) >= sized(1, 2)
-
-    @checked
-    def _():
-        """the archive signs with the role, writes to a bucket with Object Lock, and is restored over empty pages"""
-        for connection in server, server.connect("acme"):
-            connection.execute("CREATE TABLE kept AS SELECT 1 AS n")
-        now = rows(server, "SELECT now()")[0][0]
-        cloud.until(
-            lambda: rows(server, f"SELECT bool_and(coalesce(complete_at > '{now}', false)) FROM leibrix.archive")[0][0]
-        )
-        assert all(key.startswith("role") for key in signers("archive"))
-        store.has_empty_pages = True
-        subprocess.run(
-            [program, "restore", "s3://lake/archive", "--data", f"{folder}/restored/data", *ARCHIVE],
-            check=True,
-            stdout=subprocess.DEVNULL,
-        )
-        with Server(program, f"{folder}/restored") as restored:
-            equal((count(restored, "kept"), count(restored.connect("acme"), "kept")), (1, 1))
 
 
 done()

@@ -13,6 +13,7 @@ import sys
 import cloud
 from check import checked, done, equal
 from imports import catalog, count, iceberg, ids, load, refused, rows, write
+from memory_bucket import MemoryBucket
 from own_server import Server
 
 import delta_log
@@ -58,10 +59,11 @@ with Server(program, f"{folder}/server") as server:
 
     @checked
     def _():
-        """Hudi, Paimon and DuckLake folders are refused, also by a dataset that has read them"""
+        """Hudi, Paimon, Hive ACID and DuckLake folders are refused, also by a dataset that has read them"""
         markers = {
             "Hudi": ".hoodie/hoodie.properties",
             "Paimon": "schema/schema-0",
+            "Hive": "p=1/delta_0000001_0000001_0000/000000_0",
             "DuckLake": "ducklake-01990000-0000-7000-8000-000000000001.parquet",
         }
         for title, marker in markers.items():
@@ -81,6 +83,30 @@ with Server(program, f"{folder}/server") as server:
         for table in "changes", 'changes."p=1"':
             refused(server, f"CREATE DATASET x FROM {parquet}.{table}", "Delta", "'files'")
         equal(count(server, load(server, f"{files}.changes")), 3)
+
+    @checked
+    def _():
+        """files that Databricks has overwritten or not committed are left out, in a folder and in a bucket"""
+
+        def part(transaction, task=0):
+            return f"part-00000-tid-{transaction}-a-{task}-1-c000.snappy.parquet"
+
+        def commit(added, removed=()):
+            return json.dumps({"added": added, "removed": removed})
+
+        write(
+            f"{lake}/bricks",
+            {f"p=1/{part(number)}": ids(1, number) for number in (1, 2, 3, 4)}
+            | {"p=1/_committed_1": commit([part(1)]), "p=1/_committed_2": commit([part(2)], [part(1)])}
+            | {f"p=1/_started_{number}": "" for number in (1, 2, 3)}
+            | {f"p=2/{part(5, task)}": ids(1, 5 + task) for task in (0, 1)}
+            | {"p=2/_committed_5": commit([part(5, 1)])}
+            | {f"p=3/{part(7)}": ids(1, 7), "p=3/_committed_7": commit([part(7)])},
+        )
+        (store := MemoryBucket()).upload(f"{lake}/bricks", "wh/bricks")
+        for source in files, parquet, catalog(server, type="files", uri="s3://lake/wh", **store.options):
+            name = load(server, f"{source}.bricks")
+            equal(rows(server, f"SELECT id FROM {name} ORDER BY 1"), [(2,), (4,), (6,), (7,)])
 
     @checked
     def _():

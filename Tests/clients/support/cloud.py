@@ -17,6 +17,7 @@ import sys
 import threading
 import time
 import urllib.parse
+from xml.sax.saxutils import escape
 
 WEED = pathlib.Path(__file__).parents[3] / ".deps/seaweedfs/bin/weed"
 KEYS = {name: f"{name}-secret" for name in ("first", "second", "server", "vended")}
@@ -120,6 +121,8 @@ class Service:
             do_HEAD = do_POST = do_PUT = do_DELETE = do_GET
 
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        # With the default backlog of five, connections that are opened side by side wait for seconds.
+        server.socket.listen(128)
         self.address = f"127.0.0.1:{server.server_port}"
         self.uri = f"{'https' if tls else 'http'}://{self.address}"
         if tls:
@@ -244,14 +247,14 @@ class Tunnel:
 
 
 class AzureBlobs(Service):
-    """List Blobs and Get Blob over a folder of containers, with Shared Key authorization."""
+    """List Blobs and Get Blob over a folder of containers, with a Shared Key, or that key as a SAS signature."""
     ACCOUNT, KEY = "account", base64.b64encode(b"the account's key").decode()
     SIGNED = ("Content-Encoding Content-Language Content-Length Content-MD5 Content-Type Date If-Modified-Since "
               "If-Match If-None-Match If-Unmodified-Since Range").split()
 
     def __init__(self, folder, tls=None):
         super().__init__(tls)
-        self.folder = pathlib.Path(folder)
+        self.folder, self.page_keys = pathlib.Path(folder), 5000
 
     def signature(self, request):
         lines = [request.method] + [request.headers.get(name, "").removeprefix("0") for name in self.SIGNED]
@@ -264,17 +267,33 @@ class AzureBlobs(Service):
         return {"Last-Modified": email.utils.formatdate(file.stat().st_mtime, usegmt=True),
                 "Etag": f"0x{file.stat().st_mtime_ns:X}", "Content-Length": file.stat().st_size}
 
+    def page(self, container, query):
+        prefix, entries = query.get("prefix", ""), {}
+        for file in filter(pathlib.Path.is_file, container.rglob("*")):
+            name = str(file.relative_to(container))
+            head, slash, _ = name.removeprefix(prefix).partition("/")
+            if name.startswith(prefix):
+                entries |= {prefix + head + slash: None} if slash and query.get("delimiter") else {name: file}
+        names = [name for name in sorted(entries) if name.encode().hex() >= query.get("marker", "")]
+        most, items = min(int(query.get("maxresults", 5000)), self.page_keys), ""
+        for name in names[:most]:
+            if entries[name] is None:
+                items += f"<BlobPrefix><Name>{escape(name)}</Name></BlobPrefix>"
+                continue
+            properties = "".join(f"<{k}>{v}</{k}>" for k, v in self.properties(entries[name]).items())
+            items += (
+                f"<Blob><Name>{escape(name)}</Name><Properties><Content-Type>binary</Content-Type>{properties}"
+                "<BlobType>BlockBlob</BlobType></Properties></Blob>"
+            )
+        marker = f"<NextMarker>{names[most].encode().hex()}</NextMarker>" if names[most:] else "<NextMarker/>"
+        return f"<EnumerationResults><Blobs>{items}</Blobs>{marker}</EnumerationResults>"
+
     def answer(self, request):
-        if request.authorization != self.signature(request):
+        if request.authorization != self.signature(request) and request.query.get("sig") != self.KEY:
             return 403, {"x-ms-error-code": "AuthenticationFailed"}, b""
         path = self.folder / urllib.parse.unquote(request.path).removeprefix(f"/{self.ACCOUNT}/")
         if request.query.get("comp") == "list":
-            blobs = "".join(
-                f"<Blob><Name>{file.relative_to(path)}</Name><Properties><Content-Type>binary</Content-Type>"
-                + "".join(f"<{k}>{v}</{k}>" for k, v in self.properties(file).items())
-                + "<BlobType>BlockBlob</BlobType></Properties></Blob>" for file in sorted(path.rglob("*"))
-                if file.is_file() and str(file.relative_to(path)).startswith(request.query.get("prefix", "")))
-            return 200, {}, f"<EnumerationResults><Blobs>{blobs}</Blobs><NextMarker/></EnumerationResults>".encode()
+            return 200, {}, self.page(path, request.query).encode()
         if not path.is_file():
             return 404, {"x-ms-error-code": "BlobNotFound"}, b""
         headers, body = self.properties(path), path.read_bytes()

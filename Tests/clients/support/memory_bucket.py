@@ -2,6 +2,7 @@
 
 import base64
 import bisect
+import email.utils
 import hashlib
 import pathlib
 import re
@@ -21,12 +22,18 @@ class MemoryBucket(Service):
         self.objects, self.keys, self.lock = {}, [], threading.Lock()
         self.delay, self.page_keys = 0, 1000
         self.honours_conditions, self.has_empty_pages, self.locked_prefix = True, False, None
+        # Faults of real stores: a page begins with the last one's last entry; each page is in reverse order.
+        self.repeats, self.is_unordered = False, False
+        # A second passes with each write.
+        self.now, self.times = 1_767_225_600, {}
         self.options = {"endpoint": self.uri, "region": "us-east-1", "key": "k", "secret": "s"}
 
     def put(self, objects):
         with self.lock:
             new = [key for key in objects if key not in self.objects]
             self.objects.update(objects)
+            self.now += 1
+            self.times.update(dict.fromkeys(objects, self.now))
             self.keys = sorted(self.keys + new)
 
     def upload(self, folder, prefix):
@@ -50,15 +57,13 @@ class MemoryBucket(Service):
             return 200, {}, self.page(request.query).encode()
         if request.method == "PUT":
             return self.write(key, request)
-        if request.method == "POST":
-            result = "InitiateMultipartUploadResult" if "uploads" in request.query else "CompleteMultipartUploadResult"
-            return 200, {}, f"<{result}><UploadId>1</UploadId><ETag>1</ETag></{result}>".encode()
         if request.method == "DELETE":
             self.remove(key)
             return 204, {}, b""
         if key not in self.objects:
             return 404, {}, b"<Error><Code>NoSuchKey</Code></Error>"
-        body, headers = self.objects[key], {"Last-Modified": "Thu, 01 Jan 2026 00:00:00 GMT", "ETag": '"1"'}
+        body, written = self.objects[key], self.times[key]
+        headers = {"Last-Modified": email.utils.formatdate(written, usegmt=True), "ETag": f'"{written}"'}
         if not (part := re.match(r"bytes=(\d+)-(\d+)", request.headers.get("Range", ""))):
             return 200, headers, body
         first, last = int(part[1]), min(int(part[2]), len(body) - 1)
@@ -66,7 +71,7 @@ class MemoryBucket(Service):
 
     def write(self, key, request):
         checksum = base64.b64encode(hashlib.sha256(request.body).digest()).decode()
-        is_locked = self.locked_prefix and key.startswith(self.locked_prefix)
+        is_locked = self.locked_prefix is not None and key.startswith(self.locked_prefix)
         if is_locked and request.headers.get("x-amz-checksum-sha256") != checksum:
             return 400, {}, b"<Error><Code>InvalidRequest</Code></Error>"
         if self.honours_conditions and request.headers.get("If-None-Match") and key in self.objects:
@@ -80,20 +85,25 @@ class MemoryBucket(Service):
         start = bytes.fromhex(token[1:]).decode() if token else max(prefix, query.get("start-after", "") + "\0")
         if self.has_empty_pages and not token:
             most = 0
-        place = bisect.bisect_left(keys, start)
+        last = place = bisect.bisect_left(keys, start)
         while place < len(keys) and keys[place].startswith(prefix) and len(items) < most:
+            last = place
             name, slash, _ = keys[place][len(prefix) :].partition("/")
             if slash and query.get("delimiter"):
                 items.append(f"<CommonPrefixes><Prefix>{escape(prefix + name)}/</Prefix></CommonPrefixes>")
                 place = bisect.bisect_left(keys, prefix + name + "0")
             else:
+                modified = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(self.times[keys[place]]))
                 items.append(
-                    f"<Contents><Key>{escape(keys[place])}</Key><LastModified>2026-01-01T00:00:00.000Z"
+                    f"<Contents><Key>{escape(keys[place])}</Key><LastModified>{modified}"
                     f"</LastModified><Size>{len(self.objects[keys[place]])}</Size></Contents>"
                 )
                 place += 1
         rest = "<IsTruncated>false</IsTruncated>"
+        if self.is_unordered:
+            items.reverse()
         if place < len(keys) and keys[place].startswith(prefix):
+            place = last if self.repeats and len(items) > 1 else place
             rest = (
                 f"<IsTruncated>true</IsTruncated><NextContinuationToken>t{keys[place].encode().hex()}"
                 "</NextContinuationToken>"

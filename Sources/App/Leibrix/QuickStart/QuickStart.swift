@@ -202,10 +202,8 @@ public struct QuickStart: Sendable {
             progress.status("\(datasets(server).count) found")
         }
         defer { counter.stop() }
-        // First, so that a table which appears meanwhile counts as new.
-        _ = try await watch.tablesToImport()
         _ = try await rows(importStatement(), server)
-        watch.didImport()
+        watch.didImportAll()
     }
 
     private func announce(_ server: Server, once: Bool) throws(LeibrixError) {

@@ -25,13 +25,18 @@ struct SourceWatch {
         self.namespace = namespace.map { [$0] } ?? []
     }
 
+    private var served: [[String]] {
+        engine.datasets(tenant: catalog.tenant).map(\.spec.source).filter { $0[0] == catalog.name }
+    }
+
+    private var failed: [[String]] { (engine.importProblems()[catalog] ?? []).filter { $0.file == nil }.map(\.source) }
+
     /// As the source lists them.
     mutating func tablesToImport() async throws(LeibrixError) -> [[String]] {
         let begun = Clock.system.monotonicNanos()
         defer { pauseMS = Int64((Clock.system.monotonicNanos() - begun) / 1_000_000) * Self.pauseFactor }
         let tables = try await engine.tables(tenant: catalog.tenant, catalog: catalog.name, in: namespace)
-        let failed = (engine.importProblems()[catalog] ?? []).filter { $0.file == nil }.map(\.source)
-        let served = engine.datasets(tenant: catalog.tenant).map(\.spec.source).filter { $0[0] == catalog.name }
+        let (served, failed) = (served, failed)
         let (failing, known) = (Self.prefixes(failed), Self.prefixes((served + failed).map { $0.dropLast() }))
         retries = retries.filter { failing.contains($0.key) }
         let tried = Set((served + failed).map { Array($0.dropFirst()) })
@@ -50,6 +55,13 @@ struct SourceWatch {
 
     /// After the tables that `tablesToImport` gave were tried.
     mutating func didImport() { imported = listed }
+
+    /// After an import of the whole source, which has served or reported every table that it listed. It skips the one
+    /// without a name.
+    mutating func didImportAll() {
+        listed = Self.prefixes(served + failed).union([[]])
+        didImport()
+    }
 
     /// Every beginning of each source's path below its catalog.
     private static func prefixes(_ sources: [[String]]) -> Set<[String]> {

@@ -67,7 +67,11 @@ struct DeltaAdapter: SourceAdapter {
         guard mark.hasPrefix("version "), let version = Int(mark.dropFirst("version ".count).prefix(while: \.isNumber)),
             let bucket = lakes.bucket(at: folder, tenant: catalog.tenant)
         else { return nil }
-        let commits = try bucket.files(in: folder + "/_delta_log", after: padded(version, 20))
+        let log = folder + "/_delta_log"
+        // Without a start, the listing has the known commit alone, and a second request looks for the next.
+        let prefix = bucket.api.startsAfterKey ? "" : padded(version, 20)
+        if !prefix.isEmpty, try !bucket.files(in: log, prefix: padded(version + 1, 20)).isEmpty { return nil }
+        let commits = try bucket.files(in: log, prefix: prefix, after: padded(version, 20))
         let known = commits.filter { Self.version($0.name) == Int64(version) }
         return Self.poll(folder, commits: known)?.mark == mark ? Self.poll(folder, commits: commits) : nil
     }

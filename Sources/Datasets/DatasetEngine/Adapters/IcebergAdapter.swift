@@ -23,19 +23,23 @@ struct IcebergAdapter: SourceAdapter {
     }
 
     func poll(_ table: [String], pinned: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
-        let location = try IcebergWarehouse(catalog: catalog, lakes: lakes).metadataLocation(table, connection)
-        guard try SourceFiles.exists(location, connection) else { throw SourceFiles.missing(location) }
-        return SourcePoll(mark: location + (pinned.map { "@\($0)" } ?? ""), snapshotID: pinned, location: location)
+        let version = try IcebergWarehouse(catalog: catalog, lakes: lakes).currentVersion(table, connection)
+        guard try SourceFiles.exists(version.location, connection) else { throw SourceFiles.missing(version.location) }
+        return SourcePoll(mark: version.mark(pinned: pinned), snapshotID: pinned, location: version.location)
     }
 
     func poll(_ table: [String], since mark: String, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
-        let warehouse = IcebergWarehouse(catalog: catalog, lakes: lakes)
-        guard warehouse.findsByFolder(table, mark) else { return nil }
-        return try warehouse.location(since: mark, connection).map { SourcePoll(mark: $0, location: $0) }
+        let (warehouse, known) = (
+            IcebergWarehouse(catalog: catalog, lakes: lakes), IcebergVersion.location(inMark: mark)
+        )
+        guard warehouse.findsByFolder(table, known),
+            let version = try warehouse.currentVersion(since: known, connection)
+        else { return nil }
+        return SourcePoll(mark: version.mark(pinned: nil), location: version.location)
     }
 
     func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
-        let location = String(mark.dropLast(newest.mark.count - newest.location.count))
+        let location = IcebergVersion.location(inMark: mark)
         return try SourceFiles.exists(location, connection) ? SourcePoll(mark: mark, snapshotID: newest.snapshotID, location: location) : nil
     }
 

@@ -17,7 +17,7 @@ struct IcebergWarehouse {
         return path.lastIndex(of: "/").map { String(path[..<$0]) } ?? path
     }
 
-    func metadataLocation(_ table: [String], _ connection: Connection) throws(LeibrixError) -> String {
+    func currentVersion(_ table: [String], _ connection: Connection) throws(LeibrixError) -> IcebergVersion {
         guard table.count >= 2 else {
             throw LeibrixError(
                 .undefinedSourceTable, "\"\(table.joined(separator: "."))\" names no table of an iceberg catalog",
@@ -27,10 +27,10 @@ struct IcebergWarehouse {
             try requireAllowed(location)
             // No option of the catalog need name the store.
             if ObjectStore.Kind(uri: root) == nil { try ObjectStore(catalog, lakes).install(at: location, connection) }
-            return location
+            return IcebergVersion(location: location)
         }
         for folder in folders(of: table) where catalog.metadataDatabase == nil {
-            if let location = try locationByFolder(folder + "/metadata", connection) { return location }
+            if let version = try currentVersion(in: folder + "/metadata", connection) { return version }
         }
         throw try SourceAdapters.noTable(table, catalog, tables(connection))
     }
@@ -150,14 +150,15 @@ struct IcebergWarehouse {
 
     /// By version-hint.text and the versions after it, since the hint is written last; else the metadata file of the highest version, of
     /// equal versions the last by name.
-    func locationByFolder(_ folder: String, _ connection: Connection) throws(LeibrixError) -> String? {
+    func currentVersion(in folder: String, _ connection: Connection) throws(LeibrixError) -> IcebergVersion? {
         let files = try LoaderFiles(catalog, lakes, connection).files(in: folder, containing: ".metadata.json")
-        return try location(among: files.filter { TableFormat.iceberg.isShown(by: $0.name) }, in: folder, connection)
+        return try currentVersion(
+            among: files.filter { TableFormat.iceberg.isShown(by: $0.name) }, in: folder, connection)
     }
 
     /// The same in a bucket, by two listings near a file that was current: the folder also has all manifests. nil where
     /// they do not tell.
-    func location(since known: String, _ connection: Connection) throws(LeibrixError) -> String? {
+    func currentVersion(since known: String, _ connection: Connection) throws(LeibrixError) -> IcebergVersion? {
         let (name, folder) = (known.fileName, String(known.dropLast(known.fileName.count + 1)))
         guard TableFormat.iceberg.isShown(by: name), let version = IcebergMetadata.version(ofFile: name),
             let bucket = lakes.bucket(at: folder, tenant: catalog.tenant)
@@ -187,7 +188,7 @@ struct IcebergWarehouse {
         }
         guard let own = files.first(where: { $0.uri == known }) else { return nil }
         let isIdle = files.allSatisfy { $0.uri == known || Self.version($0.name) < version && $0.age <= own.age }
-        return isIdle ? known : try location(among: files, in: folder, connection)
+        return isIdle ? IcebergVersion(own) : try currentVersion(among: files, in: folder, connection)
     }
 
     private func hint(in folder: String, _ connection: Connection) throws(LeibrixError) -> String? {
@@ -198,8 +199,9 @@ struct IcebergWarehouse {
         return try SourceFiles.exists(path, connection) ? try SourceFiles.read(path, connection) : nil
     }
 
-    private func location(among files: [SourceFile], in folder: String, _ connection: Connection) throws(LeibrixError)
-        -> String?
+    private func currentVersion(among files: [SourceFile], in folder: String, _ connection: Connection)
+        throws(LeibrixError)
+        -> IcebergVersion?
     {
         let names = files.map(\.name)
         guard !names.isEmpty else { return nil }
@@ -210,12 +212,12 @@ struct IcebergWarehouse {
                     named = later
                     next = number + 1
                 }
-                return folder + "/" + named
+                return files.first { $0.name == named }.map { IcebergVersion($0) }
             }
         }
         let ordered = files.sorted { (Self.version($0.name), $0.name) < (Self.version($1.name), $1.name) }
         try Self.refuseSeveralTables(ordered, in: folder, connection)
-        return ordered.last?.uri
+        return ordered.last.map { IcebergVersion($0) }
     }
 
     /// A table that was dropped and created again leaves both histories in one folder, and only its catalog knows which

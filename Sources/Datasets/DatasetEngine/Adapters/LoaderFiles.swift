@@ -26,10 +26,14 @@ struct LoaderFiles: LakeFiles {
         return bytes
     }
 
-    /// The files directly in a folder that have a text in their names.
-    func files(in folder: String, containing text: String) throws(LeibrixError) -> [SourceFile] {
-        guard let bucket = bucket(at: folder) else { return try SourceFiles.list(in: folder, containing: text, own) }
-        return try bucket.files(in: folder).filter { text.isEmpty || $0.name.contains(text) }
+    /// The files directly in a folder whose names have this beginning, and this text in them.
+    func files(in folder: String, prefix: String = "", containing text: String = "") throws(LeibrixError)
+        -> [SourceFile]
+    {
+        guard let bucket = bucket(at: folder) else {
+            return try SourceFiles.list(in: folder, prefix: prefix, containing: text, own)
+        }
+        return try bucket.files(in: folder, prefix: prefix).filter { text.isEmpty || $0.name.contains(text) }
     }
 
     func names(in folder: String, containing text: String) throws(LeibrixError) -> [String] {

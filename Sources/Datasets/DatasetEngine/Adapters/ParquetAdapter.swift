@@ -45,7 +45,7 @@ struct ParquetAdapter: SourceAdapter {
         try SourceAdapters.refuseSnapshot(pinned, catalog)
         let files = try files(of: table, connection)
         guard !files.isEmpty else { throw try SourceAdapters.noTable(table, catalog, tables(connection)) }
-        try TableFormat.refuseDuckLake(files)
+        try TableFormat.refuseByNames(files)
         let mark = MarkHash.of(files.map(\.mark))
         return SourcePoll(mark: mark, snapshotID: mark, files: files)
     }
@@ -76,7 +76,7 @@ struct ParquetAdapter: SourceAdapter {
             if !files.isEmpty { return files }
         }
         let parent = ([root] + table.dropLast()).joined(separator: "/")
-        let similar = try SourceFiles.list(in: parent, prefix: base.fileName, connection)
+        let similar = try lake.files(in: parent, prefix: base.fileName)
         return try parquet(similar.filter { Self.tableName($0.name) == base.fileName }, connection)
     }
 

@@ -1,6 +1,5 @@
-// The requests to S3 that DuckDB cannot make: a listing of one level or from a key on, and a GET without a HEAD before it.
-// Rows are read by DuckDB alone.
-internal import AWSSigning
+// The requests to an object store that DuckDB cannot make: a listing of one level or from a key on, and a GET without a
+// HEAD before it. Rows are read by DuckDB alone.
 internal import Base
 internal import Catalog
 internal import HTTPClient
@@ -29,39 +28,39 @@ struct BucketClient: Sendable {
     private static let redirectsMax: Int = 5
     private static let pagesMax = 100_000
 
-    /// By the names of a catalog's options. `endpoint` has its scheme.
-    let settings: [String: String]
+    let api: any StoreAPI
     let session: Session
 
-    /// The first page of what is in a folder and begins with `prefix`; with `start`, of the names after that one.
+    /// The first page of what is in a folder and begins with `prefix`. The store may leave out the names up to `start`.
     func page(
         in folder: String, prefix: String = "", after start: String? = nil, isRecursive: Bool = false,
         count: Int? = nil
     ) throws(LeibrixError) -> Page {
-        let base = Self.parts(folder + "/").key
-        var query = ["list-type": "2", "prefix": base + prefix]
-        (query["start-after"], query["max-keys"]) = (start.map { base + $0 }, count.map { String($0) })
-        if !isRecursive { query["delimiter"] = "/" }
-        return try page(in: folder, query)
+        let base = try locate(folder + "/").key
+        return try page(
+            in: folder,
+            api.query(prefix: base + prefix, after: start.map { base + $0 }, isRecursive: isRecursive, count: count))
     }
 
     func page(in folder: String, _ query: [String: String]) throws(LeibrixError) -> Page {
-        let (bucket, base) = Self.parts(folder + "/")
-        let response = try get(bucket, key: "", query)
-        guard response.status == 200, let listed = S3ListPage(response.body) else {
+        let place = try locate(folder + "/")
+        let response = try get(StoreKey(place.bucket), query, for: folder)
+        guard response.status == 200, let listed = api.listing(response.body, answering: query) else {
             throw Self.failure(folder, response)
         }
-        func relative(_ key: String) -> String { String(decoding: key.utf8.dropFirst(base.utf8.count), as: UTF8.self) }
+        func relative(_ key: String) -> String {
+            String(decoding: key.utf8.dropFirst(place.key.utf8.count), as: UTF8.self)
+        }
         var page = Page()
         // Some writers make an empty object for each folder.
         for object in listed.objects where !object.key.hasSuffix("/") {
-            let micros = Instant.parseMicros(object.modified) ?? 0
             page.files.append(
-                SourceFile(object: "\(folder)/\(relative(object.key))", bytes: object.bytes, micros: micros))
+                SourceFile(object: "\(folder)/\(relative(object.key))", bytes: object.bytes, micros: object.micros))
         }
-        page.folders = listed.prefixes.map { String(relative($0).dropLast()) }
+        // Some stores name the folder itself among those in it.
+        page.folders = listed.prefixes.map(relative).filter { !$0.isEmpty }.map { String($0.dropLast()) }
         guard listed.isTruncated else { return page }
-        page.next = listed.query(after: query)
+        page.next = listed.next
         guard page.next != nil else { throw Self.stuck(folder) }
         return page
     }
@@ -79,26 +78,26 @@ struct BucketClient: Sendable {
         throw Self.stuck(folder)
     }
 
-    /// The files directly in a folder.
+    /// The files directly in a folder, each once and in order; with `start`, those after that name.
     func files(in folder: String, prefix: String = "", after start: String? = nil) throws(LeibrixError) -> [SourceFile]
     {
-        try completed(try page(in: folder, prefix: prefix, after: start), in: folder).files
+        let all = try completed(try page(in: folder, prefix: prefix, after: start), in: folder).files
+        return SourceFiles.ordered(all.filter { start?.utf8.lexicographicallyPrecedes($0.name.utf8) ?? true })
     }
 
     /// nil where there is no such object.
     func read(_ path: String) throws(LeibrixError) -> [UInt8]? {
-        let (bucket, key) = Self.parts(path)
-        let response = try get(bucket, key: key, [:])
+        let response = try get(try locate(path), [:], for: path)
         guard [200, 404].contains(response.status) else { throw Self.failure(path, response) }
         return response.status == 200 ? response.body : nil
     }
 
-    private static func parts(_ path: String) -> (bucket: String, key: String) {
-        let pieces = path.unicodeScalars.split(separator: "/", maxSplits: 3, omittingEmptySubsequences: false)
-        return (pieces.count > 2 ? String(pieces[2]) : "", pieces.count > 3 ? String(pieces[3]) : "")
+    private func locate(_ path: String) throws(LeibrixError) -> StoreKey {
+        guard let place = api.locate(path) else { throw SourceFiles.missing(path) }
+        return place
     }
 
-    private func get(_ bucket: String, key: String, _ query: [String: String]) throws(LeibrixError)
+    private func get(_ place: StoreKey, _ query: [String: String], for path: String) throws(LeibrixError)
         -> HTTPService.Response
     {
         var pauses = Self.retryPausesMS[...]
@@ -111,49 +110,29 @@ struct BucketClient: Sendable {
             return true
         }
         while true {
-            let region = session.regions.withLock { $0[bucket] } ?? settings["region"] ?? "us-east-1"
+            let request = try api.request(place, query: query, region: session.regions.withLock { $0[place.bucket] })
             let response: HTTPService.Response
-            do throws(LeibrixError) { response = try attempt(bucket, region, key, query) } catch {
+            do throws(LeibrixError) { response = try attempt(request) } catch {
                 if error.code == .sourceUnavailable, mayRetry() { continue }
-                throw Self.unavailable("s3://\(bucket)/\(key): \(error.message)")
+                throw Self.unavailable("\(path): \(error.message)")
             }
-            if [301, 307, 400].contains(response.status), let right = response.bucketRegion, right != region,
+            if [301, 307, 400].contains(response.status), let right = response.bucketRegion, right != request.region,
                 CatalogSpec.isHostLabel(right), mayRetry()
             {
-                session.regions.withLock { $0[bucket] = right }
+                session.regions.withLock { $0[place.bucket] = right }
             } else if ![408, 429, 500, 502, 503, 504].contains(response.status) || !mayRetry() {
                 return response
             }
         }
     }
 
-    private func attempt(_ bucket: String, _ region: String, _ key: String, _ query: [String: String])
-        throws(LeibrixError) -> HTTPService.Response
-    {
-        let scheme = settings["use_ssl"] == "false" ? "http" : "https"
-        var service = try HTTPService(settings["endpoint"] ?? "\(scheme)://s3.\(region).amazonaws.com")
-        let (name, query) = (HTTPService.escaped(bucket), AWSSigner.query(query))
-        var path = "/" + HTTPService.escaped(key, keeping: "/")
-        // Amazon's certificates do not cover a bucket with a dot in its name.
-        if settings["url_style"] == "path" || settings["endpoint"] == nil && bucket.contains(".") {
-            path = "/" + name + path
-        } else {
-            let scheme = service.isSecure ? "https" : "http"
-            service = try HTTPService("\(scheme)://\(name).\(service.authority)\(service.basePath)")
-        }
-        var fields: [String] = []
-        if let key = settings["key"], !key.isEmpty {
-            let signer = AWSSigner(
-                service: "s3", region: region, key: key, secret: settings["secret"] ?? "",
-                sessionToken: settings["session_token"].flatMap { $0.isEmpty ? nil : $0 })
-            fields = signer.fields(
-                "GET", host: service.hostField, path: service.basePath + path, query: query, body: [])
-        }
-        var response = try send(to: service, query.isEmpty ? path : path + "?" + query, fields: fields)
+    private func attempt(_ request: StoreRequest) throws(LeibrixError) -> HTTPService.Response {
+        var service = request.service
+        var response = try send(to: service, request.target, fields: request.fields)
         // The signature is for the first address alone. The loader's guard checks each further host.
         for _ in 0..<Self.redirectsMax {
             guard [301, 302, 303, 307, 308].contains(response.status), let location = response.location,
-                response.bucketRegion == nil || response.bucketRegion == region
+                response.bucketRegion == nil || response.bucketRegion == request.region
             else { break }
             let address = location.hasPrefix("/") ? service.origin + location : location
             let pieces = address.split(separator: "/", maxSplits: 3, omittingEmptySubsequences: false)

@@ -17,8 +17,8 @@ final class LakeContext: Sendable {
     let chain: AWSCredentialChain
     let manifests = ManifestCopies()
     private let bucketSession = BucketClient.Session()
-    /// The settings of the current request's S3 secrets, by their scopes without a scheme.
-    private let bucketSettings = Lock<[String: [String: String]]>([:])
+    /// With the keys of the current request's secrets, by their scopes without a scheme.
+    private let stores = Lock<[ObjectStore.Kind: [String: any StoreAPI]]>([:])
     /// What confined instances are opened with, and whether that has grown since they were.
     private let confined = Lock<(extensions: Set<String>, hasGrown: Bool)>(([], false))
 
@@ -70,14 +70,15 @@ final class LakeContext: Sendable {
         } catch { throw error.ofDatabase(of: catalog) }
     }
 
-    /// nil forgets all.
-    func useBucketSettings(_ settings: [String: String]?, scope: String = "") {
-        bucketSettings.withLock { if let settings { $0[scope] = settings } else { $0 = [:] } }
+    func use(_ api: any StoreAPI, for kind: ObjectStore.Kind, scope: String) {
+        stores.withLock { $0[kind, default: [:]][scope] = api }
     }
 
-    /// With the keys that DuckDB would use. nil for other stores, and for a place that DuckDB has to judge.
+    func forgetStores() { stores.withLock { $0 = [:] } }
+
+    /// With the keys that DuckDB would use. nil for a local path, and for a place that DuckDB has to judge.
     func bucket(at path: String, tenant: String) -> BucketClient? {
-        guard ObjectStore.Kind(uri: path) == .s3, !path.unicodeScalars.contains("?"),
+        guard let kind = ObjectStore.Kind(uri: path), !path.unicodeScalars.contains("?"),
             !path.parts(between: "/").contains(where: { $0 == "." || $0 == ".." })
         else { return nil }
         if let directories = configuration.access(tenant)?.directories,
@@ -86,10 +87,11 @@ final class LakeContext: Sendable {
             return nil
         }
         let place = ObjectStore.withoutScheme(path)
-        let found = bucketSettings.withLock { all in
-            all.filter { (place + "/").hasPrefix($0.key) }.max { $0.key.count < $1.key.count }?.value
+        let scoped = stores.withLock { $0[kind] ?? [:] }.filter { (place + "/").hasPrefix($0.key) }
+        guard let api = scoped.max(by: { $0.key.count < $1.key.count })?.value, api.locate(path) != nil else {
+            return nil
         }
-        return found.map { BucketClient(settings: $0, session: bucketSession) }
+        return BucketClient(api: api, session: bucketSession)
     }
 
     /// Loading one takes up to a second, so each is loaded when it is first needed. A confined instance can load no more:

@@ -82,7 +82,7 @@ struct ObjectStore {
         let path = Self.withoutScheme(place).prefix { !"*?[{".contains($0) }
         context.hasSecrets.store(true, ordering: .relaxed)
         for scope in Set(isDefault ? [path, path.prefix { $0 != "/" }, ""] : [path]) {
-            if kind == .s3, let bucketSettings { context.useBucketSettings(bucketSettings, scope: String(scope)) }
+            if let api = api(kind) { context.use(api, for: kind, scope: String(scope)) }
             let scopes = kind.schemes.map { $0 + scope }
             try connection.execute(
                 """
@@ -132,13 +132,18 @@ struct ObjectStore {
     }
 
     /// For `BucketClient`; nil where the environment has settings that DuckDB alone reads.
-    private var bucketSettings: [String: String]? {
+    private func api(_ kind: Kind) -> (any StoreAPI)? {
+        var settings = effectiveSettings(kind)
+        let endpoint = settings["endpoint"] ?? (kind == .gcs ? "storage.googleapis.com" : nil)
+        settings["endpoint"] = endpoint.map { (isEncrypted ? "https://" : "http://") + Self.withoutScheme($0) }
+        if kind == .azure { return AzureBlobAPI(settings: settings) }
         guard !ChildProcess.environment.contains(where: { $0.hasPrefix("DUCKDB_S3_") }) else { return nil }
-        var settings = effectiveSettings(.s3)
-        settings["endpoint"] = settings["endpoint"].map {
-            (isEncrypted ? "https://" : "http://") + Self.withoutScheme($0)
+        if kind == .gcs {
+            settings["url_style"] = settings["url_style"] ?? "path"
+        } else {
+            settings["bearer_token"] = nil
         }
-        return settings
+        return S3API(settings: settings)
     }
 
     static func host(of endpoint: String) -> Substring { withoutScheme(endpoint).prefix { $0 != ":" && $0 != "/" } }

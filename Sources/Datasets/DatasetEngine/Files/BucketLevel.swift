@@ -22,7 +22,6 @@ struct BucketLevel: Sendable {
         guard !formats.contains(where: \.endsListing) else { return }
         level = try bucket.completed(level, in: folder)
         files = level.files
-        // In the order of their keys.
         rest = level.folders.filter { includesHidden || !SourceFiles.isHidden($0) }
         if rest.count > 1 { try listSmallFolders(bucket) }
     }
@@ -51,32 +50,32 @@ struct BucketLevel: Sendable {
         return shows(try bucket.completed(try bucket.page(in: folder), in: folder))
     }
 
+    /// Takes from `rest` the folders that a recursive listing is seen to have whole.
     private mutating func listSmallFolders(_ bucket: BucketClient) throws(LeibrixError) {
-        var page = try bucket.page(in: folder, after: rest[0], isRecursive: true)
+        let first = rest.min { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+        var page = try bucket.page(in: folder, after: first, isRecursive: true)
         var (found, names, last): ([SourceFile], Set<String>, String?) = ([], [], nil)
         while true {
             var onPage: Set<String> = []
             for file in page.files {
                 let steps = SourceFiles.steps(to: file.uri, from: folder)
-                last = steps.count > 1 ? steps[0] : nil
-                guard let last else { continue }
+                let name = steps.count > 1 ? steps[0] : nil
+                // A store that comes back to a folder lists in no order, so no folder is known to be whole.
+                if let name, name != last, !names.insert(name).inserted { return }
+                last = name
+                guard let name else { continue }
                 found.append(file)
-                onPage.insert(last)
+                onPage.insert(name)
             }
-            names.formUnion(onPage)
-            guard let next = page.next else {
-                files += found
-                rest = []
-                return
-            }
-            if onPage.count < Self.foldersPerPageMin {
-                // The page ends inside a folder, which is listed again by itself.
-                let unfinished = last.map { "\(folder)/\($0)/" }
-                files += found.filter { file in unfinished.map { !file.uri.hasPrefix($0) } ?? true }
-                rest.removeAll { names.contains($0) && $0 != last }
-                return
-            }
+            guard let next = page.next, onPage.count >= Self.foldersPerPageMin else { break }
             page = try bucket.page(in: folder, next)
         }
+        // The folder that a page ends in is listed again by itself.
+        if page.next != nil, let last {
+            names.remove(last)
+            found.removeAll { $0.uri.hasPrefix("\(folder)/\(last)/") }
+        }
+        files += found
+        rest.removeAll(where: names.contains)
     }
 }

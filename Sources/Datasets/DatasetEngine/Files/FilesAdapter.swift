@@ -78,7 +78,8 @@ struct FilesAdapter: SourceAdapter {
     /// The data files that have the path, with or without their suffixes.
     private func files(namedLike path: String, _ connection: Connection) throws(LeibrixError) -> [SourceFile] {
         let name = path.fileName
-        let similar = try SourceFiles.list(in: String(path.dropLast(name.count + 1)), prefix: name, connection)
+        let similar = try LoaderFiles(catalog, lakes, connection).files(
+            in: String(path.dropLast(name.count + 1)), prefix: name)
         return try DataFileName.dataFiles(
             similar.filter { $0.name == name || DataFileName($0.name).stem == name }, connection)
     }
@@ -129,7 +130,7 @@ struct FilesAdapter: SourceAdapter {
             return try poll([file], pinned)
         }
         if table.count > 1, try warehouse.registeredTables().contains(table) {
-            return icebergPoll(try warehouse.metadataLocation(table, connection), pinned)
+            return icebergPoll(try warehouse.currentVersion(table, connection), pinned)
         }
         for folder in try folders(of: table) {
             let tree = try tree(folder, isRead: true, connection)
@@ -156,9 +157,9 @@ struct FilesAdapter: SourceAdapter {
 
     func poll(_ table: [String], since mark: String, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
         let all = try folders(of: table) + (table == rootTable ? [root] : [])
-        if mark.hasSuffix("@"), case let known = String(mark.dropLast()) {
+        if mark.hasSuffix("@"), case let known = IcebergVersion.location(inMark: mark) {
             guard all.contains(where: { known == "\($0)/metadata/\(known.fileName)" }) else { return nil }
-            return try warehouse.location(since: known, connection).map { icebergPoll($0, nil) }
+            return try warehouse.currentVersion(since: known, connection).map { icebergPoll($0, nil) }
         }
         // The usual places of a Delta table.
         for folder in [all[0], all[all.count - 1]] {
@@ -175,7 +176,7 @@ struct FilesAdapter: SourceAdapter {
         throws(LeibrixError) -> SourcePoll
     {
         try SourceAdapters.refuseSnapshot(pinned, catalog)
-        if files.first?.uri != root { try TableFormat.refuseDuckLake(files) }
+        if files.first?.uri != root { try TableFormat.refuseByNames(files) }
         // A table in a format that is not read is worth a new report, and a writer's temporary file is not.
         let tables = skipped.filter { DataFileName($0.name).mayBeTable }.prefix(Self.skippedFilesMax).map(\.uri)
         // The marks of releases that kept no sheet's name differ, so their datasets are loaded once more, and get one.
@@ -195,13 +196,14 @@ struct FilesAdapter: SourceAdapter {
             poll.format = .delta
             return poll
         case .iceberg:
-            return try warehouse.locationByFolder(tree.path + "/metadata", connection).map { icebergPoll($0, pinned) }
+            return try warehouse.currentVersion(in: tree.path + "/metadata", connection).map { icebergPoll($0, pinned) }
         case .hudi, .paimon, .sparkStream: throw format.refusal(tree.path)
         }
     }
 
-    private func icebergPoll(_ location: String, _ pinned: String?) -> SourcePoll {
-        SourcePoll(mark: "\(location)@\(pinned ?? "")", snapshotID: pinned, location: location, format: .iceberg)
+    private func icebergPoll(_ version: IcebergVersion, _ pinned: String?) -> SourcePoll {
+        let mark = version.mark(pinned: pinned) + (pinned == nil ? "@" : "")
+        return SourcePoll(mark: mark, snapshotID: pinned, location: version.location, format: .iceberg)
     }
 
     private func adapter(_ format: CatalogType) -> any SourceAdapter {

@@ -14,6 +14,7 @@ struct FolderListing {
     private(set) var files: [SourceFile] = []
     /// By the path of the table's folder.
     private(set) var formats: [String: Set<TableFormat>] = [:]
+    private(set) var markers = CommitMarkers()
 
     init(below folder: String, includesHidden: Bool = false, _ lake: LoaderFiles) throws(LeibrixError) {
         (self.folder, self.includesHidden) = (folder, includesHidden)
@@ -63,6 +64,7 @@ struct FolderListing {
         found.formUnion(entries.compactMap { TableFormat(path: [$0.name]) })
         if !found.isEmpty { formats[path] = found }
         guard !found.contains(where: \.endsListing) else { return }
+        for entry in entries where !isVisible(entry.name) { markers.note(path + "/" + entry.name) }
         for entry in entries where isVisible(entry.name) {
             let child = path + "/" + entry.name
             if entry.isDirectory {
@@ -85,7 +87,7 @@ struct FolderListing {
             }
             pending = levels.flatMap { level in level.rest.map { "\(level.folder)/\($0)" } }
         }
-        files.sort { $0.uri < $1.uri }
+        files = SourceFiles.ordered(files)
     }
 
     private mutating func add(_ file: SourceFile) {
@@ -95,7 +97,7 @@ struct FolderListing {
             guard let format = TableFormat(path: steps.suffix(length)), parents.allSatisfy(isVisible) else { continue }
             formats[([folder] + parents).joined(separator: "/"), default: []].insert(format)
         }
-        if steps.allSatisfy(isVisible) { files.append(file) }
+        if steps.allSatisfy(isVisible) { files.append(file) } else { markers.note(file.uri) }
     }
 
     private mutating func dropContentsOfTables() {

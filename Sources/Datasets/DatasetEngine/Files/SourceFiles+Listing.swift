@@ -52,6 +52,16 @@ extension SourceFiles {
         return try matching(path.hasPrefix("http") ? path : pattern, connection).first
     }
 
+    /// By path, each once: a store may repeat a key or a folder on its next page.
+    static func ordered(_ files: [SourceFile]) -> [SourceFile] {
+        var result: [SourceFile] = []
+        for file in files.sorted(by: { $0.uri < $1.uri })
+        where result.last?.uri.utf8.elementsEqual(file.uri.utf8) != true {
+            result.append(file)
+        }
+        return result
+    }
+
     /// The names of the folders and of the file.
     static func steps(to path: String, from folder: String) -> [String] {
         String(decoding: path.utf8.dropFirst(folder.utf8.count), as: UTF8.self).parts(between: "/")

@@ -62,9 +62,9 @@ struct SparkStreamLog {
 }
 
 extension FolderListing {
-    /// Without what Spark's streams have not committed.
+    /// Without what Spark's streams or Databricks' transactions have not committed.
     func committedFiles(_ lake: LoaderFiles) throws(LeibrixError) -> [SourceFile] {
-        var files = files
+        var files = try markers.committed(files, lake)
         for (path, found) in formats.sorted(by: { $0.key < $1.key }) where found == [.sparkStream] {
             files = try SparkStreamLog(of: path, lake).committed(files, lake)
         }

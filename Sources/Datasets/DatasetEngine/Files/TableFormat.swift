@@ -62,8 +62,28 @@ enum TableFormat: Comparable, CaseIterable, Sendable {
             .notSupported, "\(folder) is \(title), whose files give wrong rows without its metadata", hint: hint)
     }
 
-    /// DuckLake keeps all metadata in a database, so only its files' names give it away.
-    static func refuseDuckLake(_ files: [SourceFile]) throws(LeibrixError) {
+    /// For formats that keep all metadata in a database, so that only the names of their files give them away.
+    static func refuseByNames(_ files: [SourceFile]) throws(LeibrixError) {
+        try refuseDuckLake(files)
+        try refuseHiveTransactions(files)
+    }
+
+    /// A compaction's base_N repeats the rows of the delta_M_N before it, and an aborted write leaves its folder.
+    private static func refuseHiveTransactions(_ files: [SourceFile]) throws(LeibrixError) {
+        let folders = Set(files.map { String($0.uri.dropLast($0.name.count + 1)) })
+        let found = folders.filter { folder in
+            let words = folder.fileName.parts(between: "_")
+            let numbers = words.dropFirst().prefix { $0.count == 7 && $0.allSatisfy(\.isNumber) }.count
+            return words.first == "base" && numbers == 1 || words.first == "delta" && numbers == 2
+        }
+        guard folders.count > 1, let first = found.min() else { return }
+        throw LeibrixError(
+            .notSupported,
+            "\(first) belongs to a transactional Hive table, whose files give wrong rows without its metastore",
+            hint: "Read it through Trino or JDBC.")
+    }
+
+    private static func refuseDuckLake(_ files: [SourceFile]) throws(LeibrixError) {
         let found = files.first { file in
             let name = file.name
             guard name.hasPrefix("ducklake-"), name.hasSuffix(".parquet") else { return false }

@@ -155,7 +155,7 @@ extension Loader {
             "probes": .bool(isProbe),
         ]
         let answer = try ask(catalog, request, call)
-        let tables = answer["tables"]?.all { $0.all(\.string) } ?? []
+        guard let tables = answer["tables"]?.all({ $0.all(\.string) }) else { return [] }
         if namespace.isEmpty {
             let skipped = answer["skipped"]?.all(\.string) ?? []
             imports.listed(catalog.key, tables: tables, skipped: skipped, atMicros: configuration.clock.wallMicros())

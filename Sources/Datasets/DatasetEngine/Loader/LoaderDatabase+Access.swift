@@ -61,6 +61,7 @@ extension DatasetEngineConfiguration {
                 .permissionDenied, "catalog \"\(catalog.name)\" is read by Arrow Flight SQL (flightsql), whose servers may send a reader to any address",
                 hint: "Administrators may make it in the tenant \(TenantRecord.defaultName).")
         }
+        // A confined instance cannot attach PostgreSQL, and SQLite opens its files past DuckDB's allowed directories.
         guard catalog.type != .ducklake || catalog.tenant == TenantRecord.defaultName else {
             throw LeibrixError(
                 .permissionDenied,

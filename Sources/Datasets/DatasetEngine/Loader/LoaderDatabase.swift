@@ -128,7 +128,7 @@ final class LoaderDatabase: Sendable {
     func connect(tenant: String, isOwn: Bool) throws(LeibrixError) -> Connection {
         let connection = try isOwn ? ownConnection(of: tenant) : sharedDatabase(of: tenant).connect()
         try connection.execute("SET TimeZone = 'UTC'")
-        lakes.useBucketSettings(nil)
+        lakes.forgetStores()
         if !isOwn, lakes.hasSecrets.exchange(false, ordering: .relaxed) { try ObjectStore.dropSecrets(connection) }
         return connection
     }

@@ -5,7 +5,7 @@
 //   do       with                                     answer
 //   greet                                             {}
 //   credentials                                       credentials: the server's own for AWS
-//   tables   catalog                                  tables; of files also skipped
+//   tables   catalog, probes                          tables; of files also skipped. Neither for a probe of a bucket
 //   poll     catalog, table, snapshot, last           mark, certain
 //   polls    catalog, tables                          polls: the same of each, or null
 //   check    catalog, spec, suggests                  schema; time_column and granularity, for a large table
@@ -88,9 +88,13 @@ final class LoaderService: Sendable {
         do throws(LeibrixError) {
             switch request["do"]?.string {
             case "tables":
+                let isProbe = request["probes"]?.bool == true
+                if isProbe, try BucketProbe.run(catalog, LoaderFiles(catalog, database.lakes, connection)) {
+                    return [:]
+                }
                 if let files = adapter as? FilesAdapter { return try files.listingMessage(in: table, connection) }
                 // A principal that may list nothing has a use for its catalog all the same.
-                let rest = request["probes"]?.bool == true ? adapter as? RESTAdapter : nil
+                let rest = isProbe ? adapter as? RESTAdapter : nil
                 let tables =
                     if let rest { try rest.permittedTables(in: []) ?? [] } else {
                         try adapter.tables(in: table, connection)

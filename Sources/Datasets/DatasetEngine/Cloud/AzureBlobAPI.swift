@@ -1,0 +1,95 @@
+// List Blobs and Get Blob, with a shared key or a SAS token. An account with a hierarchical namespace answers them too.
+internal import AWSSigning
+internal import Base
+internal import Catalog
+internal import HTTPClient
+internal import Platform
+internal import Reactor
+
+struct AzureBlobAPI: StoreAPI {
+    /// The first that tells a hierarchical namespace's directories from files.
+    private static let version = "2020-10-02"
+    private static let months: [Substring] = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(separator: " ")
+    /// From 1 January 1970 on.
+    private static let weekdays: [Substring] = "Thu Fri Sat Sun Mon Tue Wed".split(separator: " ")
+
+    /// By the names of a catalog's options. `endpoint` has its scheme.
+    let settings: [String: String]
+
+    var startsAfterKey: Bool { false }
+    private var account: String { settings["account"] ?? "" }
+
+    /// A path begins with CONTAINER, CONTAINER@ACCOUNT.DOMAIN or ACCOUNT.DOMAIN/CONTAINER.
+    func locate(_ path: String) -> StoreKey? {
+        var place = StoreKey(ObjectStore.withoutScheme(path))
+        guard place.bucket.contains(".") else { return place }
+        let names = place.bucket.parts(between: "@")
+        guard names.count <= 2, names.last?.hasPrefix(account + ".") == true else { return nil }
+        guard names.count == 2 else { return StoreKey(place.key) }
+        place.bucket = names[0]
+        return place
+    }
+
+    func query(prefix: String, after start: String?, isRecursive: Bool, count: Int?) -> [String: String] {
+        var query = ["restype": "container", "comp": "list"]
+        (query["prefix"], query["maxresults"]) = (prefix.isEmpty ? nil : prefix, count.map { String($0) })
+        if !isRecursive { query["delimiter"] = "/" }
+        return query
+    }
+
+    func listing(_ body: [UInt8], answering query: [String: String]) -> StoreListing? {
+        var (listing, isWhole, isDirectory) = (StoreListing(), false, false)
+        var object: (key: String, bytes: Int64, micros: Int64) = ("", 0, 0)
+        for (tag, text) in ListingXML.tags(in: body) {
+            switch tag {
+            case "Blob", "BlobPrefix": (object, isDirectory) = (("", 0, 0), false)
+            case "Name", #"Name Encoded="false""#: object.key = ListingXML.unescaped(text)
+            case #"Name Encoded="true""#: object.key = Place.unescaped(ListingXML.unescaped(text))
+            case "Content-Length": object.bytes = Int64(ListingXML.unescaped(text)) ?? 0
+            case "Last-Modified": object.micros = Self.micros(ofDate: ListingXML.unescaped(text)) ?? 0
+            case "ResourceType": isDirectory = ListingXML.unescaped(text) == "directory"
+            case "/Blob" where !isDirectory: listing.objects.append(object)
+            case "/BlobPrefix": listing.prefixes.append(object.key)
+            case "NextMarker" where !text.isEmpty:
+                let next = query.merging(["marker": ListingXML.unescaped(text)]) { $1 }
+                (listing.isTruncated, listing.next) = (true, next == query ? nil : next)
+            case "/EnumerationResults": isWhole = true
+            default: break
+            }
+        }
+        return isWhole ? listing : nil
+    }
+
+    func request(_ place: StoreKey, query: [String: String], region: String?) throws(LeibrixError) -> StoreRequest {
+        let endpoint = settings["endpoint"] ?? "https://\(account).blob.core.windows.net"
+        let service = try HTTPService(endpoint.replacing(".dfs.", with: ".blob.", maxReplacements: 1))
+        let path = "/" + HTTPService.escaped(place.bucket + (place.key.isEmpty ? "" : "/" + place.key), keeping: "/")
+        let token = settings["sas_token"].map { String($0.drop { $0 == "?" }) } ?? ""
+        let parameters = [AWSSigner.query(query), token].filter { !$0.isEmpty }.joined(separator: "&")
+        var fields = ["x-ms-date:" + Self.date(micros: Clock.system.wallMicros()), "x-ms-version:" + Self.version]
+        if let key = settings["account_key"].flatMap({ Base64.decode($0) }) {
+            // The empty lines are those of the standard header fields, none of which is sent.
+            let resource =
+                ["/" + account + service.basePath + path] + query.sorted { $0.key < $1.key }.map { "\($0):\($1)" }
+            let text = (["GET"] + [String](repeating: "", count: 11) + fields + resource).joined(separator: "\n")
+            let signature = Base64.encode(Digest.hmacSHA256(key: key, Array(text.utf8)))
+            fields.append("Authorization: SharedKey \(account):\(signature)")
+        }
+        return StoreRequest(
+            service: service, target: parameters.isEmpty ? path : path + "?" + parameters, fields: fields)
+    }
+
+    /// Such as "Thu, 01 Jan 2026 00:00:00 GMT".
+    static func date(micros: Int64) -> String {
+        let (days, second) = Int(micros / 1_000_000).quotientAndRemainder(dividingBy: 86_400)
+        let day = CivilDate(daysSinceEpoch: days)
+        let time = [second / 3_600, second / 60 % 60, second % 60].map { padded($0, 2) }.joined(separator: ":")
+        return "\(weekdays[days % 7]), \(padded(day.day, 2)) \(months[day.month - 1]) \(day.year) \(time) GMT"
+    }
+
+    static func micros(ofDate text: String) -> Int64? {
+        let words = text.split(separator: " ")
+        guard words.count == 6, let month = months.firstIndex(of: words[2]) else { return nil }
+        return Instant.parseMicros("\(words[3])-\(padded(month + 1, 2))-\(words[1])T\(words[4])Z")
+    }
+}
