@@ -9,6 +9,7 @@ import json
 import os
 import subprocess
 import sys
+import threading
 import time
 import urllib.parse
 import uuid
@@ -24,6 +25,7 @@ from own_server import Server  # noqa: E402
 
 import delta_log  # noqa: E402
 import pyarrow.parquet as pq  # noqa: E402
+from deltalake import DeltaTable  # noqa: E402
 from pyiceberg.io import load_file_io  # noqa: E402
 from pyiceberg.manifest import DataFile, ManifestEntry, ManifestEntryStatus, write_manifest, write_manifest_list  # noqa: E402
 from pyiceberg.typedef import Record  # noqa: E402
@@ -43,6 +45,13 @@ def refresh(name):
     store.taken()
     server.execute(f"REFRESH DATASET {name}")
     return store.taken()
+
+
+def note_start(used):
+    """Appends the server's CPU seconds when it reads its first data file."""
+    while not any(request.path.endswith(".parquet") for request in store.requests):
+        time.sleep(0.25)
+    used.append(server.processor_seconds())
 
 
 class ManyManifests:
@@ -168,7 +177,11 @@ with Server(program, f"{folder}/server") as server:
         """an idle poll of a Delta table is one request, and sees a table that was written anew"""
         commits = sized(30, 10_000)
         store.page_keys = sized(10, 1000)
-        files = delta_log.append(0, ids(2), *DEFINITION)
+        write(f"{folder}/delta", files := delta_log.append(0, ids(2), *DEFINITION))
+        DeltaTable(f"{folder}/delta").create_checkpoint()
+        # The later commits change nothing, so this checkpoint holds for any of them.
+        with open(f"{folder}/delta/_delta_log/{0:020}.checkpoint.parquet", "rb") as checkpoint:
+            files[f"_delta_log/{commits - 10:020}.checkpoint.parquet"] = checkpoint.read()
         for version in range(1, commits):
             files |= delta_log.commit(version, {"commitInfo": {}})
         put("delta/t", files)
@@ -195,8 +208,11 @@ with Server(program, f"{folder}/server") as server:
             (table := ManyManifests(f"{kind}/ns/t", pattern)).commit(manifests)
             source = catalog(server, type=kind, uri=f"s3://lake/{kind}", **store.options)
             begun, seconds, _ = time.monotonic(), server.processor_seconds(), store.taken()
+            used = []
+            (watch := threading.Thread(target=note_start, args=[used], daemon=True)).start()
             name = load(server, f"{source}.ns.t")
-            seconds = server.processor_seconds() - seconds
+            watch.join()
+            seconds = used[0] - seconds
             first = next(request.time for request in store.requests if request.path.endswith(".parquet"))
             equal(
                 (count(server, name), sum(request.path.endswith("-m0.avro") for request in store.requests)),
@@ -206,7 +222,7 @@ with Server(program, f"{folder}/server") as server:
             table.commit(1)
             others = [request for request in refresh(name) if not request.path.endswith(f"/{manifests}.parquet")]
             print(
-                f"     {manifests} manifests: {first - begun:.1f} s to start, {seconds:.1f} s of CPU to READY; "
+                f"     {manifests} manifests: {first - begun:.1f} s to start, {seconds:.1f} s of CPU; "
                 f"idle {len(idle)}, commit {len(others)}"
             )
             equal(count(server, name), manifests + 1)

@@ -11,11 +11,18 @@ enum IcebergManifestGuard {
     private static let sound = Lock<Set<String>>([])
 
     /// Looks at the manifests that were not looked at before. Throws `notSupported`.
-    static func check(_ paths: [String], _ lake: LoaderFiles) throws(LeibrixError) {
+    /// `fetched` has those that are in memory, which saves a query for each.
+    static func check(_ paths: [String], _ lake: LoaderFiles, fetched: (String) -> [UInt8]?) throws(LeibrixError) {
         let new = sound.withLock { sound in paths.filter { !sound.contains($0) } }
+        // A table's manifests have few schemas among them.
+        var schemas: Set<ArraySlice<UInt8>?> = []
         for path in new {
-            guard let schema = try AvroHeader(of: path, lake)["avro.schema"] else { continue }
-            guard lacksIDs(schema) else { continue }
+            let header =
+                if let bytes = fetched(path) { AvroHeader(bytes, fileBytes: Int64(bytes.count), name: path) } else {
+                    try AvroHeader(of: path, lake)
+                }
+            guard schemas.insert(header.schemaBytes).inserted, let schema = header["avro.schema"], lacksIDs(schema)
+            else { continue }
             throw LeibrixError(
                 .notSupported, "the manifest \(path) has maps without field ids, which the format asks for",
                 hint: "Rewrite the table's manifests with another writer: Spark's rewrite_manifests, for instance.")

@@ -26,7 +26,10 @@ final class ManifestCopies: Sendable {
         guard var list = try IcebergManifestList(of: snapshot, in: metadata, lake) else { return nil }
         let paths = try lake.connection().rows("SELECT manifest_path FROM \(list.relation)").compactMap { $0[0].text }
         if !isMoved { try copy(paths, of: metadata, &lake) }
-        try IcebergManifestGuard.check(paths.map(metadata.location), lake)
+        let table = metadata.json["table-uuid"]?.string ?? ""
+        try IcebergManifestGuard.check(paths.map(metadata.location), lake) { path in
+            known.withLock { $0.files[table + path] }
+        }
         let copies = lake.copies
         if paths.contains(where: { copies[$0] != nil }) {
             list.use(copies: Dictionary(paths.map { ($0, copies[$0] ?? $0) }) { first, _ in first })

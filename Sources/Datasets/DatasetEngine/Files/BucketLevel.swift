@@ -59,17 +59,18 @@ struct BucketLevel: Sendable {
             var onPage: Set<String> = []
             for file in page.files {
                 let steps = SourceFiles.steps(to: file.uri, from: folder)
-                let name = steps.count > 1 ? steps[0] : nil
-                // A store that comes back to a folder lists in no order, so no folder is known to be whole.
-                if let name, name != last, !names.insert(name).inserted { return }
-                last = name
-                guard let name else { continue }
+                last = steps.count > 1 ? steps[0] : nil
+                guard let name = last else { continue }
                 found.append(file)
                 onPage.insert(name)
             }
+            names.formUnion(onPage)
             guard let next = page.next, onPage.count >= Self.foldersPerPageMin else { break }
             page = try bucket.page(in: folder, next)
         }
+        // Of an unfinished listing that has no order, no folder is known to be whole.
+        let isOrdered = !zip(found, found.dropFirst()).contains { $1.uri.utf8.lexicographicallyPrecedes($0.uri.utf8) }
+        guard isOrdered || page.next == nil else { return }
         // The folder that a page ends in is listed again by itself.
         if page.next != nil, let last {
             names.remove(last)

@@ -10,9 +10,14 @@ package struct AvroHeader {
     /// Has no values for a file that is not Avro, and lacks those beyond its first megabyte.
     package init(of location: String, _ files: any LakeFiles) throws(LeibrixError) {
         let head = try files.head(of: location, bytesMax: Self.bytesMax)
-        fileBytes = head.size
-        guard head.bytes.starts(with: [0x4F, 0x62, 0x6A, 0x01]) else { return }
-        try? read(ByteCursor(head.bytes.dropFirst(4), name: location))
+        self.init(head.bytes, fileBytes: head.size, name: location)
+    }
+
+    /// From a file's first bytes.
+    package init(_ bytes: [UInt8], fileBytes: Int64, name: String) {
+        self.fileBytes = fileBytes
+        guard bytes.starts(with: [0x4F, 0x62, 0x6A, 0x01]) else { return }
+        try? read(ByteCursor(bytes.dropFirst(4), name: name))
     }
 
     private mutating func read(_ start: ByteCursor) throws(LeibrixError) {
@@ -26,6 +31,8 @@ package struct AvroHeader {
             }
         }
     }
+
+    package var schemaBytes: ArraySlice<UInt8>? { values["avro.schema"] }
 
     /// A value that is JSON, such as "avro.schema".
     package subscript(_ name: String) -> JSON? { values[name].flatMap { try? JSON.parse(utf8: Array($0)) } }
