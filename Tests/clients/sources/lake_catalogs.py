@@ -100,6 +100,15 @@ with postgres() as (database, _), Server(program, f"{folder}/server") as server:
 
     @checked
     def _():
+        """a DuckLake's view and a missing catalog file are refused as such"""
+        writer.execute(f"ATTACH 'ducklake:postgres:{uri}' AS l (METADATA_SCHEMA 'lake')")
+        writer.execute("CREATE VIEW l.v AS FROM l.t; DETACH l")
+        source = catalog(server, type="ducklake", uri=uri, metadata_schema="lake")
+        refused(server, f"CREATE DATASET x FROM {source}.v", "0A000", "is a view")
+        refused(server, f"CREATE CATALOG x WITH {option_list(type='ducklake', uri=folder)}", "no DuckDB or SQLite file")
+
+    @checked
+    def _():
         """Iceberg's JDBC catalog: appends, deletes, compaction and a schema change"""
         tables = SqlCatalog(
             "lake", uri=uri.replace("postgresql", "postgresql+psycopg"), warehouse=f"file://{folder}/ice"
@@ -109,6 +118,10 @@ with postgres() as (database, _), Server(program, f"{folder}/server") as server:
         tables.create_table("ns.dropped", ids(0).schema)
         tables.drop_table("ns.dropped")
         source = catalog(server, type="iceberg", uri="jdbc:" + uri)
+        database.execute("""ALTER TABLE iceberg_tables ADD COLUMN IF NOT EXISTS iceberg_type text;
+            INSERT INTO iceberg_tables (catalog_name, table_namespace, table_name, metadata_location, iceberg_type)
+            VALUES ('lake', 'ns', 'v', '/v.metadata.json', 'VIEW')""")
+        refused(server, f"CREATE DATASET x FROM {source}.ns.v", "0A000", "is a view")
         equal(len(rows(server, f"SHOW TABLES FROM {source}")), 1)
         name = load(server, f"{source}.ns.t")
         for change in (

@@ -33,6 +33,9 @@ struct DuckLakeAdapter: SourceAdapter {
 
     private func attach(_ connection: Connection) throws(LeibrixError) {
         guard !lakes.isAttached(attached) else { return }
+        if catalog.metadataDatabase == nil, Files.status(path)?.isDirectory != false {
+            throw SourceAdapters.unavailable(catalog, "there is no DuckDB or SQLite file \(path)")
+        }
         lakes.detachAfterRequest(attached, connection)
         try attach(dataPath: catalog["data_path"].map(SourceAdapters.path), connection)
         guard catalog["data_path"] == nil, case let written = try dataPath(connection), !Place.isWhole(written) else {
@@ -64,11 +67,14 @@ struct DuckLakeAdapter: SourceAdapter {
         try connection.rows("SELECT data_path FROM ducklake_settings('\(attached)')").first?.first?.text ?? ""
     }
 
-    /// Those that exist now.
-    private func identifiers(_ connection: Connection) throws(LeibrixError) -> [[String]: Int64] {
+    /// Of the tables or views that exist now.
+    private func identifiers(of kind: String = "table", _ connection: Connection) throws(LeibrixError)
+        -> [[String]: Int64]
+    {
         let rows = try connection.rows(
             """
-            SELECT schema_name, table_name, table_id FROM \(metadata("table")) t JOIN \(metadata("schema")) s USING (schema_id)
+            SELECT schema_name, \(kind)_name, \(kind)_id
+            FROM \(metadata(kind)) t JOIN \(metadata("schema")) s USING (schema_id)
             WHERE t.end_snapshot IS NULL AND s.end_snapshot IS NULL
             """)
         return Dictionary(rows.map { ([$0[0].text ?? "", $0[1].text ?? ""], $0[2].int64 ?? 0) }) { first, _ in first }
@@ -94,7 +100,11 @@ struct DuckLakeAdapter: SourceAdapter {
         let wanted = Self.qualified(table).map(ColumnDefinition.folded)
         guard
             let id = try identifiers(connection).first(where: { $0.key.map(ColumnDefinition.folded) == wanted })?.value
-        else { throw try SourceAdapters.noTable(table, catalog, tables(connection)) }
+        else {
+            let views = try identifiers(of: "view", connection).keys.map { $0.map(ColumnDefinition.folded) }
+            if views.contains(wanted) { throw SourceAdapters.refusal(ofView: table, catalog) }
+            throw try SourceAdapters.noTable(table, catalog, tables(connection))
+        }
         let only = pinned.map { " WHERE snapshot_id = \(Int64($0) ?? -1)" } ?? ""
         guard
             let snapshot = try connection.rows("SELECT max(snapshot_id) FROM \(metadata("snapshot"))\(only)").first?[0]

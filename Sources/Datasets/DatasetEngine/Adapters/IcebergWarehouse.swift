@@ -32,6 +32,9 @@ struct IcebergWarehouse {
         for folder in folders(of: table) where catalog.metadataDatabase == nil {
             if let version = try currentVersion(in: folder + "/metadata", connection) { return version }
         }
+        if catalog.metadataDatabase != nil, try !entries(of: table, areViews: true).joined().isEmpty {
+            throw SourceAdapters.refusal(ofView: table, catalog)
+        }
         throw try SourceAdapters.noTable(table, catalog, tables(connection))
     }
 
@@ -59,7 +62,9 @@ struct IcebergWarehouse {
     }
 
     /// Of each database: the rows of one table, or of all.
-    private func entries(of table: [String]?) throws(LeibrixError) -> [[IcebergSQLCatalog.Entry]] {
+    private func entries(of table: [String]?, areViews: Bool = false) throws(LeibrixError)
+        -> [[IcebergSQLCatalog.Entry]]
+    {
         guard catalog.metadataDatabase != nil else {
             return try databases().map { (database) throws(LeibrixError) in
                 try database.entries(catalog: catalog["catalog_name"], table: table)
@@ -75,7 +80,8 @@ struct IcebergWarehouse {
         // Views are in the same table, where it has the column iceberg_type.
         let sql = """
             SELECT catalog_name, table_namespace, table_name, metadata_location FROM iceberg_tables t
-            WHERE to_jsonb(t) ->> 'iceberg_type' IS DISTINCT FROM 'VIEW'\(conditions.joined()) ORDER BY 1
+            WHERE (to_jsonb(t) ->> 'iceberg_type' IS NOT DISTINCT FROM 'VIEW') = \(areViews)\(conditions.joined())
+            ORDER BY 1
             """
         return [try lakes.rows(sql, inDatabaseOf: catalog).compactMap { IcebergSQLCatalog.Entry($0.map(\.text)) }]
     }

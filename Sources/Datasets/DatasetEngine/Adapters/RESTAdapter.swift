@@ -77,9 +77,7 @@ struct RESTAdapter: SourceAdapter {
         guard path.count > 1, try lakes.client(catalog).hasView(path) else {
             throw SourceAdapters.noTable(table, catalog, known)
         }
-        throw LeibrixError(
-            .notSupported, "\"\(table.joined(separator: "."))\" of catalog \"\(catalog.name)\" is a view",
-            hint: "Load its tables as datasets and define the view here, or read it through Trino.")
+        throw SourceAdapters.refusal(ofView: table, catalog)
     }
 
     func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {

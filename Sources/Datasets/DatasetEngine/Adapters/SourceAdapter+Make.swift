@@ -72,6 +72,12 @@ enum SourceAdapters {
             hint: known.isEmpty ? "The catalog has no tables." : "It has: \(names)\(known.count > 20 ? more : "").")
     }
 
+    static func refusal(ofView table: [String], _ catalog: CatalogSpec) -> LeibrixError {
+        LeibrixError(
+            .notSupported, "\"\(table.joined(separator: "."))\" of catalog \"\(catalog.name)\" is a view",
+            hint: "Load its tables as datasets and define the view here, or read it through Trino.")
+    }
+
     /// For sources without snapshots of their own. Throws `invalidOption` when one is asked for.
     static func refuseSnapshot(_ pinned: String?, _ catalog: CatalogSpec) throws(LeibrixError) {
         guard pinned != nil else { return }
