@@ -5,7 +5,7 @@ internal import LakeFormats
 internal import Platform
 
 /// Replaces temporary credentials while a load runs, which may take longer than they last. DuckDB looks a secret up
-/// whenever it opens a file.
+/// whenever it opens a file, and finds the newest even within a statement (live_secrets.hpp).
 final class CredentialRenewal: Sendable {
     private static let checkMS = 500
     /// For credentials that do not say when they expire.

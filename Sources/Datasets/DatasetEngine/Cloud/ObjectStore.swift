@@ -86,7 +86,7 @@ struct ObjectStore {
             let scopes = kind.schemes.map { $0 + scope }
             try connection.execute(
                 """
-                CREATE OR REPLACE TEMPORARY SECRET \(Self.secretPrefix)\(MarkHash.of(scopes))
+                CREATE OR REPLACE TEMPORARY SECRET \(Self.secretPrefix)\(MarkHash.of(scopes)) IN lbx_live
                 (\(parameters), SCOPE \(SQLText.list(scopes)))
                 """)
         }

@@ -1,6 +1,7 @@
 // DuckDB opens every file of a list to read its footer, which at an object store is a request for each. The loader has
 // those footers already. Each scan is pruned by its own filters, so a query may name a dataset with several ranges.
 #include "../aggregates/expressions.hpp"
+#include "live_secrets.hpp"
 
 #include "lbx_lakes.h"
 
@@ -77,6 +78,8 @@ void lbx_file_pruning_install(duckdb_connection connection) {
 		}
 	};
 	OptimizerExtension::Register(DBConfig::GetConfig(lbx::ContextOf(connection)), std::move(extension));
+	// Every instance that reads a lake comes through here once.
+	SecretManager::Get(lbx::ContextOf(connection)).LoadSecretStorage(duckdb::make_uniq<LiveSecrets>());
 }
 
 void lbx_file_pruning_add(duckdb_connection connection, const char *path, const char *column, int64_t low,
