@@ -98,6 +98,9 @@ final class Instance: @unchecked Sendable {
         announce()
     }
 
+    /// Runs a statement in DuckDB's dialect that prepares what datasets are published from.
+    func stage(_ statement: String) throws { try writer.execute(statement) }
+
     func publish(view name: String, _ query: String) throws {
         try catalog.publish([.view(schema: "public", name: name, query: try Self.engineText(query))])
     }

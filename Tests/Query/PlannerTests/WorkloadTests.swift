@@ -1,0 +1,60 @@
+// The statements of the benchmark of applications, respelled by Workloads/respellings.py. Every spelling must give the
+// answer of the statement as written, and should take its fast paths, without row policies and under them.
+import DuckDBKit
+import Foundation
+import Platform
+import Testing
+
+@Suite(.enabled(if: Workload.hasPython, "needs .deps/venv-clients: scripts/setup --tests"))
+struct WorkloadTests {
+    /// The percentage of each workload's spellings that must keep their fast paths. The aim is 95.
+    static let keptPercentMin = ["erp": 0, "usage": 0, "billing": 0, "desk": 0]
+    static let usualSpellings = 6
+
+    @Test(arguments: keptPercentMin.keys.sorted()) func spellingsAgree(_ name: String) throws {
+        let count = Seeded.count(Self.usualSpellings)
+        let workload = try Workload(name, spellings: count)
+        let instance = try Instance()
+        try workload.publish(to: instance)
+        var (compared, losses) = (0, [String]())
+        for policies in [[:], workload.policies] {
+            instance.settings.policies = policies
+            for statement in workload.statements {
+                let outcome = try compare(statement, on: instance)
+                compared += outcome.compared
+                losses += outcome.losses.map { "\(statement.name)\(policies.isEmpty ? "" : " under policies"), \($0)" }
+            }
+        }
+        let summary = "\(name): \(compared - losses.count) of \(compared) spellings keep their fast paths"
+        print(([summary] + losses).joined(separator: "\n  "))
+        #expect(compared >= workload.statements.count, "too few statements are accelerated as written")
+        // Another sample has another share.
+        guard Seeded.seed == 1, count == Self.usualSpellings else { return }
+        #expect((compared - losses.count) * 100 >= compared * Self.keptPercentMin[name, default: 100], "\(summary)")
+    }
+
+    /// Only the spellings of a statement that takes a fast path as written count as compared.
+    private func compare(
+        _ statement: Workload.Statement, on instance: Instance
+    ) throws -> (compared: Int, losses: [String]) {
+        let reference = try instance.referenceRows(statement.sql)
+        func fastPaths(of sql: String, _ spelling: String) -> Set<String> {
+            let note = "seed \(Seeded.seed), \(statement.name), \(spelling), \(instance.settings.policies): \(sql)"
+            do {
+                let answer = try instance.run(sql)
+                let difference = Rows.difference(answer.rows, reference)
+                #expect(difference == nil, "\(note)")
+                return Set(answer.taken).subtracting(PlannerOptions.ruleNames)
+            } catch {
+                Issue.record(error, "\(note)")
+                return []
+            }
+        }
+        let expected = fastPaths(of: statement.sql, "as written")
+        let losses = statement.spellings.compactMap { spelling -> String? in
+            let lost = expected.subtracting(fastPaths(of: spelling.sql, spelling.name))
+            return lost.isEmpty ? nil : "\(spelling.name): \(lost.sorted().joined(separator: ", "))"
+        }
+        return (expected.isEmpty ? 0 : statement.spellings.count, losses)
+    }
+}
