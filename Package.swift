@@ -387,7 +387,7 @@ let tests: [(path: String, uses: [String])] = [
 let testData: [String: [String]] = [
     "StreamEngineTests": ["checkpoint-1", "checkpoint-2", "queries.jsonl", "queries.sql", "update.py"]
         .map { "Fixtures/\($0)" },
-    "PlannerTests": ["Cases", "Workloads"],
+    "PlannerTests": ["Cases", "Generators"],
     "PostgresCatalogTests": ["Captures"],
     "SQLPlanningTests": ["Fixtures/queries.jsonl"],
     "DatasetEngineTests": ["flight_sql", "frontend", "iceberg_rest", "lake"].map { "Support/\($0).py" },

@@ -1,11 +1,8 @@
-// The statements of the benchmark of applications, respelled by Workloads/respellings.py. Every spelling must give the
+// The statements of the benchmark of applications, respelled by Generators/respellings.py. Every spelling must give the
 // answer of the statement as written, and should take its fast paths, without row policies and under them.
-import DuckDBKit
-import Foundation
-import Platform
 import Testing
 
-@Suite(.enabled(if: Workload.hasPython, "needs .deps/venv-clients: scripts/setup --tests"))
+@Suite(.enabled(if: Generator.isInstalled, "needs .deps/venv-clients: scripts/setup --tests"))
 struct WorkloadTests {
     /// The percentage of each workload's spellings that must keep their fast paths. The aim is 95.
     static let keptPercentMin = ["erp": 0, "usage": 0, "billing": 0, "desk": 0]
@@ -13,7 +10,7 @@ struct WorkloadTests {
 
     @Test(arguments: keptPercentMin.keys.sorted()) func spellingsAgree(_ name: String) throws {
         let count = Seeded.count(Self.usualSpellings)
-        let workload = try Workload(name, spellings: count)
+        let workload = try Generator.output(Workload.self, of: "export_workload.py", name, count: count)
         let instance = try Instance()
         try workload.publish(to: instance)
         var (compared, losses) = (0, [String]())
@@ -37,14 +34,14 @@ struct WorkloadTests {
     private func compare(
         _ statement: Workload.Statement, on instance: Instance
     ) throws -> (compared: Int, losses: [String]) {
-        let reference = try instance.referenceRows(statement.sql)
+        let reference = try instance.referenceAnswer(statement.sql)
         func fastPaths(of sql: String, _ spelling: String) -> Set<String> {
             let note = "seed \(Seeded.seed), \(statement.name), \(spelling), \(instance.settings.policies): \(sql)"
             do {
                 let answer = try instance.run(sql)
-                let difference = Rows.difference(answer.rows, reference)
+                let difference = answer.difference(from: reference)
                 #expect(difference == nil, "\(note)")
-                return Set(answer.taken).subtracting(PlannerOptions.ruleNames)
+                return answer.fastPaths
             } catch {
                 Issue.record(error, "\(note)")
                 return []

@@ -236,7 +236,7 @@ def layered():
     )
 
 
-def statement(fact="sales"):
+def statement(fact="sales", suffixes=("", "_t")):
     source, conditions, keys, values, filters = join_tree(fact)
     where = " AND ".join(conditions + some(filters * 3 + FILTERS, 2)) or "true"
     kind = dice.random()
@@ -251,7 +251,7 @@ def statement(fact="sales"):
     else:
         sql = aggregate(source, where, keys, values)
     for name in DIMENSIONS:
-        sql = sql.replace(f"{{{name}}}", dice.choice([name, f"{name}_t"]))
+        sql = sql.replace(f"{{{name}}}", name + dice.choice(suffixes))
     return sql.replace("{n}", str(dice.randrange(6)))
 
 
@@ -295,7 +295,7 @@ def change(admin, lake):
     )
 
 
-def compare(admin, viewer, lake, count):
+def compare(admin, viewer, lake, count, suffixes=("", "_t")):
     known = []
     for number in range(count):
         if number % 30 == 0:
@@ -305,7 +305,7 @@ def compare(admin, viewer, lake, count):
         if dice.random() < 0.25:
             change(admin, lake)
         # A statement that comes again meets its plan and its memos, with other rows in its dimensions.
-        known = known[-5:] + [dice.choice(known) if known and dice.random() < 0.3 else statement()]
+        known = known[-5:] + [dice.choice(known) if known and dice.random() < 0.3 else statement(suffixes=suffixes)]
         try:
             visits.judge(viewer if dice.random() < 0.25 else admin, known[-1])
         except psycopg.Error as error:

@@ -202,24 +202,27 @@ def joined(fact):
     ]
 
 
+TIMELESS_ROWS = f"""SELECT * REPLACE (NULL::TIMESTAMP AS ts, NULL::TIMESTAMPTZ AS tz, NULL::DATE AS d)
+    FROM ({day_rows(0, 2)}) LIMIT 70"""
+# Some facts have no owner, and some owners no id or plan. The keys of `twice` repeat.
+DIMENSIONS = {
+    "owners": """SELECT nullif(i - 20, 77)::INT AS id,
+        ['free', 'pro', NULL, 'a plan with a long name'][1 + i % 4] AS plan,
+        'owner ' || i AS name, nullif(i % 9, 8)::SMALLINT AS seats FROM range(50000) r(i) WHERE i % 11 > 0""",
+    "sizes": "SELECT i AS size, 'size ' || i // 2 AS label FROM range(7) r(i)",
+    "twice": "SELECT (i // 2)::INT AS doubled FROM range(4000) r(i)",
+}
+
+
 def create_lake(admin, lake, thinning=1):
     for day in range(DAYS):
         visits.write(f"{lake}/events/{day}.parquet", day_rows(day, thinning=thinning))
-    timeless = "SELECT * REPLACE (NULL::TIMESTAMP AS ts, NULL::TIMESTAMPTZ AS tz, NULL::DATE AS d)"
-    visits.write(f"{lake}/events/timeless.parquet", f"{timeless} FROM ({day_rows(0, 2)}) LIMIT 70")
-    # Some facts have no owner, and some owners no id or plan. The keys of `twice` repeat.
-    dimensions = {
-        "owners": """SELECT nullif(i - 20, 77)::INT AS id,
-            ['free', 'pro', NULL, 'a plan with a long name'][1 + i % 4] AS plan,
-            'owner ' || i AS name, nullif(i % 9, 8)::SMALLINT AS seats FROM range(50000) r(i) WHERE i % 11 > 0""",
-        "sizes": "SELECT i AS size, 'size ' || i // 2 AS label FROM range(7) r(i)",
-        "twice": "SELECT (i // 2)::INT AS doubled FROM range(4000) r(i)",
-    }
-    for name, rows in dimensions.items():
+    visits.write(f"{lake}/events/timeless.parquet", TIMELESS_ROWS)
+    for name, rows in DIMENSIONS.items():
         visits.write(f"{lake}/{name}/all.parquet", rows)
     admin.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{lake}')")
     visits.create(admin, "events", "events", "time_column = 'tz', granularity = 'day', dialect = 'postgres'")
-    for name in dimensions:
+    for name in DIMENSIONS:
         visits.create(admin, name, name, "dialect = 'postgres'")
 
 

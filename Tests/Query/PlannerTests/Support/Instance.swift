@@ -30,11 +30,20 @@ final class Instance: @unchecked Sendable {
     struct Answer {
         let rows: [String]
         let facts: QueryFacts?
+        var types: [DataType] = []
 
         var taken: [String] { facts?.rewrites.filter { $0.obstacle == nil }.map(\.name) ?? [] }
+        /// What was taken, but for the rules of the normal form.
+        var fastPaths: Set<String> { Set(taken).subtracting(PlannerOptions.ruleNames) }
         var declined: [String] { facts?.rewrites.compactMap { own in own.obstacle.map { "\(own.name): \($0)" } } ?? [] }
         /// The datasets that DuckDB's own operators read.
         var scanned: [String] { facts?.relations.filter { $0.scanRows.upperBound > 0 }.map(\.name) ?? [] }
+    }
+
+    private struct Epoch {
+        let id: UInt64
+        let columns: [DataType.Field]
+        let images: [RowGroupImage]
     }
 
     let store: SubqueryStore
@@ -51,6 +60,8 @@ final class Instance: @unchecked Sendable {
     private let reference: Connection
     private var datasets: [String: (snapshot: RelationSnapshot, status: DatasetStatus)] = [:]
     private var lastEpoch: UInt64 = 0
+    /// By dataset and query.
+    private var keptEpochs: [[String]: Epoch] = [:]
 
     init(options: PlannerOptions = Instance.smallOptions) throws {
         self.options = options
@@ -74,23 +85,49 @@ final class Instance: @unchecked Sendable {
 
     /// Publishes the rows of a query in DuckDB's dialect, in their order, with one row group in each epoch.
     func publish(dataset name: String, timeColumn: String? = nil, epochRows: Int = 1_000, _ query: String) throws {
+        let (columns, images) = try rowGroups(of: query, rows: epochRows)
+        let epochs = images.map { Epoch(id: nextEpochID(), columns: columns, images: [$0]) }
+        try publish(name, columns, epochs, timeColumn: timeColumn, isPostgres: true)
+    }
+
+    /// Publishes one epoch for each query. An epoch whose query is as before keeps its id, as it does in a refresh.
+    func publish(dataset name: String, timeColumn: String?, epochs: [String], groupRows: Int, isPostgres: Bool) throws {
+        for query in epochs where keptEpochs[[name, query]] == nil {
+            let (columns, images) = try rowGroups(of: query, rows: groupRows)
+            keptEpochs[[name, query]] = Epoch(id: nextEpochID(), columns: columns, images: images)
+        }
+        let all = epochs.compactMap { keptEpochs[[name, $0]] }
+        try publish(name, all[0].columns, all, timeColumn: timeColumn, isPostgres: isPostgres)
+    }
+
+    private func nextEpochID() -> UInt64 {
+        lastEpoch += 1
+        return lastEpoch
+    }
+
+    private func rowGroups(of query: String, rows: Int) throws -> ([DataType.Field], [RowGroupImage]) {
         try writer.execute("CREATE OR REPLACE TEMP TABLE staged AS \(query)")
         let columns = try writer.query("FROM staged LIMIT 0").columns
         let builder = try RowGroupBuilder(types: columns.map(\.type), packs: true)
         var images: [RowGroupImage] = []
         while true {
-            var result = try writer.query("FROM staged LIMIT \(epochRows) OFFSET \(images.count * epochRows)")
+            var result = try writer.query("FROM staged LIMIT \(rows) OFFSET \(images.count * rows)")
             while let batch = try result.next() { _ = try builder.append(batch) }
-            guard let image = builder.seal() else { break }
+            guard let image = builder.seal() else { return (columns, images) }
             images.append(image)
         }
+    }
+
+    private func publish(
+        _ name: String, _ columns: [DataType.Field], _ epochs: [Epoch], timeColumn: String?, isPostgres: Bool
+    ) throws {
+        let images = epochs.flatMap(\.images)
         let snapshot = try RelationSnapshot(
             columns: columns.map { RelationColumn($0.name, $0.type) }, rowGroups: images.map { $0.rowGroup() })
         var identity = DatasetIdentity(id: name, timeColumn: timeColumn)
-        identity.epochs = images.indices.map { (lastEpoch + UInt64($0 + 1), 1) }
-        lastEpoch += UInt64(images.count)
+        identity.epochs = epochs.map { ($0.id, $0.images.count) }
         snapshot.identify(as: identity)
-        snapshot.setPostgresDialect()
+        if isPostgres { snapshot.setPostgresDialect() }
         try catalog.publish([.put(schema: "public", name: name, snapshot)])
         var status = DatasetStatus(id: name, tenant: "default", name: name)
         (status.snapshot, status.bytes) = (snapshot, images.reduce(0) { $0 + $1.bytes })
@@ -117,7 +154,7 @@ final class Instance: @unchecked Sendable {
         var (rows, facts, plans): ([String], QueryFacts?, [AggregatePlan]) = ([], nil, [])
         defer { for plan in plans { accelerator.finish(plan) } }
         let admission = accelerator.makeAdmission(options: options, stored: store.stored)
-        _ = try statement.run(on: accelerated, admission: admission) { bound in
+        let columns = try statement.run(on: accelerated, admission: admission) { bound in
             (facts, plans) = (bound, bound.aggregates.map(accelerator.plan))
             plans.forEach(accelerator.start)
         } consume: { batch, _ in
@@ -128,16 +165,19 @@ final class Instance: @unchecked Sendable {
             store.observe(
                 SubqueryUse(facts.subqueries, shape: 0, constants: sql.hashValue, nanos: nanos), of: statement)
         }
-        return Answer(rows: rows, facts: facts)
+        return Answer(rows: rows, facts: facts, types: columns.map(\.type))
     }
 
     /// Without our fast paths, and without DuckDB's optional rules.
-    func referenceRows(_ sql: String) throws -> [String] {
+    func referenceRows(_ sql: String) throws -> [String] { try referenceAnswer(sql).rows }
+
+    func referenceAnswer(_ sql: String) throws -> Answer {
         try settings.apply(to: reference)
         var result = try reference.query(try Self.engineText(sql))
+        let types = result.columns.map(\.type)
         var rows: [String] = []
         while let batch = try result.next() { rows += Self.lines(of: batch) }
-        return rows
+        return Answer(rows: rows, facts: nil, types: types)
     }
 
     private static func lines(of batch: Batch) -> [String] {

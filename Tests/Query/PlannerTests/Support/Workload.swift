@@ -1,7 +1,4 @@
-// A workload of benchmarks/applications, as Workloads/export.py writes it.
-import Foundation
-import Platform
-import Testing
+// A workload of benchmarks/applications, as Generators/export_workload.py writes it.
 
 struct Workload: Decodable {
     struct Relation: Decodable {
@@ -31,23 +28,6 @@ struct Workload: Decodable {
 }
 
 extension Workload {
-    private static let folder = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent().path
-    private static let python = folder + "/../../../.deps/venv-clients/bin/python"
-    static var hasPython: Bool { Files.exists(python) }
-
-    /// With up to so many spellings of each statement.
-    init(_ name: String, spellings: Int) throws {
-        let file = "/tmp/leibrix-workload-\(Random.integer(UInt64.self)).json"
-        defer { try? Files.removeTree(file) }
-        let process = Process()
-        process.executableURL = URL(filePath: Self.python)
-        process.arguments = ["-B", Self.folder + "/Workloads/export.py", name, "\(Seeded.seed)", "\(spellings)", file]
-        try process.run()
-        process.waitUntilExit()
-        try #require(process.terminationStatus == 0, "export.py failed")
-        self = try JSONDecoder().decode(Self.self, from: Data(contentsOf: URL(filePath: file)))
-    }
-
     func publish(to instance: Instance) throws {
         for statement in intermediates { try instance.stage(statement) }
         for dataset in datasets {

@@ -14,7 +14,8 @@ LITERAL = r"(?:DATE |TIMESTAMP )?'[^']*'|\d+"
 COMPARISON = rf"({COLUMN}) (=|<>|<=|>=|<|>) ({LITERAL})"
 IN_LIST = rf"({COLUMN}) IN \(((?:{LITERAL})(?:, (?:{LITERAL}))*)\)"
 # A dataset that no statement reads. Each of these columns is unique in it.
-NOTES, NOTE_KEYS = "notes", {"integer": "note_number", "bigint": "note_number", "text": "note_code", "uuid": "note_uuid"}
+NOTES = "notes"
+NOTE_KEYS = {"integer": "note_number", "bigint": "note_number", "text": "note_code", "uuid": "note_uuid"}
 
 RESPELLINGS = {}
 
@@ -226,7 +227,8 @@ def filters_outside(block, context):
 
     inner = Block("", [f"{name} AS {rename(name)}" for name in qualified] + plain, block.relations, [], [])
     block.relations = [Relation("", f"({inner})", context.name("source"))]
-    block.select = [f"{rename(item)} AS {item.split('.')[1]}" if item in qualified else rename(item) for item in block.select]
+    named = [item + f" AS {item.split('.')[1]}" if item in qualified else item for item in block.select]
+    block.select = list(map(rename, named))
     block.where, block.group = list(map(rename, block.where)), list(map(rename, block.group))
     block.having, block.order = rename(block.having), rename(block.order)
 
@@ -317,7 +319,7 @@ def unread_left_join(block, context):
 @of_block
 def unread_lateral(block, context):
     def latest(alias, match):
-        source = f"LATERAL (SELECT {alias}.note FROM {NOTES} AS {alias} WHERE {match} ORDER BY {alias}.note DESC LIMIT 1)"
+        source = f"LATERAL (SELECT note FROM {NOTES} AS {alias} WHERE {match} ORDER BY note DESC LIMIT 1)"
         return Relation("LEFT JOIN", source, alias, on=["TRUE"])
 
     add_unread(block, context, latest)

@@ -1,6 +1,6 @@
 """Writes a workload of the benchmark of applications, small, with its statements respelled, for WorkloadTests.swift.
 
-usage: export.py WORKLOAD SEED COUNT FILE    COUNT is the most spellings of one statement
+usage: export_workload.py WORKLOAD SEED COUNT FILE    COUNT is the most spellings of one statement
 """
 
 import json
