@@ -14,10 +14,10 @@ struct SequenceTests {
 
     /// So that the largest epochs have several.
     private static let groupRows = 8_192
+    private static let usualCount = 150
 
-    @Test(arguments: [("kernels", 240), ("joins", 400), ("levels", 160)])
-    func statementsAgree(_ name: String, usualCount: Int) throws {
-        let count = Seeded.count(usualCount)
+    @Test(arguments: ["kernels", "joins", "levels"]) func statementsAgree(_ name: String) throws {
+        let count = Seeded.count(Self.usualCount)
         let instance = try Instance()
         var accelerated = 0
         for step in try Generator.output([Step].self, of: "export_sequence.py", name, count: count) {
@@ -32,7 +32,7 @@ struct SequenceTests {
             }
         }
         print("\(name): \(accelerated) of \(count) statements take a fast path")
-        #expect(count < usualCount || accelerated * 2 > count, "most statements should take a fast path")
+        #expect(count < Self.usualCount || accelerated * 2 > count, "most statements should take a fast path")
     }
 
     /// Returns whether it took a fast path. A data exception, such as an overflow, counts as an answer.

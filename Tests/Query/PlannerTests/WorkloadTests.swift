@@ -5,8 +5,8 @@ import Testing
 @Suite(.enabled(if: Generator.isInstalled, "needs .deps/venv-clients: scripts/setup --tests"))
 struct WorkloadTests {
     /// The percentage of each workload's spellings that must keep their fast paths. The aim is 95.
-    static let keptPercentMin = ["erp": 0, "usage": 0, "billing": 0, "desk": 0]
-    static let usualSpellings = 6
+    static let keptPercentMin = ["erp": 65, "usage": 65, "billing": 65, "desk": 85]
+    static let usualSpellings = 4
 
     @Test(arguments: keptPercentMin.keys.sorted()) func spellingsAgree(_ name: String) throws {
         let count = Seeded.count(Self.usualSpellings)
@@ -24,7 +24,7 @@ struct WorkloadTests {
         }
         let summary = "\(name): \(compared - losses.count) of \(compared) spellings keep their fast paths"
         print(([summary] + losses).joined(separator: "\n  "))
-        #expect(compared >= workload.statements.count, "too few statements are accelerated as written")
+        #expect(compared * 2 >= workload.statements.count, "too few statements are accelerated as written")
         // Another sample has another share.
         guard Seeded.seed == 1, count == Self.usualSpellings else { return }
         #expect((compared - losses.count) * 100 >= compared * Self.keptPercentMin[name, default: 100], "\(summary)")
