@@ -110,6 +110,12 @@ public final class Accelerator: Sendable {
         if learns, !isIndexed { dataset.noteDemand(plan) }
     }
 
+    /// Learns from a query that ran without this plan, so many times.
+    package func noteDemand(of plan: AggregatePlan, runs: Int) {
+        guard learns, let dataset = dataset(plan.aggregate.dataset) else { return }
+        for _ in 0..<runs { dataset.noteDemand(plan) }
+    }
+
     /// Tells all datasets that there are, after each change and several times a second. `spareBytes` is the memory that
     /// no epoch needs, which datasets and tables share by their sizes; nil if there is no limit.
     package func update(_ statuses: [DatasetStatus], spareBytes: Int? = nil) {

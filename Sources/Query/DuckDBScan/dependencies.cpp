@@ -38,6 +38,9 @@ bool Dependencies::HoldIn(const CatalogState &state) const {
 	if (watched && *watched != watched_value) {
 		return false;
 	}
+	if (std::any_of(awaited.begin(), awaited.end(), [](auto &token) { return token.expired(); })) {
+		return false;
+	}
 	if (checked_version == state.version) {
 		return true;
 	}

@@ -19,6 +19,8 @@ struct Dependencies {
 	// Of a plan that has looked for stored subqueries: how often those had changed.
 	shared_ptr<std::atomic<uint64_t>> watched;
 	uint64_t watched_value = 0;
+	// Each expires when a join index is built that the plan does without.
+	vector<std::weak_ptr<void>> awaited;
 	// The last state in which they held.
 	mutable std::atomic<uint64_t> checked_version{0};
 };

@@ -46,6 +46,10 @@ shared_ptr<Snapshot> ScanContext::Scan(const shared_ptr<LiveRows> &rows) {
 	return slot;
 }
 
+shared_ptr<Snapshot> ScanContext::Peek(const shared_ptr<LiveRows> &rows) {
+	return is_pinned ? Scan(rows) : rows->Scan(token);
+}
+
 void ScanContext::Pin(Snapshots rows) {
 	std::lock_guard<std::mutex> guard(lock);
 	snapshots.swap(rows);

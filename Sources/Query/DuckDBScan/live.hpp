@@ -47,6 +47,8 @@ public:
 	void Pin(Snapshots rows);
 
 	shared_ptr<Snapshot> Scan(const shared_ptr<LiveRows> &rows);
+	// As Scan, but the rows are not kept for a statement, which may never run.
+	shared_ptr<Snapshot> Peek(const shared_ptr<LiveRows> &rows);
 	void QueryEnd() override;
 
 	// While it holds, the connection's transactions all read a catalog as the first of them found it. A transaction of DuckDB's would end with any error.

@@ -21,12 +21,26 @@ package enum CheckLimits {
     static let savedSecondsMax: Int = 300
     /// Samples leave so much of it for new shapes.
     static let reservedSeconds: Int = 30
+    /// The plain plan of a shape whose warm runs cost more is measured at once, on a loan if need be.
+    static let costlyNanos: Int = 100_000_000
+    /// Nothing more is lent while the loans are as much as accrues in this time.
+    static let borrowedSecondsMax: Int = 900
+    /// A measurement waits for at most so many runs while they still leave work to warm-ups.
+    static let coldRunsMax: Int = 3
+    /// So many warm-ups may follow each other. Then the runs between two of them double, within these bounds.
+    static let eagerWarmUps: Int = 4
+    static let warmUpPauseRuns: ClosedRange<Int> = 1...64
+    /// Plain runs cost so many times as much as the planning that reports their demand.
+    static let plainNanosPerReportNano: Int = 10
+    /// One report counts for at most so many runs.
+    static let reportedRunsMax: Int = 16
     /// A rerun does not start with less.
     static let rerunNanosMin: Int = 10_000_000
     /// Of a larger answer only the number of rows is compared.
     package static let answerBytesMax: Int = 2 << 20
     package static let answerCellsMax: Int = 200_000
     package static let waitingRerunsMax: Int = 16
+    package static let waitingWarmUpsMax: Int = 64
     /// From a statement's end until its rerun has ended or is given up. So long it may keep the rows of tables.
     package static let rerunLifeMS: Int = 60_000
     /// How long a rerun may go on after a publication, and so keep retired epochs mapped.

@@ -2,6 +2,7 @@
 //
 //   accelerated ── a warm run and the one before it were clearly slower than a plain rerun ──> plain
 //   accelerated <── after some runs, twice as many each time; or at once if one was clearly slower ── plain
+//   accelerated <── a new rollup would serve it ── plain
 
 package enum ShapePlan: Sendable, Equatable {
     case accelerated
@@ -42,13 +43,14 @@ struct PlanChoice: Sendable {
     var measuresNextRun: Bool { plan == .accelerated && runs + 1 >= measuredRun }
 
     /// Returns the cost to compare with the plain plan's, if that should be measured now.
-    mutating func ranAccelerated(nanos: Int) -> Int? {
+    /// `isCold`: it has left work to a warm-up.
+    mutating func ranAccelerated(nanos: Int, isCold: Bool) -> Int? {
         guard plan == .accelerated else { return nil }
         // One run may have paid for a new epoch or index.
         let (isDue, warmNanos) = (measuresNextRun, min(nanos, lastNanos))
         (runs, lastNanos) = (runs + 1, nanos)
         if let keptAtNanos, Self.isClearlyMore(warmNanos, than: 2 * keptAtNanos) { measuredRun = runs }
-        guard isDue else { return nil }
+        guard isDue, !isCold || runs >= measuredRun + CheckLimits.coldRunsMax else { return nil }
         if Self.isClearlyMore(warmNanos, than: 0) { return warmNanos }
         measured(plainNanos: 0, acceleratedNanos: warmNanos)
         return nil
@@ -69,11 +71,14 @@ struct PlanChoice: Sendable {
         guard case .plain(_, let acceleratedNanos) = plan else { return false }
         runs += 1
         let wasWrong = nanos.map { Self.isClearlyMore($0, than: acceleratedNanos) } ?? true
-        if wasWrong || runs >= plainRunsMax {
-            let nextRunsMax = min(2 * plainRunsMax, CheckLimits.plainRuns.upperBound)
-            self = PlanChoice()
-            plainRunsMax = nextRunsMax
-        }
+        if wasWrong || runs >= plainRunsMax { retryAcceleration() }
         return wasWrong
+    }
+
+    mutating func retryAcceleration() {
+        guard plan != .accelerated else { return }
+        let nextRunsMax = min(2 * plainRunsMax, CheckLimits.plainRuns.upperBound)
+        self = PlanChoice()
+        plainRunsMax = nextRunsMax
     }
 }

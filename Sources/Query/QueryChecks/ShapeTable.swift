@@ -11,6 +11,8 @@ package struct RerunOrder: Sendable {
     package let checks: Bool
     /// The cost to beat, if the plain plan is to be measured.
     package let acceleratedNanos: Int?
+    /// What it may spend whatever the budget's balance. Such an order is urgent.
+    package let borrowedNanos: Int
 }
 
 package struct RerunOutcome: Sendable {
@@ -53,17 +55,20 @@ package struct ShapeTable: Sendable {
     package mutating func mayRerun(_ statement: ShapedStatement, route: String, at now: UInt64) -> Bool {
         let record = records.value(for: statement.shape) ?? ShapeRecord()
         let measures = choosesPlans && record[statement.constants].measuresNextRun
-        return order(statement, route, record, acceleratedNanos: measures ? 0 : nil, at: now) != nil
+        return measures && record.mayMeasureNextRun && budget.lends(at: now)
+            || order(statement, route, record, acceleratedNanos: measures ? 0 : nil, at: now) != nil
     }
 
-    /// After it. `isKept`: what a rerun needs is there. Each order must be followed by `rerunEnded`.
+    /// After it. `isKept`: what a rerun needs is there. `isCold`: it has left work to a warm-up.
+    /// Each order must be followed by `rerunEnded`.
     package mutating func ranAccelerated(
-        _ statement: ShapedStatement, route: String, nanos: Int, isKept: Bool, at now: UInt64
+        _ statement: ShapedStatement, route: String, nanos: Int, isKept: Bool, isCold: Bool = false, at now: UInt64
     ) -> RerunOrder? {
         var record = records.value(for: statement.shape) ?? ShapeRecord()
-        let warmNanos = choosesPlans ? record[statement.constants].ranAccelerated(nanos: nanos) : nil
+        let warmNanos = choosesPlans ? record[statement.constants].ranAccelerated(nanos: nanos, isCold: isCold) : nil
         let ordered = isKept ? order(statement, route, record, acceleratedNanos: warmNanos, at: now) : nil
-        record.runs += 1
+        (record.runs, record.route) = (record.runs + 1, route)
+        if let ordered, ordered.borrowedNanos > 0 { budget.borrow(ordered.borrowedNanos, at: now) }
         if let warmNanos, ordered?.acceleratedNanos == nil { record.judgeByLastCheck(statement, warmNanos: warmNanos) }
         if ordered?.checks == true { record.isChecking = true }
         if ordered?.acceleratedNanos != nil { record.isMeasuring = true }
@@ -78,15 +83,41 @@ package struct ShapeTable: Sendable {
         records.insert(record, for: statement.shape)
     }
 
+    /// After each accelerated run: whether a warm-up follows, and then `warmUpEnded`.
+    package mutating func ordersWarmUp(of shape: Shape, isCold: Bool) -> Bool {
+        update(shape) { $0.learning.ranAccelerated(isCold: isCold) } ?? false
+    }
+
+    package mutating func warmUpEnded(of shape: Shape) { update(shape) { $0.learning.warmUpEnded() } }
+
+    /// After each plain run: for how many runs to report what acceleration would need. `reportEnded` must follow.
+    package mutating func ordersReport(of shape: Shape, plainNanos: Int) -> Int? {
+        update(shape) { $0.learning.ranPlain(nanos: plainNanos) }.flatMap(\.self)
+    }
+
+    /// `rollupRoute` is set if a rollup would serve the statement.
+    package mutating func reportEnded(_ statement: ShapedStatement, nanos: Int, rollupRoute: String?) {
+        update(statement.shape) { record in
+            record.learning.reportEnded(nanos: nanos)
+            if let rollupRoute, rollupRoute != record.route { record[statement.constants].retryAcceleration() }
+        }
+    }
+
+    @discardableResult
+    private mutating func update<Result>(_ shape: Shape, _ change: (inout ShapeRecord) -> Result) -> Result? {
+        guard var record = records.value(for: shape) else { return nil }
+        defer { records.insert(record, for: shape) }
+        return change(&record)
+    }
+
     /// Returns whether a plan of the shape has lost its trust, so that cached results may be wrong.
     @discardableResult
     package mutating func rerunEnded(_ order: RerunOrder, _ outcome: RerunOutcome, at now: UInt64) -> Bool {
         let shape = order.statement.shape
-        budget.spend(outcome.spentNanos, at: now)
-        if var record = records.value(for: shape) {
-            record.rerunEnded(order, outcome)
-            records.insert(record, for: shape)
-        }
+        let onLoan = min(outcome.spentNanos, order.borrowedNanos)
+        budget.borrow(onLoan - order.borrowedNanos, at: now)
+        budget.spend(outcome.spentNanos - onLoan, at: now)
+        update(shape) { $0.rerunEnded(order, outcome) }
         guard outcome.verdict == .mismatch else { return false }
         let before = distrusted.value(for: shape) ?? []
         let after = before.union(Distrust(after: outcome.ruling))
@@ -98,15 +129,19 @@ package struct ShapeTable: Sendable {
         _ statement: ShapedStatement, _ route: String, _ record: ShapeRecord, acceleratedNanos: Int?, at now: UInt64
     ) -> RerunOrder? {
         let (run, balance) = (record.runs + 1, budget.balance(at: now))
-        guard run >= record.pausedUntilRun, balance >= CheckLimits.rerunNanosMin else { return nil }
+        let wanted = record.mayMeasureNextRun ? acceleratedNanos : nil
+        let borrowed = wanted.flatMap { $0 > CheckLimits.costlyNanos && budget.lends(at: now) ? $0 : nil }
+        let isFunded = run >= record.pausedUntilRun && balance >= CheckLimits.rerunNanosMin
         let isEarly = record.checkedRun <= CheckLimits.firstWarmRun
         let isNewRoute = !record.checkedRoutes.contains(route)
         let reserve = isEarly || isNewRoute ? 0 : budget.nanosPerSecond * CheckLimits.reservedSeconds
         let isAffordable = balance >= min(reserve + record.neededNanos, budget.nanosMax)
-        let checks = !record.isChecking && (isNewRoute || run >= record.checkedRun) && isAffordable
-        let measured = record.isMeasuring ? nil : acceleratedNanos.flatMap { $0 <= balance ? $0 : nil }
+        let checks = isFunded && !record.isChecking && (isNewRoute || run >= record.checkedRun) && isAffordable
+        let measured = borrowed ?? wanted.flatMap { isFunded && $0 <= balance ? $0 : nil }
         guard checks || measured != nil else { return nil }
-        return RerunOrder(statement: statement, route: route, checks: checks, acceleratedNanos: measured)
+        return RerunOrder(
+            statement: statement, route: route, checks: checks, acceleratedNanos: measured, borrowedNanos: borrowed ?? 0
+        )
     }
 }
 
@@ -134,15 +169,19 @@ private struct Distrust: OptionSet, Sendable {
 private struct ShapeRecord: Sendable {
     /// Accelerated ones.
     var runs: Int = 0
+    /// Of the last of them.
+    var route: String = ""
+    var learning: LearningSchedule = LearningSchedule()
     var checkedRoutes: [String] = []
     /// The next run to check.
     var checkedRun: Int = 1
     /// A rerun is on its way.
     var isChecking: Bool = false
     var isMeasuring: Bool = false
-    /// After reruns without a result, ever longer.
+    /// After reruns without a result, ever longer. A check that failed does not delay a measurement on a loan.
     var pausedUntilRun: Int = 0
     private var pauseRuns: Int = 0
+    private var hasMeasurementFailed: Bool = false
     /// Twice what a rerun had used when the budget ran out.
     var neededNanos: Int = 0
     /// The plain plan was chosen for some constants, and was wrong for others.
@@ -151,6 +190,8 @@ private struct ShapeRecord: Sendable {
     private var lastCheck: (constants: Int, plainNanos: Int)?
     private var choice = PlanChoice()
     private var variants: [Int: PlanChoice] = [:]
+
+    var mayMeasureNextRun: Bool { !isMeasuring && (!hasMeasurementFailed || runs + 1 >= pausedUntilRun) }
 
     subscript(constants: Int?) -> PlanChoice {
         get { dependsOnConstants ? constants.flatMap { variants[$0] } ?? PlanChoice() : choice }
@@ -166,7 +207,7 @@ private struct ShapeRecord: Sendable {
         }
     }
 
-    /// Where the budget allows no measurement. It allows none of the slowest statements, which need one most.
+    /// Where the budget allows no measurement.
     mutating func judgeByLastCheck(_ statement: ShapedStatement, warmNanos: Int) {
         guard !isMeasuring, let check = lastCheck.take() else { return }
         guard !dependsOnConstants || check.constants == statement.constants else { return }
@@ -176,8 +217,10 @@ private struct ShapeRecord: Sendable {
     mutating func rerunEnded(_ order: RerunOrder, _ outcome: RerunOutcome) {
         var hasFailed = false
         lastCheck = outcome.plainNanos.flatMap { order.acceleratedNanos == nil ? (order.statement.constants, $0) : nil }
-        if let acceleratedNanos = order.acceleratedNanos {
-            (isMeasuring, hasFailed) = (false, outcome.plainNanos == nil)
+        // A record that was made after `forgetCosts` has not asked for this.
+        if let acceleratedNanos = order.acceleratedNanos, isMeasuring {
+            hasFailed = outcome.plainNanos == nil
+            (isMeasuring, hasMeasurementFailed) = (false, hasFailed)
             if let plainNanos = outcome.plainNanos {
                 self[order.statement.constants].measured(plainNanos: plainNanos, acceleratedNanos: acceleratedNanos)
             }

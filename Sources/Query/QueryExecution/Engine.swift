@@ -22,6 +22,8 @@ package final class Engine: Sendable {
     package let reruns: Reruns
     /// nil where none are stored.
     package let subqueries: SubqueryStore?
+    /// nil where plans are not chosen by their cost.
+    private let learner: Learner?
     private let results: ResultCache
 
     package init(
@@ -31,7 +33,8 @@ package final class Engine: Sendable {
         self.results = results
         pool = BlockingPool(name: "engine", threads: limits.running, priority: .queries)
         let binds = metrics.counter("leibrix_binds_total", "Statements that DuckDB has bound on executors.")
-        admission = Admission(runningMax: limits.running, queueMax: limits.queued, pool: pool)
+        let admission = Admission(runningMax: limits.running, queueMax: limits.queued, pool: pool)
+        self.admission = admission
         let reruns = Reruns(database: database, results: results, admission: admission, options, metrics)
         let subqueries = (storesSubqueries ? accelerator : nil).map {
             SubqueryStore(database: database, accelerator: $0) { reruns.forgetCosts() }
@@ -40,8 +43,16 @@ package final class Engine: Sendable {
         let aggregates =
             accelerator?.makeAdmission(stored: subqueries?.stored)
             ?? AggregateAdmission { _ in "this server has no accelerator" }
+        learner = (options.choosesPlans ? accelerator : nil).map {
+            let runner = BackgroundRunner(
+                name: "learning", waitingMax: CheckLimits.waitingWarmUpsMax, database: database, admission: admission,
+                publications: options.publications)
+            return Learner(
+                runner, reruns: reruns, accelerator: $0, aggregates: aggregates, subqueries: subqueries, metrics)
+        }
         executors = ExecutorPool(
-            database: database, executorsMax: limits.executors, admission: aggregates, binds: binds)
+            database: database, executorsMax: limits.executors, admission: aggregates,
+            defersJoinIndexes: learner != nil, binds: binds)
         planHits = metrics.counter("leibrix_plan_cache_hits_total", "Statements whose plan an executor had.")
         replans = metrics.counter(
             "leibrix_replans_total", "Statements planned again because a relation was published while they began.")
@@ -51,7 +62,8 @@ package final class Engine: Sendable {
     /// Blocks until no statement runs again in the background.
     package func stopBackgroundWork() {
         subqueries?.close()
-        reruns.close()
+        learner?.runner.close()
+        reruns.runner.close()
     }
 
     package struct Started: Sendable {
@@ -78,7 +90,7 @@ package final class Engine: Sendable {
         _ request: EngineRequest, _ held: HeldExecutor?, _ number: Int?, _ control: StatementControl
     ) throws(LeibrixError) -> Started {
         var (request, policy) = (request, QueryRetries())
-        request.observed = ObservedRun(request.routed, reruns, subqueries)
+        request.observed = ObservedRun(request.routed, reruns, subqueries, learner)
         if let shape = request.routed?.shape, shape.plan != .accelerated {
             request.profile.setMode(accelerates: false, isReference: shape.plan == .reference)
         }
@@ -118,7 +130,7 @@ package final class Engine: Sendable {
             request.profile.accelerates = false
             request.routed?.abandonAcceleration(after: error.sqlState)
         case .afterFreeingMemory:
-            let hadRerun = reruns.giveWay()
+            let hadRerun = [reruns.runner.giveWay(), learner?.runner.giveWay()].contains(true)
             return !holdsExecutor && [results.giveUpMemory(), executors.giveUpMemory()].contains(true) || hadRerun
         case .cautiously(let caution): request.caution = caution
         }
@@ -174,10 +186,7 @@ package final class Engine: Sendable {
         executor.connection.setMoment(request.momentMicros)
         executor.connection.setSession(request.session, replay: request.replay)
         executor.connection.revive()
-        let maySplit = request.routed != nil && request.profile.accelerates && !request.plansAnew
-        let (plan, isHit) = try executor.plan(
-            request.text.sql, request.caution, isAnew: request.plansAnew,
-            parameters: maySplit ? request.parameters : nil)
+        let (plan, isHit) = try findPlan(request, executor)
         if request.plansAnew { plan.prepared.isUnsplittable = true }
         (isHit ? planHits : planMisses).add()
         var result = try run(plan, request, executor)
@@ -196,6 +205,20 @@ package final class Engine: Sendable {
             damageBefore: damageBefore, giveBack: giveBack)
         stream.observed = request.observed
         return stream
+    }
+
+    private func findPlan(_ request: EngineRequest, _ executor: Executor) throws(LeibrixError) -> (
+        plan: any QueryPlan, isHit: Bool
+    ) {
+        // No warm-up follows a statement that cannot run again, so it builds its join indexes itself.
+        let defers = learner != nil && request.observed != nil
+        executor.connection.deferJoinIndexes(defers)
+        let maySplit = request.routed != nil && request.profile.accelerates && !request.plansAnew
+        let found = try executor.plan(
+            request.text.sql, request.caution, isAnew: request.plansAnew,
+            parameters: maySplit ? request.parameters : nil)
+        guard !defers, found.plan.facts?.dependencies.awaitJoinIndex == true else { return found }
+        return try executor.plan(request.text.sql, request.caution, isAnew: true)
     }
 
     /// Executing may bind the statement anew. Its error may show a value, so that is kept back, too.

@@ -12,11 +12,14 @@ package final class ExecutorPool: Sendable {
     package let executorsMax: Int
     private let database: Database
     private let admission: AggregateAdmission
+    private let defersJoinIndexes: Bool
     private let binds: Counter
     private let state = Lock(State())
 
-    package init(database: Database, executorsMax: Int, admission: AggregateAdmission, binds: Counter) {
-        (self.admission, self.binds) = (admission, binds)
+    package init(
+        database: Database, executorsMax: Int, admission: AggregateAdmission, defersJoinIndexes: Bool, binds: Counter
+    ) {
+        (self.admission, self.defersJoinIndexes, self.binds) = (admission, defersJoinIndexes, binds)
         self.database = database
         self.executorsMax = executorsMax
     }
@@ -47,6 +50,7 @@ package final class ExecutorPool: Sendable {
                 let connection = try database.connect()
                 try connection.execute(Self.progressSettings)
                 connection.collectFacts()
+                connection.deferJoinIndexes(defersJoinIndexes)
                 return Executor(number: number, connection: connection, admission: admission)
             } catch {
                 state.withLock { $0.made -= 1 }
@@ -75,6 +79,7 @@ package final class ExecutorPool: Sendable {
 
     package func giveBack(_ executor: Executor) {
         executor.settle()
+        executor.connection.deferJoinIndexes(defersJoinIndexes)
         binds.add(executor.connection.takeBinds())
         state.withLock { $0.idle.append(executor) }
     }

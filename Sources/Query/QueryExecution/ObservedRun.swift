@@ -13,6 +13,7 @@ final class ObservedRun: @unchecked Sendable {
     private let routed: RoutedQuery
     private let reruns: Reruns
     private let subqueries: SubqueryStore?
+    private let learner: Learner?
     private let beganAt: UInt64 = Clock.system.monotonicNanos()
     private var statement: ClientStatement?
     /// Of all attempts.
@@ -21,12 +22,17 @@ final class ObservedRun: @unchecked Sendable {
     private var isExecuting: Bool = false
     private var route: String = ""
     private var kept: RerunInput?
+    /// While an attempt runs that the learner could take up. It does not hold this object.
+    private var learnable: EngineRequest?
+    /// Of a run that was plain, or has left something to build.
+    private var forLearner: RerunInput?
 
-    init?(_ routed: RoutedQuery?, _ reruns: Reruns, _ subqueries: SubqueryStore?) {
+    init?(_ routed: RoutedQuery?, _ reruns: Reruns, _ subqueries: SubqueryStore?, _ learner: Learner?) {
         guard let routed, let run = routed.shape, run.isObserved, !run.plan.followsMismatch,
             !routed.inputs.isDryRun
         else { return nil }
         (self.run, self.routed, self.reruns, self.subqueries) = (run, routed, reruns, subqueries)
+        self.learner = learner
     }
 
     /// After the bind, which began when the thread's clock read `boundAt`.
@@ -38,6 +44,9 @@ final class ObservedRun: @unchecked Sendable {
         (isExecuting, route, kept) = (true, routed.decision.route.rawValue, nil)
         _ = connection.takeTaskNanos()
         statement = plan.prepared.kind == .select ? ClientStatement(request, tenant: run.origin.tenant) : nil
+        (learnable, forLearner) = (learner != nil && facts.map(Learner.canLearn) == true ? request : nil, nil)
+        learnable?.observed = nil
+        connection.deferKernelBuilds(learnable != nil)
         guard run.plan == .accelerated, let facts, facts.volatility != .volatile,
             reruns.mayRerun(run, route: route), let tables = connection.pinTables(of: facts)
         else { return }
@@ -51,7 +60,15 @@ final class ObservedRun: @unchecked Sendable {
     func fetched(_ batches: [Batch]) { for batch in batches { kept?.answer.append(batch) } }
 
     /// An attempt has ended, however.
-    func leaves(_ connection: Connection) { if isExecuting { taskNanos += connection.takeTaskNanos() } }
+    func leaves(_ connection: Connection) {
+        if isExecuting { taskNanos += connection.takeTaskNanos() }
+        let hasDeferred = connection.deferKernelBuilds(false)
+        guard let request = learnable.take(), let facts = routed.query,
+            hasDeferred || facts.dependencies.awaitJoinIndex || run.plan != .accelerated,
+            let tables = connection.pinTables(of: facts)
+        else { return }
+        forLearner = RerunInput(request, facts: facts.shared, tables: tables, countsPlanning: true)
+    }
 
     /// After the last row.
     func finished() {
@@ -59,7 +76,12 @@ final class ObservedRun: @unchecked Sendable {
         let (nanos, elapsed) = (planningNanos + taskNanos, Int(Clock.system.monotonicNanos() - beganAt))
         let obstacle = run.plan.reason ?? routed.query?.declined
         reruns.count(.init(cpuNanos: nanos, elapsedNanos: elapsed, route: route, obstacle: obstacle), of: run)
-        guard run.plan == .accelerated else { return reruns.ranPlain(run, nanos: nanos) }
+        let input = forLearner.take()
+        guard run.plan == .accelerated else {
+            reruns.ranPlain(run, nanos: nanos)
+            if let input { learner?.ranPlain(run, input, statement, nanos: taskNanos) }
+            return
+        }
         if let subqueries, let statement, let facts = routed.query, subqueries.wants(facts, nanos: taskNanos) {
             let (shape, constants) = (run.statement.shape.hashValue, run.statement.constants)
             let use = SubqueryUse(facts.subqueries, shape: shape, constants: constants, nanos: taskNanos)
@@ -69,7 +91,9 @@ final class ObservedRun: @unchecked Sendable {
         let hasFastPath = routed.query?.rewrites.contains { $0.obstacle == nil } == true
         let usedIndex = (routed.scannedRows ?? 0) < (routed.estimatedRows ?? 0) / 2
         let differs = hasFastPath || usedIndex || planningNanos > taskNanos
-        reruns.ranAccelerated(run, route: route, nanos: nanos, kept.take(), differsFromPlain: differs)
+        reruns.ranAccelerated(
+            run, route: route, nanos: nanos, kept.take(), isCold: input != nil, differsFromPlain: differs)
+        learner?.ranAccelerated(run, cold: input)
     }
 
     /// The plain plan may exceed a limit that the accelerated one keeps. Returns whether to go back to that.

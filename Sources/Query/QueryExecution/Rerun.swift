@@ -37,10 +37,8 @@ struct Rerun: Sendable {
     /// By the monotonic clock.
     let deadlineNanos: UInt64
 
-    /// Between `beginRerun` and `endRerun`. Throws where there is neither a verdict nor a cost.
+    /// On a connection of the `BackgroundRunner`. Throws where there is neither a verdict nor a cost.
     func perform(on connection: Connection) throws(LeibrixError) -> RerunOutcome {
-        connection.collectFacts()
-        connection.holdSnapshot(true)
         let executor = Executor(number: 0, connection: connection)
         let plain = try run(with: input.profile, on: executor)
         guard order.checks else { return RerunOutcome(plainNanos: plain.nanos) }

@@ -49,6 +49,13 @@ enum KernelLimits {
     static let idsBuildRatio: Int = 4
     /// A query with fewer rows numbers them faster than it could read stored ids.
     static let idsDemandRowsMin: Int = 50_000
+    /// No statement notices the building of so many ids, or of an index of so many rows. More can be left to a warm-up.
+    static let freeIdsMax: Int = 32_768
+    static let freeIndexRowsMax: Int = 250_000
+    /// A dictionary of more values is not in the processor's cache. An id then costs as much as a simple expression
+    /// does for so many rows.
+    static let cachedValuesMax: Int = 65_536
+    static let uncachedIdCost: Int = 16
     /// A filter that keeps at most one row in this many is worth an index, after so many queries with other values.
     static let indexSelectivity: Int = 64
     static let indexDemandMin: Int = 3

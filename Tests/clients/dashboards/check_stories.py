@@ -168,6 +168,7 @@ with Server(program, f"{folder}/server", *OPTIONS, "--plan-by-cost=true") as ser
         assert "plain plan of its shape" in explain(admin, sql)["no acceleration"]
         equal([is_plain() for _ in range(8)], [True] * 7 + [False])
         equal(metric(admin, "plain_plans_total"), 8)
+        wait_until(lambda: metric(admin, "demand_reports_total"), "the report of a plain run's demand")
 
 
 # Without this guard, the plain plan loses the rows whose order is NULL.

@@ -137,7 +137,8 @@ extension Setting {
         ),
         Setting(
             "plan_by_cost", \.features.choosesPlansByCost, .boolean,
-            "Whether a query runs without acceleration where that was measured as cheaper."),
+            "Whether a query runs without acceleration where that was measured as cheaper, and leaves costly builds to the background."
+        ),
         Setting(
             "max_connections", \.maxConnections, .count(1...100_000), "PostgreSQL and MySQL connections at a time."),
         Setting(

@@ -28,6 +28,13 @@ int64_t lbx_rerun_cpu_nanos(duckdb_connection connection);
 // The same for all reruns of the process, also those that have ended.
 int64_t lbx_all_reruns_cpu_nanos(void);
 
+// What takes much longer to build than a statement's plain plan can be left to a warm-up: a rerun with acceleration.
+// While this is set, plans do without such join indexes. Their dependencies hold until one of those is built.
+void lbx_connection_defer_join_indexes(duckdb_connection connection, bool defers);
+bool lbx_dependencies_await_join_index(const lbx_dependencies *dependencies);
+// While this is set, the scan kernels do without such ids and indexes. Returns whether they have since the last call.
+bool lbx_connection_defer_kernel_builds(duckdb_connection connection, bool defers);
+
 typedef struct lbx_column_certainty {
 	// SQL allows other values here.
 	bool is_open;

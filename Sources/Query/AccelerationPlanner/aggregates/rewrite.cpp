@@ -582,7 +582,7 @@ shared_ptr<Snapshot> PlanningRows(ClientContext &context, LogicalPlan &input) {
 		return scan ? scan->entry->relation.snapshot : DescribeUnion(input);
 	}
 	try {
-		return Snapshot::WithFacts(scan->entry->relation.live->Scan(ScanContext::Of(context)->token), scan->facts);
+		return Snapshot::WithFacts(ScanContext::Of(context)->Peek(scan->entry->relation.live), scan->facts);
 	} catch (const InvalidInputException &) {
 		return nullptr;
 	}

@@ -130,9 +130,8 @@ unique_ptr<QueryFacts> InstantiateAll(ClientContext &context, const QueryFacts &
 		facts->plan = filter->plan.empty() ? "" : facts->plan;
 	}
 	auto conditions = filter ? filter->aggregates[0].get() : nullptr;
-	// Not through the ScanContext, which would keep the rows for the next statement if this one does not run.
-	auto tables = make_shared_ptr<DimensionTables>(
-		[&context](auto &table) { return table->Scan(ScanContext::Of(context)->token); });
+	auto tables =
+		make_shared_ptr<DimensionTables>([&context](auto &table) { return ScanContext::Of(context)->Peek(table); });
 	for (auto &aggregate : facts->aggregates) {
 		bool reads_tables = aggregate->table_facts || !aggregate->table_lookups.empty();
 		if (aggregate->IsTemplate() && !(reads_tables && is_description)) {

@@ -77,6 +77,9 @@ struct FactsState final : BindLog {
 	// While facts.cpp rewrites a plan. Some rewrites' code also runs during execution, on several threads.
 	bool is_rewriting = false;
 	lbx_plan_part part = LBX_PLAN_WHOLE;
+	// See lbx_connection_defer_join_indexes and lbx_connection_defer_kernel_builds.
+	bool defers_join_indexes = false;
+	std::atomic<bool> defers_kernel_builds{false}, has_deferred_kernel_builds{false};
 	// Those of lbx_facts_activate.
 	vector<weak_ptr<EpochAggregate>> instances;
 

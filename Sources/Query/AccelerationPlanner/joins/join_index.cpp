@@ -131,11 +131,10 @@ shared_ptr<JoinIndex> JoinIndex::Of(ClientContext &context, const Dimension &dim
 		return index;
 	}
 	auto &cache = ObjectCache::GetObjectCache(context);
-	auto name = dimension.definition + " at " + dimension.version;
+	auto name = NameOf(dimension);
 	// A newer version takes the place of the one before.
-	bool is_fixed = dimension.conditions.empty() && !dimension.has_nested_table;
-	auto entry = is_fixed ? dimension.definition
-	                      : std::to_string(EncodedKeys::HashOf(dimension.definition) % FILTERED_INDEXES_MAX);
+	auto entry = IsFixed(dimension) ? dimension.definition
+	                                : std::to_string(EncodedKeys::HashOf(dimension.definition) % FILTERED_INDEXES_MAX);
 	auto index = cache.GetWithTypePrefix<JoinIndex>(entry);
 	if (!index || index->name != name) {
 		auto earlier = std::exchange(index, make_shared_ptr<JoinIndex>());
@@ -144,6 +143,7 @@ shared_ptr<JoinIndex> JoinIndex::Of(ClientContext &context, const Dimension &dim
 		}
 		index->name = name;
 		cache.PutWithTypePrefix<JoinIndex>(entry, index);
+		NoteBuilt(context, dimension);
 	}
 	return index->is_usable ? index : nullptr;
 }

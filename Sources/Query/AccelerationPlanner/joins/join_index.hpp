@@ -15,6 +15,9 @@ public:
 
 	// Builds it unless it is cached. Null if the join is not to-one, or an expression of the dimension fails.
 	static shared_ptr<JoinIndex> Of(ClientContext &context, const Dimension &dimension);
+	// Whether the plan is to do without it for now, since building it would take much longer than the plain plan. The
+	// plan then holds until it is built.
+	static bool IsDeferred(ClientContext &context, const Dimension &dimension, idx_t fact_rows);
 
 	// `arguments` begin with the keys; with a validity range, with their number and a time.
 	void Find(DataChunk &arguments, uint32_t *places) const;
@@ -44,6 +47,15 @@ private:
 		// Empty if all are.
 		std::vector<uint64_t> visible;
 	};
+
+	static string NameOf(const Dimension &dimension) { return dimension.definition + " at " + dimension.version; }
+	// Whether it has a cache entry of its own, which is named by its definition.
+	static bool IsFixed(const Dimension &dimension) {
+		return dimension.conditions.empty() && !dimension.has_nested_table;
+	}
+
+	// deferred_indexes.cpp. Outdates the plans that do without it.
+	static void NoteBuilt(ClientContext &context, const Dimension &dimension);
 
 	// index_changes.cpp
 	void NoteGroups(const Dimension &dimension);

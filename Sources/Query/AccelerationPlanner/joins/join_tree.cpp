@@ -41,7 +41,7 @@ bool HasPolicies(ClientContext &context, FactsState &state) {
 JoinSearch::JoinSearch(Optimizer &optimizer, FactsState &state, LogicalPlan &root)
 	: PlanKnowledge(optimizer.context), optimizer(optimizer), options(state.options),
 	  settings(ExpressionSettings::Of(context)), has_policies(HasPolicies(context, state)),
-	  tables([&context = context](auto &table) { return table->Scan(ScanContext::Of(context)->token); }), root(root),
+	  tables([&context = context](auto &table) { return ScanContext::Of(context)->Peek(table); }), root(root),
 	  is_whole(state.part == LBX_PLAN_WHOLE && !state.declares &&
                !context.registered_state->Get<StageShards>(StageShards::KEY)) {
 	// Stages and sources run only DuckDB's own operators.

@@ -79,6 +79,9 @@ private:
 	bool Decline(const string &obstacle) const { return NoteRewrite(search.context, "join index", obstacle), false; }
 
 	bool DeclineKeys() {
+		if (is_deferred) {
+			return Decline("the index of " + scan->name + " is left to the background");
+		}
 		return Decline(KeyChoices().empty()
 		                   ? "the join to " + scan->name + " has no equality or validity range"
 		                   : "the join's key repeats in " + scan->name + ", or has no index that fits");
@@ -132,6 +135,9 @@ private:
 
 	// Takes the whole input for the dimension. Its rows are computed for each statement, as a hash join's would be.
 	bool OpenDerived() {
+		if (is_deferred) {
+			return false;
+		}
 		auto &plan = *input.plan;
 		// The filters of EXISTS stand above its scan, whose rows would all be copied. A join tests them in the scan.
 		auto rows_max = ScanOf(*plan) ? CHEAP_DIMENSION_ROWS : DerivedRowsMax();
@@ -243,8 +249,13 @@ private:
 	}
 
 	// The rows of a derived relation are not there yet, so its operators must prove that no key repeats.
-	bool HasIndex(const Dimension &dimension) const {
+	bool HasIndex(const Dimension &dimension) {
 		if (!derived) {
+			// Once it is built, no other choice will be tried.
+			if ((is_deferred =
+			         is_deferred || JoinIndex::IsDeferred(search.context, dimension, fact.rows->RowCount()))) {
+				return false;
+			}
 			auto index = JoinIndex::Of(search.context, dimension);
 			if (index && index->HasBase()) {
 				NoteRewrite(search.context, "index of a dimension's changes");
@@ -351,6 +362,7 @@ private:
 	shared_ptr<Snapshot> rows;
 	unique_ptr<JoinTree> tree;
 	vector<Bound> inside;
+	bool is_deferred = false;
 };
 
 bool JoinTree::Resolve(Input &input) {

@@ -1,5 +1,6 @@
 // Runs the kernels within a query: on DuckDB's threads, under its memory limit, and with its expressions. No exception
 // passes through Swift: a call that fails keeps it and returns false, and it is thrown again at the end.
+#include "Query/DuckDBScan/rerun.hpp"
 #include "../aggregates/long_lists.hpp"
 #include "../rows/ordered_rows.hpp"
 
@@ -302,13 +303,22 @@ private:
 	}
 
 	lbx_kernel_host Callbacks() {
+		// A warm-up keeps to its own thread, whose priority is low.
+		bool is_warm_up = IsRerun(context);
 		return {this,
-		        uint32_t(workers),
+		        is_warm_up ? 1 : uint32_t(workers),
 		        Guarded<&KernelHost::Parallel>,
 		        Guarded<&KernelHost::Enter>,
 		        Guarded<&KernelHost::Reserve>,
 		        Guarded<&KernelHost::Evaluate>,
-		        Guarded<&KernelHost::Emit>};
+		        Guarded<&KernelHost::Emit>,
+		        Guarded<&KernelHost::DeferBuild>,
+		        is_warm_up};
+	}
+
+	bool DeferBuild() {
+		auto state = FactsState::Of(context);
+		return state && state->defers_kernel_builds && (state->has_deferred_kernel_builds = true);
 	}
 
 	// This thread takes the tasks that no other has begun, so busy threads delay nothing.

@@ -267,6 +267,25 @@ int64_t lbx_all_reruns_cpu_nanos(void) {
 	return nanos;
 }
 
+void lbx_connection_defer_join_indexes(duckdb_connection connection, bool defers) {
+	if (auto state = FactsState::Of(ContextOf(connection))) {
+		state->defers_join_indexes = defers;
+	}
+}
+
+bool lbx_dependencies_await_join_index(const lbx_dependencies *handle) {
+	return !handle->dependencies->awaited.empty();
+}
+
+bool lbx_connection_defer_kernel_builds(duckdb_connection connection, bool defers) {
+	auto state = FactsState::Of(ContextOf(connection));
+	if (!state) {
+		return false;
+	}
+	state->defers_kernel_builds = defers;
+	return state->has_deferred_kernel_builds.exchange(false);
+}
+
 lbx_certainty lbx_rerun_certainty(duckdb_connection connection) {
 	auto &own = RerunState::Of(ContextOf(connection))->certainty;
 	return {own.columns.data(), own.columns.size(), own.order.data(), own.order.size(), own.limit, own.has_offset};

@@ -1,5 +1,6 @@
 // One translation unit for to-one joins.
 #include "../aggregates/long_lists.cpp"
+#include "../joins/deferred_indexes.cpp"
 #include "../joins/dimension.cpp"
 #include "../joins/index_changes.cpp"
 #include "../joins/join_conditions.cpp"

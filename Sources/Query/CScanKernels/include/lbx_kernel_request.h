@@ -189,6 +189,10 @@ typedef struct lbx_kernel_host {
 	                 size_t count, const lbx_kernel_argument *arguments, void *values, bool *nulls);
 	// Keys, then measures: of one step, or with -1 of some groups of all steps together.
 	bool (*emit)(void *context, int64_t step, size_t groups, const lbx_kernel_result *columns);
+	// Asks for a warm-up to build what would delay this run. False is no failure: the run then builds it itself.
+	bool (*defer_build)(void *context);
+	// This run is a warm-up. No client waits for it, and it is no further use of what it reads.
+	bool is_warm_up;
 } lbx_kernel_host;
 
 // A selected row in the order of its group. `scan` is a number among the request's.

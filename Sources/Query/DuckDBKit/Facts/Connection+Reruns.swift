@@ -65,6 +65,13 @@ extension Connection {
     /// Since `beginRerun`. Any thread.
     package var rerunCPUNanos: Int { unsafe Int(lbx_rerun_cpu_nanos(handle)) }
 
+    /// While this is on, plans do without the join indexes that would take much longer to build than the plain plan.
+    package func deferJoinIndexes(_ defers: Bool) { unsafe lbx_connection_defer_join_indexes(handle, defers) }
+
+    /// Likewise for the ids and indexes of the scan kernels. Returns whether they have done without any since the last call.
+    @discardableResult
+    package func deferKernelBuilds(_ defers: Bool) -> Bool { unsafe lbx_connection_defer_kernel_builds(handle, defers) }
+
     /// Of the last plan since `beginRerun`.
     package var certainty: Certainty {
         let view = unsafe lbx_rerun_certainty(handle)

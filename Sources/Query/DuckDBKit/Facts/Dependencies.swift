@@ -21,4 +21,7 @@ package final class Dependencies: @unchecked Sendable {
     package var hold: Bool {
         unsafe database.macroChanges.load(ordering: .acquiring) == macroVersion && lbx_dependencies_hold(handle)
     }
+
+    /// The plan does without a join index that was deferred, and holds only until that is built.
+    package var awaitJoinIndex: Bool { unsafe lbx_dependencies_await_join_index(handle) }
 }

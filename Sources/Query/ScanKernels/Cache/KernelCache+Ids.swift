@@ -1,10 +1,24 @@
 // Stored ids: whether a run is to use them, which may mean to build them first.
 internal import Platform
 
+/// What a run would do for each of its rows without stored ids.
+enum IdsUse {
+    /// Look its value up in a dictionary of the run's own.
+    case numbering
+    /// Evaluate an expression.
+    case memo
+
+    /// Whether building `cost` ids takes much longer than that.
+    func isDelayed(byBuilding cost: Int, rows: Int, distinct: Int) -> Bool {
+        let weight = self == .memo && distinct > KernelLimits.cachedValuesMax ? KernelLimits.uncachedIdCost : 1
+        return (cost - KernelLimits.freeIdsMax) * weight > rows + rows / 4
+    }
+}
+
 extension KernelCache {
     /// Gives the scans the ids that they have. Returns the dictionary from which the others are to get theirs, or nil if
     /// the run had better number just its own rows.
-    func ids(of index: Int, _ request: Request, _ pieces: [Piece]) -> ValueDictionary? {
+    func ids(of index: Int, for use: IdsUse, _ request: Request, _ pieces: [Piece]) -> ValueDictionary? {
         let (column, rows) = (request.columns[index], pieces.rowCount)
         let known = state.withLock { state in
             let run = state.runs
@@ -19,6 +33,7 @@ extension KernelCache {
         let values = min(cost, max(column.distinct - (known.dictionary?.size.count ?? 0), cost / 64))
         let estimate = cost * 3 + values * (column.kind == .text ? 48 : column.kind == .wide ? 24 : 16)
         let bytes = max(estimate, known.idsBytesPerGroup * missing.count)
+        let (host, isDelayed) = (request.host, use.isDelayed(byBuilding: cost, rows: rows, distinct: column.distinct))
         return state.withLock { state in
             // Another run has replaced the dictionary that the scans' ids are of.
             guard known.dictionary == nil || state[column].dictionary === known.dictionary else { return nil }
@@ -28,6 +43,7 @@ extension KernelCache {
             }
             let worth = state[column].benefit(of: .ids, at: state.runs) / Double(state[column].bytes(of: .ids) + bytes)
             guard state.makeRoom(for: bytes, worth: worth / 2, sparing: (column.signature, .ids)) else { return nil }
+            if isDelayed, host.defersBuild() { return nil }
             let dictionary = state[column].dictionary ?? ValueDictionary(column.kind)
             (state[column].dictionary, state[column].numberedRows) = (dictionary, 0)
             return dictionary

@@ -11,13 +11,15 @@ extension KernelCache {
             state.runs += 1
             return (state.selections.groups(of: signature), columns.map { state.indexed($0) })
         }
-        for scan in scans {
+        // With the client's selections a warm-up would skip the filters that it is to build for.
+        for scan in scans where !request.host.isWarmUp {
             guard let selection = selections[scan.group], selection.cut?.contains(TimeCut(scan, of: request)) ?? true
             else { continue }
             (scan.selection, scan.rowsRead, scan.isSelected) = (selection.rows, selection.rowsRead, true)
         }
         var due = [[Int]](repeating: [], count: scans.count)
-        var allowance = max(KernelLimits.indexBuildRows, scans.reduce(0) { $0 + $1.rows } / 8)
+        let rows = scans.reduce(0) { $0 + $1.rows }
+        var allowance = request.host.isWarmUp ? Int.max : max(KernelLimits.indexBuildRows, rows / 8)
         // A scan uses one index, so a second would only delay this run. Queries without the first build it.
         var hasIndex: [Bool] = Array(repeating: false, count: scans.count)
         for (column, cache) in zip(indexed, known) where cache.wantsIndex {
@@ -33,6 +35,10 @@ extension KernelCache {
                 }
             }
             guard !missing.isEmpty, allowance > 0, admitsIndex(on: request.columns[column], missing) else { continue }
+            if missing.reduce(0, { $0 + $1.rows }) > KernelLimits.freeIndexRowsMax, request.host.defersBuild() {
+                for scan in missing { hasIndex[scan.index] = true }
+                continue
+            }
             for scan in missing.reversed() where allowance > 0 || cache.isIndexDeclared {
                 due[scan.index].append(column)
                 hasIndex[scan.index] = true
@@ -82,12 +88,14 @@ extension KernelCache {
             let selections = SelectionCache.Groups(found) { $1 }
             state.withLock { [signature = request.filterSignature] in $0.selections.add(selections, to: signature) }
         }
+        guard !request.host.isWarmUp else { return }
         let missed = seen.map { $0.before >= KernelLimits.indexSelectivity * ($0.after + 1) ? $0.rows : 0 }
         noteIndexUse(request.columns, scans, missedRows: missed)
     }
 
     /// A lookup reads no row without an index, so a column's number of values must tell whether one would pay.
     func noteLookups(of request: Request) {
+        guard !request.host.isWarmUp else { return }
         var missed = [Int](repeating: 0, count: request.columns.count)
         let rows = request.scans.reduce(0) { $0 + ($1.usedIndex == nil && !$1.group.isOpen ? $1.rows : 0) }
         for filter in request.filters {

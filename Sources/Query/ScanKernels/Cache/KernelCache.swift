@@ -1,8 +1,9 @@
 // What the kernels derive from one dataset: ids, indexes, bounds of blocks, selections and the memos of virtual
 // columns. All of it is keyed by content, so nothing is ever stale, and an append adds to it without a rebuild.
 //
-// Queries build what they find missing, on their own threads. Ids and indexes compete for the budget by saved work ÷
-// bytes, and something new displaces only what is worth less than half as much.
+// Queries build what they find missing, on their own threads, or leave it to a warm-up if it would delay them. Ids and
+// indexes compete for the budget by saved work ÷ bytes, and something new displaces only what is worth less than half
+// as much.
 internal import CScanKernels
 internal import Platform
 

@@ -12,11 +12,17 @@ enum KernelError: Error {
 struct Host: @unchecked Sendable {
     private let native: lbx_kernel_host
     let workers: Int
+    /// No client waits for this run, and it is no further use of what it reads.
+    let isWarmUp: Bool
 
     init(_ native: lbx_kernel_host) {
         unsafe self.native = unsafe native
         workers = unsafe Int(native.workers)
+        isWarmUp = unsafe native.is_warm_up
     }
+
+    /// Asks for a warm-up to build what would delay this run. If there will be none, the run builds it itself.
+    func defersBuild() -> Bool { unsafe native.defer_build(native.context) }
 
     private func require(_ succeeded: Bool) throws(KernelError) { if !succeeded { throw .hostFailed } }
 

@@ -1,7 +1,7 @@
 // One request from start to end:
 //
 // 1. Each row group's rows are selected: from the cache, through an index, or by the filters. Indexes that are due are
-//    built on the way, a few row groups in each run.
+//    built on the way, a few row groups in each run, or left to a warm-up.
 // 2. The number of rows is now known, and decides how keys get their ids, and expressions their memos.
 // 3. The rows are divided into parts, whose groups are computed and handed to the host. Or they are sorted (RowOrder).
 
@@ -38,7 +38,7 @@ final class KernelRun {
             request.keys.filter { $0.steps == nil }.map(\.input)
             + request.measures.filter { $0.kind == .distinct || $0.kind == .values }.map(\.input)
         let withRows = pieces.filter { $0.rows.count > 0 }
-        for column in Set(inputs.compactMap(\.column)) { try findIds(of: column, withRows) }
+        for column in Set(inputs.compactMap(\.column)) { try findIds(of: column, for: .numbering, withRows) }
         let read = request.keys.map(\.input) + request.measures.flatMap { [$0.input, $0.second].compactMap(\.self) }
         try prepare(expressions: read.flatMap(\.expressions), withRows)
         if let order = request.order { return try RowOrder(order, Part(pieces, of: self, team: team)).emit() }
@@ -99,9 +99,9 @@ final class KernelRun {
     }
 
     /// Later calls for a column must be for rows that the first had too.
-    func findIds(of column: Int, _ pieces: [Piece]) throws(KernelError) {
+    func findIds(of column: Int, for use: IdsUse, _ pieces: [Piece]) throws(KernelError) {
         guard dictionaries[column] == nil, Numbering.denseBounds(of: column, request, pieces) == nil,
-            let dictionary = cache.ids(of: column, request, pieces)
+            let dictionary = cache.ids(of: column, for: use, request, pieces)
         else { return }
         let missing = pieces.map(\.scan).filter { $0.ids[column] == nil }
         let team = team.limited(

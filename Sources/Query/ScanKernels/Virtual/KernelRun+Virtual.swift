@@ -83,7 +83,7 @@ extension KernelRun {
             return ColumnIds(column: column, source: .offset(first: bounds.lowerBound), count: count)
         }
         guard own.kind != .opaque, own.distinct <= valuesMax else { return nil }
-        try findIds(of: column, pieces)
+        try findIds(of: column, for: .memo, pieces)
         guard let dictionary = dictionaries[column] else { return nil }
         let greatest = pieces.reduce(0) { max($0, Int($1.scan.ids[column]?.range.upperBound ?? 0)) }
         return ColumnIds(column: column, source: .stored(dictionary), count: greatest + 2)

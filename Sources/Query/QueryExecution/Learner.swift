@@ -1,0 +1,130 @@
+// Learns from statements in the background, so that no client waits for it.
+//
+// - A warm-up runs a statement again with acceleration, and builds the ids, indexes and join indexes that the client's
+//   run did without. Its rows are dropped.
+// - A report plans a statement that ran plain once more, with acceleration, and tells the advisors of rollups and of
+//   stored subqueries what that plan would have needed.
+internal import Acceleration
+internal import Base
+internal import Columnar
+internal import DuckDBKit
+internal import Platform
+internal import QueryChecks
+internal import QueryRouter
+internal import StoredSubqueries
+
+final class Learner: Sendable {
+    let runner: BackgroundRunner
+    private let reruns: Reruns
+    private let accelerator: Accelerator
+    private let aggregates: AggregateAdmission
+    private let subqueries: SubqueryStore?
+    private let warmUps: Counter
+    private let reports: Counter
+
+    init(
+        _ runner: BackgroundRunner, reruns: Reruns, accelerator: Accelerator, aggregates: AggregateAdmission,
+        subqueries: SubqueryStore?, _ metrics: MetricsRegistry
+    ) {
+        (self.runner, self.reruns, self.accelerator) = (runner, reruns, accelerator)
+        (self.aggregates, self.subqueries) = (aggregates, subqueries)
+        warmUps = metrics.counter(
+            "leibrix_warm_ups_total", "Statements that ran again in the background to build ids and indexes.")
+        reports = metrics.counter(
+            "leibrix_demand_reports_total", "Plain statements that were planned again to learn what they need.")
+    }
+
+    /// It reads only rows that are in this process.
+    static func canLearn(from facts: QueryFacts) -> Bool {
+        facts.volatility != .volatile && !facts.isSharded && !facts.relations.contains(where: \.isPartial)
+    }
+
+    /// `cold` is set if the run has left something to build.
+    func ranAccelerated(_ run: ShapeRun, cold: RerunInput?) {
+        let (shape, isCold) = (run.statement.shape, cold != nil)
+        guard reruns.shapes.withLock({ $0.ordersWarmUp(of: shape, isCold: isCold) }), let cold else { return }
+        // Its dependencies fail as soon as it has built a join index.
+        let limits = BackgroundRunner.Limits(deadlineNanos: BackgroundRunner.deadlineNanos)
+        let isQueued = runner.enqueue(isUrgent: true) { [self] in
+            let (isComplete, nanos) = runner.run(over: cold.tables, limits) { (connection) throws(LeibrixError) in
+                try warmUp(cold, on: connection)
+                return true
+            }
+            Log.debug(
+                "warm_up.ended", .text("fingerprint", run.origin.fingerprint), .number("cpu_us", nanos / 1_000),
+                .text("outcome", isComplete == true ? "complete" : "stopped"))
+            reruns.shapes.withLock { $0.warmUpEnded(of: shape) }
+            warmUps.add()
+        }
+        if !isQueued { reruns.shapes.withLock { $0.warmUpEnded(of: shape) } }
+    }
+
+    /// `nanos` are those of executing it.
+    func ranPlain(_ run: ShapeRun, _ input: RerunInput, _ sample: ClientStatement?, nanos: Int) {
+        let statement = run.statement
+        guard let runs = reruns.shapes.withLock({ $0.ordersReport(of: statement.shape, plainNanos: nanos) }) else {
+            return
+        }
+        let limits = BackgroundRunner.Limits(deadlineNanos: BackgroundRunner.deadlineNanos)
+        let isQueued = runner.enqueue(isUrgent: false) { [self] in
+            let (hasRollup, spent) = runner.run(over: input.tables, limits) { (connection) throws(LeibrixError) in
+                let (plan, facts) = try bind(input, on: connection)
+                defer { extendLifetime(plan) }
+                if let sample { reportSubqueries(of: facts, statement, sample, nanos: nanos, runs: runs) }
+                return reportAggregates(of: facts, tenant: run.origin.tenant, runs: runs)
+            }
+            let route = hasRollup == true ? Route.rollup.rawValue : nil
+            reruns.shapes.withLock { $0.reportEnded(statement, nanos: spent, rollupRoute: route) }
+            reports.add()
+        }
+        if !isQueued { reruns.shapes.withLock { $0.reportEnded(statement, nanos: 0, rollupRoute: nil) } }
+    }
+
+    /// No steps are assigned, so it reads the rows whose partials the client's run has cached.
+    private func warmUp(_ input: RerunInput, on connection: Connection) throws(LeibrixError) {
+        let (plan, facts) = try bind(input, on: connection)
+        defer { extendLifetime(facts) }
+        var result = try plan.prepared.execute()
+        while try result.next() != nil {}
+    }
+
+    private func bind(_ input: RerunInput, on connection: Connection) throws(LeibrixError) -> (
+        plan: any QueryPlan, facts: QueryFacts
+    ) {
+        var profile = input.profile
+        profile.setMode(accelerates: true, isReference: false)
+        // The client's run may have kept the tenant's limit only with rollups and partials.
+        profile.scanRowsMax = nil
+        let executor = Executor(number: 0, connection: connection, admission: aggregates)
+        try executor.apply(profile)
+        connection.setMoment(input.momentMicros)
+        let plan = try executor.plan(input.sql, input.caution).plan
+        plan.prepared.needsValues()
+        guard let facts = try plan.bind(input.parameters, tableRows: 1, on: connection), Self.canLearn(from: facts),
+            !plan.prepared.callsSession
+        else { throw .stalePlan }
+        return (plan, facts)
+    }
+
+    /// Returns whether a rollup would serve one of them.
+    private func reportAggregates(of facts: QueryFacts, tenant: String, runs: Int) -> Bool {
+        var hasRollup = false
+        for aggregate in facts.aggregates {
+            accelerator.follow(aggregate, tenant: tenant)
+            let plan = accelerator.plan(aggregate)
+            accelerator.noteDemand(of: plan, runs: runs)
+            hasRollup = hasRollup || !plan.summary.rollups.isEmpty
+        }
+        return hasRollup
+    }
+
+    private func reportSubqueries(
+        of facts: QueryFacts, _ statement: ShapedStatement, _ sample: ClientStatement, nanos: Int, runs: Int
+    ) {
+        // The plain run has read no stored rows, so it must not count as a use of them.
+        guard let subqueries, !facts.readsStoredSubquery, subqueries.wants(facts, nanos: nanos) else { return }
+        let use = SubqueryUse(
+            facts.subqueries, shape: statement.shape.hashValue, constants: statement.constants, nanos: nanos)
+        for _ in 0..<runs { subqueries.observe(use, of: sample) }
+    }
+}
