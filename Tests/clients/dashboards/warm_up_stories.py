@@ -12,8 +12,8 @@ from visits import last_query, metric, wait_until
 
 program, folder = sys.argv[1:]
 LOGS = """
-    SELECT i AS id, (hash(i) % 4000)::INT AS customer, 'https://shop.example/item/' || i * 7 % 120000 AS url,
-        'account ' || i * 11 % 150000 AS account, (i % 9)::INT AS qty FROM range(400000) r(i)"""
+    SELECT i AS id, (hash(i) % 4000)::INT AS customer, 'https://shop.example/item/' || hash(-i) % 100000 AS url,
+        'account ' || i * 11 % 20000 AS account, (i % 9)::INT AS qty FROM range(400000) r(i)"""
 ACCOUNTS = "SELECT 'account ' || i AS account, (i % 5)::INT AS tier FROM range(150000) r(i)"
 JOINED = "SELECT tier, median(qty) FROM logs JOIN {} USING (account) WHERE qty > {} GROUP BY 1"
 
