@@ -14,7 +14,7 @@ from pathlib import Path
 
 import duckdb
 
-from . import report
+from . import changing, report
 from .peers import ROOT
 from .runner import Options, PhaseResult, WorkloadRun
 from .workload import LIVE_TABLES, STORAGES, Phase, Workload
@@ -37,11 +37,19 @@ def parse_arguments() -> argparse.Namespace:
     add("--fifth", action="store_true", help="measure only each query's fifth run")
     add("--growth", action="store_true", help="also run at a tenth of the scale, and compare")
     add("--check", action="store_true", help="only compare the answers of each query's first run")
+    add(
+        "--changing",
+        type=int,
+        metavar="SECONDS",
+        help="only erp on tables with 100 changes a second, for three periods of this max_staleness, and then at 0",
+    )
     add("--plans", action="store_true", help="keep each query's EXPLAIN with its times")
     add("--rtabench", type=Path, metavar="DIR", help="a checkout of timescale/rtabench, whose queries shop runs")
     add("--cache", type=Path, default=ROOT / ".build/bench", help="for rows and queries' times (default .build/bench)")
     add("--results", type=Path, default=Path("bench-results"), help="for the figures (default bench-results)")
     arguments = parser.parse_intermixed_args()
+    if arguments.changing is not None and (arguments.changing < 1 or arguments.workloads != ["erp"]):
+        parser.error("--changing needs at least 1 second, and the workload erp alone")
     arguments.workloads = arguments.workloads or [*GENERATED] + ["shop"] * bool(arguments.rtabench)
     if unknown := set(arguments.workloads) - {*GENERATED, "shop"}:
         parser.error(f"there is no workload {min(unknown)}; there are {', '.join(GENERATED)} and shop")
@@ -102,6 +110,8 @@ def main() -> int:
     workloads = {name: workload for name, workload in chosen.items() if workload.templates}
     if not workloads:
         sys.exit(f"no query's name matches {arguments.only.pattern}")
+    if arguments.changing:
+        return 0 if changing.measure(workloads["erp"], options, arguments.changing) else 1
     workloads = {name: each for name, each in workloads.items() if any(map(each.runs_on, options.storages))}
     if not workloads and arguments.storage == LIVE_TABLES:
         sys.exit(f"only web gets new rows, which {LIVE_TABLES} need")

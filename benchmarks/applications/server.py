@@ -36,7 +36,7 @@ class Server:
         cursor = self._connection.execute(sql)
         return list(cursor.fetchall()) if cursor.description else []
 
-    def _cpu_ms(self) -> float:
+    def cpu_ms(self) -> float:
         return time.clock_gettime(self._cpu_clock) * 1e3
 
     def load(self, workload: Workload, lake: Path, as_tables: bool) -> list[str]:
@@ -70,6 +70,9 @@ class Server:
         if table.primary_key:
             self._execute(f"ALTER TABLE {table.name} ADD PRIMARY KEY ({table.primary_key})")
 
+    def set_max_staleness(self, seconds: int) -> None:
+        self._execute(f"SET max_staleness = '{seconds}s'")
+
     def stored_bytes(self) -> int:
         """Of the datasets. Tables do not report the size of row groups that are mapped from files."""
         return int(self._execute("SELECT coalesce(sum(bytes), 0) FROM leibrix.datasets")[0][0])
@@ -89,12 +92,12 @@ class Server:
 
     def run(self, sql: str) -> tuple[Timing, Answer]:
         """The time includes sending the rows, and not the client's decoding of them."""
-        elapsed, cpu = time.perf_counter(), self._cpu_ms()
+        elapsed, cpu = time.perf_counter(), self.cpu_ms()
         cursor = self._connection.execute(sql)
         elapsed_ms = (time.perf_counter() - elapsed) * 1e3
         # The server caches partial results and frees the plan after it has answered.
         time.sleep(0.002)
-        timing = Timing(elapsed_ms, self._cpu_ms() - cpu)
+        timing = Timing(elapsed_ms, self.cpu_ms() - cpu)
         return timing, Answer.of((column.name for column in cursor.description or []), cursor.fetchall())
 
     def run_unaccelerated(self, sql: str) -> tuple[Timing, Answer]:
@@ -115,24 +118,24 @@ class Server:
 
     def wait_for_background_work(self) -> tuple[float, bool]:
         """Returns the CPU milliseconds that it took, and whether the server came to rest."""
-        start, deadline, quiet_s = self._cpu_ms(), time.monotonic() + BUILD_WAIT_S, 0
+        start, deadline, quiet_s = self.cpu_ms(), time.monotonic() + BUILD_WAIT_S, 0
         while quiet_s < QUIET_S and time.monotonic() < deadline:
-            before = self._cpu_ms()
+            before = self.cpu_ms()
             time.sleep(1)
-            is_busy = self._cpu_ms() - before > QUIET_CPU_MS
+            is_busy = self.cpu_ms() - before > QUIET_CPU_MS
             is_building = self._execute("SELECT count(*) FROM leibrix.rollups WHERE state = 'BUILDING'")[0][0]
             quiet_s = 0 if is_busy or is_building else quiet_s + 1
-        return self._cpu_ms() - start, quiet_s == QUIET_S
+        return self.cpu_ms() - start, quiet_s == QUIET_S
 
 
 @contextlib.contextmanager
-def serving(binary: Path, threads: int) -> Iterator[Server]:
+def serving(binary: Path, threads: int, *flags: str) -> Iterator[Server]:
     with tempfile.TemporaryDirectory(prefix="leibrix-bench-") as folder:
         ready, log = Path(folder, "ready"), Path(folder, "log")
         command = [str(binary), "serve", "--data", f"{folder}/data", "--ready-file", str(ready)]
         command += ["--pg", "127.0.0.1:0", "--http", "127.0.0.1:0", "--threads", str(threads), "--result-cache", "0"]
         with log.open("w") as output:
-            process = subprocess.Popen(command, stdout=output, stderr=subprocess.STDOUT)
+            process = subprocess.Popen([*command, *flags], stdout=output, stderr=subprocess.STDOUT)
         try:
             while not ready.exists() and process.poll() is None:
                 time.sleep(0.02)

@@ -85,6 +85,8 @@ class Workload:
     to_duckdb: Callable[[str], str] = str
     has_clickhouse: bool = False
     feed: Feed | None = None
+    changes: Sequence[Feed] = ()
+    """For --changing, which repeats their rows."""
 
     def runs_on(self, storage: str) -> bool:
         if storage == LIVE_TABLES:

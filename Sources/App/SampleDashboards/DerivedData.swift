@@ -14,8 +14,9 @@ package enum DerivedData {
         while unchangedMS < quietMS {
             Pause.milliseconds(200)
             let rollups = try rows("SELECT name, state FROM leibrix.rollups ORDER BY name")
-            let now = rollups + (try rows(bytesQuery))
-            unchangedMS = now == known && !rollups.contains { $0[1] == "BUILDING" } ? unchangedMS + 200 : 0
+            let states = rollups + (try rows("SELECT id, state FROM leibrix.stored_subqueries ORDER BY id"))
+            let now = states + (try rows(bytesQuery))
+            unchangedMS = now == known && !states.contains { $0[1] == "BUILDING" } ? unchangedMS + 200 : 0
             known = now
         }
     }

@@ -101,7 +101,7 @@ shared_ptr<RelationEntry> RelationCatalog::Unpublished(const string &name, const
 
 RelationEntry &RelationTransaction::Unlisted(RelationCatalog &catalog, const shared_ptr<Snapshot> &rows,
                                              bool is_restricted) {
-	auto name = rows->dataset.id + (is_restricted ? " under a policy" : "");
+	auto name = "stored rows " + std::to_string(rows->serial) + (is_restricted ? " under a policy" : "");
 	auto &entry = unlisted[name];
 	if (!entry) {
 		entry = catalog.Unpublished(name, rows);

@@ -11,8 +11,12 @@ struct Dependencies {
 		string schema, name;
 		bool was_found;
 		weak_ptr<duckdb::CatalogEntry> entry;
+		// Of a dataset: see DatasetDefinition.
+		string definition;
 	};
 	bool HoldIn(const CatalogState &state) const;
+	// The same, but a dataset may have other rows by now.
+	bool KeepDefinitionsIn(const CatalogState &state) const;
 
 	RelationCatalog *catalog = nullptr;
 	vector<Lookup> lookups;
@@ -31,6 +35,11 @@ struct BindLog : duckdb::ClientContextState {
 	shared_ptr<Dependencies> looked_up;
 	std::atomic<bool> has_read_clock{false};
 };
+
+// What a published name stands for, or null.
+shared_ptr<duckdb::CatalogEntry> FindEntry(const CatalogState &state, const string &schema, const string &name);
+// All that a bind reads of a dataset but its rows. Empty for any other entry.
+string DatasetDefinition(const duckdb::CatalogEntry *entry);
 
 void NoteDependency(ClientContext &context, RelationCatalog &catalog, const string &schema, const string &name,
                     const shared_ptr<duckdb::CatalogEntry> &entry);

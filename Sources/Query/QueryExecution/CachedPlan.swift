@@ -75,6 +75,11 @@ package final class CachedPlan: QueryPlan {
         let plannedRows = known?.relations.reduce(0) { $1.isDataset ? $0 : max($0, $1.rows) } ?? 0
         let hasGrown =
             tableRows > 2 * plannedRows || tableRows >= QueryFacts.tableRowsMin && plannedRows < QueryFacts.tableRowsMin
+        // A commit, or time, may have outdated a stored subquery that it reads. Or there is one to read by now.
+        if let known, !connection.storedChoicesHold(of: known) {
+            query.expire()
+            isOpen = false
+        }
         var fresh: QueryFacts?
         let isBound = try connection.noteFacts(in: &fresh) { () throws(LeibrixError) in
             // An open plan would keep the time of its first run.

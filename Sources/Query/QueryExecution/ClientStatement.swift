@@ -1,12 +1,14 @@
 internal import Base
 internal import Columnar
 internal import DuckDBKit
+internal import QueryRouter
 internal import StoredSubqueries
 
 /// A client's statement as stored subqueries are built from it: planned by an executor, with its session's settings.
 struct ClientStatement: SampleStatement {
     let sql: String
     let tenant: String
+    let maxStalenessSeconds: Double
     private let profile: ExecutionProfile
     private let parameters: QueryParameters
     private let caution: Caution
@@ -17,6 +19,8 @@ struct ClientStatement: SampleStatement {
         profile.scanRowsMax = nil
         (sql, self.tenant, self.profile) = (request.text.sql, tenant, profile)
         (parameters, caution) = (request.parameters, request.caution)
+        let acceptsStale = profile.oldestAccepted != nil && request.routed?.query?.isRestricted != true
+        maxStalenessSeconds = acceptsStale ? Double(profile.maxStalenessMS) / 1_000 : 0
     }
 
     func run(
@@ -28,6 +32,8 @@ struct ClientStatement: SampleStatement {
         let plan = try executor.plan(sql, caution).plan
         plan.prepared.needsValues()
         guard let facts = try plan.bind(parameters, tableRows: 1, on: connection) else { throw .stalePlan }
+        // No session would answer.
+        guard !plan.prepared.callsSession, !connection.takeCalls() else { throw .stalePlan }
         try start(facts)
         var result = try plan.prepared.execute()
         let columns = result.columns

@@ -19,6 +19,7 @@ package final class Engine: Sendable {
     package let planHits: Counter
     package let planMisses: Counter
     package let replans: Counter
+    let refreshes: ResultRefreshes = ResultRefreshes()
     package let reruns: Reruns
     /// nil where none are stored.
     package let subqueries: SubqueryStore?
@@ -50,6 +51,7 @@ package final class Engine: Sendable {
 
     /// Blocks until no statement runs again in the background.
     package func stopBackgroundWork() {
+        refreshes.close()
         subqueries?.close()
         reruns.close()
     }
@@ -74,7 +76,7 @@ package final class Engine: Sendable {
         }
     }
 
-    private func startNow(
+    func startNow(
         _ request: EngineRequest, _ held: HeldExecutor?, _ number: Int?, _ control: StatementControl
     ) throws(LeibrixError) -> Started {
         var (request, policy) = (request, QueryRetries())

@@ -22,6 +22,10 @@ package struct ExecutionProfile: Hashable, Sendable {
     package var accelerates = true
     /// The setting `reference_mode`: no optional pass or rule changes the plan. Never together with `accelerates`.
     package private(set) var isReference: Bool = false
+    /// The setting `max_staleness`. Sessions that differ in it would replace each other's plans.
+    package var maxStalenessMS: Int = 0
+    /// Of one statement, and no part of the profile's identity: see `Staleness.oldest`.
+    package var oldestAccepted: UInt64?
     /// Those of the session's user. They are part of `key`.
     package var rowPolicies: [RowPolicy] = []
     /// One spelling of everything that changes answers.
@@ -59,7 +63,7 @@ package struct ExecutionProfile: Hashable, Sendable {
 
     package static func == (a: Self, b: Self) -> Bool {
         a._key == b._key && a.scanRowsMax == b.scanRowsMax && a.drafts === b.drafts && a.accelerates == b.accelerates
-            && a.isReference == b.isReference
+            && a.isReference == b.isReference && a.maxStalenessMS == b.maxStalenessMS
     }
     package func hash(into hasher: inout Hasher) { hasher.combine(key) }
 }

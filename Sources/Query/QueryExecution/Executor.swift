@@ -44,6 +44,7 @@ package final class Executor: @unchecked Sendable {
 
     /// Brings the connection to a session's settings.
     package func apply(_ profile: ExecutionProfile) throws(LeibrixError) {
+        connection.acceptStale(since: profile.oldestAccepted)
         guard applied != profile else { return }
         if !profile.searchPath.isEmpty, applied?.searchPath.hasSameBytes(as: profile.searchPath) != true {
             try connection.execute("SET search_path = \(Value.string(profile.searchPath).duckDBLiteral)")

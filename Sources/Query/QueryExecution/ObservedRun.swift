@@ -41,6 +41,8 @@ final class ObservedRun: @unchecked Sendable {
         guard run.plan == .accelerated, let facts, facts.volatility != .volatile,
             reruns.mayRerun(run, route: route), let tables = connection.pinTables(of: facts)
         else { return }
+        // A rerun would read the current rows.
+        guard facts.staleSince == nil else { return }
         let isRepeat = madeNanos == 0 && request.parameters.isEmpty && facts.volatility == .immutable
         kept = RerunInput(request, facts: facts.shared, tables: tables, countsPlanning: !isRepeat)
     }

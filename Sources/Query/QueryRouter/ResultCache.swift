@@ -1,12 +1,16 @@
 // Whole results of queries. An entry under a bound plan has the versions of all relations in its key. An entry under a
 // text has those of tables, and is valid while its `dependencies` hold. Nothing is invalidated: what is stale is not
 // found, and the least recently used go first. One lock, held for a few pointer moves.
+//
+// Sessions with `max_staleness` also enter a result under its text without any versions of rows. That entry is valid
+// while it is young enough and its definitions are unchanged.
 package import Base
 package import Caching
 package import Columnar
 package import Doorway
 package import DuckDBKit
 internal import Platform
+internal import Synchronization
 
 /// Everything an answer depends on.
 package struct ResultKey: Hashable, Sendable {
@@ -19,6 +23,8 @@ package struct ResultKey: Hashable, Sendable {
     package var plan: [UInt8] = []
     /// Versions of relations, and the minute for a text that reads the date.
     package var inputs: [UInt64] = []
+    /// `inputs` have the versions of tables' definitions, and not those of their rows.
+    package var isOfAnyRows: Bool = false
 
     package init(sql: String, parameters: [Value], settings: String, version: UInt64) {
         self.sql = sql
@@ -55,6 +61,19 @@ package final class CachedResult: Sendable {
     package let bytes: Int
     let dependencies: Dependencies?
     let relations: [QueryFacts.Relation]
+    let isRestricted: Bool
+    /// By the monotonic clock.
+    let madeAt: UInt64 = Staleness.now
+    private let knownCurrentAt: Atomic<UInt64> = Atomic(0)
+    private let isRefreshed: Atomic<Bool> = Atomic(false)
+
+    /// When it was last known to be the current answer; 0 if nobody has noted that.
+    var currentAt: UInt64 { knownCurrentAt.load(ordering: .relaxed) }
+
+    func noteCurrent(at time: UInt64) { knownCurrentAt.max(time, ordering: .relaxed) }
+
+    /// True for the first caller.
+    func claimRefresh() -> Bool { !isRefreshed.exchange(true, ordering: .relaxed) }
 
     /// The types of the rows; nil if there are none.
     package var fields: [DataType.Field]? { batches.first?.columns.map { DataType.Field("", $0.type) } }
@@ -62,6 +81,7 @@ package final class CachedResult: Sendable {
     /// Copies `batches`, whose memory may reserve far more than they hold.
     package init(columns: [ResultColumn], batches: [Batch], facts: QueryFacts? = nil) {
         (dependencies, relations) = (facts?.dependencies, facts?.relations ?? [])
+        isRestricted = facts?.isRestricted ?? true
         let copies = batches.map { $0.compacted() }
         self.columns = columns
         self.batches = copies.map(\.batch)

@@ -35,6 +35,8 @@ package struct RouteFacts: Sendable {
     /// Set once the sources are known to be allowed to answer a refused query.
     package var fallback: Fallback?
     package var cache = Cache.miss
+    /// The cached result is not known to be current.
+    package var isStale: Bool = false
     /// nil if no aggregate is computed per epoch; `declined` may say why.
     package var providers: ProviderSummary?
     package var declined: String?

@@ -5,6 +5,7 @@ extension RouteDecision {
     package var reason: String {
         switch route {
         case .point: "an index or a few rows answer it"
+        case .cache where facts.isStale: "an equal query was answered within max_staleness"
         case .cache: "an equal query was answered over the same versions of its relations"
         case .rollup: "it is covered by " + (facts.providers?.rollups ?? []).joined(separator: ", ")
         case .partials: "an earlier query computed some of its epochs"

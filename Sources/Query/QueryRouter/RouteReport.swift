@@ -8,12 +8,15 @@ package struct RouteReport: Sendable {
     package let relations: [QueryFacts.Relation]
     package let estimatedRows: Int?
     package let scannedRows: Int?
+    /// How long before the statement its answer was last known to be current; nil if it is current.
+    package let stalenessMS: Int64?
     private let rewrites: [QueryFacts.Rewrite]
     private let shape: ShapeRun?
 
     package init(_ routed: RoutedQuery) {
         let decision = routed.decision
         (self.decision, estimatedRows, scannedRows) = (decision, routed.estimatedRows, routed.scannedRows)
+        stalenessMS = routed.stalenessNanos.map { Int64($0 / 1_000_000) }
         relations = decision.route == .source ? [] : routed.query?.relations ?? routed.cached?.relations ?? []
         (rewrites, shape) = (routed.facts.fallback == nil ? routed.query?.rewrites ?? [] : [], routed.shape)
     }
@@ -54,7 +57,7 @@ package struct RouteReport: Sendable {
         }
         let optional: [(String, String?)] = [
             ("source snapshot", snapshots), ("snapshot age", ageMS(atMicros: now).map { "\($0 / 1_000) s" }),
-            ("fast paths", fastPathNames), ("providers", providers),
+            ("staleness", stalenessMS.map { "\($0) ms" }), ("fast paths", fastPathNames), ("providers", providers),
             ("rows to read", estimatedRows.map { "at most \($0)" }),
         ]
         let routes: [(String, String)] = decision.skipped.map { ("not \($0.route)", $0.reason) }

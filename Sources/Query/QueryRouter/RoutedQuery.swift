@@ -20,14 +20,16 @@ package final class RoutedQuery: @unchecked Sendable {
     package struct Caching: Sendable {
         /// nil where the text does not tell the answer: with now(), or at a transaction's older snapshot.
         package var byText: ResultKey?
-        /// Parameters, settings and the versions of tables.
-        package let base: ResultKey
+        /// For a statement that accepts a stale answer: see `ResultKey.isOfAnyRows`.
+        package var ofAnyRows: ResultKey?
+        /// Parameters, settings and the versions of tables. nil while a table is changing.
+        package let base: ResultKey?
         /// What was known of the query when these were made.
         package let described: QueryFacts?
         /// The tenant's limit, which a cached result must not get around.
         package var rowsMax = Int.max
 
-        package init(base: ResultKey, described: QueryFacts?) { (self.base, self.described) = (base, described) }
+        package init(base: ResultKey?, described: QueryFacts?) { (self.base, self.described) = (base, described) }
     }
 
     /// What the session knows before the query is bound.
@@ -48,6 +50,8 @@ package final class RoutedQuery: @unchecked Sendable {
         /// The error of a dataset that it names and that is not READY.
         package var notReady: LeibrixError?
         package var cache: CacheUse = .unusable("it is part of another statement")
+        /// nil if the answer must be current.
+        package var staleness: Staleness?
 
         package init() {}
     }
@@ -82,6 +86,8 @@ package final class RoutedQuery: @unchecked Sendable {
     package private(set) var scannedRows: Int?
     private let cache: ResultCache
     private let accelerator: Accelerator?
+    /// Of a cached result that is not known to be current.
+    private var cachedSince: UInt64?
     private var abandoned: String?
     private var hasSoughtFallback: Bool = false
     private var byPlan: ResultKey?
@@ -132,7 +138,46 @@ package final class RoutedQuery: @unchecked Sendable {
 
     private func disableCache(_ reason: String) { (caching, facts.cache) = (nil, .unusable(reason)) }
 
-    package func findByText() { if let key = caching?.byText { find(key) } }
+    package func findByText() {
+        if let key = caching?.byText { find(key) }
+        guard let key = caching?.ofAnyRows, let staleness = inputs.staleness, cachedSince == nil else { return }
+        let known = cache.lookup(key)
+        if let cached {
+            guard !cached.isRestricted, !inputs.isDryRun else { return }
+            cached.noteCurrent(at: staleness.askedAt)
+            if known !== cached { cache.insert(key, cached) }
+        } else if let known, case let since = known.currentAt, since >= staleness.oldest,
+            known.rows <= caching?.rowsMax ?? 0, known.dependencies?.keepDefinitions == true
+        {
+            (cached, facts.cache, estimatedRows, scannedRows) = (known, .hit, 0, 0)
+            (cachedSince, facts.isStale) = (since, true)
+        }
+    }
+
+    /// How long before the statement its answer was last known to be current; nil if it is current.
+    package var stalenessNanos: UInt64? {
+        guard facts.fallback == nil else { return nil }
+        return (cached == nil ? query?.staleSince : cachedSince).flatMap { inputs.staleness?.age(since: $0) }
+    }
+
+    /// Whether the caller is to have the stale result that it serves computed again. True once for each result.
+    package func claimRefresh() -> Bool {
+        guard let cached, cachedSince != nil, caching?.described?.volatility == .immutable else { return false }
+        return inputs.staleness?.wantsRefresh(of: cached) == true && cached.claimRefresh()
+    }
+
+    /// The execution that replaces the result. Called just before it takes its snapshot; nil if it is of no use now.
+    package func makeRefresh() -> RoutedQuery? {
+        guard keepsDefinitions, let caching, let staleness = inputs.staleness else { return nil }
+        var (own, keys) = (inputs, Caching(base: nil, described: caching.described))
+        keys.ofAnyRows = caching.ofAnyRows
+        own.cache = .keyed(keys)
+        own.staleness = Staleness(limitMS: Int(staleness.limitNanos / 1_000_000), wroteAt: 0)
+        return RoutedQuery(own, cache: cache, accelerator: accelerator)
+    }
+
+    /// Whether the names of the cached result still mean the same.
+    package var keepsDefinitions: Bool { cached?.dependencies?.keepDefinitions == true }
 
     private func find(_ key: ResultKey) {
         // A plan's key has the versions that it reads. A text's names may have come to stand for something else.
@@ -197,14 +242,18 @@ package final class RoutedQuery: @unchecked Sendable {
     package func found(fallback: Fallback?) { (facts.fallback, hasSoughtFallback) = (fallback, true) }
 
     private func planKey(_ query: QueryFacts) -> ResultKey? {
-        guard let described = caching?.described, var key = caching?.base else { return nil }
+        guard let described = caching?.described else { return nil }
         func others(_ facts: QueryFacts) -> [UInt64] { facts.relations.filter { !$0.isDataset }.map(\.version) }
         // The key has the versions of the tables that were described. A view may have been replaced since.
         guard query.volatility != .volatile, others(query) == others(described) else {
             disableCache("its definitions changed while it was planned")
             return nil
         }
-        if query.volatility > described.volatility { caching?.byText = nil }
+        if query.volatility > described.volatility {
+            caching?.byText = nil
+            caching?.ofAnyRows = nil
+        }
+        guard query.staleSince == nil, var key = caching?.base else { return nil }
         key.plan = query.plan
         key.inputs += query.relations.map(\.version) + [query.dialect == .postgres ? 1 : 0]
         return query.plan.isEmpty ? nil : key
@@ -242,9 +291,13 @@ package final class RoutedQuery: @unchecked Sendable {
     /// With the whole result.
     package func store(_ columns: [ResultColumn], _ batches: [Batch]) {
         guard let caching, batches.reduce(0, { $0 + $1.compactBytes }) <= cache.entryBytesMax else { return }
-        let keys = [caching.byText, cached == nil ? byPlan : nil].compactMap(\.self)
+        // An answer from stale rows must not be found under the versions that the statement saw.
+        let staleSince = cached == nil ? query?.staleSince : cachedSince
+        var keys = staleSince == nil ? [caching.byText, cached == nil ? byPlan : nil].compactMap(\.self) : []
+        if let key = caching.ofAnyRows, query?.isRestricted == false { keys.append(key) }
         guard !keys.isEmpty else { return }
         let result = CachedResult(columns: columns, batches: batches, facts: query)
+        result.noteCurrent(at: staleSince ?? inputs.staleness?.askedAt ?? 0)
         for key in keys { cache.insert(key, result) }
     }
 }

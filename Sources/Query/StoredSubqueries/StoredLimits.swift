@@ -28,7 +28,18 @@ package struct StoredLimits: Sendable {
     static let droppedSeconds: Double = 600
     static let benefitHalfLifeSeconds: Double = 3_600
 
-    /// Of one subquery's datasets before packing; and of all stored subqueries, of their tenant's datasets.
+    /// Stale rows are rebuilt when they have this part of their readers' `max_staleness` left, or so many times the
+    /// duration of all such builds if that is longer.
+    static let rebuildLeadShare: Double = 0.25
+    static let rebuildLeadFactor: Double = 2
+    /// A value of `max_staleness` is forgotten when nobody has asked with it for twice as long, and at least for this.
+    static let toleranceSecondsMin: Double = 60
+    static let tolerancesMax: Int = 8
+    /// Parts that a rebuild could keep wait so long for a statement that wants them.
+    static let keptPartsSeconds: Double = 3_600
+
+    /// Of one subquery's inputs before packing; and of all stored subqueries, of their tenant's datasets and
+    /// their tables.
     static let sizeFactorMax: Double = 1.5
     static let bytesMin: Int = 8 << 20
     /// Rollups, indexes and cached partials need the rest of the spare memory.

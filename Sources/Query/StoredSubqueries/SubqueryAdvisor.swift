@@ -1,10 +1,13 @@
 // Which subqueries to store, by what statements have measurably spent on them. No I/O and no clock: the caller reports
 // statements and builds, and removes the rows of the keys that it is given.
 //
-//   LEARNING ── enough credit ──> BUILDING ──> READY ── an input has changed ──> OUTDATED ── credit, and upkeep ──┐
-//                                    │  ▲        │ does not pay, or does not fit                                  │
-//                          it failed └──┼─> DROPPED ── after a pause, with more credit ──┐                        │
-//                                       └────────────────────────────────────────────────┴────────────────────────┘
+//   LEARNING ── enough credit ──> BUILDING ──> READY ── an input has changed ──> STALE ──> OUTDATED ── upkeep ──┐
+//                                    │  ▲        │ does not pay, or does not fit   │ in use, and upkeep           │
+//                          it failed └──┼─> DROPPED ── after a pause, more credit ─┤                              │
+//                                       └──────────────────────────────────────────┴───── with credit ────────────┘
+//
+// STALE rows serve sessions with `max_staleness`, and are rebuilt before they are too old for them. OUTDATED rows serve
+// nobody, and are freed unless a rebuild can keep parts of them; then one that was in use is rebuilt at once.
 //
 // A statement's time is credited to each of its subqueries by their estimated shares of its work. So one that many
 // reports have wins over a larger one that few have, and of those that the same reports have, the largest wins.
@@ -18,6 +21,8 @@ package struct SubqueryUse: Sendable {
     package var constants: Int
     /// The CPU time of executing it.
     package var nanos: Int
+    /// How old an answer it accepted.
+    var maxStalenessSeconds: Double = 0
 
     package init(_ subqueries: [Subquery], shape: Int, constants: Int, nanos: Int) {
         (self.subqueries, self.shape, self.constants, self.nanos) = (subqueries, shape, constants, nanos)
@@ -30,10 +35,13 @@ struct BuildOrder<Statement: Sendable>: Sendable {
     let inputs: [String]
     let extraction: Extraction
     let nanosMax: Int
+    /// Of the inputs that are tables.
+    let tableBytes: Int
 }
 
 enum BuildOutcome: Sendable, Equatable {
-    case built(rows: Int, bytes: Int)
+    /// `isWhole` unless parts of the previous rows were kept.
+    case built(rows: Int, bytes: Int, isWhole: Bool = true)
     /// The reason has no value of a row in it.
     case failed(reason: String)
 }
@@ -47,6 +55,8 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
     private var upkeepNanos: Int = 0
     private var quietAt: Double = 0
     private var recordCount: Int = 0
+    /// Of the build that is running: when it was ordered, and whether the upkeep pays for it.
+    private var running: (orderedAt: Double, isUpkeep: Bool) = (0, false)
 
     init(limits: StoredLimits) { self.limits = limits }
 
@@ -73,13 +83,14 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
     {
         guard var record = records[key], record.size != nil else { return true }
         defer { records[key] = record }
-        record.hits += 1
+        (record.hits, record.isInUse) = (record.hits + 1, true)
+        record.tolerate(use.maxStalenessSeconds, at: now)
         let baseline = record.baselines[use.shape]
         let saved = baseline.map { ($0 - use.nanos) / count } ?? 0
         record.savedNanos += saved
         record.see(addingNanos: saved, at: now)
         earn(max(saved, 0))
-        guard let baseline, record.state == .ready else { return true }
+        guard let baseline, record.state == .ready || record.state == .stale else { return true }
         let before = record.trial
         record.trial = (before.hits + 1, before.baselineNanos + baseline / count, before.savedNanos + saved)
         let isPaying =
@@ -108,7 +119,8 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
             record.demand = SubqueryDemand()
             record.demand.add(subquery)
         }
-        record.creditNanos += nanos
+        record.addCredit(nanos, tables: subquery.tables, isExact: !record.isWorthTolerating(use.maxStalenessSeconds))
+        record.tolerate(use.maxStalenessSeconds, at: now)
         record.see(addingNanos: record.size == nil ? nanos : 0, at: now)
         if record.statements.count < limits.statementsMin { record.statements.insert(use.constants) }
         if record.baselines.count < StoredLimits.shapesMax || record.baselines[use.shape] != nil {
@@ -142,44 +154,74 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
     /// The next build, if one is due and none is running. `buildEnded` must follow.
     mutating func nextBuild(at now: Double) -> BuildOrder<Statement>? {
         guard !records.values.contains(where: { $0.state == .building }) else { return nil }
-        let due = records.filter { isDue($0.value, at: now) }
-        for key in due.keys where records[key]?.dueSince == nil { records[key]?.dueSince = now }
-        let hasWaited = due.values.contains { now - ($0.dueSince ?? now) >= limits.patienceSeconds }
-        guard hasWaited || now >= quietAt,
-            let (key, record) = due.max(by: {
-                ($0.value.creditNanos, $1.value.number) < ($1.value.creditNanos, $0.value.number)
-            })
-        else { return nil }
-        if record.state == .outdated { upkeepNanos -= record.buildNanos }
+        guard let (key, record) = mostUrgentRebuild(at: now) ?? mostDemanded(at: now) else { return nil }
+        running = (now, record.state == .outdated || record.state == .stale)
         records[key]?.state = .building
         let invested = max(limits.buildNanosMin, record.creditNanos * limits.buildCostPerCredit, 2 * record.buildNanos)
         return BuildOrder(
             number: record.number, statement: record.statement, inputs: Array(record.inputs.keys),
-            extraction: record.demand.extraction(of: key), nanosMax: invested)
+            extraction: record.demand.extraction(of: key), nanosMax: invested,
+            tableBytes: record.tables.values.reduce(0) { $0 + $1.bytes })
+    }
+
+    /// Of those in use whose inputs have changed. No statement has to miss them first, and no pause is waited for.
+    private func mostUrgentRebuild(at now: Double) -> (key: Subquery.Digest, value: Record)? {
+        let changed = records.filter { $0.value.size != nil && $0.value.change != .current }
+        let allSeconds = changed.values.reduce(0) { $0 + ($1.tolerances.isEmpty ? 0 : $1.buildSeconds) }
+        func dueAt(_ record: Record) -> Double {
+            guard let tolerance = record.tolerances.keys.min() else {
+                return record.change == .otherEpochs ? record.currentAt : .infinity
+            }
+            let lead = max(tolerance * StoredLimits.rebuildLeadShare, allSeconds * StoredLimits.rebuildLeadFactor)
+            return record.currentAt + (record.change == .otherEpochs ? 0 : tolerance - lead)
+        }
+        let due = changed.filter { $1.isInUse && !$1.hasFailed && dueAt($1) <= now && isAffordable($1) }
+        return due.min { dueAt($0.value) < dueAt($1.value) }
+    }
+
+    private mutating func mostDemanded(at now: Double) -> (key: Subquery.Digest, value: Record)? {
+        let due = records.filter { isDue($0.value, at: now) }
+        for key in due.keys where records[key]?.dueSince == nil { records[key]?.dueSince = now }
+        let hasWaited = due.values.contains { now - ($0.dueSince ?? now) >= limits.patienceSeconds }
+        guard hasWaited || now >= quietAt else { return nil }
+        return due.max { ($0.value.creditNanos, $1.value.number) < ($1.value.creditNanos, $0.value.number) }
     }
 
     private func isDue(_ record: Record, at now: Double) -> Bool {
         record.statements.count >= limits.statementsMin && record.creditNanos >= record.neededCreditNanos
-            && now >= record.pausedUntil && (record.state != .outdated || upkeepNanos >= record.buildNanos)
+            && now >= record.pausedUntil
+            && (record.state != .outdated && record.state != .stale || isAffordable(record))
     }
+
+    /// What some epochs cost is not known beforehand, so such a build may overdraw the balance.
+    private func isAffordable(_ record: Record) -> Bool {
+        upkeepNanos >= (record.size != nil && record.change == .otherEpochs ? 1 : record.buildNanos)
+    }
+
+    mutating func describe(_ key: Subquery.Digest, sql: String) { records[key]?.sql = sql }
 
     mutating func buildEnded(_ key: Subquery.Digest, _ outcome: BuildOutcome, nanos: Int, at now: Double) {
         guard var record = records[key] else { return }
         defer { records[key] = record }
         record.spentNanos += nanos
+        if running.isUpkeep { upkeepNanos -= nanos }
         switch outcome {
-        case .built(let rows, let bytes):
+        case .built(let rows, let bytes, let isWhole):
             // Two statements may compute different columns from the same rows, and would take turns for ever.
-            record.replacements = record.size == nil ? 0 : record.replacements + 1
+            record.replacements = record.size == nil || running.isUpkeep ? 0 : record.replacements + 1
             let isSettling = record.replacements < StoredLimits.freeReplacements
             record.neededCreditNanos =
                 isSettling ? limits.creditNanosMin : max(record.creditNanos, nanos) * StoredLimits.retryCreditFactor
-            (record.state, record.reason, record.size, record.buildNanos) = (.ready, nil, (rows, bytes), nanos)
+            (record.state, record.reason, record.size) = (.ready, nil, (rows, bytes))
+            if isWhole { (record.buildNanos, record.buildSeconds) = (nanos, now - running.orderedAt) }
+            (record.currentAt, record.change) = (running.orderedAt, .current)
+            (record.isInUse, record.hasFailed) = (false, false)
+            record.tolerances = record.tolerances.filter { [record] in record.isWorthTolerating($0.key) }
             record.trial = (0, 0, 0)
             record.forgetCredit()
             for relative in record.relatives { records[relative]?.forgetCredit() }
         case .failed(let reason):
-            (record.state, record.reason) = (record.size == nil ? .dropped : .ready, reason)
+            (record.state, record.reason, record.hasFailed) = (record.restingState, reason, true)
             if !record.demand.appliesComparisons, record.demand.hasConstantComparison {
                 record.demand.appliesComparisons = true
             } else {
@@ -189,12 +231,27 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         }
     }
 
-    /// Its inputs have changed.
-    mutating func markOutdated(_ key: Subquery.Digest) {
-        guard var record = records[key], record.size != nil else { return }
-        (record.size, record.reason) = (nil, "a dataset that it reads has changed")
-        if record.state != .building { record.state = .outdated }
-        records[key] = record
+    /// With each comparison of its inputs with their present state. Returns whether its rows are still of use.
+    mutating func checked(_ key: Subquery.Digest, _ inputs: StoredSet.Inputs, at now: Double) -> Bool {
+        guard var record = records[key], record.size != nil else { return false }
+        defer { records[key] = record }
+        record.tolerances = record.tolerances.filter { now - $1 < max(2 * $0, StoredLimits.toleranceSecondsMin) }
+        guard inputs != .current else {
+            if record.change == .current { record.currentAt = now }
+            return true
+        }
+        if record.change == .current {
+            record.reason = "a dataset or table that it reads has changed"
+            // Tables may change at any time. A rebuild waits until statements have spent as much at one version.
+            let hasPaid = record.tables.isEmpty || record.trial.savedNanos >= record.buildNanos
+            if !hasPaid { record.neededCreditNanos = max(record.neededCreditNanos, record.buildNanos) }
+        }
+        record.change = inputs
+        let isTolerated = record.tolerances.keys.contains { now - record.currentAt <= $0 }
+        let hasParts = inputs == .otherEpochs && now - record.seenAt < StoredLimits.keptPartsSeconds
+        if inputs == .redefined || !(isTolerated || hasParts) { record.size = nil }
+        if record.state != .building { record.state = record.size != nil && isTolerated ? .stale : .outdated }
+        return record.size != nil
     }
 
     /// Returns the keys of the stored subqueries that must go for the others to fit, the least beneficial first.

@@ -7,6 +7,8 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
         case learning = "LEARNING"
         case building = "BUILDING"
         case ready = "READY"
+        /// An input has changed, and the rows serve those who accept their age.
+        case stale = "STALE"
         case outdated = "OUTDATED"
         case dropped = "DROPPED"
     }
@@ -14,8 +16,12 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
     let number: Int
     /// The latest that had it, and from which it is built.
     var statement: Statement
-    /// The names of its datasets, by their ids.
+    /// The names of its datasets and tables, by their ids.
     var inputs: [String: String]
+    /// As of the last statement that it did not serve.
+    var tables: [String: Subquery.Table] = [:]
+    /// Of the last build.
+    var sql: String?
     var demand = SubqueryDemand()
     /// The subqueries around it and inside it. Their statements' time is the same time.
     var relatives: Set<Subquery.Digest> = []
@@ -23,6 +29,8 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
     /// Since the last build: some of the statements that it did not serve, and what they spent on it.
     var statements: Set<Int> = []
     var creditNanos: Int = 0
+    /// The part of it that holds only until a table changes.
+    var exactCreditNanos: Int = 0
     var neededCreditNanos: Int
     var dueSince: Double?
     var pausedUntil: Double = 0
@@ -32,7 +40,18 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
     var reason: String?
     /// Of the stored rows; nil without any.
     var size: (rows: Int, bytes: Int)?
+    /// When they were last known to be current, and what has changed since.
+    var currentAt: Double = 0
+    var change: StoredSet.Inputs = .current
+    /// Whether a statement has read them.
+    var isInUse: Bool = false
+    /// After a failed build only new credit brings another.
+    var hasFailed: Bool = false
+    /// When each `max_staleness` was last asked with.
+    var tolerances: [Double: Double] = [:]
+    /// Of the last build of all rows.
     var buildNanos: Int = 0
+    var buildSeconds: Double = 0
     var spentNanos: Int = 0
     /// How often current rows were replaced for other columns or conditions.
     var replacements: Int = 0
@@ -62,5 +81,32 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
         recentNanos * exp2((seenAt - now) / StoredLimits.benefitHalfLifeSeconds)
     }
 
-    mutating func forgetCredit() { (statements, creditNanos, dueSince) = ([], 0, nil) }
+    mutating func forgetCredit() { (statements, creditNanos, exactCreditNanos, dueSince) = ([], 0, 0, nil) }
+
+    /// What it is when no build runs.
+    var restingState: State {
+        if size == nil { return .dropped }
+        return change == .current ? .ready : tolerances.isEmpty ? .outdated : .stale
+    }
+
+    /// A build must leave time in which its rows are young enough.
+    func isWorthTolerating(_ seconds: Double) -> Bool { seconds > buildSeconds * StoredLimits.rebuildLeadFactor }
+
+    mutating func tolerate(_ seconds: Double, at now: Double) {
+        guard isWorthTolerating(seconds), tolerances[seconds] != nil || tolerances.count < StoredLimits.tolerancesMax
+        else { return }
+        tolerances[seconds] = now
+    }
+
+    /// Rows of tables that change between statements would be outdated before anybody read them. So a statement that
+    /// needs current rows counts only for as long as the tables stay as it saw them.
+    mutating func addCredit(_ nanos: Int, tables seen: [String: Subquery.Table], isExact: Bool) {
+        if seen.contains(where: { $0.value.version == nil || $0.value.version != tables[$0.key]?.version }) {
+            (creditNanos, exactCreditNanos) = (creditNanos - exactCreditNanos, 0)
+            if creditNanos == 0 { forgetCredit() }
+        }
+        tables = seen
+        creditNanos += nanos
+        if isExact { exactCreditNanos += nanos }
+    }
 }

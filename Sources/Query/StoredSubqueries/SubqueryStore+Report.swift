@@ -5,20 +5,22 @@ extension SubqueryStore {
     package static let columns: [DataType.Field] = [
         .init("id", .bigInt), .init("state", .varchar), .init("datasets", .varchar), .init("query", .varchar),
         .init("rows", .bigInt), .init("bytes", .bigInt), .init("hits", .bigInt), .init("saved_ms", .double),
-        .init("spent_ms", .double), .init("reason", .varchar),
+        .init("spent_ms", .double), .init("reason", .varchar), .init("statement", .varchar),
     ]
 
     /// Those that were built or tried. Most of the others differ from each other in a literal.
     package var rows: [[Value]] {
         records.filter { $0.state != .learning }.sorted { $0.number < $1.number }.map { record -> [Value] in
             let datasets = Set(record.inputs.values).sorted().joined(separator: ", ")
-            let texts: [Value] = [record.state.rawValue, datasets, record.statement.sql].map(Value.string)
+            let texts: [Value] = [
+                .string(record.state.rawValue), .string(datasets), record.sql.map(Value.string) ?? .null,
+            ]
             let counts: [Value] = [record.size?.rows ?? 0, record.size?.bytes ?? 0, record.hits].map {
                 .integer(Int64($0))
             }
             let times: [Value] = [record.savedNanos, record.spentNanos].map { .double(Double($0) / 1e6) }
-            let reason: Value = record.reason.map(Value.string) ?? .null
-            return [Value.integer(Int64(record.number))] + texts + counts + times + [reason]
+            let last: [Value] = [record.reason.map(Value.string) ?? .null, .string(record.statement.sql)]
+            return [Value.integer(Int64(record.number))] + texts + counts + times + last
         }
     }
 }

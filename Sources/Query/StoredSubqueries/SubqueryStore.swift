@@ -9,7 +9,7 @@ package final class SubqueryStore: StoredRelations {
     private struct Held {
         let snapshot: RelationSnapshot
         let status: DatasetStatus
-        let bytes: Int
+        let rows: StoredRows
     }
 
     private struct State {
@@ -17,9 +17,19 @@ package final class SubqueryStore: StoredRelations {
         var held: [Subquery.Digest: Held] = [:]
         /// By the dataset's id, without packing.
         var datasetBytes: [String: Int] = [:]
-        var bytesMax: Int = 0
+        var tenantBytes: Int = 0
+        var spareBytes: Int = 0
         var building: Connection?
         var isClosed: Bool = false
+
+        /// Of all stored subqueries together.
+        var bytesMax: Int {
+            var tables: [String: Subquery.Table] = [:]
+            for record in advisor.records.values where record.size != nil || record.state == .building {
+                tables.merge(record.tables) { $0.bytes > $1.bytes ? $0 : $1 }
+            }
+            return min(SubqueryStore.sizeLimit(for: tables.values.reduce(tenantBytes) { $0 + $1.bytes }), spareBytes)
+        }
     }
 
     private static let timer: Deadlines = Deadlines()
@@ -53,6 +63,8 @@ package final class SubqueryStore: StoredRelations {
     package func observe(_ use: SubqueryUse, of statement: any SampleStatement) {
         guard statement.sql.utf8.count <= StoredLimits.statementBytesMax else { return }
         let now = Self.now
+        var use = use
+        use.maxStalenessSeconds = statement.maxStalenessSeconds
         remove { $0.advisor.observe(use, of: statement, at: now) }
     }
 
@@ -68,16 +80,20 @@ package final class SubqueryStore: StoredRelations {
     }
 
     package func statuses(beside datasets: [DatasetStatus], spareBytes: Int?) -> [DatasetStatus] {
-        let now = Self.now
+        let nanos = Clock.system.monotonicNanos()
+        let now = Double(nanos) / 1e9
+        // Outside the lock, which statements take: a table's version waits for its writers.
+        let checks = state.withLock { $0.held }.map { ($0.key, $0.value.snapshot, stored.check($0.key, at: nanos)) }
         remove { state in
+            var useless: [Subquery.Digest] = []
+            for (key, snapshot, inputs) in checks where state.held[key]?.snapshot === snapshot {
+                if !state.advisor.checked(key, inputs, at: now) { useless.append(key) }
+            }
             state.datasetBytes = Dictionary(datasets.map { ($0.id, $0.bytes) }) { first, _ in first }
             let tenant = state.advisor.records.first?.value.statement.tenant
-            let bytes = datasets.reduce(0) { $0 + ($1.tenant == tenant ? $1.bytes : 0) }
-            let spare = spareBytes.map { Int(Double($0) * StoredLimits.spareShare) }
-            state.bytesMax = min(Self.sizeLimit(for: bytes), spare ?? .max)
-            let outdated = state.held.keys.filter { !stored.isCurrent($0) }
-            for key in outdated { state.advisor.markOutdated(key) }
-            return outdated + state.advisor.evict(toBytes: state.bytesMax, at: now)
+            state.tenantBytes = datasets.reduce(0) { $0 + ($1.tenant == tenant ? $1.bytes : 0) }
+            state.spareBytes = spareBytes.map { Int(Double($0) * StoredLimits.spareShare) } ?? .max
+            return useless + state.advisor.evict(toBytes: state.bytesMax, at: now)
         }
         if let order = state.withLock({ $0.isClosed ? nil : $0.advisor.nextBuild(at: now) }) {
             pool.start { self.perform(order) }
@@ -111,16 +127,17 @@ package final class SubqueryStore: StoredRelations {
         var (outcome, nanos) = (BuildOutcome.failed(reason: "no connection could be opened"), 0)
         var held: Held?
         var facts: QueryFacts?
+        var isWhole = true
+        let began = Clock.system.monotonicNanos()
         if let connection = try? database.connect() {
             connection.beginBackgroundWork()
             do throws(BuildFailure) {
                 let built = try build(order, on: connection)
                 var status = DatasetStatus(
-                    id: built.id, tenant: order.statement.tenant, name: "stored subquery \(order.number)")
-                (status.snapshot, status.bytes) = (built.rows.snapshot, built.rows.unpackedBytes)
-                (held, facts) = (
-                    Held(snapshot: built.rows.snapshot, status: status, bytes: built.rows.bytes), built.rows.facts
-                )
+                    id: built.rows.id, tenant: order.statement.tenant, name: "stored subquery \(order.number)")
+                (status.snapshot, status.bytes) = (built.snapshot, built.rows.unpackedBytes)
+                held = Held(snapshot: built.snapshot, status: status, rows: built.rows)
+                (facts, isWhole) = (built.facts, built.isWhole)
             } catch {
                 let isOverdrawn = connection.rerunCPUNanos > order.nanosMax
                 outcome = .failed(
@@ -132,13 +149,13 @@ package final class SubqueryStore: StoredRelations {
             nanos = connection.rerunCPUNanos
             connection.endRerun()
         }
-        let replaced = state.withLock { [held, facts, nanos, outcome] state -> Held? in
+        let replaced = state.withLock { [held, facts, nanos, outcome, isWhole] state -> Held? in
             var (outcome, replaced): (BuildOutcome, Held?) = (outcome, nil)
             if let held, let facts, !state.isClosed {
-                let isStored = stored.put(held.snapshot, extractedBy: facts)
+                let isStored = stored.put(held.snapshot, extractedBy: facts, currentAt: began)
                 outcome =
                     isStored
-                    ? .built(rows: held.snapshot.rowCount, bytes: held.bytes)
+                    ? .built(rows: held.snapshot.rowCount, bytes: held.rows.bytes, isWhole: isWhole)
                     : .failed(reason: "it has a type that row groups lack")
                 if isStored { replaced = state.held.updateValue(held, forKey: key) }
             }
@@ -150,20 +167,24 @@ package final class SubqueryStore: StoredRelations {
         if held != nil { didChange() }
     }
 
-    private func build(_ order: BuildOrder<any SampleStatement>, on connection: Connection) throws(BuildFailure) -> (
-        rows: BuiltRows, id: String
-    ) {
-        let (inputBytes, bytesMax) = state.withLock { state in
+    private func build(_ order: BuildOrder<any SampleStatement>, on connection: Connection) throws(BuildFailure)
+        -> BuiltRows
+    {
+        let key = order.extraction.key
+        let (inputBytes, bytesMax, previous) = state.withLock { state in
             state.building = connection
-            return (order.inputs.reduce(0) { $0 + (state.datasetBytes[$1] ?? 0) }, state.bytesMax)
+            let bytes = order.inputs.reduce(order.tableBytes) { $0 + (state.datasetBytes[$1] ?? 0) }
+            return (bytes, state.bytesMax, state.held[key]?.rows)
         }
         defer { extendLifetime(state.withLock { $0.building.take() }) }
         watch(connection, nanosMax: order.nanosMax)
-        // Rollups are kept on disk under the id, and must not be found for other rows.
         let id = "stored-subquery-\(order.number)-\(String(Random.integer(UInt64.self), radix: 36))"
         let builder = SubqueryBuilder(
-            connection: connection, options: options, bytesMax: Self.sizeLimit(for: inputBytes), spareBytes: bytesMax)
-        return (try builder.build(order.extraction, from: order.statement, id: id), id)
+            connection: connection, options: options, stored: stored, bytesMax: Self.sizeLimit(for: inputBytes),
+            spareBytes: bytesMax)
+        return try builder.build(order.extraction, from: order.statement, previous: previous, id: id) { sql in
+            state.withLock { $0.advisor.describe(key, sql: sql) }
+        }
     }
 
     /// DuckDB forgets an interrupt between planning and running, so this goes on until the build has ended.

@@ -102,13 +102,43 @@ import Testing
     @Test mutating func aRebuildTakesOnlyWhatWasSavedAndATenth() {
         build(1, ms: 1_000)
         for _ in 0..<3 { observe(subquery(1, served: true), ms: 0, at: 2) }
-        advisor.markOutdated(1)
+        _ = advisor.checked(1, .otherRows, at: 2)
         // 600 ms were saved, and statements have taken 400.
         for _ in 0..<17 { observe(subquery(1), ms: 200, at: 3) }
         let early = nextKey(at: 4)
         observe(subquery(1), ms: 200, at: 4)
         let due = nextKey(at: 5)
         #expect(early == nil && due == 1)
+    }
+
+    private mutating func observe(version: UInt64, staleness: Double, served: Bool = false, at now: Double) {
+        var own = subquery(1, served: served)
+        own.tables = ["orders": .init(version: version, bytes: 1)]
+        statements += 1
+        var use = SubqueryUse([own], shape: 1, constants: statements, nanos: served ? 0 : 200_000_000)
+        use.maxStalenessSeconds = staleness
+        _ = advisor.observe(use, of: "", at: now)
+    }
+
+    @Test mutating func busyTablesAreStoredOnlyForThoseWhoAcceptStaleRows() {
+        for version: UInt64 in 1...100 { observe(version: version, staleness: 0, at: 0) }
+        let exact = nextKey(at: 100)
+        for version: UInt64 in 101...102 { observe(version: version, staleness: 60, at: 100) }
+        let stale = nextKey(at: 101)
+        #expect(exact == nil && stale == 1)
+    }
+
+    @Test(arguments: [true, false])
+    mutating func staleRowsAreRebuiltAheadOfTimeIfTheyAreInUse(isInUse: Bool) {
+        for version: UInt64 in 1...2 { observe(version: version, staleness: 60, at: 0) }
+        _ = nextKey(at: 1)
+        advisor.buildEnded(1, .built(rows: 1, bytes: 1), nanos: 300_000_000, at: 2)
+        for _ in 0..<(isInUse ? 3 : 0) { observe(version: 3, staleness: 60, served: true, at: 3) }
+        let isKept = advisor.checked(1, .otherRows, at: 4)
+        #expect(isKept && advisor.records[1]?.state == .stale)
+        let (early, due) = (nextKey(at: 45), nextKey(at: 46))
+        let isKeptLater = advisor.checked(1, .otherRows, at: 62)
+        #expect(early == nil && due == (isInUse ? 1 : nil) && !isKeptLater)
     }
 
     @Test mutating func theLeastBenefitForEachByteGoesFirst() {

@@ -69,6 +69,8 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
         learn()
         listed = "SELECT datasets, rows, hits > 0 FROM leibrix.stored_subqueries WHERE state = 'READY'"
         equal(admin.execute(listed).fetchall(), [("rates, visits", DAYS * visits.DAY_ROWS + 50, True)])
+        own, statement = admin.execute("SELECT query, statement FROM leibrix.stored_subqueries").fetchone()
+        assert "FROM visits" in own and "md5(" in own and "sum(" not in own and "sum(" in statement, own
 
     @checked
     def access():

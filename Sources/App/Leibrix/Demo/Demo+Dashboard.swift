@@ -1,4 +1,4 @@
-// The wide and the web page: each tile at the source, on its first run here, and once the server has learned from page
+// A report, the wide page and the web page: each tile at the source, on its first run here, and once the server has learned from page
 // loads with other filters.
 internal import Base
 internal import Columnar
@@ -27,16 +27,36 @@ extension Demo {
         // Answers are compared as text, which shows times in the session's zone.
         try source.execute("SET TimeZone = 'UTC'")
         try client.run("SET TimeZone = 'UTC'")
+        // First, so that its subquery is stored while the pages' rows are written.
+        let report = try learnReport(client, progress)
         let wide = try learnWidePage(source, client, progress)
         let web = try learnWebPage(settings, source, client, progress)
         try DerivedData.waitUntilBuilt(client.rows)
         let isWideEqual = try show(wide, source, client, progress)
         let isWebEqual = try show(web, source, client, progress)
+        let isReportEqual = try show(report, try sourceConnection(client), client, progress)
         progress.line(
             "\nSource: DuckDB over the files. First: the first page load, with other filters. "
-                + "Learned: after \(EventPage.learningLoads) loads of the wide page and \(WebPage.loads.count - 1) "
-                + "of the web page, with filters that none of them had.")
-        return isWideEqual && isWebEqual
+                + "Learned: after \(EventPage.learningLoads) loads of the wide page, \(WebPage.loads.count - 1) "
+                + "of the web page and 2 of the report, with filters that none of them had.")
+        return isWideEqual && isWebEqual && isReportEqual
+    }
+
+    /// No rollup can serve it, since its groups are above a window over all orders.
+    private func learnReport(_ client: DemoClient, _ progress: DemoProgress) throws(LeibrixError) -> LearnedPage {
+        let loads = ["1995-01-01", "1996-01-01", "1997-01-01"].map { since in
+            let sql = """
+                SELECT segment, count(*), sum(price), sum(days_since_last), max(days_since_last) FROM (
+                    SELECT c_mktsegment AS segment, o_totalprice AS price, o_orderdate AS day, o_orderdate
+                        - lag(o_orderdate) OVER (PARTITION BY o_custkey ORDER BY o_orderdate) AS days_since_last
+                    FROM orders JOIN customer ON c_custkey = o_custkey) repeated
+                WHERE day >= DATE '\(since)' GROUP BY segment
+                """
+            return [SampleDashboard.Tile(name: "repeat orders", sql: sql)]
+        }
+        return LearnedPage(
+            title: "A report over a subquery that finds each customer's previous order, since 1997", tiles: loads[2],
+            sourceTiles: loads[2], firstMS: try learn(from: loads.dropLast(), client, progress))
     }
 
     private func learnWidePage(
@@ -105,7 +125,10 @@ extension Demo {
             let asText = "SELECT COLUMNS(*)::VARCHAR FROM (\(page.sourceTiles[index].sql))"
             let sourceMS = try best(of: 1) { () throws(LeibrixError) in there = try source.rows(asText) }
             let learnedMS = try best(of: 1) { () throws(LeibrixError) in here = try client.rows(tile.sql) }
-            let last = "SELECT route FROM leibrix.queries WHERE snapshot IS NOT NULL ORDER BY query_id DESC LIMIT 1"
+            let last = """
+                SELECT CASE WHEN fast_paths LIKE '%stored subquery%' THEN 'stored subquery' ELSE route END
+                FROM leibrix.queries WHERE snapshot IS NOT NULL ORDER BY query_id DESC LIMIT 1
+                """
             let route = try client.rows(last).first?[0] ?? ""
             let isEqual = AnswerComparison.areEqual(there, here)
             allEqual = allEqual && isEqual

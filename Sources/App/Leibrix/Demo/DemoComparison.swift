@@ -29,8 +29,8 @@ struct DemoComparison: Sendable {
             -----  ----------  ----------  -------  ----------
             total  \(padLeft(decimal(source, 1), 10))  \(padLeft(decimal(here, 1), 10))  \(padLeft(decimal(source / max(here, 0.001), 1), 6))x  \(padLeft(decimal(again, 1), 10))
 
-            \(equal) of \(lines.count) answers equal. Source: best of 2, DuckDB over the Iceberg tables. Here: over the wire, the first
-            time; again: the same query once more, its answer kept as long as no dataset changes.
+            \(equal) of \(lines.count) answers equal. Source: DuckDB over the Iceberg tables, the best of 2 for short queries. Here: over
+            the wire, the first time; again: the same query once more, its answer kept as long as no dataset changes.
             """
     }
 
@@ -47,6 +47,9 @@ struct DemoComparison: Sendable {
 }
 
 extension Demo {
+    /// What a first run pays for, such as reading metadata, matters only in a short query.
+    private static let repeatedSourceMSMax: Double = 400
+
     func compare(_ client: DemoClient, _ progress: DemoProgress) throws(LeibrixError) -> DemoComparison {
         let source = try sourceConnection(client)
         let queries = try TPCHLake.queries(source)
@@ -55,7 +58,10 @@ extension Demo {
         for (index, query) in queries.enumerated() {
             progress.status("Q\(index + 1) ..")
             var there: [[Value]] = []
-            let sourceMS = try best(of: 2) { () throws(LeibrixError) in there = try source.rows(query) }
+            var sourceMS = try best(of: 1) { () throws(LeibrixError) in there = try source.rows(query) }
+            if sourceMS < Self.repeatedSourceMSMax {
+                sourceMS = min(sourceMS, try best(of: 1) { () throws(LeibrixError) in _ = try source.rows(query) })
+            }
             var here: [[String?]] = []
             let hereMS = try best(of: 1) { () throws(LeibrixError) in here = try client.rows(query) }
             let againMS = try best(of: 1) { () throws(LeibrixError) in _ = try client.rows(query) }
@@ -70,7 +76,7 @@ extension Demo {
 
     /// DuckDB reading the lake as it lies there: what a query costs without Leibrix. The snapshots are the tables' current
     /// ones, so that answers agree after an append too.
-    private func sourceConnection(_ client: DemoClient) throws(LeibrixError) -> Connection {
+    func sourceConnection(_ client: DemoClient) throws(LeibrixError) -> Connection {
         let database = try Database(DatabaseConfiguration(threads: configuration.threads, memoryLimit: configuration.memory))
         let connection = try database.connect()
         for name in ["avro", "iceberg", "sqlite_scanner", "tpch"] { try connection.loadExtension("\(lake.extensions)/\(name).duckdb_extension") }

@@ -51,18 +51,37 @@ typedef struct lbx_subquery {
 size_t lbx_facts_subquery_count(const lbx_facts *facts);
 lbx_subquery lbx_facts_subquery(const lbx_facts *facts, size_t index);
 lbx_subquery_condition lbx_facts_subquery_condition(const lbx_facts *facts, size_t index, size_t condition);
-// A dataset that it reads.
+// A dataset or table that it reads.
 typedef struct lbx_subquery_input {
 	const char *id, *name;
 } lbx_subquery_input;
 lbx_subquery_input lbx_facts_subquery_input(const lbx_facts *facts, size_t index, size_t input);
 
+// The context of one of the facts' live relations, after `retain` was called on it. NULL for any other relation.
+void *lbx_facts_retain_live(const lbx_facts *facts, size_t relation, void (*retain)(void *context));
+
+// A number that is equal for all scan tokens that see the same rows of a live relation. 0 if that is not known.
+typedef uint64_t (*lbx_table_version)(void *context, uint64_t token);
+
 // The stored subqueries of one instance. Any thread.
 typedef struct lbx_stored_set lbx_stored_set;
-lbx_stored_set *lbx_stored_set_make(void);
+lbx_stored_set *lbx_stored_set_make(lbx_table_version version);
 void lbx_stored_set_release(lbx_stored_set *set);
 // For what is planned from now on. With NULL no subqueries are looked for.
 void lbx_connection_set_stored_set(duckdb_connection connection, const lbx_stored_set *set);
+
+// Times are the caller's, of one monotonic clock. From now on plans may read stored rows whose inputs have changed, if
+// they were current at `oldest` or later. With 0 they may not.
+void lbx_connection_accept_stale(duckdb_connection connection, uint64_t oldest);
+// Whether a bind would now read the same stored rows as the one with these facts, over the same catalog. A plan must
+// not run otherwise.
+bool lbx_facts_stored_choices_hold(duckdb_connection connection, const lbx_facts *facts);
+// When the oldest stored rows that the plan reads were last known to be current. 0 if all of them are current.
+uint64_t lbx_facts_stale_since(const lbx_facts *facts);
+// Whether a row policy of the connection is on anything that the bind has looked up. Such a plan reads nothing stale.
+bool lbx_facts_is_restricted(const lbx_facts *facts);
+// As lbx_dependencies_hold, but a dataset may have other rows by now.
+bool lbx_dependencies_keep_definitions(const lbx_dependencies *dependencies);
 
 typedef struct lbx_extraction {
 	lbx_digest key;
@@ -79,14 +98,38 @@ typedef struct lbx_extraction {
 // From now on a query is planned as this subquery of it alone, if it has that.
 void lbx_connection_extract(duckdb_connection connection, const lbx_extraction *extraction);
 bool lbx_facts_is_extracted(const lbx_facts *facts);
+// Of such a plan: its text, for people to read.
+const char *lbx_extracted_sql(const lbx_facts *extracted);
+// The connection reads the plan's tables as its scan token sees them now. False if it cannot.
+bool lbx_extracted_pin_tables(duckdb_connection connection, const lbx_facts *extracted);
+
+// Where each row comes from one epoch of one dataset, the rows are kept in parts, each from some of the epochs. The
+// plan then has one more column, a BIGINT with the index of the row's part, and is sorted by that first.
+typedef struct lbx_stored_part {
+	uint64_t id;
+	// The subquery that is stored has it already, so the plan gives no rows for it.
+	bool is_kept;
+} lbx_stored_part;
+size_t lbx_extracted_part_count(const lbx_facts *extracted);
+lbx_stored_part lbx_extracted_part(const lbx_facts *extracted, size_t index);
+
 // Whether a cast has read the clock since the last facts were taken.
 bool lbx_connection_has_read_clock(duckdb_connection connection);
-// Takes the rows of such a plan, under its names of columns, in the place of others with its key. False if their types
-// are not the plan's.
-bool lbx_stored_set_put(lbx_stored_set *set, const lbx_facts *extracted, const lbx_snapshot *rows);
+// Takes the rows of such a plan, under its names of columns, in the place of others with its key. `current_at` is a
+// time before its bind. False if their types are not the plan's.
+bool lbx_stored_set_put(lbx_stored_set *set, const lbx_facts *extracted, const lbx_snapshot *rows, uint64_t current_at);
 void lbx_stored_set_remove(lbx_stored_set *set, lbx_digest key);
-// False once a dataset that it was built from has retired those rows.
-bool lbx_stored_set_is_current(const lbx_stored_set *set, lbx_digest key);
+
+typedef enum lbx_stored_inputs {
+	LBX_INPUTS_CURRENT,
+	// Only the dataset has changed by whose epochs the rows are kept.
+	LBX_INPUTS_HAVE_OTHER_EPOCHS,
+	LBX_INPUTS_HAVE_OTHER_ROWS,
+	// One was dropped or has another definition, or nothing is stored.
+	LBX_INPUTS_REDEFINED
+} lbx_stored_inputs;
+// Compares its inputs with what is published and committed. If they are current, so they were at `now`.
+lbx_stored_inputs lbx_stored_set_check(lbx_stored_set *set, lbx_digest key, uint64_t now);
 
 #ifdef __cplusplus
 }

@@ -199,10 +199,19 @@ static void NormalizeBound(Binder &binder, FactsState &state, BoundStatement &st
 	}
 	if (state.extraction) {
 		ExtractSubquery(rules, *state.extraction, statement);
-	} else if (state.stored && !HasLockedFilters(binder.context)) {
+	} else if (state.stored && (facts.reads_datasets || facts.aggregates_tables) && !HasLockedFilters(binder.context)) {
 		// A locked filter would be lifted like any other, to where the visitor's conditions stand.
 		UseStoredSubqueries(rules, *state.stored);
 	}
+}
+
+// By the names that were looked up, since a materialized view has policies too, and is no longer in the plan.
+static bool IsRestricted(ClientContext &context, const FactsState &state) {
+	vector<std::pair<string, string>> names;
+	for (idx_t i = 0; state.looked_up && i < state.looked_up->lookups.size(); i++) {
+		names.emplace_back(state.looked_up->lookups[i].schema, state.looked_up->lookups[i].name);
+	}
+	return CountRestricted(context, names) > 0;
 }
 
 static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement) {
@@ -219,11 +228,16 @@ static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement
 	                          std::all_of(facts.relations.begin(), facts.relations.end(), is_live);
 	facts.is_postgres = !facts.reads_datasets || DialectState::Of(input.context)->IsPostgres(input.context);
 	facts.volatility = VolatilityOf(*statement.plan);
+	facts.is_restricted = HasAnyRowPolicy(input.context) && IsRestricted(input.context, *state);
 	if (input.binder.GetStatementProperties().always_require_rebind &&
 	    (facts.volatility == LBX_IMMUTABLE || HasFoldedArguments(*statement.plan))) {
 		facts.volatility = MaxValue(facts.volatility, LBX_PER_TRANSACTION);
 	}
 	NormalizeBound(input.binder, *state, statement);
+	// DuckDB may bind a build again as it starts. The whole statement's rows must not be taken for the subquery's.
+	if (state->extraction && state->extraction->was_found && !facts.extracted) {
+		throw InvalidInputException("the statement no longer has the subquery");
+	}
 }
 
 // Every rewrite is called from NormalizeBound, from here or from AfterOptimizer, and none runs with acceleration off.

@@ -12,6 +12,7 @@ namespace lbx {
 struct EpochAggregate;
 struct ExtractedRows;
 struct Extraction;
+struct StoredChoice;
 class StoredSet;
 struct SubqueryFacts;
 
@@ -32,6 +33,8 @@ struct QueryFacts {
 	bool is_postgres = false;
 	bool reads_datasets = false, aggregates_tables = false, is_reusable = false;
 	bool has_moved_conditions = false;
+	// See lbx_facts_is_restricted.
+	bool is_restricted = false;
 	vector<RelationFacts> relations;
 	shared_ptr<Dependencies> dependencies;
 	// The plan around the aggregates, without their terms. Empty if it cannot be compared.
@@ -42,8 +45,9 @@ struct QueryFacts {
 	string declined;
 	vector<RewriteNote> rewrites;
 	shared_ptr<const vector<SubqueryFacts>> subqueries;
+	shared_ptr<const vector<StoredChoice>> stored_choices;
 	// Set if the plan is one subquery of the statement alone.
-	shared_ptr<const ExtractedRows> extracted;
+	shared_ptr<ExtractedRows> extracted;
 	// `plan` and the aggregates together, once these are no templates.
 	string key;
 
@@ -71,7 +75,9 @@ struct FactsState final : BindLog {
 	PlannerOptions options;
 	// Null where no subqueries are looked for.
 	shared_ptr<StoredSet> stored;
-	shared_ptr<const Extraction> extraction;
+	// See lbx_connection_accept_stale.
+	uint64_t oldest_accepted = 0;
+	shared_ptr<Extraction> extraction;
 	// By their names in normal_form/rules.cpp.
 	std::set<string> disabled_rules;
 	// While facts.cpp rewrites a plan. Some rewrites' code also runs during execution, on several threads.

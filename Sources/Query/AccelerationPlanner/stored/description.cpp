@@ -60,7 +60,7 @@ Description::Description(PlanKnowledge &plans, LogicalOperator &root, const stri
 	: plans(plans), columns([this](const ColumnBinding &column) { return OfColumn(column); }) {
 	writer.Add(settings);
 	conditions = Visit(root);
-	// Only a dataset's version says when the rows are outdated.
+	// Only the version of a dataset or table says when the rows are outdated.
 	key = inputs.empty() ? std::nullopt : writer.Finish();
 }
 
@@ -239,7 +239,8 @@ Description::Conditions Description::VisitWindow(LogicalOperator &window) {
 
 void Description::VisitGet(LogicalGet &get) {
 	if (auto scan = ScanOf(get)) {
-		auto &rows = scan->entry->relation.snapshot;
+		// The facts of a table have an id, and those of a stream's view have none.
+		auto &rows = scan->facts ? scan->facts : scan->entry->relation.snapshot;
 		writer.is_complete &= rows && !rows->dataset.id.empty() && !rows->sharding && !rows->is_partial;
 		writer.Add(rows ? rows->dataset.id : "");
 		inputs.push_back(scan);

@@ -150,18 +150,35 @@ string NameOf(LogicalOperator &plan, const Expression &column, idx_t index) {
 	return (origin.scan ? origin.scan->names[origin.column] : "column") + "_" + std::to_string(index + 1);
 }
 
+// By the last column, and then by the first.
+void Sort(LogicalPlan &plan, bool by_part, bool by_time) {
+	if (plan->type == Op::LOGICAL_MATERIALIZED_CTE) {
+		return Sort(plan->children[1], by_part, by_time);
+	}
+	auto columns = ColumnsOfPlan(*plan);
+	vector<BoundOrderByNode> orders;
+	if (by_part) {
+		orders.emplace_back(OrderType::ASCENDING, OrderByNullType::NULLS_LAST, columns.back()->Copy());
+	}
+	if (by_time) {
+		orders.emplace_back(OrderType::ASCENDING, OrderByNullType::NULLS_LAST, columns[0]->Copy());
+	}
+	if (!orders.empty()) {
+		PutAbove(plan, make_uniq<LogicalOrder>(std::move(orders)));
+	}
+}
+
 } // namespace
 
-void ExtractSubquery(RuleContext &context, const Extraction &extraction, BoundStatement &statement) {
+void ExtractSubquery(RuleContext &context, Extraction &extraction, BoundStatement &statement) {
 	auto rows = make_shared_ptr<ExtractedRows>(ExtractedRows{extraction.key});
 	Extractor::Columns columns;
 	vector<LogicalPlan *> path;
+	vector<ScanBindData *> inputs;
 	EachCandidate(context, [&](LogicalPlan &place, Description &description, int32_t) {
 		if (path.empty() && *description.key == extraction.key) {
 			FindPlace(context.root, place.get(), path);
-			for (auto scan : description.inputs) {
-				rows->inputs.push_back(scan->entry->relation.snapshot);
-			}
+			inputs = description.inputs;
 			columns = Extractor(extraction, description).Run(place, *rows);
 		}
 		return path.empty();
@@ -171,6 +188,10 @@ void ExtractSubquery(RuleContext &context, const Extraction &extraction, BoundSt
 	}
 	if (extraction.is_sorted && !columns.count(extraction.columns[0])) {
 		throw InvalidInputException("the statement no longer has the subquery's time");
+	}
+	rows->catalog = &inputs[0]->entry->catalog.Cast<RelationCatalog>();
+	for (auto scan : inputs) {
+		rows->inputs.emplace_back(*scan);
 	}
 	auto plan = std::move(*path.back());
 	auto list = make_uniq<LogicalProjection>(context.binder.GenerateTableIndex(), vector<Bound>());
@@ -188,16 +209,19 @@ void ExtractSubquery(RuleContext &context, const Extraction &extraction, BoundSt
 		rows->columns.emplace_back();
 		list->expressions.push_back(make_uniq<BoundConstantExpression>(Value::BOOLEAN(true)));
 	}
+	auto &output = *list;
 	PutAbove(plan, std::move(list));
 	plan->ResolveOperatorTypes();
-	statement.types = rows->types = plan->types;
-	if (extraction.is_sorted) {
-		vector<BoundOrderByNode> orders;
-		orders.emplace_back(OrderType::ASCENDING, OrderByNullType::NULLS_LAST, std::move(ColumnsOfPlan(*plan)[0]));
-		PutAbove(plan, make_uniq<LogicalOrder>(std::move(orders)));
-	}
+	rows->types = plan->types;
 	context.root = WithItems(std::move(plan), path);
 	RemoveUnreadItems(context.root);
+	rows->sql = SQLTextOf(*context.root, statement.names);
+	DivideIntoParts(context, extraction, inputs, *rows, output);
+	context.root->ResolveOperatorTypes();
+	statement.types = output.types;
+	statement.names.resize(statement.types.size(), "part");
+	Sort(context.root, rows->parted_input.has_value(), extraction.is_sorted);
+	extraction.was_found = true;
 	context.state.facts->extracted = std::move(rows);
 	context.state.facts->volatility = VolatilityOf(*context.root);
 }

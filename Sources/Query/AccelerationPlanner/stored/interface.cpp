@@ -3,7 +3,7 @@
 #include "stored.hpp"
 
 struct lbx_stored_set {
-	const lbx::shared_ptr<lbx::StoredSet> set = lbx::make_shared_ptr<lbx::StoredSet>();
+	const lbx::shared_ptr<lbx::StoredSet> set;
 };
 
 namespace lbx {
@@ -67,8 +67,13 @@ lbx_subquery_input lbx_facts_subquery_input(const lbx_facts *handle, size_t inde
 	return {own.first.c_str(), own.second.c_str()};
 }
 
-lbx_stored_set *lbx_stored_set_make(void) {
-	return new lbx_stored_set();
+void *lbx_facts_retain_live(const lbx_facts *handle, size_t relation, void (*retain)(void *)) {
+	auto live = handle->facts->relations[relation].live.lock();
+	return live ? (retain(live->Context()), live->Context()) : nullptr;
+}
+
+lbx_stored_set *lbx_stored_set_make(lbx_table_version version) {
+	return new lbx_stored_set{make_shared_ptr<StoredSet>(version)};
 }
 
 void lbx_stored_set_release(lbx_stored_set *handle) {
@@ -79,28 +84,96 @@ void lbx_connection_set_stored_set(duckdb_connection connection, const lbx_store
 	StateOf(connection).stored = handle ? handle->set : nullptr;
 }
 
+void lbx_connection_accept_stale(duckdb_connection connection, uint64_t oldest) {
+	if (auto state = FactsState::Of(ContextOf(connection))) {
+		state->oldest_accepted = oldest;
+	}
+}
+
+bool lbx_facts_stored_choices_hold(duckdb_connection connection, const lbx_facts *handle) {
+	auto &choices = handle->facts->stored_choices;
+	auto holds = [&](const StoredChoice &choice) { return choice.Holds(ContextOf(connection)); };
+	return !choices || std::all_of(choices->begin(), choices->end(), holds);
+}
+
+uint64_t lbx_facts_stale_since(const lbx_facts *handle) {
+	uint64_t oldest = 0;
+	for (idx_t i = 0; handle->facts->stored_choices && i < handle->facts->stored_choices->size(); i++) {
+		auto since = (*handle->facts->stored_choices)[i].stale_since;
+		oldest = since != 0 && (oldest == 0 || since < oldest) ? since : oldest;
+	}
+	return oldest;
+}
+
+bool lbx_facts_is_restricted(const lbx_facts *handle) {
+	return handle->facts->is_restricted;
+}
+
+bool lbx_dependencies_keep_definitions(const lbx_dependencies *handle) {
+	auto &dependencies = *handle->dependencies;
+	return !dependencies.catalog || dependencies.KeepDefinitionsIn(*dependencies.catalog->State());
+}
+
 void lbx_connection_extract(duckdb_connection connection, const lbx_extraction *given) {
 	StateOf(connection).extraction =
-		make_shared_ptr<const Extraction>(Extraction{given->key,
-	                                                 {given->conditions, given->conditions + given->condition_count},
-	                                                 {given->columns, given->columns + given->column_count},
-	                                                 given->is_sorted});
+		make_shared_ptr<Extraction>(Extraction{given->key,
+	                                           {given->conditions, given->conditions + given->condition_count},
+	                                           {given->columns, given->columns + given->column_count},
+	                                           given->is_sorted});
 }
 
 bool lbx_facts_is_extracted(const lbx_facts *handle) {
 	return handle->facts->extracted != nullptr;
 }
 
+const char *lbx_extracted_sql(const lbx_facts *handle) {
+	return handle->facts->extracted->sql.c_str();
+}
+
+bool lbx_extracted_pin_tables(duckdb_connection connection, const lbx_facts *handle) {
+	auto &state = StateOf(connection);
+	auto scans = ScanContext::Of(ContextOf(connection));
+	ScanContext::Snapshots pinned;
+	try {
+		for (auto &input : handle->facts->extracted->inputs) {
+			if (auto table = input.table.lock()) {
+				pinned[table] = table->Scan(scans->token);
+				input.version = state.stored->VersionOf(input, scans->token);
+			} else if (input.IsTable()) {
+				return false;
+			}
+		}
+	} catch (const std::exception &) {
+		return false;
+	}
+	scans->Pin(std::move(pinned));
+	// The parts that are kept must have been computed from the same rows.
+	auto &previous = state.extraction->previous;
+	return !previous || state.stored->HasSameTables(previous->source, scans->token);
+}
+
+size_t lbx_extracted_part_count(const lbx_facts *handle) {
+	return handle->facts->extracted->parts.size();
+}
+
+lbx_stored_part lbx_extracted_part(const lbx_facts *handle, size_t index) {
+	// An epoch is in one part only, and a part that is kept has the epochs that it had.
+	auto &part = handle->facts->extracted->parts[index];
+	return {part.epochs[0], part.is_kept};
+}
+
 bool lbx_connection_has_read_clock(duckdb_connection connection) {
 	return StateOf(connection).has_read_clock;
 }
 
-bool lbx_stored_set_put(lbx_stored_set *handle, const lbx_facts *extracted, const lbx_snapshot *rows) {
+bool lbx_stored_set_put(lbx_stored_set *handle, const lbx_facts *extracted, const lbx_snapshot *rows,
+                        uint64_t current_at) {
 	auto &source = extracted->facts->extracted;
 	if (!source || !rows->snapshot->Retype(source->types)) {
 		return false;
 	}
-	handle->set->Put(source->key, make_shared_ptr<const StoredSubquery>(StoredSubquery{*source, rows->snapshot}));
+	handle->set->Put(source->key,
+	                 shared_ptr<const StoredSubquery>(new StoredSubquery{*source, rows->snapshot, current_at}));
 	return true;
 }
 
@@ -108,8 +181,6 @@ void lbx_stored_set_remove(lbx_stored_set *handle, lbx_digest key) {
 	handle->set->Put(key, nullptr);
 }
 
-bool lbx_stored_set_is_current(const lbx_stored_set *handle, lbx_digest key) {
-	auto stored = handle->set->Find(key);
-	auto has_retired = [](auto &rows) { return rows.expired(); };
-	return stored && std::none_of(stored->source.inputs.begin(), stored->source.inputs.end(), has_retired);
+lbx_stored_inputs lbx_stored_set_check(lbx_stored_set *handle, lbx_digest key, uint64_t now) {
+	return handle->set->Check(key, now);
 }

@@ -1,4 +1,4 @@
-// A stored subquery takes the place of one with its key if it was built from the same rows of the same datasets, has
+// A stored subquery takes the place of one with its key if freshness.cpp allows that, and if it has
 // every column that is read, and has applied no condition that the statement lacks. The others stand above it:
 //
 //   SELECT … FROM (SELECT * FROM stored WHERE lbx_policy(customer = 7)) WHERE day >= $1
@@ -89,18 +89,13 @@ public:
 			                            {condition.columns.begin(), condition.columns.end()}});
 		}
 		for (auto scan : description.inputs) {
-			facts.inputs.emplace_back(scan->entry->relation.snapshot->dataset.id, scan->name);
+			facts.inputs.emplace_back(scan->Known()->dataset.id, scan->name);
 		}
 		return facts;
 	}
 
 	bool Fits(const StoredSubquery &stored, const SubqueryFacts &facts) const {
 		auto &source = stored.source;
-		auto is_same = [](ScanBindData *scan, auto &rows) { return scan->entry->relation.snapshot == rows.lock(); };
-		if (!std::equal(description.inputs.begin(), description.inputs.end(), source.inputs.begin(),
-		                source.inputs.end(), is_same)) {
-			return false;
-		}
 		auto has = [&](const Digest &column) {
 			return std::count(source.columns.begin(), source.columns.end(), column) > 0;
 		};
@@ -192,11 +187,21 @@ private:
 	vector<Bound> outputs;
 };
 
+// A policy's own subqueries, and the rows that it has yet to filter.
+bool IsBelowPolicy(LogicalOperator &root, LogicalOperator &place) {
+	return AnyOperator(root, [&](LogicalOperator &op) {
+		auto is_policy = [](const Bound &condition) { return IsCallOf(*condition, POLICY_MARKER); };
+		return op.type == Op::LOGICAL_FILTER && std::any_of(op.expressions.begin(), op.expressions.end(), is_policy) &&
+		       AnyOperator(*op.children[0], [&](LogicalOperator &below) { return &below == &place; });
+	});
+}
+
 } // namespace
 
 void UseStoredSubqueries(RuleContext &context, const StoredSet &set) {
 	auto &facts = *context.state.facts;
 	auto changes = set.changes->load();
+	vector<StoredChoice> choices;
 	vector<SubqueryFacts> found;
 	vector<LogicalPlan *> places;
 	// By the index of each candidate: its own in `found`, or that of the nearest one around it.
@@ -204,10 +209,14 @@ void UseStoredSubqueries(RuleContext &context, const StoredSet &set) {
 	vector<LogicalPlan> removed;
 	EachCandidate(context, [&](LogicalPlan &place, Description &description, int32_t parent) {
 		Substitution substitution(context, place, description);
-		auto own = substitution.Facts();
+		auto own = IsBelowPolicy(*context.root, *place) ? std::nullopt : substitution.Facts();
 		auto around = parent < 0 ? -1 : indexes[parent];
 		auto stored = own ? set.Find(own->key) : nullptr;
-		bool is_served = stored && substitution.Fits(*stored, *own);
+		if (own) {
+			choices.emplace_back(context.context, description, stored.get(),
+			                     stored && substitution.Fits(*stored, *own));
+		}
+		bool is_served = own && choices.back().use != StoredChoice::Use::NONE;
 		// A build runs the statement's expressions and joins on all rows, and its size and statistics would tell of
 		// those that a policy hides. So such a statement only reads what others have taught.
 		bool is_noted = own && (is_served || !substitution.HasPolicy());
@@ -226,6 +235,7 @@ void UseStoredSubqueries(RuleContext &context, const StoredSet &set) {
 		places.push_back(&place);
 		return !found.emplace_back(std::move(*own)).is_served;
 	});
+	facts.stored_choices = make_shared_ptr<const vector<StoredChoice>>(std::move(choices));
 	if (found.empty()) {
 		return;
 	}

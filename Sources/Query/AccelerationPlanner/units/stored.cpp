@@ -3,5 +3,8 @@
 #include "../stored/description.cpp"
 #include "../stored/digest.cpp"
 #include "../stored/extraction.cpp"
+#include "../stored/freshness.cpp"
 #include "../stored/interface.cpp"
+#include "../stored/parts.cpp"
+#include "../stored/sql_text.cpp"
 #include "../stored/substitution.cpp"

@@ -17,6 +17,12 @@ package final class Dependencies: @unchecked Sendable {
 
     deinit { unsafe lbx_dependencies_release(handle) }
 
+    /// As `hold`, but a dataset may have other rows by now.
+    package var keepDefinitions: Bool {
+        unsafe database.macroChanges.load(ordering: .acquiring) == macroVersion
+            && lbx_dependencies_keep_definitions(handle)
+    }
+
     /// Any thread. Constant time, except once after each publication.
     package var hold: Bool {
         unsafe database.macroChanges.load(ordering: .acquiring) == macroVersion && lbx_dependencies_hold(handle)

@@ -61,6 +61,8 @@ package struct QueryFacts: Sendable {
     package let rewrites: [Rewrite]
     /// It reads tables alone, and has an aggregate.
     package let aggregatesTables: Bool
+    /// A row policy of its user is on something that it reads.
+    package let isRestricted: Bool
     /// It was bound as a `PlanPart`, and can serve as that.
     package let isReusable: Bool
     /// `aggregates` and `plan` are known only for an execution: see `Connection.instantiate`.
@@ -86,6 +88,7 @@ package struct QueryFacts: Sendable {
         native = unsafe NativeFacts(taking: handle, boundOn: connection, macroVersion: macroVersion)
         (aggregatesTables, isReusable) = unsafe (view.aggregates_tables, view.is_reusable)
         hasTemplates = unsafe view.has_templates
+        isRestricted = unsafe lbx_facts_is_restricted(handle)
         relations = unsafe (0..<view.relation_count).map { unsafe Relation(lbx_facts_relation(handle, $0)) }
         dependencies = unsafe Dependencies(
             taking: lbx_facts_dependencies(handle), connection.database, macroVersion: macroVersion)

@@ -37,6 +37,12 @@ package protocol AcceleratedRelation: LiveRelation {
     var accelerationID: String { get }
     /// What is committed now, and about how many bytes that takes; nil once the table is gone.
     func latest() -> (snapshot: RelationSnapshot, bytes: Int)?
+    /// About what its rows take before packing.
+    var unpackedBytes: Int { get }
+    /// A number above 0 that is equal for all scan tokens that see the same rows; nil where that is not known.
+    func contentVersion(token: UInt64) -> UInt64?
+    /// Calls `body` with a scan token that sees all tables of its database as they are committed now. False if it cannot.
+    func withSnapshotToken(_ body: (UInt64) -> Bool) -> Bool
 }
 
 extension Connection {

@@ -20,6 +20,15 @@ package struct Subquery: Sendable {
         }
     }
 
+    /// An input that is a table, as it is committed now.
+    package struct Table: Sendable {
+        /// nil while a commit is on its way.
+        package var version: UInt64?
+        package var bytes: Int
+
+        package init(version: UInt64?, bytes: Int) { (self.version, self.bytes) = (version, bytes) }
+    }
+
     package var key: Digest
     /// The index of the nearest subquery around it.
     package var parent: Int?
@@ -30,8 +39,9 @@ package struct Subquery: Sendable {
     /// What the statement reads of it.
     package var columns: [Digest] = []
     package var conditions: [Condition] = []
-    /// The names of its datasets, by their ids.
+    /// The names of its datasets and tables, by their ids.
     package var inputs: [String: String] = [:]
+    package var tables: [String: Table] = [:]
 
     package init(key: Digest) { self.key = key }
 }
@@ -48,7 +58,15 @@ extension QueryFacts {
         guard let native else { return [] }
         defer { extendLifetime(native) }
         let count = unsafe lbx_facts_subquery_count(native.handle)
-        return (0..<count).map { unsafe Subquery(native.handle, index: $0) }
+        var known: [String: Subquery.Table] = [:]
+        for table in count == 0 ? [] : tables {
+            known[table.accelerationID] = .init(version: table.contentVersion(token: 0), bytes: table.unpackedBytes)
+        }
+        return (0..<count).map { index in
+            var subquery = unsafe Subquery(native.handle, index: index)
+            subquery.tables = known.filter { subquery.inputs[$0.key] != nil }
+            return subquery
+        }
     }
 
     package var readsStoredSubquery: Bool { rewrites.contains(Rewrite(name: "stored subquery", obstacle: nil)) }

@@ -266,6 +266,11 @@ idx_t CountRestricted(ClientContext &context, const vector<std::pair<string, str
 	return restricted.size();
 }
 
+bool HasAnyRowPolicy(ClientContext &context) {
+	auto policies = RowPolicies::Of(context);
+	return policies->guards_all || !policies->conditions.empty();
+}
+
 bool HasLockedFilters(ClientContext &context) {
 	return RowPolicies::Of(context)->guards_all;
 }

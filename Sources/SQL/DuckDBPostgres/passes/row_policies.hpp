@@ -17,6 +17,7 @@ namespace lbx {
 // Whether the connection sees only some rows of the scan. Nothing that CanThrow() may then run beside or below the
 // policy's filter.
 bool HasRowPolicy(duckdb::ClientContext &context, const ScanBindData &scan);
+bool HasAnyRowPolicy(ClientContext &context);
 // Whether the statement's own filters hide rows as a policy would, as a published page's locked columns do.
 bool HasLockedFilters(ClientContext &context);
 // How many different relations or views among these schemas and names have one.

@@ -114,7 +114,7 @@ struct SystemColumns: Sendable {
             all: """
                 query_id session user door protocol state fingerprint started_at ended_at elapsed_ms rows bytes route
                 plan_cached progress tenant peak_memory snapshot snapshot_age_ms estimated_rows scanned_rows cpu_ms
-                answer_check
+                answer_check staleness_ms
                 """,
             owner: "query error route_reason subject fast_paths"),
         "query_shapes": .init(
@@ -143,7 +143,7 @@ struct SystemColumns: Sendable {
             .role, all: "tenant source task worker standby term placement state rows lag watermark bad_records owner",
             owner: "error"),
         "stored_subqueries": .init(
-            all: "id state hits saved_ms spent_ms", administrators: "datasets query rows bytes reason"),
+            all: "id state hits saved_ms spent_ms", administrators: "datasets query statement rows bytes reason"),
         "streams": .init(
             .role,
             all: """

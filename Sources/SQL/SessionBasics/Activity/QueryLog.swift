@@ -279,7 +279,7 @@ extension QueryRecord {
         .init("route_reason", .varchar), .init("snapshot", .varchar), .init("snapshot_age_ms", .bigInt),
         .init("estimated_rows", .bigInt), .init("scanned_rows", .bigInt), .init("cpu_ms", .double),
         .init("subject", .varchar), .init("protocol", .varchar),
-        .init("fast_paths", .varchar), .init("answer_check", .varchar),
+        .init("fast_paths", .varchar), .init("answer_check", .varchar), .init("staleness_ms", .bigInt),
     ]
 
     /// `progress` is how far a running statement is, 0 to 1.
@@ -288,7 +288,7 @@ extension QueryRecord {
         let nanos = now.outcome == .running ? nowNanos &- startedNanos : now.nanos
         let cpu: Value = now.cpuNanos.map { .double(Double($0 + now.planningNanos) / 1e6) } ?? .null
         let checks: [Value] = [.optional(now.report?.fastPathNames), .optional(now.report?.answerCheck)]
-        let last: [Value] = [cpu, .optional(subject), .string(door)] + checks
+        let last: [Value] = [cpu, .optional(subject), .string(door)] + checks + [.optional(now.report?.stalenessMS)]
         return [
             .integer(Int64(id)), .integer(Int64(session)), .string(user), .string(door), .string(now.outcome.rawValue),
             .string(text), .string(fingerprint), .timestampTZ(startedMicros), .optional(micros: now.endedMicros),

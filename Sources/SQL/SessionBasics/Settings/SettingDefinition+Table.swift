@@ -72,6 +72,9 @@ extension SettingDefinition {
             "acceleration", .boolean, "on", "Statements",
             "Whether the result cache, partial aggregates and rollups may answer."),
         .init(
+            "max_staleness", .integer(0...longest, unit: "ms"), "0", "Statements",
+            "How long ago a cached result or stored subquery may have been current; 0: answers are current."),
+        .init(
             "reference_mode", .boolean, "off", "Statements",
             "Whether statements run without acceleration and without optional optimizer rules, to check an answer."),
         .init(

@@ -93,6 +93,8 @@ package struct QueryPlanner: StatementWork {
     private func engineDescription(_ describer: Describer, _ profile: ExecutionProfile, _ token: UInt64)
         async throws(LeibrixError) -> Description
     {
+        var profile = profile
+        profile.oldestAccepted = context.session.staleness(of: describer.parsed, nil)?.oldest
         let chosen = StatementShapes(context: context).describing(describer.parsed, with: profile)
         // The engine may compute now() when it plans.
         let moment = context.transaction.isBlock ? context.moment() : 0

@@ -20,6 +20,8 @@ extension SQLSession {
                 .notSupported, "invalid transaction termination",
                 hint: "A block is one transaction: EXCEPTION undoes parts of it.", sqlState: "2D000")
         }
+        staleReads.enclosingStatements += 1
+        defer { staleReads.enclosingStatements -= 1 }
         let statement = try await prepare(StatementText(sql: sql), parameterTypes: [])
         switch statement.outcome {
         case .copyIn, .copyOut:

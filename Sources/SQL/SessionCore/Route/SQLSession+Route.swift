@@ -23,8 +23,8 @@ extension SQLSession {
             plan.description.datasetFacts?.isSharded
             ?? plan.sourceNames.contains { server.datasets?.isSharded($0) == true }
         inputs.notReady = plan.sourceNames.lazy.compactMap { self.server.datasets?.notReady($0) }.first
-        inputs.cache = cacheUse(plan, plan.routedFacts(inputs), text, parameters, profile)
         adjust(&inputs)
+        inputs.cache = cacheUse(plan, inputs, text, parameters, profile)
         let routed = RoutedQuery(inputs, cache: server.results, accelerator: server.datasets?.accelerator)
         // Such a shape must not read the result cache. Other shapes matter only after it has missed.
         if inputs.isDryRun || server.engine.reruns.distrustsAnyShape { findShape(of: routed, plan, parameters) }
@@ -50,42 +50,28 @@ extension SQLSession {
     }
 
     private func cacheUse(
-        _ plan: EnginePlan, _ facts: QueryFacts?, _ text: EngineText, _ parameters: [Value], _ profile: ExecutionProfile
+        _ plan: EnginePlan, _ inputs: RoutedQuery.Inputs, _ text: EngineText, _ parameters: [Value],
+        _ profile: ExecutionProfile
     ) -> RoutedQuery.CacheUse {
-        if let obstacle = cacheObstacle(plan, facts, profile) { return .unusable(obstacle) }
-        var key = ResultKey(sql: "", parameters: parameters, settings: profile.key, version: 0)
-        if let facts {
-            key.version = server.datasets?.accelerator?.generation ?? 0
-            for relation in facts.relations where !relation.isDataset {
-                guard let version = tables?.contentVersion(schema: relation.schema, engineName: relation.name) else {
-                    return .unusable("\(relation.shownName) is a stream's view, or is changing")
-                }
-                key.inputs += version
-            }
-        } else {
-            // Without facts any change of the catalog may matter. Both numbers only grow.
-            key.version = server.relationVersion &+ planVersion.catalog
-        }
-        var caching = RoutedQuery.Caching(base: key, described: facts)
-        caching.rowsMax = tenant?.maxResultRows.map { Int($0) } ?? .max
-        if !transaction.holdsSnapshot, facts?.volatility != .perTransaction {
-            key.sql = text.sql
-            if facts?.volatility == .perMinute {
-                key.inputs.append(UInt64(transaction.moment(server.clock.wallMicros()) / 60_000_000))
-            }
-            caching.byText = key
-        }
-        return .keyed(caching)
+        if work.definitions != 0 { return .unusable("the transaction has changed definitions") }
+        let facts = plan.routedFacts(inputs)
+        // Without facts any change of the catalog may matter. Both numbers only grow.
+        let version =
+            facts == nil ? server.relationVersion &+ planVersion.catalog : server.datasets?.accelerator?.generation ?? 0
+        return ResultKeys(plan, facts, profile, tables: tables).use(
+            sql: transaction.holdsSnapshot ? nil : text.sql, parameters, version: version,
+            rowsMax: tenant?.maxResultRows.map { Int($0) } ?? .max, acceptsStale: inputs.staleness != nil
+        ) { UInt64(transaction.moment(server.clock.wallMicros()) / 60_000_000) }
     }
 
-    private func cacheObstacle(_ plan: EnginePlan, _ facts: QueryFacts?, _ profile: ExecutionProfile) -> String? {
-        if !profile.accelerates { return "acceleration is off" }
-        if !plan.sourceNames.isEmpty { return "it was planned for the source" }
-        if work.definitions != 0 { return "the transaction has changed definitions" }
-        guard plan.description.isCacheable || facts?.aggregatesTables == true, plan.prefix.isEmpty else {
-            return "it reads system state or tables alone, or changes by itself"
-        }
-        return nil
+    /// How old an answer the statement accepts. Before it takes its snapshot. `plan` is nil while it is described.
+    func staleness(of parsed: ParsedQuery, _ plan: EnginePlan?) -> Staleness? {
+        let derived = derived
+        guard derived.profile.maxStalenessMS > 0, !transaction.isBlock, nesting.depth == 0, replica == nil, !isOfSink,
+            derived.isolation != .repeatableRead, derived.isolation != .serializable,
+            plan?.mayBeStale(isInCluster: server.configuration.cluster != nil) != false
+        else { return nil }
+        return staleReads.staleness(of: parsed.statement, limitMS: derived.profile.maxStalenessMS, tables: tables)
     }
 
     /// Waits for an equal query that is running. Returns the key to end, if this one is the first.
@@ -100,10 +86,12 @@ extension SQLSession {
 
     /// All that `query` does up to the decision, and nothing after it.
     func dryRun(_ plan: EnginePlan, _ parameters: [Value], isPoint: Bool) async throws(LeibrixError) -> RoutedQuery {
-        let token = try beginReading(plan)
+        let (staleness, token) = (staleness(of: plan.parsed, plan), try beginReading(plan))
         let resolved = (try? context.resolveWithoutEffect(plan.rewritten.references, parameters)) ?? [:]
         let text = plan.text { resolved[$0] ?? "NULL" }
-        let routed = routed(plan, text, parameters) { ($0.isDryRun, $0.isPoint) = (true, isPoint) }
+        let routed = routed(plan, text, parameters) {
+            ($0.isDryRun, $0.isPoint, $0.staleness) = (true, isPoint, staleness)
+        }
         routed.findByText()
         let request = request(plan, text, parameters, token, routed)
         // Also a cached result is bound, for what the report says of its relations.
@@ -125,7 +113,7 @@ extension SQLSession {
             text: text, profile: profile, parameters: bound(plan, parameters), expected: plan.description.columns,
             scanToken: token, requireReadable: context.privileges.lateCheck(plan))
         if plan.routedFacts(routed.inputs) != nil {
-            request.routed = routed
+            (request.routed, request.profile.oldestAccepted) = (routed, routed.inputs.staleness?.oldest)
             // The executor that described the query has its plan.
             lastExecutor = plan.description.executor
         }

@@ -41,7 +41,7 @@ struct StatementShapes {
         guard isPure, context.work.definitions == 0, profile.drafts == nil else { return false }
         return facts.relations.allSatisfy { relation in
             guard !relation.isDataset, let tables = context.tables else { return relation.isDataset }
-            return !tables.hasWritten && tables.liveRows(schema: relation.schema, engineName: relation.name) > 0
+            return !tables.hasWritten && tables.hasTable(schema: relation.schema, engineName: relation.name)
         }
     }
 

@@ -102,6 +102,7 @@ extension SQLSession {
         case .gathered(let plan, let lists): return try await run(plan, lists.values(parameters))
         case .family(let plan):
             try enterTransaction(plan.parsed)
+            defer { staleReads.noteEnd(of: plan.parsed.statement) }
             return try await plan.run(self, parameters)
         case .named(let statement, let arguments):
             return try await runNamed(statement, arguments)
@@ -132,15 +133,20 @@ extension SQLSession {
         _ plan: EnginePlan, _ parameters: [Value], tag: SQLExecution.Tag, isInner: Bool = false, isCursor: Bool = false
     ) async throws(LeibrixError) -> SQLExecution {
         if let cluster = server.configuration.cluster { try await context.awaitCurrentDatasets(plan, cluster) }
+        let staleness = isInner || isCursor ? nil : staleness(of: plan.parsed, plan)
         let token = try beginReading(plan)
         let resolved = try resolve(plan.rewritten.references, parameters)
         let text = plan.text { resolved[$0] ?? "NULL" }
         let record = isInner ? nil : begin(plan.parsed)
-        let routed = routed(plan, text, parameters) { $0.waitsForWholeResult = !isCursor }
+        let routed = routed(plan, text, parameters) { ($0.waitsForWholeResult, $0.staleness) = (!isCursor, staleness) }
         defer { if routed.caching != nil { server.results.count(isHit: routed.cached != nil) } }
         routed.findByText()
         if case .serve(let result) = routed.nextStep, plan.columns.areAlike(result.columns) {
             record?.note(routed)
+            if routed.claimRefresh() {
+                let request = request(plan, text, parameters, 0, routed)
+                server.engine.refresh(routed, request, of: plan, timeoutMS: timeoutMS, tables: server.tables)
+            }
             return SQLExecution(columns: plan.columns, batches: result.batches, tag: tag, onEnd: ending(record))
         }
         findShape(of: routed, plan, parameters)

@@ -19,6 +19,7 @@ extension SQLSession {
     }
 
     private func performInFamily(_ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
+        defer { staleReads.noteEnd(of: parsed.statement) }
         for family in server.families {
             if let execution = try await family.perform(parsed, in: self) { return execution }
         }

@@ -70,6 +70,8 @@ extension SQLSession {
         let isDurableWrite = tables?.hasWritten == true && derived.isSynchronous && !derived.commitsLocally
         let cluster = server.configuration.cluster
         let needsStandby = isDurableWrite || !work.pendingRows.isEmpty
+        let isWrite = tables?.hasWritten == true || !work.pendingRows.isEmpty || !work.views.isEmpty
+        defer { if isWrite { staleReads.noteWrite() } }
         var prepared: [any PreparedCommit] = []
         do throws(LeibrixError) {
             if work.needsLastSteps, tables != nil {

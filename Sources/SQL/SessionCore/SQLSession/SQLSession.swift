@@ -43,6 +43,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     /// Functions that the running query calls.
     package let calls = Lock(CalledFunctions())
     package var nesting = RoutineNesting()
+    let staleReads: StaleReads = StaleReads()
     /// The channels it hears, and what its client has not taken yet.
     var listensTo: Set<Bytewise> = []
     let inbox = NotificationInbox()

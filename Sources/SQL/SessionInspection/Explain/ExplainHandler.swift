@@ -12,13 +12,13 @@ struct ExplainHandler: StatementWork {
     func explain(_ plan: EnginePlan, _ parameters: [Value], _ options: ExplainStatement) async throws(LeibrixError)
         -> SQLExecution
     {
-        var paths: FastPaths?
+        var route: RouteReport?
         if plan.description.datasetFacts != nil || plan.description.tableFacts != nil {
             // The EXPLAIN that follows reuses this plan.
-            paths = RouteReport(try await context.dryRun(plan, parameters, isPoint: false)).fastPaths
+            route = RouteReport(try await context.dryRun(plan, parameters, isPoint: false))
         }
         var report = try await self.report(plan, parameters, options)
-        report.fastPaths = paths
+        (report.fastPaths, report.stalenessMS) = (route?.fastPaths, route?.stalenessMS)
         return report.execution()
     }
 

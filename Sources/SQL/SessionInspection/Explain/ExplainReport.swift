@@ -11,6 +11,8 @@ struct ExplainReport {
     /// Bytes: the most that the engine's buffers held at a time, and what went to temporary files.
     var memory: (peak: Int64, temporary: Int64)?
     var fastPaths: FastPaths?
+    /// The age of the stale stored subqueries that the plan reads.
+    var stalenessMS: Int64?
 
     private var showsSummary: Bool { options.analyze && options.summary ?? true }
     private var showsBuffers: Bool { options.analyze && options.buffers }
@@ -27,6 +29,7 @@ struct ExplainReport {
         var lines: [String] = []
         for root in roots { write(root, arrow: "", indent: "", into: &lines) }
         if let taken = fastPaths?.taken, !taken.isEmpty { lines.append("Fast Paths: " + taken.joined(separator: ", ")) }
+        if let stalenessMS { lines.append("Staleness: \(stalenessMS) ms") }
         lines += (fastPaths?.declined ?? []).map { "No \($0.name): \($0.obstacle)" }
         if showsBuffers, let memory { lines.append("Buffers: memory=\(memory.peak / 1024)kB temporary=\(memory.temporary / 1024)kB") }
         if showsSummary, let executionMS { lines.append("Execution Time: \(Self.milliseconds(executionMS)) ms") }
@@ -81,7 +84,8 @@ struct ExplainReport {
             .object([.init("Fast Path", .string($0.name)), .init("Obstacle", .string($0.obstacle))])
         }
         let taken: [JSON] = fastPaths.taken.map { .string($0) }
-        return [.init("Fast Paths", .array(taken)), .init("Declined", .array(declined))]
+        let age: [JSON.Member] = stalenessMS.map { [.init("Staleness", .integer($0))] } ?? []
+        return [.init("Fast Paths", .array(taken)), .init("Declined", .array(declined))] + age
     }
 
     private func json(_ node: PlanNode) -> JSON {

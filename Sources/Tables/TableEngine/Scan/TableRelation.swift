@@ -46,6 +46,35 @@ final class TableRelation: AcceleratedRelation {
         return (snapshot, store.locked { $0.groups.reduce(0) { $0 + ($1.frozen?.unpackedBytes ?? 0) } })
     }
 
+    var unpackedBytes: Int {
+        store.locked { state in
+            state.groups.reduce(0) { $0 + ($1.frozen?.unpackedBytes ?? $1.publishedRows * state.rowBytes.known) }
+        }
+    }
+
+    /// A SERIALIZABLE transaction has none, since it must note what it reads.
+    func contentVersion(token: UInt64) -> UInt64? {
+        guard let engine = openEngine, !store.isDamaged.load(ordering: .acquiring) else { return nil }
+        var snapshot = engine.snapshot
+        if token != 0 {
+            guard let transaction = engine.transaction(token), !transaction.hasWritten, transaction.reads == nil,
+                transaction.current.stores[store.id] === store, !transaction.wasRewrittenBehindScan(store.id)
+            else { return nil }
+            snapshot = transaction.scannedView.snapshot
+        } else if store.isRetired.load(ordering: .acquiring) {
+            return nil
+        }
+        // A commit is counted before it is published, so none up to the snapshot is missing.
+        let newest = store.locked { $0.newestCommit }
+        return newest <= snapshot ? newest + 1 : nil
+    }
+
+    func withSnapshotToken(_ body: (UInt64) -> Bool) -> Bool {
+        guard let transaction = try? openEngine?.begin(.repeatableRead, readOnly: true) else { return false }
+        defer { transaction.rollback() }
+        return transaction.current.stores[store.id] === store && body(transaction.scanToken)
+    }
+
     /// Token 0 is whatever is committed now: a transaction for the time of looking, because versions are collected as soon as no
     /// transaction may see them.
     func snapshot(token: UInt64) throws(LeibrixError) -> RelationSnapshot {

@@ -12,6 +12,10 @@ extension TableTransaction {
         return newest <= scannedView.snapshot ? [store.generation, newest] : nil
     }
 
+    package func hasTable(schema: String, engineName: String) -> Bool {
+        catalog.lookup(schema: schema, engineName: engineName).flatMap { current.stores[$0.id] } != nil
+    }
+
     /// The committed rows of a table, or 0 if there is none of that name.
     package func liveRows(schema: String, engineName: String) -> Int {
         catalog.lookup(schema: schema, engineName: engineName).flatMap { current.stores[$0.id] }?.locked { $0.liveRows }

@@ -73,7 +73,11 @@ final class Instance: @unchecked Sendable {
     }
 
     /// Publishes the rows of a query in DuckDB's dialect, in their order, with one row group in each epoch.
-    func publish(dataset name: String, timeColumn: String? = nil, epochRows: Int = 1_000, _ query: String) throws {
+    /// The epochs are new unless `firstEpoch` numbers them.
+    func publish(
+        dataset name: String, timeColumn: String? = nil, epochRows: Int = 1_000, firstEpoch: UInt64? = nil,
+        _ query: String
+    ) throws {
         try writer.execute("CREATE OR REPLACE TEMP TABLE staged AS \(query)")
         let columns = try writer.query("FROM staged LIMIT 0").columns
         let builder = try RowGroupBuilder(types: columns.map(\.type), packs: true)
@@ -87,7 +91,7 @@ final class Instance: @unchecked Sendable {
         let snapshot = try RelationSnapshot(
             columns: columns.map { RelationColumn($0.name, $0.type) }, rowGroups: images.map { $0.rowGroup() })
         var identity = DatasetIdentity(id: name, timeColumn: timeColumn)
-        identity.epochs = images.indices.map { (lastEpoch + UInt64($0 + 1), 1) }
+        identity.epochs = images.indices.map { ((firstEpoch ?? lastEpoch + 1) + UInt64($0), 1) }
         lastEpoch += UInt64(images.count)
         snapshot.identify(as: identity)
         snapshot.setPostgresDialect()
@@ -164,6 +168,8 @@ struct Settings: Sendable {
     var timeZone = "UTC"
     /// Conditions by dataset.
     var policies: [String: String] = [:]
+    /// What each build of a stored subquery has scanned.
+    let builtFromRows = Lock<[Int]>([])
 
     func apply(to connection: Connection) throws(LeibrixError) {
         try connection.execute("SET search_path = 'lbx.public'; SET TimeZone = '\(timeZone)'")
@@ -180,6 +186,7 @@ struct TestStatement: SampleStatement {
     let sql: String
     let settings: Settings
     var tenant: String { "default" }
+    var maxStalenessSeconds: Double { 0 }
 
     func run(
         on connection: Connection, admission: AggregateAdmission, start: (QueryFacts) throws(LeibrixError) -> Void,
@@ -193,6 +200,7 @@ struct TestStatement: SampleStatement {
         var result = try query.execute()
         let columns = result.columns
         while let batch = try result.next() { try consume(batch, columns) }
+        if facts?.isExtracted == true { settings.builtFromRows.withLock { $0.append(connection.scannedRows) } }
         return columns
     }
 }

@@ -1,0 +1,221 @@
+"""Random reports between writes, refreshes, DDL, settings and cancellations, against the reference mode.
+
+A REPEATABLE READ block is kept open for each recent state. An answer that says it is stale must be that of one of them,
+and any other that of the present state.
+
+stored_sequences.py LEIBRIX FOLDER [STEPS] [SEED]
+"""
+
+import collections
+import os
+import random
+import sys
+import time
+
+import visits
+from check import check, done, sized
+from lakes import psycopg
+from own_server import Server
+
+program, folder = sys.argv[1:3]
+steps = int(sys.argv[3]) if len(sys.argv) > 3 else sized(250, 5000)
+seed = int(sys.argv[4]) if len(sys.argv) > 4 else 1
+dice = random.Random(seed)
+STATES_MAX = 6
+ITEMS = "SELECT g AS id, g % 12 AS product, g % 9 AS qty, g % 5 AS owner FROM generate_series(1, {}) g"
+SUBQUERIES = {
+    "of tables": """SELECT i.owner, i.id % 50 AS k, scaled(i.qty) * r.rate AS v, md5(i.id::text) AS w,
+        extract(hour FROM r.since)::int AS h FROM items i JOIN raised r USING (product)""",
+    "of both": """SELECT (s.visitor % 5)::int AS owner, extract(day FROM s.ts)::int AS k, scaled(s.qty) * r.rate AS v,
+        md5(repeat(s.page, 9)) AS w, extract(hour FROM s.tz)::int AS h
+        FROM visits s LEFT JOIN raised r USING (product)""",
+}
+SCALED = "CREATE OR REPLACE FUNCTION scaled(x int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT x + {}'"
+counts = collections.Counter()
+
+
+class History:
+    """Sessions in the reference mode, each at one state, the present one last."""
+
+    def __init__(self):
+        self.states, self.spare = [], []
+
+    def add(self, forgets):
+        while self.states and (forgets or len(self.states) > STATES_MAX):
+            self.spare.append(self.states.pop())
+            self.spare[-1].execute("ROLLBACK")
+        session = self.spare.pop() if self.spare else server.connect()
+        session.execute("SET reference_mode = on")
+        session.execute("BEGIN ISOLATION LEVEL REPEATABLE READ")
+        session.execute("SELECT (SELECT count(*) FROM rates), (SELECT count(*) FROM visits)")
+        self.states.append(session)
+
+    def has(self, sql, found, zone):
+        for session in reversed(self.states):
+            session.execute(f"SET LOCAL TimeZone = '{zone}'")
+            if visits.answer(session, sql) == found:
+                return True
+        return False
+
+
+def report(subject):
+    totals = dice.choice(["sum(v), max(w), sum(h)", "count(*), sum(v), min(w), max(h)"])
+    return f"SELECT owner, {totals} FROM ({SUBQUERIES[subject]}) r WHERE k >= {dice.randrange(12)} GROUP BY 1"
+
+
+def judge(name, subject):
+    """Returns whether a stored subquery or a cached result has answered."""
+    session, sql = sessions[name], report(subject)
+    found = visits.answer(session, sql)
+    last = "SELECT route, fast_paths, staleness_ms FROM leibrix.queries WHERE session = pg_backend_pid() AND query = %s"
+    route, paths, staleness = session.execute(last + " ORDER BY query_id DESC LIMIT 1", [sql]).fetchone()
+    source = "cached" if route == "cache" else "stored" if "stored subquery" in (paths or "") else "computed"
+    counts[source if staleness is None else f"{source} and stale"] += 1
+    if staleness is None:
+        session.execute("SET reference_mode = on")
+        visits.assert_agree(found, visits.answer(session, sql), f"{name}, {source}: {sql}")
+        session.execute("SET reference_mode = off")
+    else:
+        is_allowed = name == "patient" and session.info.transaction_status == psycopg.pq.TransactionStatus.IDLE
+        assert is_allowed and history.has(sql, found, zone), f"{name}, {source} {staleness} ms ago: {sql}"
+    return source != "computed"
+
+
+def some_write():
+    number = dice.randrange(12)
+    return dice.choice(
+        [
+            f"UPDATE rates SET rate = rate + 1 WHERE product = {number}",
+            f"UPDATE items SET qty = qty + 1, owner = (owner + 1) % 5 WHERE id = {dice.randrange(1000)}",
+            f"INSERT INTO items VALUES ({dice.randrange(10**9)}, {number}, 5, {number % 5}) ON CONFLICT DO NOTHING",
+            f"DELETE FROM items WHERE id = {dice.randrange(1000, 200_000)}",
+        ]
+    )
+
+
+def refresh(session):
+    """The newest day is replaced, or the window of days moves on."""
+    if dice.random() < 0.5:
+        os.remove(f"{folder}/lake/visits/{days.popleft()}.parquet")
+        days.append(days[-1] + 1)
+    visits.write_days(f"{folder}/lake/visits", [days[-1]], salt=dice.randrange(99))
+    session.execute("REFRESH DATASET visits")
+
+
+def redefine():
+    """Returns whether it concerns more than the customer."""
+    number = counts["define"]
+    choice = dice.randrange(5)
+    if choice == 0:
+        admin.execute(f"CREATE OR REPLACE VIEW raised AS SELECT product, rate + {number} AS rate, since FROM rates")
+    elif choice == 1:
+        admin.execute(SCALED.format(number))
+    elif choice == 2:
+        admin.execute("TRUNCATE rates")
+        admin.execute(f"INSERT INTO rates SELECT g, g + {number}, now() FROM generate_series(0, 11) g")
+    elif choice == 3:
+        admin.execute("ALTER TABLE rates ADD COLUMN extra int; ALTER TABLE rates DROP COLUMN extra")
+    else:
+        admin.execute(f"ALTER POLICY own ON visits USING (device <> '{['phone', 'desk', 'tablet'][number % 3]}')")
+    return choice < 4
+
+
+def in_block(subject):
+    """Its own writes, or a snapshot that others' commits have left behind."""
+    name = dice.choice(["exact", "patient"])
+    level = dice.choice(["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"])
+    sessions[name].execute(f"BEGIN ISOLATION LEVEL {level}")
+    judge(name, subject)
+    (admin if dice.random() < 0.3 else sessions[name]).execute(some_write())
+    judge(name, subject)
+    sessions[name].execute("ROLLBACK")
+
+
+def cancel(subject):
+    session = sessions[dice.choice(["exact", "patient"])]
+    session.execute(f"SET statement_timeout = {dice.randrange(1, 12)}")
+    for sql in report(subject), "RESET statement_timeout":
+        while sql:
+            try:
+                session.execute(sql)
+                break
+            except psycopg.errors.QueryCanceled:
+                counts["cancelled"] += 1
+                sql = sql.startswith("RESET") and sql
+
+
+def change(subject):
+    global zone
+    choice = dice.choices(["write", "own", "refresh", "define", "block", "zone"], [8, 2, 5, 2, 3, 1])[0]
+    counts[choice] += 1
+    is_own = choice == "own" or len(history.states) >= STATES_MAX
+    if choice == "write":
+        admin.execute(some_write())
+    elif choice == "refresh":
+        is_own = is_own or dice.random() < 0.2
+        refresh(sessions["patient"] if is_own else admin)
+        return history.add(forgets=is_own)
+    elif choice == "block":
+        in_block(subject)
+    elif choice == "zone":
+        zone = dice.choice(["UTC", "UTC", "Asia/Kolkata"])
+        for session in sessions.values():
+            session.execute(f"SET TimeZone = '{zone}'")
+    if is_own:
+        sessions["patient"].execute("UPDATE rates SET rate = rate + 1 WHERE product = 3")
+    history.add(forgets=choice == "define" and redefine() or is_own)
+
+
+def pause_for_builds():
+    """A build begins once statements have paused. Whether one does is the server's choice."""
+    time.sleep(0.9)
+    building = "SELECT count(*) FROM leibrix.stored_subqueries WHERE state = 'BUILDING'"
+    visits.wait_until(lambda: not visits.value(admin, building), "the end of a build")
+
+
+def run():
+    subject, misses = "of both", 0
+    for step in range(steps):
+        if step % 125 == 124:
+            subject = dice.choice(["of both", "of both", "of tables"]) if step > 125 else "of tables"
+        draw = dice.random()
+        if draw < 0.1:
+            change(subject)
+        elif draw < 0.13:
+            cancel(subject)
+        else:
+            misses += not judge(dice.choice(["exact", "exact", "patient", "patient", "customer"]), subject)
+        if misses >= 8:
+            misses = 0
+            pause_for_builds()
+    print(dict(sorted(counts.items())))
+    assert counts["stored"] and counts["stored and stale"] + counts["cached and stale"], counts
+    assert not visits.metric(admin, "answer_mismatches_total")
+
+
+with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
+    admin, zone, days = server.connect(), "UTC", collections.deque(range(10))
+    visits.create_lake(admin, f"{folder}/lake", len(days))
+    visits.create(admin, "visits")
+    for sql in (
+        "CREATE TABLE items (id int PRIMARY KEY, product int, qty int, owner int)",
+        "INSERT INTO items " + ITEMS.format(205_000),
+        "CREATE TABLE rates (product int PRIMARY KEY, rate int, since timestamptz)",
+        "INSERT INTO rates SELECT g, g, now() FROM generate_series(0, 11) g",
+        "CREATE VIEW raised AS SELECT product, rate + 0 AS rate, since FROM rates",
+        SCALED.format(0),
+        "CREATE USER customer PASSWORD 'p'",
+        "ALTER ROLE customer SET max_staleness = '1h'",
+        "CREATE POLICY own ON visits TO customer USING (device = 'phone')",
+        "GRANT SELECT ON items, raised TO customer",
+        "ALTER TABLE items ENABLE ROW LEVEL SECURITY",
+        "CREATE POLICY own ON items TO customer USING (owner < 3)",
+    ):
+        admin.execute(sql)
+    sessions = {"exact": server.connect(), "patient": server.connect(), "customer": server.connect("customer")}
+    sessions["patient"].execute("SET max_staleness = '1h'")
+    history = History()
+    history.add(forgets=True)
+    check(f"{steps} steps with seed {seed} agree with the reference mode", run)
+
+done()
