@@ -17,7 +17,8 @@ import Testing
             SELECT i AS id, TIMESTAMP '2026-01-01' + to_days((i // 1000)::INT) AS at, (hash(i) % 7)::INT AS kind
             FROM range(\(days.lowerBound * 1_000), \(days.upperBound * 1_000)) r(i)
             """
-        try instance.publish(dataset: "facts", timeColumn: "at", firstEpoch: UInt64(100 + days.lowerBound), rows)
+        instance.numberEpochs(from: UInt64(100 + days.lowerBound))
+        try instance.publish(dataset: "facts", timeColumn: "at", rows)
     }
 
     /// Returns the thousands of rows that a build has read, if there was one.

@@ -73,11 +73,7 @@ final class Instance: @unchecked Sendable {
     }
 
     /// Publishes the rows of a query in DuckDB's dialect, in their order, with one row group in each epoch.
-    /// The epochs are new unless `firstEpoch` numbers them.
-    func publish(
-        dataset name: String, timeColumn: String? = nil, epochRows: Int = 1_000, firstEpoch: UInt64? = nil,
-        _ query: String
-    ) throws {
+    func publish(dataset name: String, timeColumn: String? = nil, epochRows: Int = 1_000, _ query: String) throws {
         try writer.execute("CREATE OR REPLACE TEMP TABLE staged AS \(query)")
         let columns = try writer.query("FROM staged LIMIT 0").columns
         let builder = try RowGroupBuilder(types: columns.map(\.type), packs: true)
@@ -91,7 +87,7 @@ final class Instance: @unchecked Sendable {
         let snapshot = try RelationSnapshot(
             columns: columns.map { RelationColumn($0.name, $0.type) }, rowGroups: images.map { $0.rowGroup() })
         var identity = DatasetIdentity(id: name, timeColumn: timeColumn)
-        identity.epochs = images.indices.map { ((firstEpoch ?? lastEpoch + 1) + UInt64($0), 1) }
+        identity.epochs = images.indices.map { (lastEpoch + UInt64($0 + 1), 1) }
         lastEpoch += UInt64(images.count)
         snapshot.identify(as: identity)
         snapshot.setPostgresDialect()
@@ -107,6 +103,9 @@ final class Instance: @unchecked Sendable {
     }
 
     private func announce() { accelerator.update(datasets.values.map(\.status), spareBytes: spareBytes) }
+
+    /// For the next dataset that is published. Equal numbers must mean equal rows.
+    func numberEpochs(from first: UInt64) { lastEpoch = first - 1 }
 
     static func engineText(_ sql: String) throws(LeibrixError) -> String {
         try SQLText(sql).forEngine().assemble(session: { _ in "NULL" }).sql
