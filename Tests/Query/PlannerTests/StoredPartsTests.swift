@@ -23,7 +23,7 @@ import Testing
 
     /// Returns the thousands of rows that a build has read, if there was one.
     private func ask(_ subquery: String) async throws -> Int? {
-        let before = instance.settings.builtFromRows.withLock(\.count)
+        let before = instance.settings.builds.scannedRows.withLock(\.count)
         for day in 1...4 {
             let sql = "SELECT count(*), sum(v), min(at) FROM (\(subquery)) r WHERE at >= '2026-01-0\(day)'"
             let answer = try instance.run(sql, teaches: true)
@@ -33,7 +33,7 @@ import Testing
         }
         // Rebuilding is paid for by the time of statements.
         for _ in 0..<3 { _ = try instance.run("SELECT 1", teaches: true) }
-        return instance.settings.builtFromRows.withLock { $0.dropFirst(before).last.map { $0 / 1_000 } }
+        return instance.settings.builds.scannedRows.withLock { $0.dropFirst(before).last.map { $0 / 1_000 } }
     }
 
     @Test(arguments: [

@@ -18,7 +18,7 @@ bounds = itertools.count(1)
 
 def tile(is_new=True):
     """Its first column tells the rate that it has seen."""
-    return f"SELECT max(rate), max(token), max(owner) FROM ({REPORT}) r WHERE id > {next(bounds) if is_new else 0}"
+    return f"SELECT max(rate), max(token), max(owner) FROM ({REPORT}) r WHERE id > {next(bounds) if is_new else 0} GROUP BY id < 0"
 
 
 def ask(session, sql):
@@ -143,7 +143,7 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
             reader.execute(f"DECLARE c CURSOR FOR SELECT id, max(rate), max(token) FROM ({REPORT}) r GROUP BY id")
             reader.execute("FETCH 1 FROM c")
             admin.execute("TRUNCATE rates")
-            equal([value(session, cached), value(session, tile())], [None, None])
+            equal(session.execute(cached).fetchall() + session.execute(tile()).fetchall(), [])
             wait_until(lambda: set(states()) == {"OUTDATED"}, "the rows to be freed")
             rest = reader.execute("FETCH ALL FROM c").fetchall()
             equal((len(rest), {row[1] for row in rest}), (ROWS - 1, {rate}))

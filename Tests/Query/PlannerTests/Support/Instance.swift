@@ -167,8 +167,7 @@ struct Settings: Sendable {
     var timeZone = "UTC"
     /// Conditions by dataset.
     var policies: [String: String] = [:]
-    /// What each build of a stored subquery has scanned.
-    let builtFromRows = Lock<[Int]>([])
+    let builds = BuildLog()
 
     func apply(to connection: Connection) throws(LeibrixError) {
         try connection.execute("SET search_path = 'lbx.public'; SET TimeZone = '\(timeZone)'")
@@ -179,6 +178,11 @@ struct Settings: Sendable {
         }
         connection.setRowPolicies(own)
     }
+}
+
+/// Of each build of a stored subquery.
+final class BuildLog: Sendable {
+    let scannedRows = Lock<[Int]>([])
 }
 
 struct TestStatement: SampleStatement {
@@ -199,7 +203,7 @@ struct TestStatement: SampleStatement {
         var result = try query.execute()
         let columns = result.columns
         while let batch = try result.next() { try consume(batch, columns) }
-        if facts?.isExtracted == true { settings.builtFromRows.withLock { $0.append(connection.scannedRows) } }
+        if facts?.isExtracted == true { settings.builds.scannedRows.withLock { $0.append(connection.scannedRows) } }
         return columns
     }
 }
