@@ -5,7 +5,7 @@ extension SubqueryStore {
     package static let columns: [DataType.Field] = [
         .init("id", .bigInt), .init("state", .varchar), .init("datasets", .varchar), .init("query", .varchar),
         .init("rows", .bigInt), .init("bytes", .bigInt), .init("hits", .bigInt), .init("saved_ms", .double),
-        .init("spent_ms", .double), .init("reason", .varchar), .init("statement", .varchar),
+        .init("spent_ms", .double), .init("statement", .varchar), .init("reason", .varchar),
     ]
 
     /// Those that were built or tried. Most of the others differ from each other in a literal.
@@ -19,7 +19,7 @@ extension SubqueryStore {
                 .integer(Int64($0))
             }
             let times: [Value] = [record.savedNanos, record.spentNanos].map { .double(Double($0) / 1e6) }
-            let last: [Value] = [record.reason.map(Value.string) ?? .null, .string(record.statement.sql)]
+            let last: [Value] = [.string(record.statement.sql), record.reason.map(Value.string) ?? .null]
             return [Value.integer(Int64(record.number))] + texts + counts + times + last
         }
     }

@@ -38,7 +38,7 @@ import Testing
 
     @Test(arguments: [
         "SELECT at, id * rate AS v FROM facts JOIN kinds USING (kind)",
-        "SELECT at, id * rate AS v FROM kinds JOIN facts USING (kind) WHERE id % 1000 < rate",
+        "SELECT at, ascii(md5(id::text)) * rate AS v FROM kinds JOIN facts USING (kind) WHERE id % 1000 < rate",
         "SELECT at, coalesce(rate, id) AS v FROM facts LEFT JOIN kinds USING (kind)",
         "SELECT at, (SELECT max(rate) FROM kinds k WHERE k.kind < f.kind) AS v FROM facts f",
     ])
@@ -56,7 +56,7 @@ import Testing
     }
 
     @Test(arguments: [
-        "SELECT at, rate AS v FROM facts RIGHT JOIN kinds ON kinds.kind * 900 = facts.id",
+        "SELECT at, ascii(md5(rate::text)) AS v FROM facts RIGHT JOIN kinds ON kinds.kind * 900 = facts.id",
         "SELECT at, rank() OVER (ORDER BY id DESC) AS v FROM facts",
         "SELECT max(at) AS at, sum(id) AS v FROM facts GROUP BY kind, id % 100",
         "SELECT a.at, b.kind AS v FROM facts a LEFT JOIN facts b ON b.id = a.id + 1000",

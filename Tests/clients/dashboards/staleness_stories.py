@@ -12,13 +12,16 @@ from visits import explain, value, wait_until
 
 program, folder = sys.argv[1:]
 ROWS = 205_000
-REPORT = "SELECT i.id, i.owner, r.rate, md5(i.id::text) AS token FROM items i JOIN rates r ON r.kind = i.id % 2"
+# Without the list its aggregate would be planned once, as a template, which looks for no stored subqueries.
+REPORT = """SELECT i.id, i.owner, r.rate * v.factor AS rate, md5(i.id::text) AS token FROM items i
+    JOIN rates r ON r.kind = i.id % 2 JOIN (VALUES (0, 1), (1, 1)) v(kind, factor) ON v.kind = r.kind"""
 bounds = itertools.count(1)
 
 
 def tile(is_new=True):
     """Its first column tells the rate that it has seen."""
-    return f"SELECT max(rate), max(token), max(owner) FROM ({REPORT}) r WHERE id > {next(bounds) if is_new else 0} GROUP BY id < 0"
+    bound = next(bounds) if is_new else 0
+    return f"SELECT max(rate), max(token), max(owner) FROM ({REPORT}) r WHERE id > {bound} GROUP BY id < 0"
 
 
 def ask(session, sql):

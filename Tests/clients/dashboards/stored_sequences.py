@@ -24,9 +24,9 @@ dice = random.Random(seed)
 STATES_MAX = 6
 ITEMS = "SELECT g AS id, g % 12 AS product, g % 9 AS qty, g % 5 AS owner FROM generate_series(1, {}) g"
 SUBQUERIES = {
-    "of tables": """SELECT i.owner, i.id % 50 AS k, scaled(i.qty) * r.rate AS v, md5(i.id::text) AS w,
+    "of tables": """SELECT i.owner, i.id % 50 AS k, scaled(i.qty) * r.rate * factor AS v, md5(i.id::text) AS w,
         extract(hour FROM r.since)::int AS h FROM items i JOIN raised r USING (product)""",
-    "of both": """SELECT (s.visitor % 5)::int AS owner, extract(day FROM s.ts)::int AS k, scaled(s.qty) * r.rate AS v,
+    "of both": """SELECT (s.visitor % 5)::int AS owner, extract(day FROM s.ts)::int AS k, scaled(s.qty) * r.rate * factor AS v,
         md5(repeat(s.page, 9)) AS w, extract(hour FROM s.tz)::int AS h
         FROM visits s LEFT JOIN raised r USING (product)""",
 }
@@ -60,7 +60,9 @@ class History:
 
 def report(subject):
     totals = dice.choice(["sum(v), max(w), sum(h)", "count(*), sum(v), min(w), max(h)"])
-    return f"SELECT owner, {totals} FROM ({SUBQUERIES[subject]}) r WHERE k >= {dice.randrange(12)} GROUP BY 1"
+    # Without the list the aggregate would be planned once, as a template, which looks for no stored subqueries.
+    rows = f"{SUBQUERIES[subject]} JOIN (VALUES (0, 1), (1, 2)) f(parity, factor) ON f.parity = product % 2"
+    return f"SELECT owner, {totals} FROM ({rows}) r WHERE k >= {dice.randrange(12)} GROUP BY 1"
 
 
 def judge(name, subject):
