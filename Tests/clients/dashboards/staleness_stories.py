@@ -96,21 +96,22 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
         """stored rows and results serve those who accept their age, and nobody else"""
         sql = tile()
         equal([ask(session, cached), ask(session, sql)], [(old, "cache", True), (old, "stored", True)])
-        equal([ask(admin, sql), ask(patient("1ms"), tile())], [(new, "tables", False)] * 2)
         wait_until(lambda: "STALE" in states(), "the state")
         assert explain(session, cached)["staleness"].endswith(" ms")
         assert any(line.startswith("Staleness: ") for (line,) in session.execute("EXPLAIN " + tile()))
+        # One text for all, since a second would have the subquery rebuilt.
+        equal([ask(admin, sql), ask(patient("1ms"), sql)[::2]], [(new, "tables", False), (new, False)])
 
     @checked
     def blocks():
         """a transaction block, a statement that writes and a function read current rows"""
+        sql = f"SELECT a FROM ({cached}) t(a)"
+        admin.execute(f"CREATE FUNCTION seen() RETURNS int LANGUAGE plpgsql AS $$BEGIN RETURN ({sql}); END$$")
         with patient() as own:
+            equal([value(own, sql), value(own, "SELECT seen()")], [old, new])
             with own.transaction():
-                equal(value(own, tile()), new)
-            equal(value(own, f"INSERT INTO copies SELECT a FROM ({tile()}) t(a) RETURNING rate"), new)
-        body = f"BEGIN RETURN (SELECT a FROM ({tile()}) t(a)); END"
-        admin.execute(f"CREATE FUNCTION seen() RETURNS int LANGUAGE plpgsql AS '{body}'")
-        equal(value(patient(), "SELECT seen()"), new)
+                equal(value(own, sql), new)
+        equal(value(patient(), f"INSERT INTO copies {sql} RETURNING rate"), new)
 
     @checked
     def access():

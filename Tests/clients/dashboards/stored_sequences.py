@@ -23,13 +23,15 @@ seed = int(sys.argv[4]) if len(sys.argv) > 4 else 1
 dice = random.Random(seed)
 STATES_MAX = 6
 ITEMS = "SELECT g AS id, g % 12 AS product, g % 9 AS qty, g % 5 AS owner FROM generate_series(1, {}) g"
+# Without the list an aggregate would be planned once, as a template, which looks for no stored subqueries.
+FACTORS = f"(VALUES {', '.join(f'({product}, {product % 3})' for product in range(12))}) f(product, factor)"
 SUBQUERIES = {
-    "of tables": """SELECT i.owner, i.id % 50 AS k, scaled(i.qty) * r.rate * factor AS v, md5(i.id::text) AS w,
-        extract(hour FROM r.since)::int AS h FROM items i JOIN raised r USING (product)""",
-    "of both": """SELECT (s.visitor % 5)::int AS owner, extract(day FROM s.ts)::int AS k, scaled(s.qty) * r.rate * factor AS v,
-        md5(repeat(s.page, 9)) AS w, extract(hour FROM s.tz)::int AS h
-        FROM visits s LEFT JOIN raised r USING (product)""",
+    "of tables": f"""SELECT i.owner, i.id % 50 AS k, scaled(i.qty) * r.rate * factor AS v, reverse(i.id::text) AS w,
+        r.since::date AS h FROM items i JOIN raised r USING (product) JOIN {FACTORS} ON f.product = i.product""",
+    "of both": f"""SELECT s.qty AS owner, s.id % 50 AS k, scaled(s.qty) * r.rate * factor AS v, md5(s.page || s.id) AS w,
+        r.since::date AS h FROM visits s LEFT JOIN raised r USING (product) JOIN {FACTORS} ON f.product = s.product""",
 }
+RATES = "INSERT INTO rates SELECT g, g + {}, '2026-01-01 22:00Z'::timestamptz FROM generate_series(0, 11) g"
 SCALED = "CREATE OR REPLACE FUNCTION scaled(x int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT x + {}'"
 counts = collections.Counter()
 
@@ -59,10 +61,8 @@ class History:
 
 
 def report(subject):
-    totals = dice.choice(["sum(v), max(w), sum(h)", "count(*), sum(v), min(w), max(h)"])
-    # Without the list the aggregate would be planned once, as a template, which looks for no stored subqueries.
-    rows = f"{SUBQUERIES[subject]} JOIN (VALUES (0, 1), (1, 2)) f(parity, factor) ON f.parity = product % 2"
-    return f"SELECT owner, {totals} FROM ({rows}) r WHERE k >= {dice.randrange(12)} GROUP BY 1"
+    totals = dice.choice(["sum(v), max(w), max(h)", "count(*), sum(v), min(w), max(h)"])
+    return f"SELECT owner, {totals} FROM ({SUBQUERIES[subject]}) r WHERE k >= {dice.randrange(12)} GROUP BY 1"
 
 
 def judge(name, subject):
@@ -114,7 +114,7 @@ def redefine():
         admin.execute(SCALED.format(number))
     elif choice == 2:
         admin.execute("TRUNCATE rates")
-        admin.execute(f"INSERT INTO rates SELECT g, g + {number}, now() FROM generate_series(0, 11) g")
+        admin.execute(RATES.format(number))
     elif choice == 3:
         admin.execute("ALTER TABLE rates ADD COLUMN extra int; ALTER TABLE rates DROP COLUMN extra")
     else:
@@ -181,6 +181,8 @@ def run():
         if step % 125 == 124:
             subject = dice.choice(["of both", "of both", "of tables"]) if step > 125 else "of tables"
         draw = dice.random()
+        if step % 50 == 49:
+            print(step + 1, dict(sorted(counts.items())), flush=True)
         if draw < 0.1:
             change(subject)
         elif draw < 0.13:
@@ -190,7 +192,6 @@ def run():
         if misses >= 8:
             misses = 0
             pause_for_builds()
-    print(dict(sorted(counts.items())))
     assert counts["stored"] and counts["stored and stale"] + counts["cached and stale"], counts
     assert not visits.metric(admin, "answer_mismatches_total")
 
@@ -203,7 +204,7 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
         "CREATE TABLE items (id int PRIMARY KEY, product int, qty int, owner int)",
         "INSERT INTO items " + ITEMS.format(205_000),
         "CREATE TABLE rates (product int PRIMARY KEY, rate int, since timestamptz)",
-        "INSERT INTO rates SELECT g, g, now() FROM generate_series(0, 11) g",
+        RATES.format(0),
         "CREATE VIEW raised AS SELECT product, rate + 0 AS rate, since FROM rates",
         SCALED.format(0),
         "CREATE USER customer PASSWORD 'p'",
