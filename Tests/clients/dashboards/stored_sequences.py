@@ -28,8 +28,9 @@ FACTORS = f"(VALUES {', '.join(f'({product}, {product % 3})' for product in rang
 SUBQUERIES = {
     "of tables": f"""SELECT i.owner, i.id % 50 AS k, scaled(i.qty) * r.rate * factor AS v, reverse(i.id::text) AS w,
         r.since::date AS h FROM items i JOIN raised r USING (product) JOIN {FACTORS} ON f.product = i.product""",
-    "of both": f"""SELECT s.qty AS owner, s.id % 50 AS k, scaled(s.qty) * r.rate * factor AS v, md5(s.page || s.id) AS w,
-        r.since::date AS h FROM visits s LEFT JOIN raised r USING (product) JOIN {FACTORS} ON f.product = s.product""",
+    "of both": f"""SELECT s.qty AS owner, s.id % 50 AS k, scaled(s.qty) * r.rate * factor AS v,
+        md5(s.page || s.id) AS w, r.since::date AS h
+        FROM visits s LEFT JOIN raised r USING (product) JOIN {FACTORS} ON f.product = s.product""",
 }
 RATES = "INSERT INTO rates SELECT g, g + {}, '2026-01-01 22:00Z'::timestamptz FROM generate_series(0, 11) g"
 SCALED = "CREATE OR REPLACE FUNCTION scaled(x int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT x + {}'"
