@@ -144,6 +144,9 @@ final class Instance: @unchecked Sendable {
 
     private func announce() { accelerator.update(datasets.values.map(\.status), spareBytes: spareBytes) }
 
+    /// For the next dataset that is published. Equal numbers must mean equal rows.
+    func numberEpochs(from first: UInt64) { lastEpoch = first - 1 }
+
     static func engineText(_ sql: String) throws(LeibrixError) -> String {
         try SQLText(sql).forEngine().assemble(session: { _ in "NULL" }).sql
     }
@@ -207,6 +210,7 @@ struct Settings: Sendable {
     var timeZone = "UTC"
     /// Conditions by dataset.
     var policies: [String: String] = [:]
+    let builds = BuildLog()
 
     func apply(to connection: Connection) throws(LeibrixError) {
         try connection.execute("SET search_path = 'lbx.public'; SET TimeZone = '\(timeZone)'")
@@ -219,10 +223,16 @@ struct Settings: Sendable {
     }
 }
 
+/// Of each build of a stored subquery.
+final class BuildLog: Sendable {
+    let scannedRows = Lock<[Int]>([])
+}
+
 struct TestStatement: SampleStatement {
     let sql: String
     let settings: Settings
     var tenant: String { "default" }
+    var maxStalenessSeconds: Double { 0 }
 
     func run(
         on connection: Connection, admission: AggregateAdmission, start: (QueryFacts) throws(LeibrixError) -> Void,
@@ -236,6 +246,7 @@ struct TestStatement: SampleStatement {
         var result = try query.execute()
         let columns = result.columns
         while let batch = try result.next() { try consume(batch, columns) }
+        if facts?.isExtracted == true { settings.builds.scannedRows.withLock { $0.append(connection.scannedRows) } }
         return columns
     }
 }
