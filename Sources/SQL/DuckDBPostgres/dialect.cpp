@@ -1,6 +1,7 @@
 #include "dialect.hpp"
 #include "views.hpp"
 #include "Query/DuckDBScan/named.hpp"
+#include "optimizer/optimizer.hpp"
 #include "rewrites/expansion.hpp"
 #include "rewrites/shapes.hpp"
 
@@ -134,6 +135,7 @@ private:
 		if (++visited > STATEMENT_GROWTH_MAX + source.size()) {
 			FailExpansion();
 		}
+		ShapeLongList(expression, folds_lists);
 		Unqualify(*expression);
 		if (expression->GetExpressionClass() == ExpressionClass::FUNCTION) {
 			ShapeSymmetric(expression);
@@ -535,6 +537,8 @@ private:
 	const bool keeps_sets;
 	const bool is_exact;
 	const std::string_view source;
+	// Only in a statement: a view or a function keeps its tree for sessions in any mode.
+	const bool folds_lists = context && !keeps_sets && !source.empty() && !IsReferenceMode(*context);
 	// The expressions of the query at hand were visited.
 	bool is_visited = false;
 	idx_t sets = 0;

@@ -83,6 +83,7 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	AddByteaCast(context);
 	AddReadings(context);
 	AddArrays(context, functions);
+	AddLongLists(functions);
 	AddConcatenation(context, functions);
 	AddJsonPaths(functions);
 	AddJsonRecords(functions);

@@ -222,7 +222,7 @@ struct MergeOptions {
 	bool is_weighted = false;
 	uint8_t scale = 0;
 };
-// Arguments: the sum, the count, and the scale to show. For DISTINCT the first is a bitmap.
+// Arguments: the sum, the count, the scale to show and, of long summands, the tail. For DISTINCT the first is a bitmap.
 Bound MakeMerge(MergeOptions options, vector<Bound> arguments, const LogicalType &type);
 duckdb::AggregateFunction MergeCatalogFunction();
 // What a call that the splitter made gives for a group of one partial. Null for a call that needs more of them.

@@ -97,6 +97,9 @@ duckdb::optional_idx RangeOf(const Expression &condition, bool is_utc, lbx_time_
 lbx_time_range Intersection(const lbx_time_range &a, const lbx_time_range &b);
 // A range that holds all values which pass a condition on one column, through AND and OR.
 lbx_time_range HullOf(const Expression &condition, bool is_utc);
+// Whether it is a timestamp with time zone that counts the microseconds of the time column: that column itself, or one
+// that holds UTC without a zone, after `AT TIME ZONE 'UTC'` or after a cast in a session whose zone is UTC.
+bool IsInstantOf(const Expression &expression, column_t time, bool is_utc);
 // The unit, from a minute to a day, within which a template of to_char or strftime shows the same text. Otherwise 0.
 int64_t TemplateMicros(string format);
 // The width of buckets of the column in which this call is constant, as date_trunc('month', t) is in days. Or 0.

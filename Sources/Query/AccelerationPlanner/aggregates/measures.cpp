@@ -25,6 +25,10 @@ bool WithNumberType(const LogicalType &type, BODY body) {
 		return body(int64_t()), true;
 	case PhysicalType::INT128:
 		return body(__int128()), true;
+	case PhysicalType::UINT8:
+		return body(uint8_t()), true;
+	case PhysicalType::UINT16:
+		return body(uint16_t()), true;
 	case PhysicalType::UINT32:
 		return body(uint32_t()), true;
 	case PhysicalType::UINT64:

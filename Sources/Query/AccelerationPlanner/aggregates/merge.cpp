@@ -26,21 +26,24 @@ struct MergeData final : FunctionData {
 // DuckDB aligns states to eight bytes.
 struct __attribute__((packed, aligned(8))) MergeState {
 	Wide exact;
+	// Of long summands.
+	Wide tail;
 	double real;
 	int64_t count;
 	int32_t shown_scale;
 	bool is_set, is_real;
 
-	void AddExact(Wide value) {
-		Wide sum;
-		if (__builtin_add_overflow(+exact, value, &sum)) {
+	void AddExact(Wide value, Wide value_tail) {
+		Wide sum, sum_tail;
+		if (__builtin_add_overflow(+exact, value, &sum) || __builtin_add_overflow(+tail, value_tail, &sum_tail)) {
 			throw OutOfRangeException("Overflow in HUGEINT addition");
 		}
 		exact = sum;
+		tail = sum_tail;
 	}
 
 	void Add(const MergeState &other) {
-		AddExact(other.exact);
+		AddExact(other.exact, other.tail);
 		real += other.real;
 		count += other.count;
 		shown_scale = MaxValue<int32_t>(shown_scale, other.shown_scale);
@@ -56,13 +59,17 @@ Wide Weighted(hugeint_t value, int64_t weight) {
 }
 
 template <class STATE_OF>
-void MergeRows(Vector inputs[], AggregateInputData &input, idx_t count, STATE_OF state_of) {
+void MergeRows(Vector inputs[], idx_t input_count, AggregateInputData &input, idx_t count, STATE_OF state_of) {
 	bool is_weighted = input.bind_data->Cast<MergeData>().options.is_weighted;
 	auto physical = inputs[0].GetType().InternalType();
-	UnifiedVectorFormat sums, counts, scales;
+	UnifiedVectorFormat sums, counts, scales, tails;
 	inputs[0].ToUnifiedFormat(count, sums);
 	inputs[1].ToUnifiedFormat(count, counts);
 	inputs[2].ToUnifiedFormat(count, scales);
+	bool has_tails = input_count > 3;
+	if (has_tails) {
+		inputs[3].ToUnifiedFormat(count, tails);
+	}
 	for (idx_t row = 0; row < count; row++) {
 		auto index = sums.sel->get_index(row), scale = scales.sel->get_index(row);
 		if (!sums.validity.RowIsValid(index) || !scales.validity.RowIsValid(scale)) {
@@ -78,7 +85,10 @@ void MergeRows(Vector inputs[], AggregateInputData &input, idx_t count, STATE_OF
 			state.real += Load<double>(sums.data + 8 * index) * double(is_weighted ? rows : 1);
 			state.is_real = true;
 		} else if (physical == PhysicalType::INT128) {
-			state.AddExact(Weighted(Load<hugeint_t>(sums.data + 16 * index), is_weighted ? rows : 1));
+			auto weighted = [&](const UnifiedVectorFormat &values) {
+				return Weighted(Load<hugeint_t>(values.data + 16 * values.sel->get_index(row)), is_weighted ? rows : 1);
+			};
+			state.AddExact(weighted(sums), has_tails ? weighted(tails) : 0);
 		}
 		state.count += rows;
 		state.shown_scale = MaxValue<int32_t>(state.shown_scale, shown_scale);
@@ -92,11 +102,13 @@ string_t KeepMerged(NumericTexts &texts, const MergeState &state, int held, bool
 	if (shown == SUMMAND_NAN) {
 		return texts.Keep(OpenNumeric::NaN());
 	}
-	if (shown > held) {
-		auto sum = OpenOf(state.exact, held).Rounded(shown);
-		return texts.Keep(is_average ? sum / OpenNumeric::Whole(state.count) : sum);
+	SmallNumeric sum{shown >= held ? state.exact : state.exact / PowerOfTen(held - shown), MinValue(shown, held)};
+	if (shown > held &&
+	    (shown > SmallNumeric::DIGITS ||
+	     !TryAdd(sum, {state.tail ? state.tail / PowerOfTen(LONG_SUMMAND_PLACES - shown) : 0, shown}))) {
+		auto large = (OpenOf(state.exact, held) + OpenOf(state.tail, LONG_SUMMAND_PLACES)).Rounded(shown);
+		return texts.Keep(is_average ? large / OpenNumeric::Whole(state.count) : large);
 	}
-	SmallNumeric sum{shown == held ? state.exact : state.exact / PowerOfTen(held - shown), shown};
 	return is_average ? texts.KeepMean(sum, state.count) : texts.Keep(sum);
 }
 
@@ -199,15 +211,17 @@ aggregate_finalize_t FinalizerOf(const LogicalType &type) {
 	}
 }
 
-void MergeGrouped(Vector inputs[], AggregateInputData &input, idx_t, Vector &states, idx_t count) {
+void MergeGrouped(Vector inputs[], AggregateInputData &input, idx_t input_count, Vector &states, idx_t count) {
 	UnifiedVectorFormat format;
 	states.ToUnifiedFormat(count, format);
 	auto pointers = reinterpret_cast<MergeState **>(format.data);
-	MergeRows(inputs, input, count, [&](idx_t row) -> MergeState & { return *pointers[format.sel->get_index(row)]; });
+	MergeRows(inputs, input_count, input, count,
+	          [&](idx_t row) -> MergeState & { return *pointers[format.sel->get_index(row)]; });
 }
 
-void MergeUngrouped(Vector inputs[], AggregateInputData &input, idx_t, data_ptr_t state, idx_t count) {
-	MergeRows(inputs, input, count, [&](idx_t) -> MergeState & { return *reinterpret_cast<MergeState *>(state); });
+void MergeUngrouped(Vector inputs[], AggregateInputData &input, idx_t input_count, data_ptr_t state, idx_t count) {
+	MergeRows(inputs, input_count, input, count,
+	          [&](idx_t) -> MergeState & { return *reinterpret_cast<MergeState *>(state); });
 }
 
 template <class FUNCTION>
@@ -249,7 +263,8 @@ void FinishRows(DataChunk &arguments, ExpressionState &state, Vector &result) {
 	ArenaAllocator arena(Allocator::DefaultAllocator());
 	AggregateInputData input(state.expr.Cast<BoundFunctionExpression>().bind_info.get(), arena);
 	std::vector<MergeState> states(count);
-	MergeRows(arguments.data.data(), input, count, [&](idx_t row) -> MergeState & { return states[row]; });
+	MergeRows(arguments.data.data(), arguments.ColumnCount(), input, count,
+	          [&](idx_t row) -> MergeState & { return states[row]; });
 	Vector pointers(LogicalType::POINTER, count);
 	for (idx_t row = 0; row < count; row++) {
 		FlatVector::GetData<MergeState *>(pointers)[row] = &states[row];
@@ -311,6 +326,7 @@ Bound FinishCall(const BoundAggregateExpression &call) {
 
 ScalarFunction FinishCatalogFunction() {
 	auto function = FinishFunction({LogicalType::ANY, LogicalType::ANY, LogicalType::ANY}, LogicalType::BIGINT);
+	function.varargs = LogicalType::ANY;
 	function.bind = [](auto &, auto &, auto &) -> unique_ptr<FunctionData> {
 		throw BinderException("lbx_finish is part of plans and cannot be called");
 	};

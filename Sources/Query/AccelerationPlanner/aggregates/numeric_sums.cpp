@@ -2,8 +2,9 @@
 //
 //   sum(amount)   =>   lbx_merge(sum(lbx_summand_digits(amount)), 1, max(lbx_summand_scale(amount)))
 //
-// The kernels keep both integers for each distinct text, as virtual columns. A value that they cannot hold, or a sum
-// that overflows, fails the aggregate before it gives a row, and the statement runs again without acceleration.
+// Numbers with more than 20 places, such as products of quotients, take the long form, which adds one more sum. A value
+// that the integers cannot hold, or a sum that overflows, fails the aggregate before it gives a row, and the statement
+// runs again without acceleration.
 #include "SQL/DuckDBPostgres/functions/numeric/summands.hpp"
 #include "splitter.hpp"
 
@@ -13,18 +14,18 @@ using namespace duckdb;
 namespace {
 
 // The call goes into the branches of a CASE, where it reads one column and so serves every condition.
-Bound SummandPart(ClientContext &context, const char *name, Bound value) {
+Bound PartOf(ClientContext &context, SummandPart kind, Bound value) {
 	if (value->GetExpressionClass() == ExpressionClass::BOUND_CASE) {
 		auto &choice = value->Cast<BoundCaseExpression>();
 		for (auto &check : choice.case_checks) {
-			check.then_expr = SummandPart(context, name, std::move(check.then_expr));
+			check.then_expr = PartOf(context, kind, std::move(check.then_expr));
 		}
-		choice.else_expr = SummandPart(context, name, std::move(choice.else_expr));
+		choice.else_expr = PartOf(context, kind, std::move(choice.else_expr));
 		choice.return_type = choice.else_expr->return_type;
 		return value;
 	}
 	bool is_constant = ConstantOf(*value);
-	auto part = OwnCall(context, name, Arguments(std::move(value)));
+	auto part = OwnCall(context, kind.FunctionName(), Arguments(std::move(value)));
 	if (Value known; is_constant && ExpressionExecutor::TryEvaluateScalar(context, *part, known)) {
 		return make_uniq<BoundConstantExpression>(std::move(known));
 	}
@@ -41,49 +42,61 @@ bool HasQuotient(const Expression &expression) {
 } // namespace
 
 // An estimate, which spares most statements with long numbers a run that fails.
-bool TermSplitter::SeemsSummable(const Expression &value) const {
+TermSplitter::SummandForm TermSplitter::FormOfSummands(const Expression &value) const {
 	// Shards and holders have no sample here. Their failed run costs less than the rows that they would send instead.
 	if (aggregate.is_declaration || dataset->sharding) {
-		return true;
+		return SummandForm::SHORT;
 	}
-	if (!IsOfDataset(value) || dataset->GroupCount() == 0 || dataset->IsAbsent(sample)) {
-		return ColumnOf(value) || !HasQuotient(value);
+	// No rollup serves these, so nothing is lost by the form that holds more.
+	if (!IsOfDataset(value) || !HasSample() || aggregate.derived_input.IsValid()) {
+		return ColumnOf(value) || HasQuotient(value) ? SummandForm::LONG : SummandForm::SHORT;
 	}
 	Vector scales(INT4);
-	auto count = EvaluateSample(SummandPart(context, SUMMAND_SCALE, value.Copy()), scales);
+	auto count = EvaluateSample(PartOf(context, {SummandPart::SCALE, true}, value.Copy()), scales);
+	auto form = count == 0 && HasQuotient(value) ? SummandForm::LONG : SummandForm::SHORT;
 	for (idx_t row = 0; row < count; row++) {
-		if (auto scale = scales.GetValue(row); !scale.IsNull() && IntegerValue::Get(scale) == SUMMAND_UNFIT) {
-			return false;
+		auto scale = scales.GetValue(row);
+		if (!scale.IsNull() && IntegerValue::Get(scale) == SUMMAND_UNFIT) {
+			return SummandForm::NONE;
+		}
+		if (!scale.IsNull() && IntegerValue::Get(scale) > SUMMAND_PLACES && IntegerValue::Get(scale) != SUMMAND_NAN) {
+			form = SummandForm::LONG;
 		}
 	}
-	return true;
+	return form;
 }
 
 // `value` is NULL where the call's FILTER drops the row.
 void TermSplitter::SplitNumericSum(Bound &call, Bound value, MergeOptions::Kind kind) {
-	if (!SeemsSummable(*value)) {
-		declined = "a numeric may have more than 18 digits before its point or 20 behind it";
+	auto form = FormOfSummands(*value);
+	if (form == SummandForm::NONE) {
+		declined = "a numeric may have more than 18 digits before its point or 48 behind it";
 		return;
 	}
+	bool is_long = form == SummandForm::LONG;
 	MergeOptions options{kind, !IsOfDataset(*value), SUMMAND_PLACES};
 	if (options.is_weighted) {
 		Split(value);
 	}
-	auto digits = SummandPart(context, SUMMAND_DIGITS, value->Copy());
+	auto merged = [&](SummandPart part, lbx_role role) {
+		auto own = PartOf(context, part, value->Copy());
+		return options.is_weighted ? std::move(own) : Reference(aggregate.Add(role, std::move(own)));
+	};
 	// A final aggregate's groups are finished while the first are sent, so it must fail while it reads the rows.
-	auto scale = SummandPart(context, aggregate.is_final ? SUMMAND_CHECKED_SCALE : SUMMAND_SCALE, value->Copy());
+	SummandPart scale{SummandPart::SCALE, is_long, aggregate.is_final};
 	Bound count = make_uniq<BoundConstantExpression>(Value::BIGINT(1));
 	if (options.is_weighted) {
 		count = Count(make_uniq<BoundConstantExpression>(Value::BOOLEAN(true)));
-	} else {
-		if (kind == MergeOptions::AVERAGE || aggregate.is_declaration) {
-			// The kernels count a column by its NULLs, and evaluate an expression once for both measures.
-			count = Count(ColumnOf(*value) ? std::move(value) : scale->Copy());
-		}
-		digits = Reference(aggregate.Add(LBX_SUM, std::move(digits)));
-		scale = Reference(aggregate.Add(LBX_MAX, std::move(scale)));
+	} else if (kind == MergeOptions::AVERAGE || aggregate.is_declaration) {
+		// The kernels count a column by its NULLs, and evaluate an expression once for all its measures.
+		count = Count(ColumnOf(*value) ? value->Copy() : PartOf(context, scale, value->Copy()));
 	}
-	call = MakeMerge(options, Arguments(std::move(digits), std::move(count), std::move(scale)), OpenType());
+	auto arguments = Arguments(merged({SummandPart::DIGITS, is_long}, LBX_SUM), std::move(count));
+	arguments.push_back(merged(scale, LBX_MAX));
+	if (is_long) {
+		arguments.push_back(merged({SummandPart::TAIL, true}, LBX_SUM));
+	}
+	call = MakeMerge(options, std::move(arguments), OpenType());
 }
 
 } // namespace lbx

@@ -190,7 +190,7 @@ private:
 				keys.push_back(copy.get());
 			}
 		}
-		auto is_exact = [](const Expression *key) { return EqualsByBytes(key->return_type); };
+		auto is_exact = [](const Expression *key) { return GroupsByBytes(key->return_type); };
 		if (!options.may_split_exactly || !IsPlainAggregate() || IsRemote() || !splitter.declined.empty() ||
 		    keys.size() > FINAL_KEYS_MAX || !std::all_of(keys.begin(), keys.end(), is_exact)) {
 			return false;
@@ -304,7 +304,7 @@ private:
 		std::set<idx_t> keys;
 		for (auto &copy : copies.expressions) {
 			auto column = ColumnOf(*copy);
-			if (column && EqualsByBytes(column->return_type)) {
+			if (column && GroupsByBytes(column->return_type)) {
 				keys.insert(column->binding.column_index);
 			} else if (!IsCall(*copy)) {
 				return false;

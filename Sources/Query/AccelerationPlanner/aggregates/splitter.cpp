@@ -1,4 +1,5 @@
 #include "splitter.hpp"
+#include "SQL/DuckDBPostgres/functions/types/long_lists.hpp"
 #include "../derived/derived.hpp"
 #include "../joins/passing_keys.hpp"
 #include "SQL/DuckDBPostgres/functions/numeric/open_type.hpp"
@@ -18,6 +19,8 @@ using namespace duckdb;
 static constexpr idx_t FEW_VALUES = 256, LOOKUP_KEY_VALUES_MAX = 8192;
 // DuckDB turns sum(x + 1), sum(x + 2), … into one sum and one count.
 static constexpr int64_t ADDITION_SUMS_MAX = 3;
+// The binder's name for first() of a value that it groups by a key.
+static constexpr const char *COLLATED_GROUP = "__collated_group";
 
 TermSplitter::TermSplitter(ClientContext &context, EpochAggregate &aggregate, idx_t dataset_table, idx_t partial_table)
 	: context(context), aggregate(aggregate), dataset(aggregate.Dataset()), dataset_table(dataset_table),
@@ -143,7 +146,8 @@ bool TermSplitter::IsOpaque(const Expression &expression, bool is_filter) const 
 	auto kind = expression.GetExpressionType();
 	// A filter that picks values has other constants next time, so only its column is of use to a rollup.
 	bool picks_values = false;
-	if (is_filter && (kind == ExpressionType::COMPARE_EQUAL || kind == ExpressionType::COMPARE_IN)) {
+	if (is_filter &&
+	    (kind == ExpressionType::COMPARE_EQUAL || kind == ExpressionType::COMPARE_IN || LongListOf(expression))) {
 		picks_values = true;
 		ExpressionIterator::EnumerateChildren(
 			expression, [&](const Expression &child) { picks_values &= ColumnOf(child) || ConstantOf(child); });
@@ -348,11 +352,17 @@ void TermSplitter::SplitCall(Bound &expression) {
 		call.children[0] =
 			Reference(aggregate.Add(name == "min" || name == "bool_and" ? LBX_MIN : LBX_MAX, argument()));
 		call.filter = nullptr;
+	} else if (auto surrogate =
+	               is_single && (name == "min" || name == "max") ? OrderedSurrogate(*call.children[0]) : std::nullopt) {
+		auto term =
+			aggregate.Add(name == "min" ? LBX_MIN : LBX_MAX, OnlyWhere(call.filter, std::move(surrogate->value)));
+		call.children[0] = surrogate->restore(Reference(term));
+		call.filter = nullptr;
 	} else if (is_single && name == "count" && FitsBitmap(*call.children[0])) {
 		ranked_term = aggregate.Add(LBX_BITMAP, argument());
 		auto bitmap = Reference(ranked_term.GetIndex());
 		expression = MakeMerge({MergeOptions::DISTINCT}, Arguments(std::move(bitmap)), LogicalType::BIGINT);
-	} else if (properties.ignores_duplicates || call.GetAlias() == "__collated_group") {
+	} else if (properties.ignores_duplicates || call.GetAlias() == COLLATED_GROUP) {
 		// Duplicates do not change it, so it runs over the groups of its arguments.
 		reads_groups = true;
 		ExpressionIterator::EnumerateChildren(call, [&](Bound &child) { Split(child); });
@@ -363,12 +373,48 @@ void TermSplitter::SplitCall(Bound &expression) {
 
 bool TermSplitter::NeedsSet(const Expression &expression) const {
 	auto &call = expression.Cast<BoundAggregateExpression>();
-	if (call.function.name == "count" && call.IsDistinct()) {
-		return call.children.size() == 1 && IsOfDataset(call) &&
-		       (LookupOf(*call.children[0]) ? LookupOf(*call.children[0])->ValueCount() > FEW_VALUES
-		                                    : IsOpaque(*call.children[0], false));
+	if (!IsOfDataset(call) || (call.IsDistinct() && call.children.size() != 1)) {
+		return false;
 	}
-	return IsOfDataset(call) && Statistic::Of(*dataset, call);
+	if (call.IsDistinct()) {
+		auto lookup = LookupOf(*call.children[0]);
+		if (lookup ? lookup->ValueCount() <= FEW_VALUES : !IsOpaque(*call.children[0], false)) {
+			return false;
+		}
+	}
+	return (call.IsDistinct() && call.function.name == "count") || !StatisticsOf(call).first.empty();
+}
+
+// The kernels finish each group, so the call above them only passes a value on.
+bool TermSplitter::SplitStatistics(Bound &expression) {
+	auto &call = expression->Cast<BoundAggregateExpression>();
+	auto [statistics, surrogate] = StatisticsOf(call);
+	if (statistics.empty()) {
+		return false;
+	}
+	// Of a pair the first is y. Both count only where neither is NULL.
+	auto input = [&](Bound &own, Bound &other) {
+		return OnlyWhere(call.filter, OnlyWhere(&own == &other ? nullptr : IsNotNull(other->Copy()), own->Copy()));
+	};
+	auto &x = surrogate ? surrogate->value : call.children.back(), &y = surrogate ? x : call.children.front();
+	vector<Bound> results;
+	for (auto &statistic : statistics) {
+		auto second = statistic.kind == Statistic::DISTINCT_LIST ? OnlyWhere(call.filter, EveryRow())
+		              : &x == &y                                 ? nullptr
+		                                                         : input(y, x);
+		auto result = Reference(aggregate.AddStatistic(statistic, input(x, y), std::move(second)));
+		results.push_back(surrogate ? surrogate->restore(std::move(result)) : std::move(result));
+	}
+	auto result = results[0]->Copy();
+	if (result->return_type != call.return_type) {
+		// Several fractions give a list, or NULL for no values.
+		auto list = CastTo(context, EngineCall(context, "list_value", std::move(results)), call.return_type);
+		result = OnlyWhere(IsNotNull(std::move(result)), std::move(list));
+	}
+	expression = make_uniq<BoundAggregateExpression>(FirstFunctionGetter::GetFunction(call.return_type),
+	                                                 Arguments(std::move(result)), nullptr, nullptr,
+	                                                 AggregateType::NON_DISTINCT);
+	return true;
 }
 
 void TermSplitter::SplitExactly(Bound &expression) {
@@ -380,16 +426,12 @@ void TermSplitter::SplitExactly(Bound &expression) {
 	auto &call = expression->Cast<BoundAggregateExpression>();
 	bool counts_distinct = call.function.name == "count" && call.IsDistinct() && call.children.size() == 1;
 	ranked_term = optional_idx();
-	if (auto statistic = Statistic::Of(*dataset, call)) {
-		// Of a pair the first is y. Both count only where neither is NULL.
-		auto input = [&](Bound &own, Bound &other) {
-			return OnlyWhere(call.filter, OnlyWhere(&own == &other ? nullptr : IsNotNull(other->Copy()), own->Copy()));
-		};
-		auto &x = call.children.back(), &y = call.children.front();
-		auto term = aggregate.AddStatistic(*statistic, input(x, y), &x == &y ? nullptr : input(y, x));
-		expression = make_uniq<BoundAggregateExpression>(FirstFunctionGetter::GetFunction(call.return_type),
-		                                                 Arguments(Reference(term)), nullptr, nullptr,
-		                                                 AggregateType::NON_DISTINCT);
+	if (SplitStatistics(expression)) {
+		return;
+	}
+	if (call.GetAlias() == COLLATED_GROUP && IsOpen(call.return_type) && !dataset->sharding) {
+		// A numeric is grouped by its sort key, and any one of a group's equal numbers stands for it.
+		call.children[0] = Reference(aggregate.Add(LBX_MIN, std::move(call.children[0])));
 	} else if (counts_distinct && (call.order_bys || aggregate.is_final || !FitsBitmap(*call.children[0]))) {
 		ranked_term = aggregate.Add(LBX_DISTINCT, OnlyWhere(call.filter, std::move(call.children[0])));
 		Bound scale = make_uniq<BoundConstantExpression>(Value::INTEGER(0));
@@ -449,6 +491,10 @@ GroupEstimate TermSplitter::EstimateGroups(const vector<const Expression *> &exp
 
 static constexpr idx_t SAMPLE_ROWS = 128;
 
+bool TermSplitter::HasSample() const {
+	return dataset->GroupCount() > 0 && !dataset->IsAbsent(sample);
+}
+
 idx_t TermSplitter::EvaluateSample(Bound expression, Vector &values) const {
 	auto count = MinValue<idx_t>(SAMPLE_ROWS, dataset->Group(sample).rows);
 	DataChunk input;
@@ -482,7 +528,7 @@ double TermSplitter::EstimateValues(const Term &key) const {
 			                     : function->StepCount(context, usual.min, usual.max);
 		}
 	}
-	if (dataset->GroupCount() == 0 || dataset->IsAbsent(sample)) {
+	if (!HasSample()) {
 		return SAMPLE_ROWS;
 	}
 	auto &group = dataset->Group(sample);

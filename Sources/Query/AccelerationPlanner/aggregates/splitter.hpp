@@ -15,8 +15,8 @@ public:
 	// Columns of the dataset are bound to `dataset_table`. The results refer to terms by `partial_table`.
 	TermSplitter(ClientContext &context, EpochAggregate &aggregate, idx_t dataset_table, idx_t partial_table);
 
-	// Whether the call is a quantile, a variance or a regression, or a distinct count of more values than are worth
-	// grouping by.
+	// Whether the call is a quantile, a variance or a regression, or counts or lists more distinct values than are
+	// worth grouping by.
 	bool NeedsSet(const Expression &call) const;
 	// In the place of Split, for all groups and calls of an aggregate with such a call. The groups become the keys as
 	// they are, so that the kernels can finish each group's measures.
@@ -56,8 +56,22 @@ private:
 	void SplitCall(Bound &expression);
 	Bound SplitSum(duckdb::BoundAggregateExpression &call, MergeOptions::Kind kind);
 	// numeric_sums.cpp
+	enum class SummandForm { NONE, SHORT, LONG };
 	void SplitNumericSum(Bound &call, Bound value, MergeOptions::Kind kind);
-	bool SeemsSummable(const Expression &value) const;
+	SummandForm FormOfSummands(const Expression &value) const;
+	// surrogates.cpp. A value that the kernels can order in the place of one that they cannot, and the way back.
+	struct Surrogate {
+		Bound value;
+		std::function<Bound(Bound)> restore;
+	};
+	std::optional<Surrogate> DecimalOf(const Expression &numeric, bool may_guess) const;
+	std::optional<Surrogate> OrderedSurrogate(const Expression &value) const;
+	std::optional<Surrogate> QuantileSurrogate(const duckdb::BoundAggregateExpression &call) const;
+	// The statistics of a call, and the surrogate that they are computed over, if any.
+	std::pair<vector<Statistic>, std::optional<Surrogate>>
+	StatisticsOf(const duckdb::BoundAggregateExpression &call) const;
+	bool SplitStatistics(Bound &expression);
+	bool HasSample() const;
 	Bound SplitCount(Bound argument);
 	Bound Reference(idx_t term) const;
 	Bound Count(Bound argument);

@@ -134,6 +134,26 @@ static const Expression *UnderTimeCast(const Expression &expression, bool is_utc
 	return IsPlainTime(expression.return_type, is_utc) && IsPlainTime(child.return_type, is_utc) ? &child : nullptr;
 }
 
+static bool HasTicksOf(const Expression &expression, column_t time, bool is_utc) {
+	auto type = expression.return_type.id();
+	if (type != LogicalTypeId::TIMESTAMP && type != LogicalTypeId::TIMESTAMP_TZ) {
+		return false;
+	}
+	if (auto input = UnderTimeCast(expression, is_utc)) {
+		return HasTicksOf(*input, time, is_utc);
+	}
+	if (FunctionName(expression) == "timezone") {
+		auto &arguments = expression.Cast<BoundFunctionExpression>().children;
+		return arguments.size() == 2 && ExpressionSettings{true, 0, ConstantText(*arguments[0])}.IsUTC() &&
+		       HasTicksOf(*arguments[1], time, is_utc);
+	}
+	return ColumnOf(expression) && ColumnOf(expression)->binding.column_index == time;
+}
+
+bool IsInstantOf(const Expression &expression, column_t time, bool is_utc) {
+	return expression.return_type.id() == LogicalTypeId::TIMESTAMP_TZ && HasTicksOf(expression, time, is_utc);
+}
+
 // Turns a range of a cast's results into the range of its inputs.
 static bool ConvertRange(lbx_time_range &range, int64_t result_day, int64_t input_day) {
 	for (auto bound : {&range.low, &range.high}) {

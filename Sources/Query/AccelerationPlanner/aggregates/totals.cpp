@@ -67,6 +67,9 @@ void Partial::Finish(idx_t count) {
 			auto &text = FlatVector::GetData<string_t>(column)[row];
 			heap += FlatVector::IsNull(column, row) || text.IsInlined() ? 0 : text.GetSize();
 		}
+		if (physical == PhysicalType::LIST) {
+			heap = column.GetAllocationSize(count);
+		}
 		bytes += VECTOR_BYTES + count * GetTypeIdSize(physical) + (heap ? HEAP_BYTES + heap + heap / 2 : 0);
 	}
 	rows.SetCapacity(MaxValue<idx_t>(count, 1));

@@ -1,10 +1,14 @@
 // Conditions that the kernels evaluate on encoded values: a column against constants, and whether it is NULL.
+#include "SQL/DuckDBPostgres/functions/types/long_lists.hpp"
 #include "kernel_plan.hpp"
 
 namespace lbx {
 using namespace duckdb;
 
 int64_t IntegerOf(const Value &value) {
+	if (value.type().id() == LogicalTypeId::ENUM) {
+		return value.GetValue<uint32_t>();
+	}
 	switch (value.type().InternalType()) {
 	case PhysicalType::BOOL:
 		return BooleanValue::Get(value);
@@ -153,6 +157,10 @@ Test TestOf(const Expression &condition, bool is_utc) {
 	}
 	if (condition.GetExpressionClass() == ExpressionClass::BOUND_OPERATOR) {
 		return TestOfOperator(condition.Cast<BoundOperatorExpression>(), is_utc);
+	}
+	if (auto list = LongListOf(condition)) {
+		auto column = ColumnOf(*condition.Cast<BoundFunctionExpression>().children[0]);
+		return column ? Test({column->binding.column_index, LBX_FILTER_VALUES, false, 0, 0, *list}) : Test();
 	}
 	if (condition.GetExpressionType() == ExpressionType::CONJUNCTION_OR) {
 		return TestOfAlternatives(condition.Cast<BoundConjunctionExpression>().children, is_utc);

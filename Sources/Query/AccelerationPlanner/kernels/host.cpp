@@ -2,6 +2,7 @@
 // passes through Swift: a call that fails keeps it and returns false, and it is thrown again at the end.
 #include "../aggregates/long_lists.hpp"
 #include "../rows/ordered_rows.hpp"
+#include "documents.hpp"
 
 #include "duckdb/parallel/task_executor.hpp"
 #include "duckdb/parallel/task_scheduler.hpp"
@@ -28,12 +29,33 @@ private:
 	const std::function<void()> work;
 };
 
+// An expression, ready to run.
+struct Program {
+	Program(ClientContext &context, const Expression &source, idx_t inputs)
+		: expression(WithHashedLists(source.Copy())), executor(context, *expression), reads(inputs) {
+		ExpressionIterator::VisitExpression<BoundReferenceExpression>(
+			*expression, [&](auto &reference) { reads[reference.index] = true; });
+	}
+
+	const Bound expression;
+	ExpressionExecutor executor;
+	// For each input.
+	std::vector<bool> reads;
+};
+
 // One worker's state of one expression.
 struct Evaluator {
 	Evaluator(ClientContext &context, const KernelPlan::Computed &computed)
-		: expression(WithHashedLists(computed.expression->Copy())), executor(context, *expression) {
-		if (!computed.operands.empty()) {
-			input.Initialize(context, computed.operand_types);
+		: whole(context, *computed.expression, computed.operands.size()) {
+		auto types = computed.operand_types;
+		for (auto &path : computed.paths) {
+			types.push_back(path.type);
+		}
+		if (computed.over_paths) {
+			over_paths.emplace(context, *computed.over_paths, types.size());
+		}
+		if (!types.empty()) {
+			input.Initialize(context, types);
 		}
 		output.Initialize(context, {computed.expression->return_type});
 	}
@@ -49,8 +71,8 @@ struct Evaluator {
 		return false;
 	}
 
-	const Bound expression;
-	ExpressionExecutor executor;
+	Program whole;
+	std::optional<Program> over_paths;
 	DataChunk input, output;
 	std::optional<std::tuple<size_t, size_t, size_t>> last;
 	vector<uint32_t> last_rows;
@@ -100,7 +122,7 @@ void ReadArgument(const lbx_kernel_argument &argument, idx_t count, Vector &resu
 			FlatVector::Validity(result).SetInvalid(row);
 		}
 	}
-	switch (result.GetType().InternalType()) {
+	switch (SignedForm(result.GetType())) {
 	case PhysicalType::BOOL:
 	case PhysicalType::INT8:
 		return CopyNarrowed<int8_t, int64_t>(argument.values, count, result);
@@ -158,7 +180,7 @@ public:
 	KernelHost(ClientContext &context, const EpochAggregate &aggregate)
 		: context(context), aggregate(aggregate), plan(*aggregate.kernel), dataset(aggregate.Dataset()),
 		  budget(ScanBudget::Of(context)), workers(TaskScheduler::GetScheduler(context).NumberOfThreads()),
-		  evaluators(workers * plan.computed.size()) {}
+		  documents(context, plan, *dataset), evaluators(workers * plan.computed.size()) {}
 
 	~KernelHost() { BufferManager::GetBufferManager(context).FreeReservedMemory(reserved); }
 
@@ -354,47 +376,61 @@ private:
 		return true;
 	}
 
+	// Fills the evaluator's input, and returns what is to run on it.
+	ExpressionExecutor &Prepare(Evaluator &own, const KernelPlan::Computed &computed, size_t scan, const Slice &rows,
+	                            const lbx_kernel_argument *arguments) {
+		own.input.Reset();
+		auto &operands = computed.operands;
+		bool has_paths =
+			own.over_paths && documents.Read(computed.paths, groups[scan], rows, &own.input.data[operands.size()]);
+		auto &program = has_paths ? *own.over_paths : own.whole;
+		for (idx_t i = 0; i < operands.size(); i++) {
+			if (operands[i].is_expression) {
+				ReadArgument(*arguments++, rows.count, own.input.data[i]);
+			} else if (program.reads[i]) {
+				Decode(*dataset, groups[scan], plan.read[operands[i].source], rows, own.input.data[i]);
+			}
+		}
+		own.input.SetCardinality(rows.count);
+		return program.executor;
+	}
+
 	bool Evaluate(size_t worker, size_t expression, size_t scan, size_t start, const uint32_t *rows, size_t count,
 	              const lbx_kernel_argument *arguments, void *values, bool *nulls) {
 		auto &computed = plan.computed[expression];
-		auto &own = evaluators[worker * plan.computed.size() + expression];
+		auto first = computed.evaluated_by.IsValid() ? computed.evaluated_by.GetIndex() : expression;
+		auto &own = evaluators[worker * plan.computed.size() + first];
 		if (!own) {
-			own = make_uniq<Evaluator>(context, computed);
+			own = make_uniq<Evaluator>(context, plan.computed[first]);
 		}
-		bool is_known = computed.is_shared && own->Repeats(scan, start, rows, count);
-		if (!is_known) {
-			own->input.Reset();
-			for (idx_t i = 0; i < computed.operands.size(); i++) {
-				auto [is_expression, source] = computed.operands[i];
-				is_expression
-					? ReadArgument(*arguments++, count, own->input.data[i])
-					: Decode(*dataset, groups[scan], plan.read[source], {start, rows, count}, own->input.data[i]);
-			}
-			own->input.SetCardinality(count);
-		}
+		auto prepare = [&]() -> auto & {
+			return Prepare(*own, computed, scan, {start, rows, count}, arguments);
+		};
 		auto integers = static_cast<int64_t *>(values);
 		std::fill_n(nulls, count, false);
 		if (computed.is_filter) {
 			sel_t passing[LBX_BLOCK_ROWS];
 			SelectionVector selection(passing);
-			auto found = own->executor.SelectExpression(own->input, selection);
+			auto found = prepare().SelectExpression(own->input, selection);
 			std::fill_n(integers, count, found == count);
 			for (idx_t i = 0; found < count && i < found; i++) {
 				integers[passing[i]] = true;
 			}
 			return true;
 		}
-		if (!is_known) {
+		if (!computed.is_shared || !own->Repeats(scan, start, rows, count)) {
 			own->output.Reset();
-			own->executor.Execute(own->input, own->output);
+			prepare().Execute(own->input, own->output);
 		}
+		auto &whole = own->output.data[0];
+		auto &result = computed.field.IsValid() ? *StructVector::GetEntries(whole)[computed.field.GetIndex()] : whole;
 		UnifiedVectorFormat format;
-		own->output.data[0].ToUnifiedFormat(count, format);
+		result.ToUnifiedFormat(count, format);
 		for (idx_t row = 0; !format.validity.AllValid() && row < count; row++) {
 			nulls[row] = !format.validity.RowIsValid(format.sel->get_index(row));
 		}
 		if (computed.kind != LBX_VALUE_OPAQUE) {
-			CopyValues(format, computed.expression->return_type.InternalType(), count, nulls, values);
+			CopyValues(format, SignedForm(result.GetType()), count, nulls, values);
 		}
 		for (idx_t row = 0; computed.bucket > 0 && row < count; row++) {
 			integers[row] = BucketOf(integers[row], computed.bucket);
@@ -442,6 +478,7 @@ private:
 	const shared_ptr<Snapshot> dataset;
 	const shared_ptr<ScanBudget> budget;
 	const idx_t workers;
+	DocumentCache documents;
 	vector<unique_ptr<Evaluator>> evaluators;
 	// For each scan: its row group, and its chunks.
 	vector<lbx_kernel_scan> scans;

@@ -1,11 +1,23 @@
 #include "../aggregates/aggregate.hpp"
+#include "documents.hpp"
 #include "virtual_columns.hpp"
 
 namespace lbx {
 using namespace duckdb;
 
+PhysicalType SignedForm(const LogicalType &type) {
+	if (type.id() != LogicalTypeId::ENUM) {
+		return type.InternalType();
+	}
+	auto width = GetTypeIdSize(type.InternalType());
+	if (EnumType::GetSize(type) > idx_t(1) << (8 * width - 1)) {
+		return type.InternalType();
+	}
+	return width == 1 ? PhysicalType::INT8 : width == 2 ? PhysicalType::INT16 : PhysicalType::INT32;
+}
+
 lbx_value_kind KindOf(const LogicalType &type) {
-	switch (type.InternalType()) {
+	switch (SignedForm(type)) {
 	case PhysicalType::BOOL:
 	case PhysicalType::INT8:
 	case PhysicalType::INT16:
@@ -29,6 +41,10 @@ bool EqualsByBytes(const LogicalType &type) {
 		return !type.HasAlias() && (type.id() == LogicalTypeId::BLOB || StringType::GetCollation(type).empty());
 	}
 	return (KindOf(type) == LBX_VALUE_INTEGER || KindOf(type) == LBX_VALUE_WIDE) && type.id() != LogicalTypeId::TIME_TZ;
+}
+
+bool GroupsByBytes(const LogicalType &type) {
+	return EqualsByBytes(type) || (type.id() == LogicalTypeId::BLOB && type.HasAlias());
 }
 
 namespace {
@@ -78,6 +94,7 @@ public:
 				return false;
 			}
 		}
+		SharePaths(plan);
 		NoteRewrite(context, "scan kernels");
 		return true;
 	}
@@ -228,6 +245,13 @@ private:
 				plan.measures.push_back({kind, read(term.expression, ToDouble::NONE)});
 			}
 			return;
+		case Statistic::DISTINCT_LIST: {
+			LogicalType counted;
+			plan.measures.push_back({LBX_MEASURE_VALUES, Input(*term.expression, LBX_DISTINCT, type)});
+			plan.measures.push_back({LBX_MEASURE_COUNT, Input(*term.expression, LBX_COUNT, counted)});
+			plan.measures.push_back({LBX_MEASURE_COUNT, Input(*term.second, LBX_COUNT, counted)});
+			return;
+		}
 		case Statistic::MOMENTS:
 			plan.measures.push_back(
 				{LBX_MEASURE_MOMENTS, read(term.expression, ToDouble::INTEGERS), {}, term.second != nullptr});
@@ -270,7 +294,7 @@ private:
 			return is_narrow || input.value_kind == LBX_VALUE_WIDE;
 		case LBX_BITMAP:
 		case LBX_DISTINCT:
-			return aggregate.has_exact_keys && EqualsByBytes(term.expression->return_type);
+			return aggregate.has_exact_keys && GroupsByBytes(term.expression->return_type);
 		default:
 			return input.value_kind != LBX_VALUE_OPAQUE;
 		}

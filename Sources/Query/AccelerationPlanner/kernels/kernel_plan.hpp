@@ -4,6 +4,7 @@
 #include "Query/CScanKernels/include/lbx_kernel_request.h"
 #include "../aggregates/expressions.hpp"
 #include "Query/DuckDBScan/layers.hpp"
+#include "SQL/DuckDBPostgres/functions/json/shared_paths.hpp"
 #include "../joins/lookups.hpp"
 #include "../aggregates/numbering.hpp"
 
@@ -21,6 +22,10 @@ lbx_value_kind KindOf(const LogicalType &type);
 int64_t IntegerOf(const duckdb::Value &value);
 // Whether equal values have equal bytes, which is all that the kernels compare.
 bool EqualsByBytes(const LogicalType &type);
+// The same for what an aggregate groups by, or counts the distinct values of. Any collation is a part of that already.
+bool GroupsByBytes(const LogicalType &type);
+// The physical type as the kernels read it: an enum's codes are signed numbers to them.
+duckdb::PhysicalType SignedForm(const LogicalType &type);
 
 // The kernels of a connection, as Swift gave them.
 struct Kernels final : duckdb::ClientContextState {
@@ -43,8 +48,8 @@ struct TimeFunction {
 	LogicalType time_type;
 	// 0: it has monotone parts instead.
 	int64_t grain = 0;
-	// Both over a reference to the time. Without `value` it is the bucket's start; without `to_local` the time is
-	// local.
+	// Both over a reference to the time, which `to_local` takes for an instant. Without `value` it is the bucket's
+	// start; without `to_local` the time is local.
 	Bound value, to_local;
 	// Days are added to the time first.
 	bool is_shifted = false;
@@ -71,10 +76,10 @@ struct TimeSteps {
 
 // statistics.cpp: a measure that has no result which could be merged, other than a distinct count.
 struct Statistic {
-	enum Kind : uint8_t { QUANTILE, EXACT_SPREAD, MOMENTS };
+	enum Kind : uint8_t { QUANTILE, EXACT_SPREAD, MOMENTS, DISTINCT_LIST };
 
-	// Nothing for another function, and for types that the kernels lack.
-	static std::optional<Statistic> Of(const Snapshot &dataset, const duckdb::BoundAggregateExpression &call);
+	// None for another function, and for types that the kernels lack. Several for a quantile with a list of fractions.
+	static vector<Statistic> Of(const Snapshot &dataset, const duckdb::BoundAggregateExpression &call);
 	string Signature() const;
 	// `columns` begins with its own. `input` is the type of what the kernels read.
 	void Write(ClientContext &context, const lbx_kernel_result *columns, idx_t count, const LogicalType &input,
@@ -84,13 +89,21 @@ struct Statistic {
 	string function;
 	LogicalType type;
 	bool is_postgres;
+	// A list has only its direction.
 	lbx_kernel_quantile quantile{};
+	bool has_nulls_first = false;
 };
 
 // Narrows `range` to the times between `all`'s bounds that can pass a condition on the time column alone. Returns
 // whether all of those do pass.
 bool NarrowByCalendar(ClientContext &context, const Expression &condition, column_t time, bool is_utc, const Zone &all,
                       lbx_time_range &range);
+
+// One of the paths that a plan reads in a column of JSON documents (documents.hpp).
+struct DocumentPath {
+	uint32_t slot, number;
+	LogicalType type;
+};
 
 struct KernelPlan {
 	struct Computed {
@@ -108,6 +121,13 @@ struct KernelPlan {
 		bool is_shared = false;
 		// Above 0: the value is rounded down to a multiple.
 		int64_t bucket = 0;
+		// The expression is a struct, and this field of it is the value.
+		duckdb::optional_idx field;
+		// An earlier one that has the same expression, and evaluates it for both.
+		duckdb::optional_idx evaluated_by;
+		// The same value from JSON paths that were looked up beforehand. These follow the operands, in this order.
+		Bound over_paths;
+		vector<DocumentPath> paths;
 	};
 	struct Key {
 		// With a time function this evaluates each row, for when it has too many steps.
@@ -124,6 +144,8 @@ struct KernelPlan {
 	vector<lbx_kernel_column> columns;
 	uint32_t time_column = 0;
 	vector<Computed> computed;
+	// By the slot of their column.
+	std::map<uint32_t, JsonPaths> documents;
 	vector<lbx_kernel_filter> filters;
 	string filter_signature;
 	vector<Key> keys;
@@ -141,8 +163,13 @@ struct KernelPlan {
 bool AddConditions(const Expression &condition, bool is_utc, const std::function<uint32_t(column_t)> &slot_of,
                    KernelPlan &plan, vector<lbx_kernel_filter> &filters);
 
-// quantiles.cpp
-bool ReadQuantile(const duckdb::BoundAggregateExpression &call, lbx_kernel_quantile &quantile);
+// distinct_lists.cpp: array_agg(DISTINCT). The columns are the values, their number, and the number of rows.
+bool ReadDistinctList(const duckdb::BoundAggregateExpression &call, Statistic &statistic);
+void WriteDistinctLists(ClientContext &context, const Statistic &statistic, const lbx_kernel_result *columns,
+                        idx_t count, const LogicalType &input, Vector &result);
+
+// quantiles.cpp. One for each fraction; none if the kernels cannot compute the call.
+vector<lbx_kernel_quantile> ReadQuantiles(const duckdb::BoundAggregateExpression &call);
 void WriteQuantiles(ClientContext &context, const lbx_kernel_result &column, idx_t count, const LogicalType &input,
                     Vector &result);
 

@@ -40,6 +40,9 @@ private:
 		if (auto column = ColumnOf(expression)) {
 			return column->binding.column_index == time;
 		}
+		if (IsInstantOf(expression, time, is_utc)) {
+			return true;
+		}
 		vector<const Expression *> children;
 		ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) { children.push_back(&child); });
 		auto varies = [](const Expression *child) { return !ConstantOf(*child); };
@@ -55,8 +58,7 @@ private:
 		auto &name = FunctionName(expression);
 		bool converts = expression.GetExpressionClass() == ExpressionClass::BOUND_CAST || name == "timezone" ||
 		                name == "lbx_local_time";
-		if (!converts || !ColumnOf(input) || input.return_type.id() != LogicalTypeId::TIMESTAMP_TZ ||
-		    expression.return_type.id() != LogicalTypeId::TIMESTAMP ||
+		if (!converts || !IsInstantOf(input, time, is_utc) || expression.return_type.id() != LogicalTypeId::TIMESTAMP ||
 		    (found.to_local && !found.to_local->Equals(expression))) {
 			return false;
 		}

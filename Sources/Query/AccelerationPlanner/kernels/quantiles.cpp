@@ -9,20 +9,25 @@
 namespace lbx {
 using namespace duckdb;
 
-bool ReadQuantile(const BoundAggregateExpression &call, lbx_kernel_quantile &quantile) {
+// Each fraction reads the rows by itself, where DuckDB gathers them once for all.
+static constexpr idx_t FRACTIONS_MAX = 8;
+
+vector<lbx_kernel_quantile> ReadQuantiles(const BoundAggregateExpression &call) {
 	auto &function = call.function;
-	quantile = {};
-	quantile.is_discrete = function.name == "quantile_disc" || function.name == "quantile";
-	bool is_quantile = quantile.is_discrete || function.name == "quantile_cont" || function.name == "median";
+	lbx_kernel_quantile common{};
+	common.is_discrete = function.name == "quantile_disc" || function.name == "quantile";
+	bool is_quantile = common.is_discrete || function.name == "quantile_cont" || function.name == "median";
 	if (!is_quantile || call.children.size() != 1 || !call.bind_info || !function.serialize) {
-		return false;
+		return {};
 	}
-	const LogicalType &input = call.children[0]->return_type, &result = call.return_type;
+	bool is_list = call.return_type.id() == LogicalTypeId::LIST;
+	const LogicalType &input = call.children[0]->return_type,
+					  &result = is_list ? ListType::GetChildType(call.return_type) : call.return_type;
 	bool is_narrow = (KindOf(input) == LBX_VALUE_INTEGER && EqualsByBytes(input)) || KindOf(input) == LBX_VALUE_REAL;
 	bool interpolates =
 		result.id() == LogicalTypeId::DOUBLE || (result.id() == LogicalTypeId::DECIMAL && result == input);
-	if (!is_narrow || !(quantile.is_discrete ? result == input : interpolates && input.IsNumeric())) {
-		return false;
+	if (!is_narrow || !(common.is_discrete ? result == input : interpolates && input.IsNumeric())) {
+		return {};
 	}
 	// The class that holds the fractions is private to DuckDB, but its serialized form is stable.
 	MemoryStream stream(Allocator::DefaultAllocator());
@@ -35,23 +40,31 @@ bool ReadQuantile(const BoundAggregateExpression &call, lbx_kernel_quantile &qua
 	reader.Begin();
 	auto fractions = reader.ReadProperty<vector<Value>>(100, "quantiles");
 	reader.ReadProperty<vector<idx_t>>(101, "order");
-	quantile.is_descending = reader.ReadProperty<bool>(102, "desc");
-	if (fractions.size() != 1 || fractions[0].IsNull() || fractions[0].type().InternalType() == PhysicalType::INT128) {
-		return false;
+	common.is_descending = reader.ReadProperty<bool>(102, "desc");
+	vector<lbx_kernel_quantile> quantiles;
+	for (auto &fraction : fractions) {
+		if (fractions.size() > FRACTIONS_MAX || fraction.IsNull() ||
+		    fraction.type().InternalType() == PhysicalType::INT128) {
+			return {};
+		}
+		auto &quantile = quantiles.emplace_back(common);
+		quantile.fraction = fraction.GetValue<double>();
+		if (fraction.type().id() == LogicalTypeId::DECIMAL) {
+			auto unit = Hugeint::POWERS_OF_TEN[DecimalType::GetScale(fraction.type())];
+			quantile.numerator = Hugeint::Cast<int64_t>(IntegralValue::Get(fraction));
+			quantile.denominator = Hugeint::Cast<int64_t>(unit);
+		}
+		if (!(quantile.fraction >= 0 && quantile.fraction <= 1)) {
+			return {};
+		}
 	}
-	auto &fraction = fractions[0];
-	quantile.fraction = fraction.GetValue<double>();
-	if (fraction.type().id() == LogicalTypeId::DECIMAL) {
-		quantile.numerator = Hugeint::Cast<int64_t>(IntegralValue::Get(fraction));
-		quantile.denominator = Hugeint::Cast<int64_t>(Hugeint::POWERS_OF_TEN[DecimalType::GetScale(fraction.type())]);
-	}
-	return quantile.fraction >= 0 && quantile.fraction <= 1;
+	return quantiles;
 }
 
 template <class T>
 static void InterpolateAs(Vector &low, Vector &high, const double *weights, idx_t count, Vector &result) {
-	auto lows = FlatVector::GetData<T>(low), highs = FlatVector::GetData<T>(high);
-	auto results = FlatVector::GetData<T>(result);
+	auto values = [](Vector &own) { return reinterpret_cast<T *>(FlatVector::GetData(own)); };
+	auto lows = values(low), highs = values(high), results = values(result);
 	for (idx_t i = 0; i < count; i++) {
 		if (weights[i] == 0) {
 			results[i] = lows[i];
@@ -66,7 +79,7 @@ static void InterpolateAs(Vector &low, Vector &high, const double *weights, idx_
 }
 
 static void Interpolate(Vector &low, Vector &high, const double *weights, idx_t count, Vector &result) {
-	switch (result.GetType().InternalType()) {
+	switch (SignedForm(result.GetType())) {
 	case PhysicalType::BOOL:
 	case PhysicalType::INT8:
 		return InterpolateAs<int8_t>(low, high, weights, count, result);

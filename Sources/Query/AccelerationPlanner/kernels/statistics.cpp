@@ -72,40 +72,50 @@ Wide WideOf(const lbx_kernel_value &value) {
 
 } // namespace
 
-std::optional<Statistic> Statistic::Of(const Snapshot &dataset, const BoundAggregateExpression &call) {
+vector<Statistic> Statistic::Of(const Snapshot &dataset, const BoundAggregateExpression &call) {
 	static const unordered_set<string> of_pairs{"corr",       "covar_pop",      "covar_samp",
 	                                            "regr_slope", "regr_intercept", "regr_r2"};
 	Statistic statistic{MOMENTS, call.function.name, call.return_type, call.function.schema_name == "pg_catalog"};
 	auto &arguments = call.children;
+	if (ReadDistinctList(call, statistic)) {
+		return {statistic};
+	}
 	if (call.IsDistinct() || call.order_bys) {
 		return {};
 	}
-	if (ReadQuantile(call, statistic.quantile)) {
-		statistic.kind = QUANTILE;
-		return statistic;
+	vector<Statistic> quantiles;
+	for (auto &quantile : ReadQuantiles(call)) {
+		auto &type = call.return_type.IsNested() ? ListType::GetChildType(call.return_type) : call.return_type;
+		quantiles.push_back({QUANTILE, statistic.function, type, statistic.is_postgres, quantile});
+	}
+	if (!quantiles.empty()) {
+		return quantiles;
 	}
 	if (arguments.size() != (IsSpread(statistic.function) ? 1 : of_pairs.count(statistic.function) ? 2 : SIZE_MAX)) {
 		return {};
 	}
 	if (IsOpen(call.return_type) && arguments[0]->return_type.IsNumeric() && HasSmallValues(dataset, *arguments[0])) {
 		statistic.kind = EXACT_SPREAD;
-		return statistic;
+		return {statistic};
 	}
 	auto is_double = [](const Bound &argument) { return argument->return_type == LogicalType::DOUBLE; };
 	bool fits = call.return_type == LogicalType::DOUBLE && std::all_of(arguments.begin(), arguments.end(), is_double);
-	return fits ? std::optional(statistic) : std::nullopt;
+	return fits ? vector<Statistic>{statistic} : vector<Statistic>();
 }
 
 string Statistic::Signature() const {
 	return StringUtil::Format(" %s %d %s %d/%d %d", function, int(is_postgres),
 	                          Value::DOUBLE(quantile.fraction).ToString(), quantile.numerator, quantile.denominator,
-	                          int(quantile.is_descending));
+	                          quantile.is_descending + 2 * has_nulls_first);
 }
 
 void Statistic::Write(ClientContext &context, const lbx_kernel_result *columns, idx_t count, const LogicalType &input,
                       Vector &result) const {
 	if (kind == QUANTILE) {
 		return WriteQuantiles(context, columns[0], count, input, result);
+	}
+	if (kind == DISTINCT_LIST) {
+		return WriteDistinctLists(context, *this, columns, count, input, result);
 	}
 	int scale = input.id() == LogicalTypeId::DECIMAL ? DecimalType::GetScale(input) : 0;
 	bool is_sample = IsSampleSpread(function);

@@ -25,6 +25,17 @@ Bound OverReference(const Expression &expression) {
 	return copy;
 }
 
+// A conversion to a local time, over a reference to its instant.
+Bound OverInstant(const Expression &conversion) {
+	auto copy = conversion.Copy();
+	ExpressionIterator::EnumerateChildren(*copy, [](Bound &child) {
+		if (child->return_type.id() == LogicalTypeId::TIMESTAMP_TZ) {
+			child = make_uniq<BoundReferenceExpression>(LogicalType::TIMESTAMP_TZ, 0);
+		}
+	});
+	return copy;
+}
+
 // Puts LOCAL_TIME in the place of each conversion of the time column to a local time.
 struct LocalTimes {
 	ClientContext &context;
@@ -44,8 +55,7 @@ struct LocalTimes {
 			               IntervalValue::Get(*shift).micros == 0;
 			return !is_utc && is_days && IsZonedTime(*arguments[0]) && (is_shifted = true);
 		}
-		return ColumnOf(expression) && ColumnOf(expression)->binding.column_index == time &&
-		       expression.return_type.id() == LogicalTypeId::TIMESTAMP_TZ;
+		return IsInstantOf(expression, time, is_utc);
 	}
 
 	void Replace(Bound &place, Bound conversion) {
@@ -75,11 +85,10 @@ struct LocalTimes {
 			auto &arguments = call.children;
 			auto zone = dynamic_cast<BoundZone *>(call.bind_info.get());
 			if (name == "timezone" && arguments.size() == 2 && !ConstantText(*arguments[0]).empty() &&
-			    ColumnOf(*arguments[1]) && IsZonedTime(*arguments[1])) {
-				return Replace(expression, OverReference(call));
+			    IsInstantOf(*arguments[1], time, is_utc)) {
+				return Replace(expression, OverInstant(call));
 			}
-			if (name == "date_trunc" && zone && arguments.size() == 3 && ColumnOf(*arguments[1]) &&
-			    IsZonedTime(*arguments[1])) {
+			if (name == "date_trunc" && zone && arguments.size() == 3 && IsInstantOf(*arguments[1], time, is_utc)) {
 				arguments.pop_back();
 				return Replace(arguments[1], zone->to_local->Copy());
 			}
@@ -146,7 +155,7 @@ vector<Offset> OffsetsOf(ClientContext &context, const TimeFunction &function, i
 	if (!function.to_local) {
 		return {{low, 0}};
 	}
-	TimeEvaluator local(context, *function.to_local, function.time_type);
+	TimeEvaluator local(context, *function.to_local, LogicalType::TIMESTAMP_TZ);
 	auto offsets_at = [&](const int64_t *times, idx_t count, int64_t *offsets) {
 		auto results = FlatVector::GetData<int64_t>(local.Run(times, count).data[0]);
 		std::transform(results, results + count, times, offsets, std::minus<>());
@@ -224,7 +233,7 @@ unique_ptr<TimeFunction> WithMonotoneParts(unique_ptr<TimeFunction> function, co
 	}
 	function->grain = 0;
 	function->value = OverReference(expression);
-	function->to_local = found->to_local ? OverReference(*found->to_local) : nullptr;
+	function->to_local = found->to_local ? OverInstant(*found->to_local) : nullptr;
 	for (auto part : found->parts) {
 		auto own = OverReference(*part);
 		auto is_same = [&](const Bound &other) { return other->Equals(*own); };

@@ -1,6 +1,7 @@
 #include "virtual_columns.hpp"
 #include "../aggregates/aggregate.hpp"
 #include "SQL/DuckDBPostgres/functions/numeric/summands.hpp"
+#include "SQL/DuckDBPostgres/functions/types/long_lists.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -10,12 +11,13 @@ namespace {
 // Columns with at most so many combinations of values index a memo directly.
 constexpr double FEW_COMBINATIONS = 65536;
 
-// It trusts no function but a lookup and the parts of a summand, since not all declare their errors.
+// It trusts no function but a lookup, a long list and the parts of a summand, since not all declare their errors.
 bool CannotFail(const Expression &expression) {
 	switch (expression.GetExpressionClass()) {
 	case ExpressionClass::BOUND_FUNCTION:
 	case ExpressionClass::BOUND_CAST:
-		if (!LookupOf(expression) && !IsSummandPart(expression) && &WithoutIntegerWidening(expression) == &expression) {
+		if (!LookupOf(expression) && !IsSummandPart(expression) && !LongListOf(expression) &&
+		    &WithoutIntegerWidening(expression) == &expression) {
 			return false;
 		}
 	default:
@@ -167,7 +169,9 @@ bool VirtualColumns::IsOperand(const Expression &part, const Cut &cut) {
 	if (part.return_type == LogicalType::BOOLEAN && cut.columns.size() == 1) {
 		return false;
 	}
-	return HasLookup(part) || (ReadsText(columns) && !HasFewValues(cut.columns)) || TimeFunctionOf(part);
+	// A numeric leaves its expression as text, which costs more than the calendar's work that a memo would spare.
+	return HasLookup(part) || (ReadsText(columns) && !HasFewValues(cut.columns)) ||
+	       (!IsOpen(part.return_type) && TimeFunctionOf(part));
 }
 
 void VirtualColumns::CutOperands(Bound &expression, Cut &cut, bool is_guarded) {
@@ -184,6 +188,30 @@ void VirtualColumns::CutOperands(Bound &expression, Cut &cut, bool is_guarded) {
 		}
 		is_guarded |= guards;
 	});
+}
+
+// The parts of one summand are read in turn for each block of rows, so the first computes them all.
+void VirtualColumns::ShareSummand(KernelPlan::Computed &computed) {
+	auto part = SummandPart::Of(*computed.expression);
+	if (!part) {
+		return;
+	}
+	auto value = std::move(computed.expression->Cast<BoundFunctionExpression>().children[0]);
+	computed.expression = part->AllFields(std::move(value));
+	computed.field = part->field;
+	auto is_same = [](auto &a, auto &b) { return a.is_expression == b.is_expression && a.source == b.source; };
+	for (idx_t i = 0; i < plan.computed.size(); i++) {
+		auto &other = plan.computed[i];
+		if (other.field.IsValid() && FunctionName(*other.expression) == FunctionName(*computed.expression) &&
+		    other.expression->Equals(*computed.expression) &&
+		    std::equal(other.operands.begin(), other.operands.end(), computed.operands.begin(), computed.operands.end(),
+		               is_same)) {
+			other.expression = part->is_checked ? computed.expression->Copy() : std::move(other.expression);
+			other.is_shared = computed.is_shared = true;
+			computed.evaluated_by = i;
+			return;
+		}
+	}
 }
 
 uint32_t VirtualColumns::Add(const Expression &expression, Use use, lbx_value_kind kind) {
@@ -214,6 +242,7 @@ uint32_t VirtualColumns::Add(const Expression &expression, Use use, lbx_value_ki
 	}
 	DropRepeatedTests(computed.expression);
 	CutOperands(computed.expression, cut, false);
+	ShareSummand(computed);
 	plan.computed.push_back(std::move(computed));
 	return by_signature[name] = plan.computed.size() - 1;
 }

@@ -29,6 +29,7 @@ private:
 	struct Cut;
 	void CutOperands(Bound &expression, Cut &cut, bool is_guarded);
 	bool IsOperand(const Expression &part, const Cut &cut);
+	void ShareSummand(KernelPlan::Computed &computed);
 	unique_ptr<TimeFunction> TimeFunctionOf(const Expression &expression) const;
 	bool HasFewValues(const std::set<column_t> &columns);
 	bool ReadsText(const std::set<column_t> &columns) const;

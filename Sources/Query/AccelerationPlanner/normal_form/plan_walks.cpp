@@ -1,4 +1,5 @@
 #include "plan_walks.hpp"
+#include "SQL/DuckDBPostgres/functions/types/long_lists.hpp"
 #include "../joins/join_conditions.hpp"
 
 namespace lbx {
@@ -239,7 +240,7 @@ bool IsCheap(const Expression &expression) {
 	if (expression.IsFoldable()) {
 		return true;
 	}
-	auto kind = expression.GetExpressionClass();
+	auto kind = LongListOf(expression) ? ExpressionClass::BOUND_OPERATOR : expression.GetExpressionClass();
 	bool computes = kind == ExpressionClass::BOUND_FUNCTION || kind == ExpressionClass::BOUND_CAST;
 	auto is_fixed = [](const Expression &own) { return TypeIsConstantSize(own.return_type.InternalType()); };
 	bool is_cheap = !computes || is_fixed(expression);
@@ -250,7 +251,7 @@ bool IsCheap(const Expression &expression) {
 }
 
 bool ComparesColumns(const Expression &expression) {
-	switch (expression.GetExpressionClass()) {
+	switch (LongListOf(expression) ? ExpressionClass::BOUND_OPERATOR : expression.GetExpressionClass()) {
 	case ExpressionClass::BOUND_COLUMN_REF:
 		return true;
 	case ExpressionClass::BOUND_COMPARISON:

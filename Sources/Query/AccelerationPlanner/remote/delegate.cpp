@@ -1,5 +1,6 @@
 // Cuts out of a plan what another engine can run. It works before DuckDB's optimiser, whose rewrites have no SQL, and borrows two of its passes.
 #include "SQL/DuckDBPostgres/functions/numeric/open_type.hpp"
+#include "SQL/DuckDBPostgres/functions/types/long_lists.hpp"
 #include "SQL/DuckDBPostgres/optimizer/optimizer.hpp"
 #include "SQL/DuckDBPostgres/passes/aggregate_outputs.hpp"
 #include "lbx_remote.h"
@@ -193,6 +194,7 @@ static void Install(ClientContext &context) {
 	OptimizerExtension extension;
 	extension.pre_optimize_function = [](OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
 		if (auto reader = input.context.registered_state->Get<Reader>(FUNCTION_NAME); reader && reader->read) {
+			ExpandLongLists(*plan);
 			Delegation(input, *reader).Run(plan);
 		}
 	};

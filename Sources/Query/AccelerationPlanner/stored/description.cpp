@@ -1,4 +1,5 @@
 #include "description.hpp"
+#include "SQL/DuckDBPostgres/functions/types/long_lists.hpp"
 #include "../aggregates/properties.hpp"
 #include "../kernels/kernel_plan.hpp"
 
@@ -41,7 +42,7 @@ bool ReadsOnlyKeys(const LiftedCondition &condition, const vector<std::optional<
 
 const BoundColumnRefExpression *ComparedColumn(const Expression &marked) {
 	auto &condition = WithoutMarker(marked);
-	bool compares = condition.GetExpressionType() == ExpressionType::COMPARE_IN ||
+	bool compares = condition.GetExpressionType() == ExpressionType::COMPARE_IN || LongListOf(condition) ||
 	                condition.GetExpressionClass() == ExpressionClass::BOUND_BETWEEN ||
 	                (condition.GetExpressionClass() == ExpressionClass::BOUND_COMPARISON &&
 	                 condition.GetExpressionType() != ExpressionType::COMPARE_NOTEQUAL);

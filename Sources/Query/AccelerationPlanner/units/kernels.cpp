@@ -1,5 +1,7 @@
 // One translation unit for the host of the scan kernels.
 #include "../kernels/conditions.cpp"
+#include "../kernels/distinct_lists.cpp"
+#include "../kernels/documents.cpp"
 #include "../kernels/host.cpp"
 #include "../kernels/kernel_plan.cpp"
 #include "../kernels/monotone.cpp"

@@ -10,6 +10,7 @@
 #include "../aggregates/properties.cpp"
 #include "../aggregates/rewrite.cpp"
 #include "../aggregates/splitter.cpp"
+#include "../aggregates/surrogates.cpp"
 #include "../aggregates/templates.cpp"
 #include "../aggregates/time.cpp"
 #include "../aggregates/totals.cpp"

@@ -69,7 +69,8 @@ extension EngineWriter {
         case .nullTest(let operand, let isNegated): "(\(expression(operand)) IS \("NOT ", if: isNegated)NULL)"
         case .truthTest(let operand, let truth, let isNegated): "(\(expression(operand)) IS \("NOT ", if: isNegated)\(sql: truth?.description ?? "UNKNOWN"))"
         case .distinct(let left, let right, let isNegated): "(\(expression(left)) \(at: value.position)IS \("NOT ", if: isNegated)DISTINCT FROM \(expression(right)))"
-        case .among(let left, let items, let isNegated): "(\(expression(left)) \(at: value.position)\("NOT ", if: isNegated)IN (\(items.map(expression))))"
+        case .among(let left, let items, let isNegated):
+            "(\(expression(left)) \(at: value.position)\("NOT ", if: isNegated)IN (\(list(items))))"
         case .between(let left, let bounds, let isNegated, isSymmetric: true): "(\(expression(left)) `\("!", if: isNegated)>< (\(bounds.map(expression))))"
         case .between(let left, let bounds, let isNegated, _):
             "(\(expression(left)) \(at: value.position)\("NOT ", if: isNegated)BETWEEN \(bounds.map(expression), between: " AND "))"

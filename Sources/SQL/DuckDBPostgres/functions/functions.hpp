@@ -112,6 +112,7 @@ void AddDates(Functions &functions);
 void AddIntervalChoices(Functions &functions);
 void AddTruncation(ClientContext &context, Functions &functions);
 void AddMomentCasts(ClientContext &context);
+void AddLongLists(Functions &functions);
 void AddJsonPaths(Functions &functions);
 void AddJsonRecords(Functions &functions);
 void AddJsonb(Functions &functions);

@@ -1,5 +1,6 @@
 // The order of DuckDB's rules, which is that of Optimizer::RunBuiltInOptimizers, and the few of them that the reference
 // mode keeps.
+#include "../functions/types/long_lists.hpp"
 #include "../passes/passes.hpp"
 #include "guards.hpp"
 
@@ -241,6 +242,14 @@ void RunRules(OptimizerExtensionInput &input, Plan &plan) {
 		JoinOpenRanges(input, plan);
 		auto skipped = input.context.registered_state->Get<SkippedRules>(SkippedRules::KEY);
 		for (auto &step : Steps()) {
+			// Before a document's cast moves into a projection of its own.
+			if (step.type == Type::COMMON_SUBEXPRESSIONS) {
+				ShareJsonPaths(input, plan);
+			}
+			// DuckDB's scans and joins know a list as IN.
+			if (step.type == Type::FILTER_PUSHDOWN) {
+				ExpandLongLists(*plan);
+			}
 			if (!skipped || !skipped->rules.count(step.type)) {
 				step.Run(run);
 			}

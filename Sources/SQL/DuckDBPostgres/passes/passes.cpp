@@ -27,6 +27,7 @@ const Pass PASSES[] = {
 	{"row_policies", ApplyRowPolicies, nullptr, nullptr},
 	{"right_joins", ReplaceRightJoins, nullptr, nullptr},
 	{"outer_values", PlanCorrelatedSubqueries, nullptr, nullptr},
+	{"long_lists", nullptr, ExpandListsForShards, nullptr},
 	{"lost_digits", nullptr, RejectLostDigits, nullptr},
 	// Before other passes change the expressions that it compares.
 	{"term_plans", nullptr, UseGinTerms, nullptr, FOR_SPEED},

@@ -34,6 +34,11 @@ PlanPass PlaceCopyBarriers;
 PlanPass OrderSideEffects;
 PlanPass KeyNestedBounds;
 PlanPass PackSummedNumerics;
+PlanPass ShareJsonPaths;
+PlanPass ExpandListsForShards;
+
+// Whether parts of the plan will be sent to other workers.
+bool ReadsShards(duckdb::LogicalOperator &plan);
 
 class Functions;
 void AddCopyBarrier(Functions &functions);

@@ -8,6 +8,7 @@
 #include "row_policies.hpp"
 #include "Query/DuckDBScan/named.hpp"
 #include "../views.hpp"
+#include "../functions/types/long_lists.hpp"
 #include "../functions/binding.hpp"
 #include "lbx_system.h"
 #include "passes.hpp"
@@ -220,7 +221,7 @@ void DeclareFailures(ClientContext &context, Bound &expression, bool is_policy) 
 		expression = std::move(expression->Cast<BoundFunctionExpression>().children[0]);
 	} else if (IsCallOf(*expression, "stats")) {
 		Fail("LBX-7002", "42501", "permission denied for function stats\nIt would show rows that a policy hides.");
-	} else if (expression->GetExpressionClass() == ExpressionClass::BOUND_FUNCTION) {
+	} else if (expression->GetExpressionClass() == ExpressionClass::BOUND_FUNCTION && !LongListOf(*expression)) {
 		auto errors = is_policy ? FunctionErrors::CANNOT_ERROR : FunctionErrors::CAN_THROW_RUNTIME_ERROR;
 		expression->Cast<BoundFunctionExpression>().function.SetErrorMode(errors);
 	} else if (expression->GetExpressionClass() == ExpressionClass::BOUND_CAST && !is_policy) {

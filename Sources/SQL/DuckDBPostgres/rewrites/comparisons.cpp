@@ -1,4 +1,5 @@
 // Comparisons with arrays and rows, in which NULL is unknown.
+#include "../functions/types/long_lists.hpp"
 #include "shapes.hpp"
 
 #include "duckdb/parser/expression/case_expression.hpp"
@@ -18,35 +19,8 @@ using namespace duckdb;
 
 // 1. x = ANY (array)
 
-// The elements of {a,"b c",NULL}; nothing for arrays of arrays.
-static std::optional<vector<Value>> Elements(const string &text) {
-	auto at = text.find_first_not_of(" \t\n");
-	if (at == string::npos || text[at] != '{' || text.find('{', at + 1) != string::npos) {
-		return std::nullopt;
-	}
-	vector<Value> items;
-	for (at = text.find_first_not_of(" \t\n", at + 1); at < text.size() && text[at] != '}';) {
-		bool is_quoted = text[at] == '"';
-		string item;
-		for (at += is_quoted; at < text.size() && (is_quoted ? text[at] != '"' : !strchr(",}", text[at])); at++) {
-			at += text[at] == '\\' && at + 1 < text.size();
-			item += text[at];
-		}
-		if (!is_quoted) {
-			item.erase(item.find_last_not_of(" \t\n") + 1);
-		}
-		at = text.find_first_of(",}", at);
-		items.push_back(!is_quoted && StringUtil::CIEquals(item, "null") ? Value(LogicalType::VARCHAR) : Value(item));
-		if (at == string::npos || text[at] == '}') {
-			break;
-		}
-		at = text.find_first_not_of(" \t\n", at + 1);
-	}
-	return items;
-}
-
 // The parser makes x = ANY (a) an x IN (SELECT unnest(a)), whose call has no place in the text.
-static Tree *ArrayOf(SubqueryExpression &subquery) {
+Tree *ArrayOf(SubqueryExpression &subquery) {
 	if (subquery.subquery_type != SubqueryType::ANY || subquery.subquery->node->type != QueryNodeType::SELECT_NODE) {
 		return nullptr;
 	}
@@ -135,7 +109,7 @@ void ShapeAny(Tree &expression) {
 	auto alias = expression->GetAlias();
 	auto &plain = WithoutCasts(**array);
 	auto text = ConstantText(**array);
-	auto items = text ? Elements(*text) : std::nullopt;
+	auto items = text ? ArrayElements(*text) : std::nullopt;
 	if (items) {
 		vector<Tree> children;
 		for (auto &item : *items) {

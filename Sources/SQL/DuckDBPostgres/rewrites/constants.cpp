@@ -72,7 +72,7 @@ static std::optional<MomentKind> KindOf(const LogicalType &type) {
 }
 
 // The items of ARRAY[..] or [..]; null for any other expression.
-static vector<Tree> *ItemsOf(ParsedExpression &expression) {
+vector<Tree> *ItemsOf(ParsedExpression &expression) {
 	if (expression.GetExpressionType() == ExpressionType::ARRAY_CONSTRUCTOR) {
 		return &expression.Cast<OperatorExpression>().children;
 	}
@@ -162,7 +162,7 @@ static void ShapeConstant(CastExpression &cast, const LogicalType &type, lbx_day
 }
 
 // The type without looking anything up; an enumeration's labels, for one, are bound with the statement.
-static LogicalType KnownType(const LogicalType &type) {
+LogicalType KnownType(const LogicalType &type) {
 	if (type.id() != LogicalTypeId::UNBOUND) {
 		return type;
 	}

@@ -5,6 +5,7 @@
 #include "lbx_dialect.h"
 
 #include "duckdb/parser/expression/function_expression.hpp"
+#include "duckdb/parser/expression/subquery_expression.hpp"
 #include "duckdb/parser/expression/type_expression.hpp"
 #include "duckdb/parser/expression/window_expression.hpp"
 #include "duckdb/parser/query_node/select_node.hpp"
@@ -41,7 +42,16 @@ void ShapeReal(duckdb::ParsedExpression &cast);
 void ShapeDimensions(Tree &expression);
 // x = ANY (array): elements of a constant take the type of x, and an unknown array gives an unknown answer.
 void ShapeAny(Tree &expression);
-// The same only for a constant in PostgreSQL's spelling, '{a,b}'.
+// The array of x = ANY (array); null for another subquery.
+Tree *ArrayOf(duckdb::SubqueryExpression &subquery);
+// The elements of ARRAY[…]; null for anything else.
+vector<Tree> *ItemsOf(duckdb::ParsedExpression &expression);
+// A type as it was written, bound if it is one of the engine's own.
+LogicalType KnownType(const LogicalType &type);
+// x IN (…) and x = ANY (…) with many constants become one call. Without `may_fold` a list that came as one constant
+// gets its elements back.
+void ShapeLongList(Tree &expression, bool may_fold);
+// ShapeAny only for a constant in PostgreSQL's spelling, '{a,b}'.
 void ShapeAnyOfBraces(Tree &expression);
 // A cast to a numeric(p, s) that DuckDB's DECIMAL cannot hold; false for any other cast.
 bool ShapeDigits(Tree &expression);

@@ -1,6 +1,7 @@
 // One translation unit for numeric without a precision, for ranges and for text search: reading DuckDB's headers takes
 // ten times as long as compiling one of these files.
 #include "../functions/time/fields.cpp"
+#include "../functions/numeric/fixed_point.cpp"
 #include "../passes/keyed_plans.cpp"
 #include "../functions/numeric/natural.cpp"
 #include "../functions/numeric/numeric.cpp"

@@ -19,7 +19,7 @@
 #include "../functions/json/jsonpath_functions.cpp"
 #include "../functions/json/jsonpath_moments.cpp"
 #include "../functions/json/jsonpath_parse.cpp"
-#include "../functions/json/plain_json.cpp"
+#include "../functions/json/shared_paths.cpp"
 #include "../functions/text/like.cpp"
 #include "../functions/types/network.cpp"
 #include "../functions/time/offset_zones.cpp"

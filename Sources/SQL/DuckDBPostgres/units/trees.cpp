@@ -14,6 +14,7 @@
 #include "../passes/guards.cpp"
 #include "../functions/time/intervals.cpp"
 #include "../passes/labels.cpp"
+#include "../rewrites/list_folding.cpp"
 #include "../passes/lost_digits.cpp"
 #include "../functions/time/moment_casts.cpp"
 #include "../functions/time/moments.cpp"

@@ -14,14 +14,30 @@ inline void SkipBlanks(std::string_view text, idx_t &at) {
 	}
 }
 
+// Eight bytes at a time. At least the text's size if there is none.
+inline idx_t NextQuoteOrEscape(std::string_view text, idx_t at) {
+	constexpr uint64_t ONES = 0x0101010101010101;
+	auto zeros = [](uint64_t word) { return (word - ONES) & ~word & 0x80 * ONES; };
+	for (; at + 8 <= text.size(); at += 8) {
+		auto word = duckdb::Load<uint64_t>(duckdb::const_data_ptr_cast(text.data() + at));
+		if (auto stops = zeros(word ^ '"' * ONES) | zeros(word ^ '\\' * ONES)) {
+			return at + __builtin_ctzll(stops) / 8;
+		}
+	}
+	while (at < text.size() && text[at] != '"' && text[at] != '\\') {
+		at++;
+	}
+	return at;
+}
+
 // The value, or the key, that begins at `at`, which is moved behind it.
 inline std::string_view TakeValue(std::string_view text, idx_t &at) {
 	auto begin = std::min<idx_t>(at, text.size()), end = begin;
 	for (int64_t depth = 0; end < text.size() && (depth > 0 || end == begin);) {
 		auto letter = text[end++];
 		if (letter == '"') {
-			while (end < text.size() && text[end] != '"') {
-				end += text[end] == '\\' ? 2 : 1;
+			while ((end = NextQuoteOrEscape(text, end)) < text.size() && text[end] != '"') {
+				end += 2;
 			}
 			end++;
 		} else if (letter == '{' || letter == '[') {
@@ -65,8 +81,6 @@ inline bool IsStringOf(std::string_view quoted, std::string_view text) {
 	return HasEscapes(quoted) && Json::Parse(quoted).text == text;
 }
 
-// True only for valid JSON whose strings and numbers are written as jsonb writes them, with no escape.
-bool IsPlainJson(std::string_view text);
 // False only if a plain document lacks one of the keys or strings, and so cannot contain the value.
 bool HasStringsOf(std::string_view plain, const Json &wanted);
 

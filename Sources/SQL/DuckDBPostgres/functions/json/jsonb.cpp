@@ -1,5 +1,5 @@
 // jsonb's operators and functions. Operators that DuckDB's grammar lacks are written behind a backtick (see dialect.cpp).
-#include "json_text.hpp"
+#include "json_scanner.hpp"
 
 #include "duckdb/common/types/value.hpp"
 #include "duckdb/function/cast/cast_function_set.hpp"

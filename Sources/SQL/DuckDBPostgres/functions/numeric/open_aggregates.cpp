@@ -1,4 +1,5 @@
 // Aggregates of numeric without a precision: exact, with as many digits as PostgreSQL shows. As long as sums fit into 128 bits they are kept there.
+#include "fixed_point.hpp"
 #include "packed_numeric.hpp"
 #include "small_numeric.hpp"
 #include "summands.hpp"
@@ -248,6 +249,7 @@ bool ReadsPacked(const AggregateFunction &function) {
 
 void AddOpenAggregates(Functions &functions) {
 	AddSummands(functions);
+	AddFixedPoint(functions);
 	AddAggregate<SumOfNumbers<false>, RunningSum>(functions, "sum");
 	AddAggregate<SumOfNumbers<true>, RunningSum>(functions, "avg");
 	AddAggregate<ExtremeOfNumbers<false>>(functions, "min");

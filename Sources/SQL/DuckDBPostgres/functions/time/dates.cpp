@@ -195,6 +195,10 @@ void AddDates(Functions &functions) {
 	}
 	functions.Add(Each("to_char", {LogicalType::INTERVAL, TEXT}, TEXT, WrittenMoment<interval_t>));
 	functions.Add(Each("lbx_zone", {TEXT}, TEXT, [](const Row &row) {
+		// No offset or abbreviation has a slash, and a column's zones are mostly such names.
+		if (row.Text(0).find('/') != string::npos) {
+			return row.Copy(0);
+		}
 		auto known = ZoneNamed(row.Text(0));
 		return known.empty() ? row.Copy(0) : known;
 	}));

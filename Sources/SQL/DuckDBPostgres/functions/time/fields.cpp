@@ -168,9 +168,36 @@ bool Grows(Field field) {
 	return growing.count(field);
 }
 
+// Durations are written as epochs, for every row of a report. False for other fields and types.
+bool TryRunEpoch(DataChunk &input, const NumericWriter &write, Vector &result) {
+	auto unit = input.data[0].GetValue(0);
+	auto field = Field::INVALID;
+	if (unit.IsNull() || !TryGetDatePartSpecifier(StringValue::Get(unit), field) || field != Field::EPOCH) {
+		return false;
+	}
+	auto &times = input.data[1];
+	if (times.GetType().id() == LogicalTypeId::INTERVAL) {
+		auto of_interval = [&](interval_t span) { return write(*OfInterval(Field::EPOCH, span)); };
+		UnaryExecutor::Execute<interval_t, string_t>(times, result, input.size(), of_interval);
+		return true;
+	}
+	if (input.ColumnCount() != 2 ||
+	    (times.GetType().id() != LogicalTypeId::TIMESTAMP && times.GetType().id() != LogicalTypeId::TIMESTAMP_TZ)) {
+		return false;
+	}
+	UnaryExecutor::Execute<timestamp_t, string_t>(times, result, input.size(), [&](timestamp_t time) {
+		bool is_finite = time != timestamp_t::infinity() && time != timestamp_t::ninfinity();
+		return is_finite ? write(SmallNumeric{time.value, 6}) : string_t(time.value > 0 ? "Infinity" : "-Infinity");
+	});
+	return true;
+}
+
 void RunField(DataChunk &input, ExpressionState &state, Vector &result) {
 	NumericWriter write(state, result);
 	bool has_one_unit = input.data[0].GetVectorType() == VectorType::CONSTANT_VECTOR;
+	if (has_one_unit && TryRunEpoch(input, write, result)) {
+		return;
+	}
 	auto &type = input.data[1].GetType();
 	std::optional<string> name;
 	auto field = Field::INVALID;

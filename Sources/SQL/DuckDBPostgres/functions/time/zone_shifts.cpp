@@ -1,13 +1,15 @@
 // DuckDB calls ICU for each row that it converts between an instant and a local time. Such a conversion shifts all
 // times of a day alike, unless the zone's offset changes on that day; no zone changes it twice. So DuckDB's own
-// conversion is asked for both ends of each day that occurs, and for the rows of days whose ends disagree. In UTC
-// nothing shifts.
+// conversion is asked for both ends of each day that occurs in each zone, and for the rows of days whose ends
+// disagree. In UTC nothing shifts.
 #include "zone_shifts.hpp"
 #include "../../passes/passes.hpp"
 #include "../rows.hpp"
 #include "local_clock.hpp"
 
 #include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
+#include "duckdb/common/string_map_set.hpp"
+#include "duckdb/common/types/string_heap.hpp"
 #include "duckdb/common/types/timestamp.hpp"
 #include "duckdb/planner/expression/list.hpp"
 #include "duckdb/planner/logical_operator_visitor.hpp"
@@ -28,21 +30,34 @@ public:
 		if (is_utc && AreOrdinary(times, count)) {
 			return result.Reinterpret(times);
 		}
-		rows_seen += count;
-		if (times.GetVectorType() == VectorType::CONSTANT_VECTOR || rows_seen < ROWS_MIN) {
+		if (times.GetVectorType() == VectorType::CONSTANT_VECTOR) {
 			return convert(times, result, count);
+		}
+		RunInZones(times, nullptr, result, count,
+		           [&](auto &given, auto &, auto &converted, idx_t size) { convert(given, converted, size); });
+	}
+
+	// `zones` numbers the zone of each row, or is null if there is one. `convert(times, rows, result, count)` converts
+	// each time in the zone of that row.
+	template <class F>
+	void RunInZones(Vector &times, const uint16_t *zones, Vector &result, idx_t count, const F &convert) {
+		rows_seen += count;
+		if (rows_seen < ROWS_MIN) {
+			return convert(times, *FlatVector::IncrementalSelectionVector(), result, count);
 		}
 		UnifiedVectorFormat format;
 		times.ToUnifiedFormat(count, format);
-		Survey(format, count, times.GetType(), result.GetType(), convert);
+		Survey(format, zones, count, times.GetType(), result.GetType(), convert);
 		result.SetVectorType(VectorType::FLAT_VECTOR);
 		auto shifted = FlatVector::GetData<int64_t>(result);
 		SelectionVector others(count);
 		idx_t other_count = 0;
 		for (idx_t row = 0; row < count; row++) {
 			auto day = DayOf(format, row);
-			if (day != NO_DAY && SlotOf(day).day == day && SlotOf(day).seconds != UNEVEN) {
-				shifted[row] = TimeOf(format, row) + SlotOf(day).seconds * Interval::MICROS_PER_SEC;
+			auto zone = zones ? zones[row] : 0;
+			if (auto &slot = SlotOf(day, zone);
+			    day != NO_DAY && slot.day == day && slot.zone == zone && slot.seconds != UNEVEN) {
+				shifted[row] = TimeOf(format, row) + slot.seconds * Interval::MICROS_PER_SEC;
 			} else {
 				others.set_index(other_count++, row);
 			}
@@ -51,7 +66,7 @@ public:
 			return;
 		}
 		Vector rest(times, others, other_count), converted(result.GetType(), other_count);
-		convert(rest, converted, other_count);
+		convert(rest, others, converted, other_count);
 		converted.Flatten(other_count);
 		for (idx_t i = 0; i < other_count; i++) {
 			shifted[others.get_index(i)] = FlatVector::GetData<int64_t>(converted)[i];
@@ -59,11 +74,15 @@ public:
 		}
 	}
 
+	// The number of a row whose zone is not remembered.
+	static constexpr uint16_t NO_ZONE = UINT16_MAX;
+
 private:
 	// Fewer rows do not pay for the slots.
 	static constexpr idx_t ROWS_MIN = 256;
-	// Ninety years.
-	static constexpr uint32_t SLOT_COUNT = 1 << 15;
+	// Ninety years of one zone. Several get more slots, in which each zone's days begin some years after the last
+	// one's.
+	static constexpr uint32_t SLOT_COUNT = 1 << 15, ZONED_SLOT_COUNT = 1 << 17, ZONE_STRIDE = 2777;
 	// From the year 53 to 9909.
 	static constexpr int64_t DAY_MIN = -700'000, DAY_MAX = 2'900'000;
 	static constexpr int32_t NO_DAY = std::numeric_limits<int32_t>::min(), UNEVEN = NO_DAY;
@@ -71,9 +90,12 @@ private:
 	struct Slot {
 		int32_t day = NO_DAY;
 		int32_t seconds = UNEVEN;
+		uint16_t zone = 0;
 	};
 
-	Slot &SlotOf(int32_t day) { return slots[uint32_t(day) % SLOT_COUNT]; }
+	Slot &SlotOf(int32_t day, uint32_t zone) {
+		return slots[(uint32_t(day) + zone * ZONE_STRIDE) & (slots.size() - 1)];
+	}
 
 	static int64_t TimeOf(const UnifiedVectorFormat &format, idx_t row) {
 		return UnifiedVectorFormat::GetData<int64_t>(format)[format.sel->get_index(row)];
@@ -103,13 +125,18 @@ private:
 
 	// A slot stays with its first day: days that took turns in it would cost two conversions a row.
 	template <class F>
-	void Survey(const UnifiedVectorFormat &format, idx_t count, const LogicalType &from, const LogicalType &to,
-	            const F &convert) {
-		slots.resize(SLOT_COUNT);
+	void Survey(const UnifiedVectorFormat &format, const uint16_t *zones, idx_t count, const LogicalType &from,
+	            const LogicalType &to, const F &convert) {
+		slots.resize(zones ? ZONED_SLOT_COUNT : SLOT_COUNT);
 		std::vector<int32_t> days;
+		SelectionVector rows(count);
+		auto zone_of = [&](idx_t row) -> uint16_t { return zones ? zones[row] : 0; };
 		for (idx_t row = 0; row < count; row++) {
-			if (auto day = DayOf(format, row); day != NO_DAY && SlotOf(day).day == NO_DAY) {
-				SlotOf(day).day = day;
+			auto day = DayOf(format, row);
+			if (auto &slot = SlotOf(day, zone_of(row));
+			    day != NO_DAY && zone_of(row) != NO_ZONE && slot.day == NO_DAY) {
+				slot = {day, UNEVEN, zone_of(row)};
+				rows.set_index(days.size(), row);
 				days.push_back(day);
 			}
 		}
@@ -122,7 +149,7 @@ private:
 			for (idx_t i = 0; i < days.size(); i++) {
 				times[i] = days[i] * Interval::MICROS_PER_DAY + time_of_day;
 			}
-			convert(given, converted, days.size());
+			convert(given, rows, converted, days.size());
 			converted.Flatten(days.size());
 			std::vector<int64_t> shifts(days.size());
 			for (idx_t i = 0; i < days.size(); i++) {
@@ -133,7 +160,7 @@ private:
 		auto first = shifts_at(0), last = shifts_at(Interval::MICROS_PER_DAY - 1);
 		for (idx_t i = 0; i < days.size(); i++) {
 			if (first[i] == last[i] && first[i] % Interval::MICROS_PER_SEC == 0) {
-				SlotOf(days[i]).seconds = int32_t(first[i] / Interval::MICROS_PER_SEC);
+				SlotOf(days[i], zone_of(rows.get_index(i))).seconds = int32_t(first[i] / Interval::MICROS_PER_SEC);
 			}
 		}
 	}
@@ -150,27 +177,65 @@ struct ShiftState final : FunctionLocalState {
 
 // 1. AT TIME ZONE
 
+struct NamedZoneState final : FunctionLocalState {
+	// There are about 600, each with any capitals.
+	static constexpr idx_t ZONES_MAX = 4096;
+
+	void Number(Vector &names, idx_t count, uint16_t *zones) {
+		UnifiedVectorFormat format;
+		names.ToUnifiedFormat(count, format);
+		for (idx_t row = 0; row < count; row++) {
+			auto index = format.sel->get_index(row);
+			zones[row] = format.validity.RowIsValid(index)
+			                 ? NumberOf(UnifiedVectorFormat::GetData<string_t>(format)[index])
+			                 : DailyShifts::NO_ZONE;
+		}
+	}
+
+	uint16_t NumberOf(const string_t &name) {
+		if (auto known = numbers.find(name); known != numbers.end()) {
+			return known->second;
+		}
+		if (numbers.size() >= ZONES_MAX) {
+			return DailyShifts::NO_ZONE;
+		}
+		return numbers.emplace(heap.AddBlob(name), numbers.size()).first->second;
+	}
+
+	// Of a zone that is the same in all calls.
+	bool is_fixed = false;
+	DailyShifts shifts{false};
+	StringHeap heap;
+	string_map_t<uint16_t> numbers;
+};
+
 void SpeedUpNamedZone(ScalarFunction &function) {
 	function.SetInitStateCallback([](ExpressionState &, const BoundFunctionExpression &call, FunctionData *) {
-		auto &zone = *call.children[0];
-		return unique_ptr<FunctionLocalState>(zone.IsFoldable() && zone.IsConsistent() ? new ShiftState() : nullptr);
+		auto state = make_uniq<NamedZoneState>();
+		state->is_fixed = call.children[0]->IsFoldable() && call.children[0]->IsConsistent();
+		return unique_ptr<FunctionLocalState>(std::move(state));
 	});
 	auto general = function.GetFunctionCallback();
 	function.SetFunctionCallback([general](DataChunk &input, ExpressionState &state, Vector &result) {
-		auto own = ExecuteFunctionState::GetFunctionState(state);
-		auto &zone = input.data[0];
-		if (!own || zone.GetVectorType() != VectorType::CONSTANT_VECTOR || ConstantVector::IsNull(zone)) {
+		auto &own = ExecuteFunctionState::GetFunctionState(state)->Cast<NamedZoneState>();
+		auto &names = input.data[0];
+		bool is_one = names.GetVectorType() == VectorType::CONSTANT_VECTOR;
+		if (input.AllConstant() || (is_one && ConstantVector::IsNull(names)) || (own.is_fixed && !is_one)) {
 			return general(input, state, result);
 		}
-		auto convert = [&](Vector &times, Vector &converted, idx_t count) {
+		auto convert = [&](Vector &times, const SelectionVector &rows, Vector &converted, idx_t count) {
 			DataChunk arguments;
 			arguments.InitializeEmpty(input.GetTypes());
-			arguments.data[0].Reference(zone);
+			arguments.data[0].Slice(names, rows, count);
 			arguments.data[1].Reference(times);
 			arguments.SetCardinality(count);
 			general(arguments, state, converted);
 		};
-		own->Cast<ShiftState>().shifts.Run(input.data[1], result, input.size(), convert);
+		uint16_t zones[STANDARD_VECTOR_SIZE];
+		if (!own.is_fixed) {
+			own.Number(names, input.size(), zones);
+		}
+		own.shifts.RunInZones(input.data[1], own.is_fixed ? nullptr : zones, result, input.size(), convert);
 	});
 }
 

@@ -1,18 +1,24 @@
 // Recognises the JSON that most programs write, in one pass and without memory. It may refuse any text: the parser in
 // json.cpp then decides, and has the errors.
+#pragma once
 #include "json_text.hpp"
+
+#include <charconv>
 
 namespace lbx {
 
-namespace {
-
-class PlainJsonScanner {
+// IS_PLAIN: it also refuses what jsonb would write otherwise, which is escapes, exponents and a negative zero.
+template <bool IS_PLAIN>
+class JsonScanner {
 public:
-	explicit PlainJsonScanner(std::string_view text) : at(text.data()), end(at + text.size()) {}
+	// Far below the limits of a jsonb value.
+	static constexpr idx_t BYTES_MAX = 1 << 20;
+
+	explicit JsonScanner(std::string_view text) : at(text.data()), end(at + text.size()) {}
 
 	bool Whole() { return Value(0) && Next() == 0 && at == end; }
 
-private:
+protected:
 	static constexpr int DEPTH_MAX = 64;
 
 	char Peek() const { return at < end ? *at : 0; }
@@ -59,21 +65,48 @@ private:
 		return Take(closing);
 	}
 
-	// Eight bytes at a time, up to the first quote, backslash or control character.
 	bool String() {
+		for (at++; SkipPlainBytes(), Peek() == '\\';) {
+			if (IS_PLAIN || !Escape()) {
+				return false;
+			}
+		}
+		return Peek() == '"' && ++at;
+	}
+
+	// Eight at a time, up to the first quote, backslash or control character.
+	void SkipPlainBytes() {
 		constexpr uint64_t ONES = 0x0101010101010101;
 		auto below = [](uint64_t word, uint8_t limit) { return (word - limit * ONES) & ~word & 0x80 * ONES; };
-		for (at++; end - at >= 8; at += 8) {
+		for (; end - at >= 8; at += 8) {
 			auto word = duckdb::Load<uint64_t>(duckdb::const_data_ptr_cast(at));
 			if (auto stops = below(word ^ '"' * ONES, 1) | below(word ^ '\\' * ONES, 1) | below(word, ' ')) {
 				at += __builtin_ctzll(stops) / 8;
-				return *at++ == '"';
+				return;
 			}
 		}
 		while (uint8_t(Peek()) >= ' ' && *at != '"' && *at != '\\') {
 			at++;
 		}
-		return Peek() == '"' && ++at;
+	}
+
+	// Neither a zero nor half of a surrogate pair is a character of a text.
+	bool Escape() {
+		if (end - at >= 2 && std::string_view("\"\\/bfnrt").find(at[1]) != string::npos) {
+			return at += 2;
+		}
+		auto unit = Unit();
+		return unit >> 10 == 0xD800 >> 10 ? Unit() >> 10 == 0xDC00 >> 10 : unit != 0 && unit >> 10 != 0xDC00 >> 10;
+	}
+
+	// Of \uXXXX; 0 for anything else.
+	uint32_t Unit() {
+		uint32_t unit = 0;
+		if (end - at < 6 || at[0] != '\\' || at[1] != 'u' || std::from_chars(at + 2, at + 6, unit, 16).ptr != at + 6) {
+			return 0;
+		}
+		at += 6;
+		return unit;
 	}
 
 	bool Word(std::string_view word) {
@@ -89,7 +122,7 @@ private:
 		return at - begin;
 	}
 
-	// An exponent is left for the caller, to which it is a stray letter.
+	// An exponent that it does not take is left for the caller, to which it is a stray letter.
 	bool Number() {
 		bool is_negative = Peek() == '-', is_zero = true;
 		at += is_negative;
@@ -98,19 +131,22 @@ private:
 		if (whole == 0 || (whole > 1 && has_zero_first) || (Peek() == '.' && ++at && Digits(is_zero) == 0)) {
 			return false;
 		}
-		return !(is_negative && is_zero);
+		if (!IS_PLAIN && (Peek() | 0x20) == 'e') {
+			at++;
+			at += Peek() == '-' || Peek() == '+';
+			auto digits = Digits(is_zero);
+			return digits == 1 || digits == 2;
+		}
+		return !(IS_PLAIN && is_negative && is_zero);
 	}
 
 	const char *at;
 	const char *const end;
 };
 
-} // namespace
-
-bool IsPlainJson(std::string_view text) {
-	// Far below the limits of a jsonb value.
-	constexpr idx_t BYTES_MAX = 1 << 20;
-	return text.size() <= BYTES_MAX && PlainJsonScanner(text).Whole();
+// True only for valid JSON whose strings and numbers are written as jsonb writes them, with no escape.
+inline bool IsPlainJson(std::string_view text) {
+	return text.size() <= JsonScanner<true>::BYTES_MAX && JsonScanner<true>(text).Whole();
 }
 
 } // namespace lbx
