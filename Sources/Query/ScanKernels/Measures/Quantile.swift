@@ -110,28 +110,32 @@ final class Quantile: Accumulator {
     var extraDoubles: Int { 1 }
 
     func write(_ groups: Buffer<UInt32>, to column: ResultColumn) {
-        let halves = column.values.viewed(as: Int64.self)
         for index in groups.indices {
             let search = searches[id: groups[index]]
             (column.nulls[index], column.extras[index]) = (search.firstBin > search.lastBin, search.weight)
-            var (low, high) = (least &+ Int64(search.firstBin), least &+ Int64(search.lastBin))
+            var neighbours = (least &+ Int64(search.firstBin), least &+ Int64(search.lastBin))
             if let own = gathered?.slice(search.start, count: search.end - search.start), own.count > 0 {
-                low = own.select(search.ranks.0)
-                high =
-                    search.ranks.1 == search.ranks.0
-                    ? low : own.slice(search.ranks.1, count: own.count - search.ranks.1).select(0)
+                neighbours = own.select(search.ranks)
             }
-            if measure.quantile.is_descending { swap(&low, &high) }
-            (halves[2 * index], halves[2 * index + 1]) =
-                measure.input.kind == .real ? (flipNegative(low), flipNegative(high)) : (low, high)
+            column.write(neighbours: neighbours, of: measure, at: index)
         }
+    }
+}
+
+extension ResultColumn {
+    /// The two values that decide a quantile, given in ascending order.
+    func write(neighbours: (Int64, Int64), of measure: Measure, at index: Int) {
+        let halves = values.viewed(as: Int64.self)
+        let (low, high) = measure.quantile.is_descending ? (neighbours.1, neighbours.0) : neighbours
+        (halves[2 * index], halves[2 * index + 1]) =
+            measure.input.kind == .real ? (flipNegative(low), flipNegative(high)) : (low, high)
     }
 }
 
 extension lbx_kernel_quantile {
     /// The ascending ranks of the two values that decide, and the share of the one that is second in the quantile's
     /// order. The arithmetic is that of DuckDB's quantile_cont and quantile_disc, whose results these must equal.
-    fileprivate func ranks(among count: Int) -> ((Int, Int), Double) {
+    func ranks(among count: Int) -> ((Int, Int), Double) {
         let place = Double(count - 1) * fraction
         var (first, second) = (Int(place.rounded(.down)), Int(place.rounded(.up)))
         let weight = is_discrete ? 0 : place - Double(first)
@@ -148,6 +152,12 @@ extension lbx_kernel_quantile {
 }
 
 extension Buffer<Int64> {
+    /// The elements of two ranks that are equal or next to each other.
+    func select(_ ranks: (Int, Int)) -> (Int64, Int64) {
+        let low = select(ranks.0)
+        return (low, ranks.1 == ranks.0 ? low : slice(ranks.1, count: count - ranks.1).select(0))
+    }
+
     /// The element of a rank, with all lesser ones moved before it and all greater ones behind (Hoare's quickselect).
     func select(_ rank: Int) -> Int64 {
         var (low, high, seed) = (0, count - 1, UInt64(count))

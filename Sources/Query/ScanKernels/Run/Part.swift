@@ -52,11 +52,23 @@ struct Part {
         let request = run.request
         let rows = try Count(nil, groups: grouping.count, self)
         var measures: [any Accumulator] = []
+        var gathered: [Int: GatheredValues] = [:]
         for measure in request.measures {
+            let input = measure.input
+            if measure.kind == .quantile, input.conditions.isEmpty, case .expression(let expression) = input.source {
+                let values =
+                    if let known = gathered[expression] { known } else {
+                        try GatheredValues(input, groups: grouping.count, self)
+                    }
+                gathered[expression] = values
+                measures.append(GatheredQuantile(measure, of: values))
+                continue
+            }
             let countsRows = measure.kind == .count && !mayBeNull(measure.input)
             measures.append(countsRows ? rows : try makeAccumulator(measure, groups: grouping.count))
         }
         var unfinished: [any Accumulator] = [rows] + measures.filter { $0 !== rows }
+        for values in gathered.values { unfinished.append(values) }
         while !unfinished.isEmpty {
             try forEachBlock { [unfinished] (block, piece, worker, slot) throws(KernelError) in
                 let groups = try grouping.read(block, of: piece, worker)
