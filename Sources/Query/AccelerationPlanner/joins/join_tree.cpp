@@ -151,7 +151,11 @@ Bound JoinTree::InlineColumn(const BoundColumnRefExpression &column) {
 Bound JoinTree::ColumnOfInput(Input &input, const BoundColumnRefExpression &column) {
 	auto value = input.tree->Inline(column);
 	bool is_readable = input.tree->declined.empty() && input.tree->IsOfScan(*value);
-	EachColumn(*value, [&](auto &own) { is_readable &= !own.return_type.IsNested(); });
+	// A table's version is a hash of flat columns, and only those are collected or sent to other workers.
+	bool reads_arrays = !input.dimension->is_table && !input.derived && search.may_derive;
+	EachColumn(*value, [&](auto &own) {
+		is_readable &= !own.return_type.IsNested() || (reads_arrays && own.return_type.id() == LogicalTypeId::LIST);
+	});
 	if (!is_readable) {
 		declined = "it reads a nested column of a dimension";
 		return make_uniq<BoundConstantExpression>(Value(column.return_type));

@@ -61,6 +61,29 @@ void Scatter(Vector &values, const sel_t *targets, idx_t count, Vector &result) 
 	}
 }
 
+// The rows are sorted by their row groups, which begin at `starts`. Those behind the last group have no partner.
+void FetchNested(const Snapshot &rows, column_t column, const std::vector<uint32_t> &starts, const sel_t *sources,
+                 const sel_t *targets, idx_t count, Vector &result) {
+	Vector sorted(result.GetType(), count);
+	for (idx_t group = 0; group < rows.GroupCount(); group++) {
+		if (idx_t first = starts[group], found = starts[group + 1] - first; found > 0) {
+			Vector values(result.GetType(), found);
+			rows.Verify(group, {column});
+			DecodeCopy(result.GetType(), rows.Group(group).columns[column], {0, sources + first, found}, values);
+			VectorOperations::Copy(values, sorted, found, 0, first);
+			rows.CheckMemory(group);
+		}
+	}
+	SelectionVector order(count);
+	for (idx_t place = 0; place < count; place++) {
+		order.set_index(targets[place], place);
+		if (place >= starts[rows.GroupCount()]) {
+			FlatVector::SetNull(sorted, place, true);
+		}
+	}
+	VectorOperations::Copy(sorted, result, order, count, 0, 0);
+}
+
 bool AnyLookup(const Expression &expression, bool (*test)(const Lookup &)) {
 	bool is_found = LookupOf(expression) && test(*LookupOf(expression));
 	ExpressionIterator::EnumerateChildren(expression,
@@ -84,6 +107,9 @@ void FetchRows(const Snapshot &rows, column_t column, const uint32_t *places, id
 		std::tie(targets[next], sources[next]) = std::tuple(row, places[row] % Dimension::GROUP_PLACES);
 	}
 	auto &type = result.GetType();
+	if (type.IsNested()) {
+		return FetchNested(rows, column, starts, sources, targets, count, result);
+	}
 	auto width = GetTypeIdSize(type.InternalType());
 	auto scatter = width == 16  ? Scatter<hugeint_t>
 	               : width == 8 ? Scatter<int64_t>
