@@ -8,6 +8,8 @@
 #include "duckdb/parallel/task_scheduler.hpp"
 #include "duckdb/storage/buffer_manager.hpp"
 
+#include <condition_variable>
+
 namespace lbx {
 using namespace duckdb;
 
@@ -27,6 +29,34 @@ public:
 
 private:
 	const std::function<void()> work;
+};
+
+// DuckDB's executor spins until its tasks have ended, which doubles the CPU time while one row group is left.
+class BusyWorkers {
+public:
+	void Begin() { count++; }
+
+	void End() {
+		std::lock_guard<std::mutex> guard(lock);
+		if (--count == 0) {
+			ended.notify_one();
+		}
+	}
+
+	// Most tasks end before a sleeping thread would have woken up.
+	void Wait() {
+		constexpr int SPINS_MAX = 128;
+		for (int spin = 0; spin < SPINS_MAX && count > 0; spin++) {
+			TaskScheduler::YieldThread();
+		}
+		std::unique_lock<std::mutex> guard(lock);
+		ended.wait(guard, [&] { return count == 0; });
+	}
+
+private:
+	std::atomic<int> count{0};
+	std::mutex lock;
+	std::condition_variable ended;
 };
 
 // An expression, ready to run.
@@ -303,7 +333,8 @@ private:
 	vector<lbx_kernel_expression> Expressions() {
 		vector<lbx_kernel_expression> expressions;
 		for (auto &own : plan.computed) {
-			expressions.push_back({own.kind, own.operands.data(), own.operands.size(),
+			// Without operands there is nothing to index a memo by.
+			expressions.push_back({own.kind, own.operands.data(), own.has_no_memo ? 0 : own.operands.size(),
 			                       StepsOf(own.time.get(), own.time ? own.operands[0].source : 0),
 			                       own.signature.empty() ? nullptr : own.signature.c_str(), own.may_fail,
 			                       own.is_transient});
@@ -337,18 +368,22 @@ private:
 	bool Parallel(size_t count, size_t wanted, bool (*task)(void *, size_t, size_t), void *argument) {
 		std::atomic<size_t> next{0};
 		std::atomic<bool> has_failed{false};
+		BusyWorkers busy;
 		auto work = [&](size_t worker) {
+			busy.Begin();
 			for (size_t index; !has_failed && (index = next++) < count;) {
 				if (!task(argument, index, worker)) {
 					has_failed = true;
 				}
 			}
+			busy.End();
 		};
 		TaskExecutor executor(context);
 		for (size_t worker = 1; worker < MinValue(wanted, count); worker++) {
 			executor.ScheduleTask(make_uniq<WorkerTask>(executor, std::bind(work, worker)));
 		}
 		work(0);
+		busy.Wait();
 		executor.WorkOnTasks();
 		return !has_failed;
 	}

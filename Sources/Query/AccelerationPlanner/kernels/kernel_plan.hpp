@@ -123,6 +123,8 @@ struct KernelPlan {
 		int64_t bucket = 0;
 		// The expression is a struct, and this field of it is the value.
 		duckdb::optional_idx field;
+		// Its operands are columns, and computing it costs less than looking it up.
+		bool has_no_memo = false;
 		// An earlier one that has the same expression, and evaluates it for both.
 		duckdb::optional_idx evaluated_by;
 		// The same value from JSON paths that were looked up beforehand. These follow the operands, in this order.

@@ -10,6 +10,7 @@ namespace {
 
 // Columns with at most so many combinations of values index a memo directly.
 constexpr double FEW_COMBINATIONS = 65536;
+constexpr idx_t SUMMAND_MEMO_VALUES_MAX = 16384;
 
 // It trusts no function but a lookup, a long list and the parts of a summand, since not all declare their errors.
 bool CannotFail(const Expression &expression) {
@@ -199,6 +200,12 @@ void VirtualColumns::ShareSummand(KernelPlan::Computed &computed) {
 	auto value = std::move(computed.expression->Cast<BoundFunctionExpression>().children[0]);
 	computed.expression = part->AllFields(std::move(value));
 	computed.field = part->field;
+	// Each part would have a memo of its own, and a large one misses the processor's cache.
+	auto &operands = computed.operands;
+	if (!computed.time && operands.size() == 1 && !operands[0].is_expression &&
+	    plan.columns[operands[0].source].distinct > SUMMAND_MEMO_VALUES_MAX) {
+		std::tie(computed.has_no_memo, computed.signature) = std::tuple(true, "");
+	}
 	auto is_same = [](auto &a, auto &b) { return a.is_expression == b.is_expression && a.source == b.source; };
 	for (idx_t i = 0; i < plan.computed.size(); i++) {
 		auto &other = plan.computed[i];
