@@ -74,7 +74,9 @@ extension EngineWriter {
         case .between(let left, let bounds, let isNegated, isSymmetric: true): "(\(expression(left)) `\("!", if: isNegated)>< (\(bounds.map(expression))))"
         case .between(let left, let bounds, let isNegated, _):
             "(\(expression(left)) \(at: value.position)\("NOT ", if: isNegated)BETWEEN \(bounds.map(expression), between: " AND "))"
-        case .quantified(let symbol, let left, let array, let isAll): quantified(symbol, expression(left), expression(array), isAll: isAll, isQuery: false)
+        case .quantified(let symbol, let left, let array, let isAll):
+            amongIntegers(symbol, left, array, isAll: isAll)
+                ?? quantified(symbol, expression(left), expression(array), isAll: isAll, isQuery: false)
         case .subquery(.compared(let left, let symbol, let isAll), let rows): quantified(symbol, expression(left), query(rows), isAll: isAll, isQuery: true)
         default: nil
         }

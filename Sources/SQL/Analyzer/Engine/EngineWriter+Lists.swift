@@ -10,16 +10,19 @@ extension EngineWriter {
     private static let longListMin: Int = 128
 
     /// The items of IN.
-    func list(_ items: [ExpressionSyntax]) -> Phrase {
-        // Only a client's statement has labels. Other texts are stored, or read by more than the dialect.
-        guard items.count >= Self.longListMin, text.notes.labelsItems, let packed = packed(items) else {
-            return "\(items.map(expression))"
-        }
-        return "\(at: items[0].position)\(packed)"
+    func list(_ items: [ExpressionSyntax]) -> Phrase { packed(items) ?? "\(items.map(expression))" }
+
+    /// `x = ANY (ARRAY[1, 2, …])` and `x <> ALL (…)` of a long list, as IN and NOT IN. nil for anything else.
+    func amongIntegers(_ symbol: String, _ left: ExpressionSyntax, _ array: ExpressionSyntax, isAll: Bool) -> Phrase? {
+        guard symbol == (isAll ? "<>" : "="), case .array(let items) = array.kind, case .integer? = items.first?.kind
+        else { return nil }
+        return packed(items).map { "(\(expression(left)) \("NOT ", if: isAll)IN (\($0)))" }
     }
 
-    /// nil unless all are whole numbers or all are texts, without a cast.
+    /// nil unless they are many, and all whole numbers or all texts without a cast.
     private func packed(_ items: [ExpressionSyntax]) -> Phrase? {
+        // Only a client's statement has labels. Other texts are stored, or read by more than the dialect.
+        guard items.count >= Self.longListMin, text.notes.labelsItems else { return nil }
         let areTexts = if case .string = items[0].kind { true } else { false }
         var array: [UInt8] = []
         for item in items {
@@ -33,7 +36,7 @@ extension EngineWriter {
             }
         }
         let constant = sqlString(String(decoding: array, as: UTF8.self) + "}")
-        return "\(sql: areTexts ? "lbx_text_list" : "lbx_integer_list")(\(sql: constant))"
+        return "\(at: items[0].position)\(sql: areTexts ? "lbx_text_list" : "lbx_integer_list")(\(sql: constant))"
     }
 
     /// False for a text with a brace, which its reader would take for an inner array's.

@@ -106,7 +106,9 @@ extension QueryAnalyzer {
                 analysis.meanings[position] = .cast("numeric[]")
             }
         case .among(let left, let others, _):
-            let values = expressions([left] + others, scope)
+            let value = expression(left, scope)
+            if Self.needNoCasts(others, beside: value.type) { return }
+            let values = [value] + expressions(others, scope)
             ignoreBlanks([left] + others, values, at: position)
             let hasCommonType = others.count > 1 && values[0].fields == nil && unify(values, writing: .none) != nil
             for other in values.dropFirst() where !hasCommonType || other.isRounded(beside: values[0]) { _ = operation("=", [values[0], other]) }
@@ -126,6 +128,20 @@ extension QueryAnalyzer {
         case .nullTest(let operand, _): _ = expression(operand, scope)
         default: break
         }
+    }
+
+    /// Constants of the value's own kind, of which a list may have many thousands.
+    private static func needNoCasts(_ items: [ExpressionSyntax], beside type: SQLType?) -> Bool {
+        let isInteger = type?.oid == PostgresOID.int4 || type?.oid == PostgresOID.int8
+        let isText = type?.oid == PostgresOID.text || type?.oid == PostgresOID.varchar
+        return items.count > 1
+            && items.allSatisfy {
+                switch $0.kind {
+                case .integer: isInteger
+                case .string: isText
+                default: false
+                }
+            }
     }
 
     private mutating func choice(_ kind: ExpressionSyntax.Kind, _ scope: Scope, at position: Int) -> Typed {
