@@ -111,10 +111,12 @@ void ShapeCall(FunctionExpression &call) {
 	if (call.order_bys) {
 		PlaceNulls(call.order_bys->orders);
 	}
-	if (call.filter && !call.children.empty()) {
+	auto &name = call.function_name;
+	// Before WITHIN GROUP stand a percentile's fractions, which must stay constant.
+	bool has_fractions = StringUtil::StartsWith(name, "quantile_") && call.order_bys && !call.order_bys->orders.empty();
+	if (call.filter && !call.children.empty() && !has_fractions) {
 		GuardArguments(call.children, *call.filter);
 	}
-	auto &name = call.function_name;
 	bool keeps_order = name == "array_agg" || name == "string_agg" || name == "json_agg" || name == "jsonb_agg" || name == "json_group_array";
 	// A constant needs no order, and the engine refuses to sort by one.
 	bool has_values = !call.children.empty() && call.children[0]->GetExpressionClass() != ExpressionClass::CONSTANT;
