@@ -5,10 +5,10 @@ types_and_lists.py LEIBRIX FOLDER
 
 import sys
 
-import psycopg
 import source_servers
 import visits
 from check import checked, done, equal
+from lakes import psycopg
 from own_server import Server
 
 TABLE = r"""
@@ -19,7 +19,8 @@ TABLE = r"""
         ('00000000-0000-0000-0000-' || lpad((id % 900)::text, 12, '0'))::uuid, 't''"\' || id % 997, id % 500, id % 300,
         (ARRAY['Europe/Berlin', 'Australia/Lord_Howe', 'EST', 'America/New_York'])[1 + id % 5],
         TIMESTAMP '2026-03-01' + id * INTERVAL '17 seconds',
-        CASE WHEN id = 150001 THEN 'infinity' ELSE TIMESTAMP '2026-03-01' + (id * 17 + id % 89) * INTERVAL '1 second' END,
+        CASE WHEN id = 150001 THEN 'infinity'
+            ELSE TIMESTAMP '2026-03-01' + (id * 17 + id % 89) * INTERVAL '1 second' END,
         '{"a": {"n": ' || id % 13 || '.0e1}, "b": "x\n' || id % 3 || '", "id": ' || id || '}'
     FROM generate_series(1, 210000) id"""
 WAIT = "extract(epoch FROM started_at) - extract(epoch FROM queued_at)"
@@ -111,7 +112,8 @@ with source_servers.postgres() as (postgres, _), Server(*sys.argv[1:3], "--resul
         """views, checks, functions and changes take a long list too"""
         listed = f"SELECT id, owner FROM jobs WHERE id IN ({NUMBERS})"
         both(f"CREATE TABLE few (id int CHECK (id IN ({NUMBERS})), owner int); INSERT INTO few {listed}")
-        both(f"CREATE VIEW shown AS {listed}; CREATE MATERIALIZED VIEW kept AS SELECT * FROM few WHERE owner IN ({QUOTED})")
+        both(f"CREATE VIEW shown AS {listed}")
+        both(f"CREATE MATERIALIZED VIEW kept AS SELECT * FROM few WHERE owner IN ({QUOTED})")
         both(f"CREATE FUNCTION is_listed(n int) RETURNS bool LANGUAGE sql AS $$ SELECT n IN ({NUMBERS}) $$")
         both(f"UPDATE few SET owner = 0 WHERE id + 600 IN ({NUMBERS}); DELETE FROM few WHERE id - 800 IN ({NUMBERS})")
         for rows in "few", "shown", "kept", "few WHERE is_listed(id / 2)":
