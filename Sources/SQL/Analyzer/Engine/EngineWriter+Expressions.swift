@@ -69,11 +69,14 @@ extension EngineWriter {
         case .nullTest(let operand, let isNegated): "(\(expression(operand)) IS \("NOT ", if: isNegated)NULL)"
         case .truthTest(let operand, let truth, let isNegated): "(\(expression(operand)) IS \("NOT ", if: isNegated)\(sql: truth?.description ?? "UNKNOWN"))"
         case .distinct(let left, let right, let isNegated): "(\(expression(left)) \(at: value.position)IS \("NOT ", if: isNegated)DISTINCT FROM \(expression(right)))"
-        case .among(let left, let items, let isNegated): "(\(expression(left)) \(at: value.position)\("NOT ", if: isNegated)IN (\(items.map(expression))))"
+        case .among(let left, let items, let isNegated):
+            "(\(expression(left)) \(at: value.position)\("NOT ", if: isNegated)IN (\(list(items))))"
         case .between(let left, let bounds, let isNegated, isSymmetric: true): "(\(expression(left)) `\("!", if: isNegated)>< (\(bounds.map(expression))))"
         case .between(let left, let bounds, let isNegated, _):
             "(\(expression(left)) \(at: value.position)\("NOT ", if: isNegated)BETWEEN \(bounds.map(expression), between: " AND "))"
-        case .quantified(let symbol, let left, let array, let isAll): quantified(symbol, expression(left), expression(array), isAll: isAll, isQuery: false)
+        case .quantified(let symbol, let left, let array, let isAll):
+            amongIntegers(symbol, left, array, isAll: isAll)
+                ?? quantified(symbol, expression(left), expression(array), isAll: isAll, isQuery: false)
         case .subquery(.compared(let left, let symbol, let isAll), let rows): quantified(symbol, expression(left), query(rows), isAll: isAll, isQuery: true)
         default: nil
         }
