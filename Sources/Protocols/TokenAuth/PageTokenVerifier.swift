@@ -9,6 +9,8 @@ internal import Visitors
 public final class PageTokenVerifier: Sendable {
     /// RFC 7518, section 3.2.
     private static let secretBytesMin = 32
+    /// In the year 5138. Today's time in milliseconds is far beyond it.
+    private static let expirySecondsMax = 1e11
     private static let secretAlgorithm = "HS256"
     private static let algorithms = [secretAlgorithm] + UnverifiedToken.algorithms
 
@@ -46,13 +48,15 @@ public final class PageTokenVerifier: Sendable {
     /// nil for a token that claims to be another issuer's. Throws `authenticationFailed`, and `notReady` while the
     /// keys cannot be read.
     public func verify(_ text: String) async throws(LeibrixError) -> TokenIdentity? {
+        try UnverifiedToken.checkLength(text)
         guard let token = try? UnverifiedToken(text, algorithms: Self.algorithms) else { return nil }
         let namesIssuer = settings.issuer != nil && token.claims["iss"]?.string == settings.issuer
         if token.algorithm == Self.secretAlgorithm, let secret {
             let signed = Array(text.utf8.reversed().drop { $0 != UInt8(ascii: ".") }.dropFirst().reversed())
             guard Digest.constantTimeEqual(Digest.hmacSHA256(key: secret, signed), token.signature) else {
                 throw .invalidToken(
-                    "its signature does not match", hint: "Sign it with the secret of embed.secret_file.")
+                    "its signature does not match",
+                    hint: "Sign it with the text of embed.secret_file, without the line break at its end.")
             }
         } else if token.algorithm != Self.secretAlgorithm, namesIssuer, let keys {
             try await keys.checkSignature(text, token)
@@ -61,6 +65,9 @@ public final class PageTokenVerifier: Sendable {
         }
         guard settings.issuer == nil || namesIssuer else { throw .invalidToken("it is from another issuer") }
         try token.checkTimes(nowSeconds: Double(Clock.system.wallMicros()) / 1e6)
+        guard token.claims["exp"]?.double ?? 0 < Self.expirySecondsMax else {
+            throw .invalidToken("it would never expire", hint: "Give exp in seconds since 1970, not in milliseconds.")
+        }
         guard token.claims[TokenIdentity.pageClaim]?.string != nil else {
             throw .invalidToken(
                 "it names no page", hint: "Put the page's name in the claim \(TokenIdentity.pageClaim).")

@@ -15,7 +15,7 @@ struct UnverifiedToken {
     let signature: [UInt8]
 
     init(_ text: String, algorithms: [String] = UnverifiedToken.algorithms) throws(LeibrixError) {
-        guard text.utf8.count <= Self.bytesMax else { throw .invalidToken("it is longer than \(Self.bytesMax) bytes") }
+        try Self.checkLength(text)
         let parts = text.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false).map(Self.decoded)
         guard parts.count == 3, parts[2] != nil, let header = Self.object(parts[0]), let claims = Self.object(parts[1])
         else {
@@ -31,6 +31,10 @@ struct UnverifiedToken {
         self.claims = claims
         signature = parts[2] ?? []
         keyID = header["kid"]?.string
+    }
+
+    static func checkLength(_ text: String) throws(LeibrixError) {
+        guard text.utf8.count <= bytesMax else { throw .invalidToken("it is longer than \(bytesMax) bytes") }
     }
 
     func checkClaims(issuer: String, audiences: [String], nowSeconds: Double) throws(LeibrixError) {

@@ -1,4 +1,5 @@
 public import Catalog
+public import Columnar
 
 /// What a relation's name stands for at one moment.
 public struct RelationFacts: Sendable, Equatable {
@@ -6,8 +7,16 @@ public struct RelationFacts: Sendable, Equatable {
         public var name: String
         /// A table's attribute number, which tells a column from another that took its name. Otherwise 0.
         public var number: Int
+        /// nil if it cannot be locked.
+        public var keyType: KeyType?
 
-        public init(_ name: String, number: Int = 0) { (self.name, self.number) = (name, number) }
+        public init(_ name: String, number: Int, keyType: KeyType?) {
+            (self.name, self.number, self.keyType) = (name, number, keyType)
+        }
+
+        public init(_ name: String, _ type: DataType, number: Int = 0) {
+            self.init(name, number: number, keyType: KeyType(type))
+        }
     }
 
     /// Stays through REFRESH and CREATE OR REPLACE. A relation that takes the name later has another.

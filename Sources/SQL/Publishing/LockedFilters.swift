@@ -30,11 +30,17 @@ struct LockedFilters {
                 throw .pageRefusal("it has no filter for \"\(lock.field)\"", hint: hint)
             }
             let values = value.array ?? [value]
-            let literals = values.compactMap(Self.literal)
-            guard !literals.isEmpty, literals.count == values.count else {
+            let texts = values.compactMap(Self.text)
+            guard !texts.isEmpty, texts.count == values.count else {
                 throw .pageRefusal("its filter for \"\(lock.field)\" cannot be read", hint: hint)
             }
-            filters.append((lock, literals))
+            guard let type = lock.column.keyType, texts.allSatisfy(type.isExact) else {
+                throw .pageRefusal(
+                    "its filter for \"\(lock.field)\" is not of the column's type",
+                    hint: "Write whole numbers as 7, dates as 2026-01-31, and booleans as true or false.")
+            }
+            // Always strings, which take the column's type. Beside a number a text would be cast, and '07' match 7.
+            filters.append((lock, texts.map(sqlString)))
         }
         if let other = members.first(where: { !publication.options.locked.contains($0.name) }) {
             throw .pageRefusal("\"\(other.name.prefix(200))\" is not a locked column", hint: hint)
@@ -45,12 +51,11 @@ struct LockedFilters {
 
     var isEmpty: Bool { filters.isEmpty }
 
-    /// Always a string, which takes the column's type. Beside a number a text column would be cast, and '07' match 7.
-    private static func literal(_ value: JSON) -> String? {
+    private static func text(_ value: JSON) -> String? {
         switch value {
-        case .string(let text): text.utf8.contains(0) ? nil : sqlString(text)
-        case .integer(let number): sqlString(String(number))
-        case .bool(let flag): sqlString(String(flag))
+        case .string(let text): text.utf8.contains(0) ? nil : text
+        case .integer(let number): String(number)
+        case .bool(let flag): String(flag)
         default: nil
         }
     }
@@ -94,5 +99,21 @@ struct LockedFilters {
 
     static func clause(_ conditions: [String]) -> String {
         conditions.isEmpty ? "" : " WHERE " + conditions.joined(separator: " AND ")
+    }
+}
+
+extension KeyType {
+    /// Whether the text is the plain spelling of a value. The engine's casts would read '6.6', '0x7' and '07' as 7.
+    fileprivate func isExact(_ text: String) -> Bool {
+        let digits = UInt8(ascii: "0")...UInt8(ascii: "9")
+        switch self {
+        case .text, .uuid: return true
+        case .boolean: return text == "true" || text == "false"
+        case .date: return text.utf8.map { digits.contains($0) ? digits.lowerBound : $0 } == Array("0000-00-00".utf8)
+        case .number:
+            let number = text.utf8.dropFirst(text.utf8.first == UInt8(ascii: "-") ? 1 : 0)
+            guard let first = number.first, number.allSatisfy(digits.contains) else { return false }
+            return first != digits.lowerBound || text == "0"
+        }
     }
 }

@@ -33,9 +33,9 @@ public struct PageVisit {
                 "it was published for the tokens of users alone",
                 hint: "Publish it with locked columns, or as unfiltered.")
         }
-        let filters = try LockedFilters(token.claims[TokenIdentity.filtersClaim], publication)
         let facts = publication.facts(inspector)
         let readable = try publication.readableColumns(facts)
+        let filters = try LockedFilters(token.claims[TokenIdentity.filtersClaim], publication)
         let roles = Self.roles(of: token, inspector)
         for case (let relation, let current?) in zip(publication.relations, facts) {
             if isVisitor, current.hasReaderPolicies, publication.options.role == nil {

@@ -26,13 +26,17 @@ extension Publication {
                 throw Self.outdated("\(relation.name.sql) is no longer restricted by the row policies that it had")
             }
             func exists(_ column: RelationFacts.Column) -> Bool {
-                facts.columns.isEmpty || facts.columns.contains(column)
+                facts.columns.isEmpty || facts.columns.contains { $0.name == column.name && $0.number == column.number }
             }
             let columns = relation.columns.filter(exists).map(\.name)
             let keys = page.keys.filter { page.relation(of: $0.join) == relation.name }
             let locked = locks.filter { page.relation(of: $0.join) == relation.name }
             guard keys.allSatisfy({ columns.contains($0.column) }), locked.allSatisfy({ exists($0.column) }) else {
                 throw Self.outdated("\(relation.name.sql) has lost a column that the page joins or filters by")
+            }
+            // As numbers, the texts '7' and '07' would be one customer.
+            guard facts.columns.isEmpty || locked.allSatisfy({ facts.columns.contains($0.column) }) else {
+                throw Self.outdated("a locked column of \(relation.name.sql) has another type now")
             }
             readable[relation.name] = columns
         }

@@ -1,8 +1,8 @@
 // The stored form of a publication:
 //
 //   {"format": 1, "content": "from=orders&…", "unfiltered": false, "role": null,
-//    "locks": [{"field": "order.customer_id", "join": "order", "column": ["customer_id", 2]}],
-//    "relations": [{"schema": …, "name": …, "identity": …, "protections": […], "columns": [["id", 1], …]}]}
+//    "locks": [{"field": "order.customer_id", "join": "order", "column": ["customer_id", 2, "number"]}],
+//    "relations": [{"schema": …, "name": …, "identity": …, "protections": […], "columns": [["id", 1, null], …]}]}
 //
 // A release that adds a restriction must raise `format`, so that an earlier one refuses the page.
 public import Base
@@ -79,14 +79,14 @@ extension Publication {
     }
 
     private static func column(_ json: JSON?) throws(LeibrixError) -> RelationFacts.Column {
-        guard let pair = json?.array, pair.count == 2, let name = pair[0].string, let number = pair[1].integer else {
+        guard let list = json?.array, list.count >= 2, let name = list[0].string, let number = list[1].integer else {
             throw unreadable
         }
-        return RelationFacts.Column(name, number: Int(number))
+        return RelationFacts.Column(name, number: Int(number), keyType: list.last?.string.flatMap(KeyType.init))
     }
 
     private static func json(_ column: RelationFacts.Column) -> JSON {
-        .array([.string(column.name), .integer(Int64(column.number))])
+        .array([.string(column.name), .integer(Int64(column.number)), .optional(column.keyType?.rawValue)])
     }
 
     private static func json(_ texts: [String]) -> JSON { .array(texts.map { .string($0) }) }

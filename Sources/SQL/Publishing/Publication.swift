@@ -51,7 +51,7 @@ extension Publication {
     /// Throws `undefinedRelation`, `notReady`, `undefinedColumn` and `invalidOption`.
     public init(
         _ page: PageDefinition, model: ModelFile, options: Options, tenant: String, _ inspector: any RelationInspector,
-        described: [RelationName: [String]] = [:]
+        described: [RelationName: [RelationFacts.Column]] = [:]
     ) throws(LeibrixError) {
         try Self.check(options, tenant: tenant, inspector)
         try page.relations.requireTree()
@@ -78,6 +78,11 @@ extension Publication {
                     .undefinedColumn, "the page has no column \"\(field.prefix(200))\" to lock",
                     hint: "Lock a column of its relation, or of a related table that it uses: order.customer_id.")
             }
+            guard found.keyType != nil else {
+                throw LeibrixError(
+                    .invalidOption, "the column \"\(field)\" cannot be locked, because of its type",
+                    hint: "Lock a column of integers, decimals, text, uuids, booleans or dates.")
+            }
             locks.append(Lock(field: field, join: path.join, column: found))
         }
         // The view Rows shows every column of the page's own relation that is not hidden.
@@ -94,14 +99,15 @@ extension Publication {
 
     /// With all its columns.
     private static func relation(
-        _ name: RelationName, _ options: Options, _ inspector: any RelationInspector, described: [String]
+        _ name: RelationName, _ options: Options, _ inspector: any RelationInspector,
+        described: [RelationFacts.Column]
     ) throws(LeibrixError) -> Relation {
         guard let facts = inspector.facts(schema: name.schema, name: name.name) else {
             throw LeibrixError(
                 .undefinedRelation, "relation \(name.sql) does not exist",
                 hint: "Create it, and publish the page again.")
         }
-        let columns = facts.columns.isEmpty ? described.map { RelationFacts.Column($0) } : facts.columns
+        let columns = facts.columns.isEmpty ? described : facts.columns
         guard !columns.isEmpty else {
             throw LeibrixError(
                 .notReady, "the columns of \(name.sql) are not known yet", hint: "Publish the page when it is READY.")

@@ -22,10 +22,10 @@ public struct PublishedPage: Sendable {
 /// How a page's relations are found when it is published.
 public struct PageSources: Sendable {
     let inspector: any RelationInspector
-    let described: [RelationName: [String]]
+    let described: [RelationName: [RelationFacts.Column]]
 
     /// `described` has the columns of datasets that this process has not loaded.
-    public init(_ inspector: any RelationInspector, described: [RelationName: [String]] = [:]) {
+    public init(_ inspector: any RelationInspector, described: [RelationName: [RelationFacts.Column]] = [:]) {
         (self.inspector, self.described) = (inspector, described)
     }
 }

@@ -15,7 +15,8 @@ struct Shop: RelationInspector {
     ]
 
     static func facts(_ identity: String, _ columns: String...) -> RelationFacts {
-        RelationFacts(identity: identity, columns: columns.enumerated().map { .init($1, number: $0 + 1) })
+        RelationFacts(
+            identity: identity, columns: columns.enumerated().map { .init($1, number: $0 + 1, keyType: .text) })
     }
 
     func facts(schema: String, name: String) -> RelationFacts? { relations[name] }
@@ -96,6 +97,30 @@ struct Shop: RelationInspector {
     func refusesOtherFiltersThanTheLocked(filters: String) throws {
         let (publication, claim) = (try publish(), try JSON.parse(filters))
         #expect(#expect(throws: LeibrixError.self) { try visit(publication, claim) }?.code == .permissionDenied)
+    }
+
+    @Test(arguments: [
+        (KeyType.number, ["7", "0", "-12"], ["6.6", "0x7", "07", " 7", "7e0", "-0", "+7", "", "-"]),
+        (.date, ["2026-01-31"], ["2026-01-31 10:00", "2026-1-31", "epoch"]),
+        (.boolean, ["true", "false"], ["y", "1"]),
+    ])
+    func aFilterIsThePlainSpellingOfItsValue(type: KeyType, exact: [String], others: [String]) throws {
+        var shop = Shop()
+        shop.relations["orders"]?.columns[1].keyType = type
+        let publication = try publish(in: shop)
+        for text in exact + others {
+            let opens = (try? visit(publication, ["order.customer": .string(text)], in: shop)) != nil
+            #expect(opens == exact.contains(text), "\(text)")
+        }
+    }
+
+    @Test func aLockedColumnHasTheTypeOfAKeyAndKeepsIt() throws {
+        let publication = try publish()
+        var shop = Shop()
+        shop.relations["orders"]?.columns[1].keyType = .number
+        #expect(publication.problem(shop)?.contains("another type") == true)
+        shop.relations["orders"]?.columns[1].keyType = nil
+        #expect(#expect(throws: LeibrixError.self) { try publish(in: shop) }?.code == .invalidOption)
     }
 
     @Test func refusesRelationsThatHaveChanged() throws {

@@ -23,6 +23,8 @@ ADMIN = ("admin", "p")
 MINE = "customer = (current_setting('request.jwt.claims', true)::json ->> 'customer')::int"
 BILLS, LINES = '"public"."bills"', '"public"."lines"'
 NOTES = f'SELECT "note" FROM {BILLS} ORDER BY 1'
+TOTALS = "SELECT customer, sum(n) AS n FROM events GROUP BY customer"
+CUSTOMERS = 'SELECT "customer" FROM "public"."totals"'
 ORDER = 'LEFT JOIN "public"."orders" AS "order" ON "order"."id" = "lines"."order_id"'
 ITEM = 'LEFT JOIN "public"."items" AS "item" ON "item"."id" = "lines"."item_id"'
 SHOP = [
@@ -175,6 +177,33 @@ with Server(program, folder, *FLAGS_WITHOUT_ISSUER) as server:
 
     @checked
     def _():
+        """a page over a view of streams stays through CREATE OR REPLACE, and closes after DROP and CREATE"""
+        client, view = visitor(server, "Totals", {"customer": 1}), "MATERIALIZED VIEW totals"
+        run(admin, "CREATE SOURCE events (customer int, n int)", f"CREATE {view} AS {TOTALS}")
+        save(admin, "Totals", "totals")
+        publish(admin, "Totals", locked=["customer"])
+        run(admin, f"DROP {view}", f"CREATE {view} AS {TOTALS}")
+        assert "replaced" in refusal(client, CUSTOMERS)
+        publish(admin, "Totals", locked=["customer"])
+        refusal(ana, f"CREATE OR REPLACE {view} AS {TOTALS}")
+        run(admin, f"CREATE OR REPLACE {view} AS {TOTALS}", "INSERT INTO events VALUES (1, 5), (2, 6)")
+        equal(eventually(lambda: client.rows(CUSTOMERS)), [[1]])
+
+    @checked
+    def _():
+        """a filter names exactly one value of its column, whose type cannot change"""
+        run(admin, "CREATE TABLE keys (code text, seen timestamptz, size real)", "INSERT INTO keys VALUES ('7'), ('07')")
+        save(admin, "Keys", "keys")
+        for column in "seen", "size":
+            assert "type" in publish(admin, "Keys", 400, locked=[column])["error"]
+        publish(admin, "Keys", locked=["code"])
+        client, codes = visitor(server, "Keys", {"code": 7}), 'SELECT "code" FROM "public"."keys"'
+        equal(client.rows(codes), [["7"]])
+        run(admin, "ALTER TABLE keys ALTER code TYPE int USING code::int")
+        assert "another type" in refusal(client, codes)
+
+    @checked
+    def _():
         """only an administrator publishes: another's save opens nothing, and changes nothing that is published"""
         client = Client(server, token=issuer.token(sub="portal", customer=1, leibrix_page="Ana"))
         save(ana, "Ana", "bills")
@@ -233,7 +262,7 @@ with Server(program, folder, *FLAGS_WITHOUT_ISSUER) as server:
             {"customer": 7},
             {"order.customer": 7, "n": 10},
             [7],
-            *({"order.customer": bad} for bad in (None, [], 7.5, {})),
+            *({"order.customer": bad} for bad in (None, [], 7.5, {}, "6.6", "0x7", [8, "07"])),
         ):
             refusal(visitor(server, "Shop", filters), count)
         refusal(Client(server, token=issuer.token(sub="portal", leibrix_page="Shop")), count)
@@ -277,11 +306,13 @@ with Server(program, folder, *FLAGS_WITHOUT_ISSUER) as server:
             site_token(None, sub="portal"),
             site_token("Shop", filters, exp=None),
             site_token("Shop", filters, exp=time.time() - 1),
+            site_token("Shop", filters, exp=time.time() * 1000),
             site_token("Shop", filters, secret="x" * 64),
             changed,
             issuer.token(sub="portal", leibrix_filters=filters),
         ):
             refusal(Client(server, token=token), count, 401)
+        assert "longer than" in refusal(visitor(server, "Shop", {"order.customer": list(range(1500))}), count, 401)
         call(visitor(server, "Shop", filters), "GET", "/api/v1/saved-pages", status=403)
         refusal(Client(server, ("visitor\tdefault", "")), count, 401)
         assert not admin.query('CREATE USER "visitor\tdefault"').ok
@@ -342,6 +373,14 @@ with Server(program, folder, *FLAGS_WITHOUT_ISSUER) as server:
 
     server.tenant("acme").close()
     save(ana, "Ana", "bills")
+
+with Server(program, folder, *SITE) as server:
+
+    @checked
+    def _():
+        """a view of streams that was replaced is still the published one after a restart"""
+        equal(eventually(lambda: visitor(server, "Totals", {"customer": 2}).rows(CUSTOMERS)), [[2]])
+
 
 # A release without publishing has stored the pages alone.
 with contextlib.closing(sqlite3.connect(f"{folder}/data/control.db")) as store, store:

@@ -60,14 +60,14 @@ enum PublicationRoute: String, CaseIterable {
     /// A worker knows the columns of another's dataset only by describing a query.
     static func sources(of content: String, _ session: some DoorSession) async throws(LeibrixError) -> PageSources {
         let inspector = try session.relationInspector()
-        var described: [RelationName: [String]] = [:]
+        var described: [RelationName: [RelationFacts.Column]] = [:]
         for relation in Set((try? PageDefinition(content))?.relations.all ?? []) {
             guard inspector.facts(schema: relation.schema, name: relation.name)?.columns.isEmpty == true else {
                 continue
             }
             let text = StatementText(sql: "SELECT * FROM \(relation.sql)")
             let statement = try? await session.prepare(text, parameterTypes: [])
-            described[relation] = statement?.rowColumns.map(\.name)
+            described[relation] = statement?.rowColumns.map { .init($0.name, $0.type) }
             try await session.endImplicitTransaction(failed: statement == nil).finished()
         }
         return PageSources(inspector, described: described)

@@ -36,18 +36,17 @@ extension SQLServer: RelationInspector {
 
     private static func facts(of dataset: DatasetRecord) -> RelationFacts {
         var facts = RelationFacts(
-            identity: "dataset \(dataset.createdMicros)", columns: dataset.columns.map { .init($0.name) })
+            identity: "dataset \(dataset.createdMicros)", columns: dataset.columns.map { .init($0.name, $0.type) })
         facts.versions = [UInt64(clamping: dataset.spec.access.version)]
         guard dataset.spec.access.filtersRows else { return facts }
         (facts.protections, facts.hasReaderPolicies) = ([facts.identity], true)
         return facts
     }
 
-    /// CREATE OR REPLACE makes such an object anew, so it is known as its policies know it: by name. Its owner counts
-    /// too, so that nobody else can take the name.
     private func facts(ofStream name: String, _ catalog: TableCatalog) -> RelationFacts? {
         guard let object = streams?.object(name), let columns = streams?.columns(of: name) else { return nil }
-        var facts = RelationFacts(identity: "stream of \(object.owner)", columns: columns.map { .init($0.name) })
+        var facts = RelationFacts(
+            identity: "stream \(object.creation.firstMicros)", columns: columns.map { .init($0.name, $0.type) })
         facts.versions = [catalog.version, UInt64(clamping: object.number)]
         Self.protect(&facts, by: SecuredRelation(hostView: object.name, object, catalog))
         return facts
@@ -60,10 +59,12 @@ extension SQLServer: RelationInspector {
         guard let own = SecuredRelation(view?.partition?.table ?? id, catalog) else { return nil }
         Self.protect(&facts, by: own)
         guard let view else {
-            facts.columns = (catalog.table(id)?.columns ?? []).map { .init($0.name, number: Int($0.attributeNumber)) }
+            facts.columns = (catalog.table(id)?.columns ?? []).map {
+                .init($0.name, $0.type, number: Int($0.attributeNumber))
+            }
             return facts
         }
-        facts.columns = view.columns.map { .init($0.name) }
+        facts.columns = view.columns.map { .init($0.name, $0.type) }
         let secured = SecuredRelation.all(catalog) { streams?.object($0) }
         for inner in catalog.views(from: view) where inner.partition == nil {
             // A view reads datasets with the reader's policies, and all else with its owner's.

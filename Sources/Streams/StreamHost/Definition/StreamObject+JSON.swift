@@ -13,6 +13,9 @@ extension StreamObject {
             .init("options", .array(options.map { .object(["name": .string($0.name), "value": $0.value.optionCoded]) })),
         ]
         func add(_ name: String, _ text: String?) { if let text { members.append(.init(name, .string(text))) } }
+        if creation.firstMicros != createdMicros {
+            members.append(.init("first_created", .integer(creation.firstMicros)))
+        }
         add("query", query)
         if let meaning { members.append(.init("meaning", meaning.json)) }
         add("failure", failure)
@@ -54,7 +57,8 @@ extension StreamObject {
         self.init(kind, name, tenant: tenant, owner: owner, text: text)
         self.number = number
         self.createdAt = createdAt
-        createdMicros = json["created"]?.integer ?? 0
+        creation.micros = json["created"]?.integer ?? 0
+        creation.firstMicros = json["first_created"]?.integer ?? creation.micros
         latenessMicros = json["lateness"]?.integer ?? 0
         for column in json["columns"]?.array ?? [] {
             guard let name = column["name"]?.string, let type = column["type"].flatMap({ DataType(coded: $0) }) else { return nil }

@@ -27,13 +27,20 @@ public struct StreamObject: Sendable, Hashable {
         var isPaused = false
     }
 
+    package struct Creation: Sendable, Hashable {
+        var micros: Int64 = 0
+        /// Stays through CREATE OR REPLACE, and so tells the object from one that takes its name after a DROP.
+        package var firstMicros: Int64 = 0
+    }
+
     public var kind: Kind
     public var name: String
     /// Given by the host; never used again.
     public var number: Int64 = 0
     /// The position of the log it was made at: it sees what comes after.
     public var createdAt: Int64 = 0
-    public var createdMicros: Int64 = 0
+    package var creation = Creation()
+    public var createdMicros: Int64 { creation.micros }
     public var tenant: String
     public var owner: String
     /// Who else may read it, or insert into it.
@@ -95,6 +102,13 @@ public struct StreamObject: Sendable, Hashable {
         self.tenant = tenant
         self.owner = owner
         self.text = text
+    }
+
+    /// `predecessor` is the object that it replaces.
+    func created(atMicros micros: Int64, replacing predecessor: StreamObject?) -> StreamObject {
+        var object = self
+        object.creation = Creation(micros: micros, firstMicros: predecessor?.creation.firstMicros ?? micros)
+        return object
     }
 
     /// The name under which the engine knows what a sink with a query of its own reads. No client can write it.

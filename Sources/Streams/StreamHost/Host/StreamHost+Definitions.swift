@@ -55,7 +55,7 @@ extension StreamHost {
     /// Makes an object in the engine. While definitions are locked, as is `finish`.
     func begin(_ wanted: StreamObject, orReplace: Bool) throws(LeibrixError) -> Made {
         try checkRunning()
-        var object = wanted
+        var object = wanted.created(atMicros: configuration.clock.wallMicros(), replacing: self.object(wanted.name))
         if let old = self.object(object.name) {
             guard orReplace, old.kind == object.kind else { throw Self.duplicate(old) }
             if old.staysUntilReplaced { try forget(old) } else { try drop(old, cascade: false) }
@@ -64,7 +64,6 @@ extension StreamHost {
         guard state.withLock({ $0.objects.count }) < StreamHostLimits.objectsMax else {
             throw LeibrixError(.limitExceeded, "there are \(StreamHostLimits.objectsMax) sources, streams and sinks already")
         }
-        object.createdMicros = configuration.clock.wallMicros()
         let runner = try makeRunner(object)
         object.number = state.withLock { state in
             defer { state.nextNumber += 1 }
@@ -309,7 +308,7 @@ extension StreamHost {
     private func buildLate(_ object: StreamObject) throws(LeibrixError) -> StreamObject? {
         guard let name = object.lateName, object.query != nil, let columns = lateColumns(try parser.read(object)) else { return nil }
         var late = StreamObject(.late, name, tenant: object.tenant, owner: object.owner, text: object.text)
-        (late.columns, late.input, late.createdMicros) = (columns, object.name, object.createdMicros)
+        (late.columns, late.input, late.creation) = (columns, object.name, object.creation)
         (late.number, late.createdAt) = state.withLock { state in
             defer { state.nextNumber += 1 }
             return (state.nextNumber, state.position)
