@@ -192,7 +192,8 @@ with Server(program, folder, *FLAGS_WITHOUT_ISSUER) as server:
     @checked
     def _():
         """a filter names exactly one value of its column, whose type cannot change"""
-        run(admin, "CREATE TABLE keys (code text, seen timestamptz, size real)", "INSERT INTO keys VALUES ('7'), ('07')")
+        run(admin, "CREATE TABLE keys (code text, seen timestamptz, size real)")
+        run(admin, "INSERT INTO keys VALUES ('7'), ('07')")
         save(admin, "Keys", "keys")
         for column in "seen", "size":
             assert "type" in publish(admin, "Keys", 400, locked=[column])["error"]
