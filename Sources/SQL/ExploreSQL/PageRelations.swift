@@ -60,20 +60,7 @@ public struct PageRelations: Sendable {
     /// Throws `permissionDenied` unless `sql` is one query of the restricted grammar over these relations and joins.
     public func check(query sql: String) throws(LeibrixError) { _ = try parse(sql) }
 
-    /// Checks the query, and puts a subquery in the place of each relation. `source` makes it, and gets the alias of a
-    /// relation that is joined.
-    public func rewrite(query sql: String, source: (RelationName, String?) -> String) throws(LeibrixError) -> String {
-        let parser = try parse(sql)
-        var (rewritten, end) = ("", 0)
-        for use in parser.relations {
-            rewritten += parser.text.string(end..<use.range.lowerBound) + " " + source(use.relation, use.join)
-            if !use.hasAlias { rewritten += " AS " + sqlIdentifier(use.relation.name) + " " }
-            end = use.range.upperBound
-        }
-        return rewritten + parser.text.string(end..<parser.text.bytes.count)
-    }
-
-    private func parse(_ sql: String) throws(LeibrixError) -> RestrictedParser {
+    func parse(_ sql: String) throws(LeibrixError) -> RestrictedParser {
         var parser = try RestrictedParser(sql, .query(self))
         try parser.query()
         try parser.expect(.end)

@@ -9,10 +9,11 @@ internal import SQLSyntax
 extension RestrictedParser {
     mutating func query() throws(LeibrixError) {
         try descend()
+        queries += 1
         try expect(word: "select")
         _ = accept(words: "distinct")
         repeat {
-            if !accept(symbol: "*") { try expression() }
+            if !accept(symbol: "*") { try item() }
             try alias()
         } while accept(.comma)
         try expect(word: "from")
@@ -28,8 +29,18 @@ extension RestrictedParser {
         if accept(words: "group", "by") { try expressions() }
         if accept(words: "having") { try expression() }
         if accept(words: "order", "by") { try sortKeys() }
-        if accept(words: "limit") { try expect(.integer) }
+        if accept(words: "limit") {
+            wantsNoRows = depth == 1 && text.string(current) == "0"
+            try expect(.integer)
+        }
         depth -= 1
+    }
+
+    private mutating func item() throws(LeibrixError) {
+        let start = current.start
+        try expression()
+        guard columns.last?.range == start..<text.token(at: place - 1).end else { return }
+        columns[columns.count - 1].isPlain = true
     }
 
     private mutating func alias() throws(LeibrixError) {
@@ -57,6 +68,7 @@ extension RestrictedParser {
             throw refusal("this is not one of its joins", at: first)
         }
         relations[relations.count - 1].join = name
+        for index in columnsBefore..<columns.count { columns[index].isPlain = true }
     }
 
     private mutating func relation() throws(LeibrixError) -> RelationName {

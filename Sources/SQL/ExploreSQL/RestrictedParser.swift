@@ -17,6 +17,8 @@ struct RestrictedParser {
     struct ColumnReference {
         let path: [String]
         let range: Range<Int>
+        /// It is a whole item of a SELECT, or a key of a join, so nothing is computed from it.
+        var isPlain = false
     }
 
     struct RelationUse {
@@ -37,6 +39,10 @@ struct RestrictedParser {
     var place = 0
     var depth = 0
     var joins = 0
+    /// The query and its subqueries.
+    var queries = 0
+    /// The outermost query has LIMIT 0.
+    var wantsNoRows = false
     var isInAggregate = false
     var columns: [ColumnReference] = []
     /// In the order of the text.

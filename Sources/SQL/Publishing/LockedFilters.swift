@@ -71,7 +71,8 @@ struct LockedFilters {
         return own + [matches(join.referenced, join.keys, in: page.relation(of: join.parent), where: parent, depth)]
     }
 
-    private func locks(atOrBelow alias: String?, depth: Int) -> [String] {
+    /// The same, without the condition that a row of the parent refers to it.
+    func locks(atOrBelow alias: String?, depth: Int) -> [String] {
         var conditions: [String] = []
         for (lock, literals) in filters where lock.join == alias {
             let test = literals.count == 1 ? "= \(literals[0])" : "IN (\(literals.joined(separator: ", ")))"

@@ -54,7 +54,7 @@ public struct PageVisit {
 
     /// The statement to run for the visitor's. Throws `permissionDenied` for one that is not of the page's grammar.
     public func statement(for sql: String) throws(LeibrixError) -> String {
-        try publication.page.relations.rewrite(query: sql, source: source)
+        try publication.page.relations.rewrite(query: sql, columns: readable, source: source)
     }
 
     /// Throws `serializationFailure` if a relation or the reader's roles have changed since the visit began.
@@ -67,19 +67,26 @@ public struct PageVisit {
         Set(([token.user] + token.roles).flatMap { inspector.memberships(of: $0) })
     }
 
-    private func source(_ relation: RelationName, join: String?) -> String {
+    private func source(_ read: PageRelations.Read) -> String {
         let alias = LockedFilters.alias(0)
-        let columns = (readable[relation] ?? []).map { "\(alias).\(sqlIdentifier($0))" }
+        let columns = (readable[read.relation] ?? []).map { "\(alias).\(sqlIdentifier($0))" }
         let list = columns.isEmpty ? "1 AS \(alias)" : columns.joined(separator: ", ")
-        return "(SELECT \(list) FROM \(relation.sql) AS \(alias)\(LockedFilters.clause(conditions(relation, join))))"
+        return "(SELECT \(list) FROM \(read.relation.sql) AS \(alias)\(LockedFilters.clause(conditions(read))))"
     }
 
-    private func conditions(_ relation: RelationName, _ join: String?) -> [String] {
+    private func conditions(_ read: PageRelations.Read) -> [String] {
         guard followsRows else { return [] }
+        switch read.reach {
+        // The text is then the same for all visitors, who share its plan and its result.
+        case .noRows: return ["false"]
+        // The join itself leaves out the other rows, and all visitors share the index of its keys.
+        case .partners: return filters.locks(atOrBelow: read.join, depth: 0)
+        case .allRows: break
+        }
         let relations = publication.page.relations
-        guard join == nil, relation != relations.root else { return filters.conditions(of: join) }
+        guard read.join == nil, read.relation != relations.root else { return filters.conditions(of: read.join) }
         // A related table by itself has the rows of all its joins.
-        let ways = relations.joins.filter { $0.relation == relation }.map {
+        let ways = relations.joins.filter { $0.relation == read.relation }.map {
             "(" + filters.conditions(of: $0.alias).joined(separator: " AND ") + ")"
         }
         return ["(" + ways.joined(separator: " OR ") + ")"]

@@ -91,6 +91,33 @@ struct Shop: RelationInspector {
         #expect(sql == expected)
     }
 
+    static let item =
+        #"LEFT JOIN "public"."items" AS "item" ON "item"."maker" = "lines"."maker" "#
+        + #"AND "item"."id" = "lines"."item_id""#
+
+    /// `LINES` stands for the page's relation and its join to items.
+    @Test(arguments: [
+        (#"SELECT "item"."name", sum("lines"."n") FROM LINES WHERE "lines"."n" > 1 GROUP BY 1 ORDER BY 2"#, false),
+        (#"SELECT * FROM LINES"#, false),
+        (#"SELECT "item"."name" FROM LINES LIMIT 0"#, false),
+        (#"SELECT lower("item"."name") FROM LINES"#, true),
+        (#"SELECT "item"."name"::int FROM LINES"#, true),
+        (#"SELECT 1 FROM LINES WHERE "item"."name" = 'tea'"#, true),
+        (#"SELECT 1 FROM LINES WHERE "name" = 'tea'"#, true),
+        (#"SELECT 1 FROM LINES WHERE "ITEM"."name" = 'tea'"#, true),
+        (#"SELECT 1 FROM LINES WHERE "lines"."field" = 'tea'"#, true),
+        (#"SELECT "item"."name" AS "x" FROM LINES ORDER BY "x"::int"#, true),
+        (#"SELECT "name" FROM (SELECT "item"."name" FROM LINES LIMIT 0) AS "inner""#, true),
+        (#"SELECT "item"."name" FROM "public"."orders" AS "lines" ITEM"#, true),
+    ])
+    func aJoinIsConfinedUnlessItsColumnsAreOnlyShown(sql: String, isConfined: Bool) throws {
+        let whole = sql.replacing("LINES", with: #""public"."lines" "# + Self.item)
+            .replacing(" ITEM", with: " " + Self.item)
+        let rewritten = try visit(publish("&dimension=item.name&measure=count")).statement(for: whole)
+        #expect(rewritten.contains("EXISTS") == isConfined)
+        #expect(rewritten.contains("= '7'") != rewritten.contains("WHERE false"))
+    }
+
     @Test(arguments: [
         "{}", "[]", #"{"order.customer": null}"#, #"{"order.customer": []}"#, #"{"order.customer": 7, "n": 1}"#,
     ])

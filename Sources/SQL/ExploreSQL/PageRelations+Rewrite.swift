@@ -1,0 +1,65 @@
+public import Base
+internal import SQLSyntax
+
+extension PageRelations {
+    /// One place where a statement names a relation.
+    public struct Read: Sendable {
+        /// Which of the relation's rows can affect the statement's answer, or make it fail.
+        public enum Reach: Sendable {
+            case noRows
+            /// Those that are joined to rows of the page's relation.
+            case partners
+            case allRows
+        }
+
+        public let relation: RelationName
+        /// Its alias, if it is joined.
+        public let join: String?
+        public let reach: Reach
+    }
+
+    /// Checks the query, and puts a subquery in the place of each relation. `source` makes it, with the `columns` of
+    /// that relation.
+    public func rewrite(query sql: String, columns: [RelationName: [String]], source: (Read) -> String)
+        throws(LeibrixError) -> String
+    {
+        let parser = try parse(sql)
+        let shownOnly = joinsThatAreOnlyShown(parser, columns)
+        var (rewritten, end) = ("", 0)
+        for use in parser.relations {
+            let isShownOnly = use.join.map { shownOnly.contains($0) } ?? false
+            let reach: Read.Reach = parser.wantsNoRows ? .noRows : isShownOnly ? .partners : .allRows
+            let read = Read(relation: use.relation, join: use.join, reach: reach)
+            rewritten += parser.text.string(end..<use.range.lowerBound) + " " + source(read)
+            if !use.hasAlias { rewritten += " AS " + sqlIdentifier(use.relation.name) + " " }
+            end = use.range.upperBound
+        }
+        return rewritten + parser.text.string(end..<parser.text.bytes.count)
+    }
+
+    /// The joins whose columns are selected as they are, and are in no expression or condition: the engine may compute
+    /// those before it joins, on any row. Empty unless it is certain which relation each name means.
+    private func joinsThatAreOnlyShown(_ parser: RestrictedParser, _ columns: [RelationName: [String]]) -> Set<String> {
+        // A subquery could make up keys, or compute with what another has selected. An alias could pose as a parent.
+        guard parser.queries == 1, let first = parser.relations.first, first.relation == root, !first.hasAlias else {
+            return []
+        }
+        var joined: [String: RelationName] = [:]
+        var names: Set<String> = [root.name.lowercased()]
+        for use in parser.relations.dropFirst() {
+            guard let join = joins.first(where: { $0.alias == use.join }),
+                join.parent.map({ joined[$0] != nil }) ?? true, names.insert(join.alias.lowercased()).inserted
+            else { return [] }
+            joined[join.alias] = join.relation
+        }
+        var shown = Set(joined.keys)
+        for column in parser.columns where !column.isPlain {
+            // Any other name may be an item's alias, or a field of a struct, of any of the relations.
+            guard column.path.count == 2, let relation = column.path[0] == root.name ? root : joined[column.path[0]],
+                columns[relation]?.contains(column.path[1]) == true
+            else { return [] }
+            shown.remove(column.path[0])
+        }
+        return shown
+    }
+}
