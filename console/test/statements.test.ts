@@ -4,6 +4,7 @@ import { columnField } from "../src/pages/explore/fields";
 import { parseHostFilters } from "../src/pages/explore/hostMessages";
 import { joinName, proposeKeys, reach } from "../src/pages/explore/keys";
 import { measureTitle, repeatedSummand } from "../src/pages/explore/measures";
+import { loadRanking } from "../src/pages/explore/ranking";
 import { findField, pinned, resolveScope } from "../src/pages/explore/scope";
 import { formatState, parseState, ROWS } from "../src/pages/explore/state";
 import { topSQL, totalSQL } from "../src/pages/explore/statements";
@@ -63,6 +64,27 @@ test("a statement joins only what it reads", () => {
       'LEFT JOIN "public"."customers" AS "order.customer" ON "order.customer"."id" = "order"."customer_id" ' +
       "GROUP BY 1 ORDER BY 2 DESC NULLS LAST, 1 LIMIT 8",
   );
+});
+
+test("a visitor's board filters a related table only if it must", async () => {
+  const state = stateOf(["time", "order.at"], ["range", "7d"], ["dimension", "order.customer.country"]);
+  const scope = { ...scopeOf(state), isPublished: true };
+  const others = Array.from({ length: 200 }, (_, index) => [`C${index}`, 50]);
+  const cases = [
+    { before: [["DE", 4]], previous: [4, 0] },
+    { before: [["FR", 99], ["DE", 98], ...others.slice(2)], previous: [98, 99] },
+    { before: others, previous: [2, 0] },
+  ];
+  for (const { before, previous } of cases) {
+    const current = ["DE", "FR"].map((country) => [country, 9]);
+    const run = async (sql) => (sql.includes(" IN (") ? [["DE", 2]] : sql.endsWith("LIMIT 200") ? before : current);
+    const request = { dimension: scope.dimensions[0], measures: [scope.rank], limit: 7 };
+    const { entries } = await loadRanking(run, scope, request);
+    assert.deepEqual(
+      entries.map((entry) => entry.previous),
+      previous,
+    );
+  }
 });
 
 test("a related table's number is not summed, even if a link asks", () => {

@@ -58,7 +58,7 @@ export function Dashboard({ state, show, origin, heading, actions, children }: P
   const joins = JSON.stringify(state.joins);
   const model = useLoad(
     async (signal) => ({ joins, value: await loadModel(relation, state.joins, origin, signal) }),
-    [joins],
+    [joins, "shown" in origin && JSON.stringify(origin.shown)],
   );
   // Saving a page adds joins that the model already has, and must not blank the page meanwhile.
   const hasJoins = state.joins.every(({ name }) => model.data?.value.joins.some((join) => join.name === name));

@@ -84,9 +84,8 @@ export function Leaderboard(props: Props) {
   const { data, error, isLoading } = useRanking(scope, { dimension, measures: [scope.rank], limit });
   const board = error ? undefined : data?.value;
   const expand = () => update({ expanded: dimension.name });
-  // Such as the visitor's own name. The sample alone cannot tell, and the board alone would come and go with filters.
-  const isOneValue = dimension.isUniform && !error && (board?.entries.length ?? 0) < 2;
-  if (useContext(EmbeddedContext) && isOneValue) return null;
+  // Such as the visitor's own name.
+  if (board?.isOneValue) return null;
   return (
     <section className="board" aria-label={dimension.label} aria-busy={isLoading}>
       <table className="ranking">

@@ -3,6 +3,7 @@ import { ErrorNote, Note } from "../../components/basics";
 import { request } from "../../lib/api";
 import { useLoad } from "../../lib/hooks";
 import { Dashboard } from "./Dashboard";
+import { ModelOrigin } from "./model";
 import { ParsedModel } from "./modelFile";
 import { ExploreState, factorsOf, Filter, parseState, withFilter } from "./state";
 
@@ -24,12 +25,15 @@ interface Props {
   onChange: (view: View) => void;
 }
 
-/** The fields whose values must be seen to read them as times or numbers. */
-function shownFields({ time, measures = [] }: ExploreState, { model }: ParsedModel): string[] {
-  const measured = measures.flatMap(({ aggregate, column }) =>
+/** With the fields whose values must be seen to read them as times or numbers. */
+function originOf(state: ExploreState, hostFilters: Filter[], file: ParsedModel): ModelOrigin {
+  const { time = file.model.time, measures, dimensions } = state;
+  const ranges = [...state.filters, ...hostFilters].flatMap(({ column, range }) => (range ? column : []));
+  const measured = (measures ?? []).flatMap(({ aggregate, column }) =>
     aggregate === "product" ? factorsOf(column) : aggregate === "model" || aggregate === "unique" ? [] : column,
   );
-  return [time ?? model.time ?? "", ...measured];
+  const needsDefaults = time === undefined || !measures || !dimensions;
+  return { file, shown: [time ?? "", ...measured, ...ranges], needsDefaults };
 }
 
 /** New filters from the host replace its earlier ones, and the visitor's. */
@@ -45,7 +49,7 @@ export function PublishedPage({ hostFilters, view, onChange }: Props) {
     <Dashboard
       state={{ ...(view?.state ?? data.state), filters }}
       show={(state) => onChange({ state, hostFilters })}
-      origin={{ file: data.model, shown: shownFields(data.state, data.model) }}
+      origin={originOf(data.state, hostFilters, data.model)}
       heading={<span className="clip">{data.name}</span>}
     />
   );

@@ -35,8 +35,6 @@ export interface Field extends Column {
   monthColumn?: string;
   format?: string;
   isHidden?: boolean;
-  /** All sampled rows have the same value. */
-  isUniform?: boolean;
 }
 
 /** A field's SQL, qualified if the statement has joins. */

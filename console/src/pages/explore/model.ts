@@ -96,9 +96,10 @@ function modelMeasures({ model, expressions }: ParsedModel): Measure[] {
 
 /**
  * An embedded page may not read the catalog: it is given its model, and follows only the joins that it names. Of the
- * hidden fields it samples only those that are `shown` as its time or in a measure.
+ * hidden fields it samples only those that are `shown` as its time, in a measure or in a range; and of the related ones
+ * too, unless it `needsDefaults`.
  */
-export type ModelOrigin = { tenant: string } | { file: ParsedModel; shown: string[] };
+export type ModelOrigin = { tenant: string } | { file: ParsedModel; shown: string[]; needsDefaults: boolean };
 
 async function readCatalog(relation: RelationName, origin: ModelOrigin, signal: AbortSignal) {
   if ("file" in origin) return { file: origin.file, tables: [], dataset: undefined };
@@ -120,8 +121,10 @@ export async function loadModel(relation: RelationName, saved: Join[], origin: M
   const related = await withSavedJoins(found, saved, columns, signal);
   const joins = related.map(({ join }) => join);
   const plain = await loadFields(relation, columns, related, signal);
-  const isSampled = ({ name }: Field) =>
-    !("file" in origin) || origin.shown.includes(name) || !columnSettings(file.model, name).hidden;
+  const isSampled = ({ name, join }: Field) =>
+    !("file" in origin) ||
+    origin.shown.includes(name) ||
+    (!columnSettings(file.model, name).hidden && (!join || origin.needsDefaults));
   const { scanned, samples } = await loadSamples({ relation, joins }, plain.filter(isSampled), signal);
 
   const joined = new Set(
@@ -132,8 +135,7 @@ export async function loadModel(relation: RelationName, saved: Join[], origin: M
   const fields = plain.map((field): Field => {
     const { label = field.label, format, hidden } = columnSettings(file.model, field.name);
     const known = classified.find((one) => one.field.name === field.name);
-    const isUniform = known?.texts.length === 1 && known.filled === known.codes.length;
-    return { ...(known?.field ?? field), label, format, isHidden: hidden, isUniform };
+    return { ...(known?.field ?? field), label, format, isHidden: hidden };
   });
   const shown = classified.filter(({ field }) => !columnSettings(file.model, field.name).hidden);
   const dimensions = chooseDimensions(shown, joined);
@@ -142,6 +144,7 @@ export async function loadModel(relation: RelationName, saved: Join[], origin: M
   const model: Model = {
     relation,
     joins,
+    isPublished: "file" in origin,
     fields,
     file,
     time: timeNamed(file.model.time) ?? timeNamed(chooseTime(shown, dataset?.time_column, relation.name)?.name),

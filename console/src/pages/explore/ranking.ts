@@ -4,7 +4,7 @@ import { Field } from "./fields";
 import { BoundMeasure } from "./measures";
 import { Scope } from "./scope";
 import { Value } from "./state";
-import { moversSQL, topSQL, totalSQL, withoutValues, withText, withValues } from "./statements";
+import { moversSQL, Slice, topSQL, totalSQL, twoValuesSQL, withoutValues, withText, withValues } from "./statements";
 import { Period } from "./time";
 import { Run, toNumber, useTile } from "./useTile";
 
@@ -35,6 +35,20 @@ const numbersOf = (rows: unknown[][]) => new Map(rows.map((row) => [valueOf(row)
 export const groupOf = ({ measures }: Scope, measure: BoundMeasure) =>
   measure.isSimple ? measures.filter(({ isSimple }) => isSimple) : [measure];
 
+const UNFILTERED_VALUES_MAX = 200;
+
+/** The rows of these values in a period. For a visitor all of a related table's cost less than a filter on it. */
+async function fetchValues(run: Run, slice: Slice, dimension: Field, measures: BoundMeasure[], values: Value[]) {
+  if (!values.length) return [];
+  if (slice.scope.isPublished && dimension.join) {
+    const all = await run(topSQL(slice, dimension, measures, UNFILTERED_VALUES_MAX));
+    const found = all.filter((row) => values.includes(valueOf(row)));
+    if (all.length < UNFILTERED_VALUES_MAX || found.length === values.length) return found;
+  }
+  const scope = withValues(slice.scope, dimension, values);
+  return run(topSQL({ ...slice, scope }, dimension, measures, values.length));
+}
+
 export async function loadRanking(run: Run, page: Scope, { dimension, measures, limit, search }: Request) {
   const { rank, time, sortsByChange } = page;
   const scope = withoutValues(page, dimension);
@@ -54,11 +68,11 @@ export async function loadRanking(run: Run, page: Scope, { dimension, measures, 
   const picked = search ? [] : (page.filters.find(({ column }) => column === dimension.name)?.values ?? []);
   const values = [...new Set([...listed, ...picked])];
   const rows = sortsByChange ? [] : top.slice(0, limit);
-  const fetch = async (list: Value[], wanted: BoundMeasure[], period?: Period) =>
-    list.length
-      ? run(topSQL({ scope: withValues(scope, dimension, list), period }, dimension, wanted, list.length))
-      : [];
-  const [others, previous, compared] = await Promise.all([
+  const fetch = (list: Value[], wanted: BoundMeasure[], period?: Period) =>
+    fetchValues(run, { scope, period }, dimension, wanted, list);
+  const [ever, others, previous, compared] = await Promise.all([
+    // In all rows, so that a board does not come and go with the filters.
+    page.isPublished && top.length < 2 ? run(twoValuesSQL(page, dimension)) : undefined,
     fetch(values.slice(rows.length), measures),
     time?.previous && fetch(values, [rank], time.previous).then(numbersOf),
     time?.compared && fetch(values, [rank], time.compared).then(numbersOf),
@@ -80,7 +94,8 @@ export async function loadRanking(run: Run, page: Scope, { dimension, measures, 
     };
   });
   const hasShares = entries.some(({ share }) => share !== undefined);
-  return { entries, measures, place, hasMore: top.length > limit, hasShares, compares: !!previous, sortsByChange };
+  const [hasMore, isOneValue] = [top.length > limit, ever?.length === 1];
+  return { entries, measures, place, hasMore, hasShares, isOneValue, compares: !!previous, sortsByChange };
 }
 
 export function useRanking(scope: Scope, request: Request) {

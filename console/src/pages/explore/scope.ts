@@ -109,6 +109,7 @@ export function resolveScope(state: ExploreState, model: Model, bounds: Bounds |
   return {
     relation: model.relation,
     joins: model.joins,
+    isPublished: model.isPublished,
     model,
     fields: model.fields.filter(({ isHidden }) => !isHidden),
     time,

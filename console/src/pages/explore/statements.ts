@@ -14,6 +14,11 @@ export interface Source {
   relation: RelationName;
   /** All that it may use; parents come first. */
   joins: Join[];
+  /**
+   * The statements are a visitor's. A related table then costs a search for the rows that the visitor's lead to, unless
+   * it is joined and its columns are only shown.
+   */
+  isPublished?: boolean;
 }
 
 /** The joins of these names, and those on the way to them. */
@@ -188,6 +193,9 @@ export const withText = (scope: Scope, field: Field, text?: string): Scope =>
     ? { ...scope, filters: [...scope.filters, { column: field.name, field, excludes: false, values: [], text }] }
     : scope;
 
+export const twoValuesSQL = (source: Source, field: Field) =>
+  compose(source, (reference, from) => `SELECT ${reference(field)}\n${from}\nGROUP BY 1\nLIMIT 2`);
+
 const EDGE_DAYS = 50;
 
 export const datedRowsSQL = (source: Source, field: Field) =>
@@ -238,6 +246,10 @@ export function duplicateKeySQL(relation: RelationName, columns: string[]): stri
   const tail = `GROUP BY ${names.join(", ")} HAVING count(*) > 1 LIMIT 1`;
   return `SELECT 1 FROM ${relationSQL(relation)} WHERE ${where} ${tail}`;
 }
+
+/** The number of rows after these joins, which must include their parents. */
+export const joinedRowsSQL = (relation: RelationName, joins: Join[]) =>
+  `SELECT count(*) FROM ${relationSQL(relation)}${joins.map((join) => joinSQL(join, relation.name)).join("")}`;
 
 /** How many values of a column were sampled, how many of them the target has, and how many are distinct. */
 export function keyMatchesSQL(relation: RelationName, column: string, target: RelationName, key: string): string {

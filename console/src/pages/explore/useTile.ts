@@ -2,7 +2,7 @@ import { query, Result } from "../../lib/api";
 import { relationTitle } from "../../lib/columns";
 import { useLoad } from "../../lib/hooks";
 import { Scope } from "./scope";
-import { duplicateKeySQL, joinHead, Source } from "./statements";
+import { duplicateKeySQL, joinedRowsSQL, joinHead, Source } from "./statements";
 
 export const LIVE_MS = 5_000;
 
@@ -33,9 +33,17 @@ function sharedQuery(sql: string, signal: AbortSignal): Promise<Result> {
   });
 }
 
+/** False also if rows were written between the two counts. */
+async function keepsRowCount({ relation, joins }: Source, signal: AbortSignal): Promise<boolean> {
+  const counts = [[], joins].map((list) => sharedQuery(joinedRowsSQL(relation, list), signal));
+  const [own, joined] = await Promise.all(counts);
+  return own.rows[0][0] === joined.rows[0][0];
+}
+
 /** A key that no constraint keeps unique may have got a duplicate since the page opened, which would multiply sums. */
-export async function checkJoins({ joins }: Source, sql: string, signal: AbortSignal) {
-  const unsure = joins.filter((join) => !join.isConstrained && sql.includes(joinHead(join)));
+export async function checkJoins(source: Source, sql: string, signal: AbortSignal) {
+  const unsure = source.joins.filter((join) => !join.isConstrained && sql.includes(joinHead(join)));
+  if (unsure.length && source.isPublished && (await keepsRowCount(source, signal))) return;
   const checks = unsure.map(async ({ relation, referenced }) => {
     if (!(await sharedQuery(duplicateKeySQL(relation, referenced), signal)).rows.length) return;
     const error = new Error(`${relationTitle(relation)} has several rows with the same ${referenced.join(", ")}.`);
