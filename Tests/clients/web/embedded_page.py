@@ -92,6 +92,8 @@ with peers.running:
             tab.shows("ALTER USER admin PASSWORD", "[role=alert]")
             server.execute("ALTER USER admin PASSWORD 'p'")
             equal(nobody.query("SELECT 1").status_code, 401)
+            nobody.session.auth = ("admin", "p")
+            equal(nobody.query("SELECT 1").status_code, 403)
             tab.fill({"User": "admin", "Password": "p"})
             tab.press("Sign in")
 
