@@ -72,6 +72,10 @@ def check_shop(server, admin):
     )
     equal(seven.rows(by_item), [["tea", "web", 30]])
     equal(both.rows(by_item), [["tea", "web", 30], ["poison", "app", 400]])
+    # Where each name is qualified, the joins alone confine the related tables.
+    equal(seven.rows(by_item.replace('sum("n")', 'sum("lines"."n")')), [["tea", "web", 30]])
+    equal(seven.rows(f'SELECT DISTINCT "item"."name" FROM {LINES} {ITEM}'), [["tea"]])
+    equal(seven.rows('SELECT * FROM "public"."items" LIMIT 0'), [])
     equal(seven.rows('SELECT * FROM "public"."items"'), [[1, "tea"]])
     equal(seven.rows('SELECT * FROM "public"."orders"'), [[1, "web"]])
     equal(
