@@ -1,5 +1,6 @@
-// The statements of the README, docs/sql and docs/dashboards.md, as a newcomer runs them: page after page on one fresh
-// server, in the order they stand in. Blocks marked sql work, blocks marked sql refused are refused with a hint.
+// The statements of the README, docs/sql and the guides to dashboards, as a newcomer runs them: page after page on one
+// fresh server, in the order they stand in. Blocks marked sql work, blocks marked sql refused are refused with a hint,
+// and blocks marked sh sample write the files that later ones read.
 import Foundation
 import PostgresClient
 import Testing
@@ -8,12 +9,13 @@ import Testing
     struct Block {
         var place: String
         var isRefused: Bool
+        var isShell: Bool
         var text: String
     }
 
     static let pages = [
-        "README", "docs/sql/README", "docs/sql/datasets", "docs/sql/tables", "docs/dashboards", "docs/sql/streams",
-        "docs/sql/tenants",
+        "README", "docs/sql/README", "docs/sql/datasets", "docs/sql/tables", "docs/dashboards", "docs/slow-dashboards",
+        "docs/sql/streams", "docs/sql/tenants",
     ]
 
     @Test func statementsWork() throws {
@@ -29,6 +31,11 @@ import Testing
             for block in blocks {
                 // As psql sends them: each statement, which ends with its line, by itself.
                 let text = block.text.split(separator: "/data/lake", omittingEmptySubsequences: false).joined(separator: lake)
+                if block.isShell {
+                    let written = try CommandResult.run("/bin/sh", ["-ec", text])
+                    #expect(written.status == 0, "\(block.place): \(written.output)")
+                    continue
+                }
                 do {
                     for statement in text.components(separatedBy: ";\n") { _ = try connection.query(statement) }
                     #expect(!block.isRefused, "\(block.place) is not refused")
@@ -67,8 +74,10 @@ import Testing
                 if let block = open {
                     blocks.append(block)
                     open = nil
-                } else if line == "```sql" || line == "```sql refused" {
-                    open = Block(place: "\(page).md:\(index + 1)", isRefused: line.hasSuffix("refused"), text: "")
+                } else if ["```sql", "```sql refused", "```sh sample"].contains(String(line)) {
+                    open = Block(
+                        place: "\(page).md:\(index + 1)", isRefused: line.hasSuffix("refused"),
+                        isShell: line.hasSuffix("sample"), text: "")
                 }
             } else {
                 open?.text += line + "\n"
