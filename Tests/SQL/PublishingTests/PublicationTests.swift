@@ -15,7 +15,8 @@ struct Shop: RelationInspector {
     ]
 
     static func facts(_ identity: String, _ columns: String...) -> RelationFacts {
-        RelationFacts(identity: identity, columns: columns.enumerated().map { .init($1, number: $0 + 1) })
+        RelationFacts(
+            identity: identity, columns: columns.enumerated().map { .init($1, number: $0 + 1, keyType: .text) })
     }
 
     func facts(schema: String, name: String) -> RelationFacts? { relations[name] }
@@ -90,12 +91,63 @@ struct Shop: RelationInspector {
         #expect(sql == expected)
     }
 
+    static let item =
+        #"LEFT JOIN "public"."items" AS "item" ON "item"."maker" = "lines"."maker" "#
+        + #"AND "item"."id" = "lines"."item_id""#
+
+    /// `LINES` stands for the page's relation and its join to items.
+    @Test(arguments: [
+        (#"SELECT "item"."name", sum("lines"."n") FROM LINES WHERE "lines"."n" > 1 GROUP BY 1 ORDER BY 2"#, false),
+        (#"SELECT * FROM LINES"#, false),
+        (#"SELECT "item"."name" FROM LINES LIMIT 0"#, false),
+        (#"SELECT lower("item"."name") FROM LINES"#, true),
+        (#"SELECT "item"."name"::int FROM LINES"#, true),
+        (#"SELECT 1 FROM LINES WHERE "item"."name" = 'tea'"#, true),
+        (#"SELECT 1 FROM LINES WHERE "name" = 'tea'"#, true),
+        (#"SELECT 1 FROM LINES WHERE "ITEM"."name" = 'tea'"#, true),
+        (#"SELECT 1 FROM LINES WHERE "lines"."field" = 'tea'"#, true),
+        (#"SELECT "item"."name" AS "x" FROM LINES ORDER BY "x"::int"#, true),
+        (#"SELECT "name" FROM (SELECT "item"."name" FROM LINES LIMIT 0) AS "inner""#, true),
+        (#"SELECT "item"."name" FROM "public"."orders" AS "lines" ITEM"#, true),
+    ])
+    func aJoinIsConfinedUnlessItsColumnsAreOnlyShown(sql: String, isConfined: Bool) throws {
+        let whole = sql.replacing("LINES", with: #""public"."lines" "# + Self.item)
+            .replacing(" ITEM", with: " " + Self.item)
+        let rewritten = try visit(publish("&dimension=item.name&measure=count")).statement(for: whole)
+        #expect(rewritten.contains("EXISTS") == isConfined)
+        #expect(rewritten.contains("= '7'") != rewritten.contains("WHERE false"))
+    }
+
     @Test(arguments: [
         "{}", "[]", #"{"order.customer": null}"#, #"{"order.customer": []}"#, #"{"order.customer": 7, "n": 1}"#,
     ])
     func refusesOtherFiltersThanTheLocked(filters: String) throws {
         let (publication, claim) = (try publish(), try JSON.parse(filters))
         #expect(#expect(throws: LeibrixError.self) { try visit(publication, claim) }?.code == .permissionDenied)
+    }
+
+    @Test(arguments: [
+        (KeyType.number, ["7", "0", "-12"], ["6.6", "0x7", "07", " 7", "7e0", "-0", "+7", "", "-"]),
+        (.date, ["2026-01-31"], ["2026-01-31 10:00", "2026-1-31", "epoch"]),
+        (.boolean, ["true", "false"], ["y", "1"]),
+    ])
+    func aFilterIsThePlainSpellingOfItsValue(type: KeyType, exact: [String], others: [String]) throws {
+        var shop = Shop()
+        shop.relations["orders"]?.columns[1].keyType = type
+        let publication = try publish(in: shop)
+        for text in exact + others {
+            let opens = (try? visit(publication, ["order.customer": .string(text)], in: shop)) != nil
+            #expect(opens == exact.contains(text), "\(text)")
+        }
+    }
+
+    @Test func aLockedColumnHasTheTypeOfAKeyAndKeepsIt() throws {
+        let publication = try publish()
+        var shop = Shop()
+        shop.relations["orders"]?.columns[1].keyType = .number
+        #expect(publication.problem(shop)?.contains("another type") == true)
+        shop.relations["orders"]?.columns[1].keyType = nil
+        #expect(#expect(throws: LeibrixError.self) { try publish(in: shop) }?.code == .invalidOption)
     }
 
     @Test func refusesRelationsThatHaveChanged() throws {
