@@ -86,6 +86,27 @@ int ShownScale(const SmallNumeric &a, const SmallNumeric &b) {
 	return std::max({NUMERIC_SCALE - weight * 4, a.scale, b.scale, 0});
 }
 
+// value * 10^raised / divisor, rounded, where the product does not fit: each step takes as many digits as the remainder
+// has room for. A divisor that is itself a quotient has twenty places, so this is common.
+bool TryLongDivision(UnsignedWide value, int raised, UnsignedWide divisor, Wide &quotient) {
+	int step_max = NUMERIC_DIGITS - CountDigits(divisor);
+	quotient = value / divisor;
+	auto rest = value - quotient * divisor;
+	for (int step; raised > 0; raised -= step) {
+		step = std::min(raised, step_max);
+		if (step <= 0 || quotient < 0 || !TryMultiply(quotient, PowerOfTen(step), quotient)) {
+			return false;
+		}
+		rest *= PowerOfTen(step);
+		auto digits = rest / divisor;
+		rest -= digits * divisor;
+		if (__builtin_add_overflow(quotient, digits, &quotient)) {
+			return false;
+		}
+	}
+	return quotient >= 0 && !__builtin_add_overflow(quotient, int(rest >= divisor - rest), &quotient);
+}
+
 } // namespace
 
 bool SmallQuotient(SmallNumeric &a, const SmallNumeric &b) {
@@ -94,12 +115,16 @@ bool SmallQuotient(SmallNumeric &a, const SmallNumeric &b) {
 	}
 	int scale = ShownScale(a, b);
 	int raised = scale + b.scale - a.scale;
+	bool is_negative = (a.digits < 0) != (b.digits < 0);
 	Wide digits;
-	if (scale > SmallNumeric::DIGITS || raised > NUMERIC_DIGITS || !TryMultiply(a.digits, PowerOfTen(raised), digits)) {
+	if (scale > SmallNumeric::DIGITS) {
+		return false;
+	} else if (raised <= NUMERIC_DIGITS && TryMultiply(a.digits, PowerOfTen(raised), digits)) {
+		digits = RoundedQuotient(Magnitude(digits), Magnitude(b.digits), false, Rounding::HALF_AWAY_FROM_ZERO);
+	} else if (!TryLongDivision(Magnitude(a.digits), raised, Magnitude(b.digits), digits)) {
 		return false;
 	}
-	bool is_negative = (digits < 0) != (b.digits < 0);
-	a = {RoundedQuotient(Magnitude(digits), Magnitude(b.digits), is_negative, Rounding::HALF_AWAY_FROM_ZERO), scale};
+	a = {is_negative ? -digits : digits, scale};
 	return true;
 }
 
