@@ -34,7 +34,7 @@ package struct RouteReport: Sendable {
 
     /// The route's reason, and why each faster route was not taken.
     package var reasons: String {
-        ([decision.reason] + decision.skipped.map { "not \($0.route): \($0.reason)" }).joined(separator: "; ")
+        ([decision.reason] + decision.skipped.map { "not \($0.route.rawValue): \($0.reason)" }).joined(separator: "; ")
     }
 
     /// The source's snapshot of each dataset.
