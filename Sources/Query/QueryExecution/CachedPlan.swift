@@ -21,6 +21,10 @@ package final class CachedPlan: QueryPlan {
     private var boundValues: (values: ExactValues, types: [DataType])?
     /// Planning it in two parts was tried.
     var isUnsplittable: Bool = false
+    /// Of a template: its statements are planned whole, since only then do they teach and read stored subqueries.
+    var isSlow: Bool = false
+    /// Of a whole plan: the slow template in whose place it was made.
+    weak var slowTemplate: CachedPlan?
 
     package init(_ query: consuming PreparedQuery, part: PlanPart = .whole) {
         self.part = part

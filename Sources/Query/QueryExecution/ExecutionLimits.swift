@@ -17,6 +17,8 @@ package enum ExecutionLimits {
     static let openPlanRowsMax = 50_000
     /// Such a plan compares each row with each parameter of an IN (…); of constants the engine makes a hash table.
     static let openPlanParametersMax = 64
+    /// Beside a longer run, a template saves too little planning to do without stored subqueries for it.
+    static let templateRunNanosMax: Int = 15_000_000
     /// Stale results that wait to be computed again. Others expire, and the next reader computes them.
     static let waitingRefreshesMax: Int = 64
     /// Batches fetched in one hop, and the bytes after which a hop ends earlier.

@@ -102,9 +102,13 @@ package final class Executor: @unchecked Sendable {
         plan.planningNanos = CPUClock.threadNanos() - began
         if isKept { plans.insert(plan, for: key) }
         if isKept, parameters != nil, Self.hasOneAggregate(plan), let parts = StatementParts(sql),
-            case let shape = key.ofTemplate(parts.template.sql), templates.value(for: shape) == nil
+            case let shape = key.ofTemplate(parts.template.sql)
         {
-            templates.insert(.seen, for: shape)
+            switch templates.value(for: shape) {
+            case nil: templates.insert(.seen, for: shape)
+            case .planned(let template) where template.isSlow: plan.slowTemplate = template
+            default: break
+            }
         }
         note(plan)
         return (plan, false)
@@ -152,7 +156,9 @@ package final class Executor: @unchecked Sendable {
         else { return nil }
         let template: CachedPlan
         switch templates.value(for: shape) {
-        case .planned(let plan) where plan.facts?.dependencies.hold == true: template = plan
+        case .planned(let plan) where plan.facts?.dependencies.hold == true:
+            guard !plan.isSlow else { return nil }
+            template = plan
         case .unsuitable(let dependencies) where dependencies?.hold ?? true: return nil
         case nil where !isKnown: return nil
         default:

@@ -22,6 +22,8 @@ final class ObservedRun: @unchecked Sendable {
     private var isExecuting: Bool = false
     private var route: String = ""
     private var kept: RerunInput?
+    /// While the executor is held: the one that runs, or that a whole plan stands in for.
+    private weak var template: CachedPlan?
     /// While an attempt runs that the learner could take up. It does not hold this object.
     private var learnable: EngineRequest?
     /// Of a run that was plain, or has left something to build.
@@ -43,6 +45,7 @@ final class ObservedRun: @unchecked Sendable {
         planningNanos += madeNanos + CPUClock.threadNanos() - boundAt
         (isExecuting, route, kept) = (true, routed.decision.route.rawValue, nil)
         _ = connection.takeTaskNanos()
+        template = subqueries == nil ? nil : plan is SplitPlan ? plan.prepared : plan.prepared.slowTemplate
         statement = plan.prepared.kind == .select ? ClientStatement(request, tenant: run.origin.tenant) : nil
         (learnable, forLearner) = (learner != nil && facts.map(Learner.canLearn) == true ? request : nil, nil)
         learnable?.observed = nil
@@ -69,6 +72,8 @@ final class ObservedRun: @unchecked Sendable {
     /// An attempt has ended, however.
     func leaves(_ connection: Connection) {
         if isExecuting { taskNanos += connection.takeTaskNanos() }
+        template?.isSlow = taskNanos > ExecutionLimits.templateRunNanosMax
+        template = nil
         let hasDeferred = connection.deferKernelBuilds(false)
         guard let request = learnable.take(), let facts = routed.query,
             hasDeferred || facts.dependencies.awaitJoinIndex || run.plan != .accelerated,

@@ -1,16 +1,16 @@
 /// When a subquery is stored, and what it may cost. docs/dashboards.md states those that users meet.
 package struct StoredLimits: Sendable {
     /// A statement must spend so much on a subquery to count. The fast paths have served the others well enough.
-    package var statementNanosMin: Int = 10_000_000
+    package var statementNanosMin: Int = 5_000_000
     /// A subquery is stored once so many different statements have spent so much on it together.
     package var statementsMin: Int = 2
-    package var creditNanosMin: Int = 100_000_000
+    package var creditNanosMin: Int = 40_000_000
     /// A page's other tiles may want more columns, so a build waits for a pause, but not for ever.
     package var quietSeconds: Double = 0.5
     package var patienceSeconds: Double = 30
     /// A build is stopped when it has cost so many times what statements have spent on the subquery, and at least this.
-    package var buildCostPerCredit: Int = 10
-    package var buildNanosMin: Int = 1_000_000_000
+    package var buildCostPerCredit: Int = 25
+    package var buildNanosMin: Int = 2_000_000_000
 
     /// After a slower statement the pause is longer in proportion.
     static let quickNanos: Double = 250_000_000
