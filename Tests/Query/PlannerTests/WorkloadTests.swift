@@ -5,7 +5,7 @@ import Testing
 @Suite(.enabled(if: Generator.isInstalled, "needs .deps/venv-clients: scripts/setup --tests"))
 struct WorkloadTests {
     /// The percentage of each workload's spellings that must keep their fast paths. The aim is 95.
-    static let keptPercentMin = ["erp": 65, "usage": 65, "billing": 65, "desk": 85]
+    static let keptPercentMin = ["erp": 85, "usage": 95, "billing": 80, "desk": 90]
     static let usualSpellings = 4
 
     @Test(arguments: keptPercentMin.keys.sorted()) func spellingsAgree(_ name: String) throws {

@@ -1,5 +1,6 @@
 // The C interface of lbx_acceleration.h.
 #include "SQL/DuckDBPostgres/dialect.hpp"
+#include "../normal_form/outer_classes.hpp"
 #include "../rows/ordered_rows.hpp"
 #include "../stages/stages.hpp"
 #include "step_runner.hpp"
@@ -24,7 +25,8 @@ char *lbx_acceleration_install(duckdb_connection connection) {
 			info.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
 			catalog.CreateFunction(context, info);
 		}
-		for (auto function : {FilterMarkerFunction(), FinishCatalogFunction(), SortPrefixFunction()}) {
+		for (auto function :
+		     {FilterMarkerFunction(), FinishCatalogFunction(), SortPrefixFunction(), ClassCatalogFunction()}) {
 			CreateScalarFunctionInfo info(std::move(function));
 			info.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
 			catalog.CreateFunction(context, info);

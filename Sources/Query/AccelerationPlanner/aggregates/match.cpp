@@ -84,7 +84,7 @@ private:
 		auto attempt = [&](Lookups lookups) {
 			std::tie(options.may_split_exactly, options.lookups) = std::tuple(true, lookups);
 			auto result = run();
-			if (result.declined == JoinTree::READS_PARTNERS && std::exchange(options.ignores_duplicates, false)) {
+			if (result.cause == DeclineCause::READS_PARTNERS && std::exchange(options.ignores_duplicates, false)) {
 				result = run();
 			}
 			options.may_split_exactly = false;
@@ -100,8 +100,8 @@ private:
 		}
 		auto needed = attempt(Lookups::WHERE_NEEDED);
 		auto joined = needed.declined.empty() ? needed : attempt(Lookups::NONE);
-		if (joined.declined.empty() && needed.declined == SMALL_DIMENSIONS) {
-			NoteRewrite(optimizer.context, "join index", SMALL_DIMENSIONS);
+		if (joined.declined.empty() && needed.cause == DeclineCause::SMALL_DIMENSIONS) {
+			NoteRewrite(optimizer.context, "join index", needed.declined);
 		}
 		auto last = joined.declined.empty() ? joined : attempt(Lookups::ALL);
 		return last.declined.empty() ? last : joined;
@@ -116,12 +116,35 @@ private:
 		return !columns.count(SIZE_MAX) && columns.size() == distinct.children[0]->expressions.size();
 	}
 
-	// A correlated subquery reads the few rows that its outer values select, so its aggregates are left alone.
-	void MatchRankings(LogicalPlan &plan) {
+	// A correlated subquery reads the few rows that its outer values select. Its partials would be those of all rows,
+	// so they must be few, as days are.
+	void MatchCorrelated(LogicalPlan &plan) {
+		if (!Contains(*plan, Op::LOGICAL_DELIM_GET)) {
+			Match(*plan, nullptr, {});
+			return PlanRanking(search, state, plan);
+		}
 		for (auto &child : plan->children) {
-			MatchRankings(child);
+			MatchCorrelated(child);
+		}
+		if (plan->type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY && search.is_whole) {
+			RewriteOptions options;
+			options.groups_max = state.options.merged_groups_max;
+			bool may_derive = std::exchange(search.may_derive, false);
+			if (auto path = FindPath(plan->children[0]); !path.empty() && ScanOf(**path[0])) {
+				MatchPath(*plan, path, {}, options);
+			}
+			search.may_derive = may_derive;
 		}
 		PlanRanking(search, state, plan);
+	}
+
+	RewriteResult MatchPath(LogicalOperator &op, const Path &path, const Limit &limit, RewriteOptions options) {
+		obstacles.NoteAggregate(*op.children[0], path);
+		auto result = path.empty() ? RewriteResult() : Rewrite(op, path, limit, options);
+		if (!result.declined.empty()) {
+			obstacles.NoteDeclined(path, result.declined);
+		}
+		return result;
 	}
 
 	void MatchInputs(LogicalOperator &op, const Limit &limit) {
@@ -132,7 +155,7 @@ private:
 		for (idx_t i = 0; i < op.children.size(); i++) {
 			auto &child = op.children[i];
 			if (op.type == Op::LOGICAL_DELIM_JOIN && i > 0) {
-				MatchRankings(child);
+				MatchCorrelated(child);
 				continue;
 			}
 			Match(*child, drops_duplicates ? &op.Cast<LogicalDistinct>() : nullptr, LimitBelow(op, limit));
@@ -153,18 +176,13 @@ private:
 			return;
 		}
 		auto path = FindPath(op.children[0]);
-		obstacles.NoteAggregate(*op.children[0], path);
 		auto ignores_duplicates = [](const Bound &call) { return PropertiesOf(*call).ignores_duplicates; };
 		RewriteOptions options;
 		options.is_distinct = distinct && ComparesAllColumns(*distinct);
 		options.ignores_duplicates =
 			options.is_distinct ||
 			(!distinct && std::all_of(op.expressions.begin(), op.expressions.end(), ignores_duplicates));
-		auto result = path.empty() ? RewriteResult() : Rewrite(op, path, limit, options);
-		if (!result.declined.empty()) {
-			state.facts->declined = result.declined;
-			obstacles.NoteDeclined(path, result.declined);
-		}
+		auto result = MatchPath(op, path, limit, options);
 		// A failed statement is tried again without acceleration only if it has an aggregate over epochs.
 		if ((path.empty() || !result.declined.empty()) && search.may_derive && !state.facts->aggregates.empty()) {
 			options.is_derived = true;

@@ -4,29 +4,83 @@
 namespace lbx {
 using namespace duckdb;
 
-void ScanObstacles::NoteAggregate(LogicalOperator &input, const Path &path) {
-	NoteScans(input, true, path);
+static const string FAST_PATH_FOR = "fast path for ";
+
+string ShownName(const ScanBindData &scan) {
+	static const string PREFIX = "stored-subquery-";
+	auto &name = scan.name;
+	bool is_stored =
+		StringUtil::StartsWith(name, PREFIX) && scan.Known() && StringUtil::StartsWith(name, scan.Known()->dataset.id);
+	return is_stored ? "stored subquery " + name.substr(PREFIX.size(), name.find('-', PREFIX.size()) - PREFIX.size())
+	                 : name;
 }
 
-void ScanObstacles::NoteScans(LogicalOperator &op, bool is_reached, const Path &path) {
+void ForgetObstaclesOfUnscanned(LogicalOperator &plan, QueryFacts &facts) {
+	auto is_outdated = [&](const RewriteNote &note) {
+		auto is_its = [&](LogicalOperator &op) {
+			return ScanOf(op) && FAST_PATH_FOR + ShownName(*ScanOf(op)) == note.name;
+		};
+		return StringUtil::StartsWith(note.name, FAST_PATH_FOR) && !AnyOperator(plan, is_its);
+	};
+	facts.rewrites.erase(std::remove_if(facts.rewrites.begin(), facts.rewrites.end(), is_outdated),
+	                     facts.rewrites.end());
+}
+
+void ScanObstacles::NoteAggregate(LogicalOperator &input, const Path &path) {
+	NoteScans(input, nullptr, path);
+}
+
+// Of an operator that partials cannot pass.
+static string NameOfBarrier(const LogicalOperator &op) {
+	switch (op.type) {
+	case LogicalOperatorType::LOGICAL_DELIM_JOIN:
+		return "a correlated subquery";
+	case LogicalOperatorType::LOGICAL_WINDOW:
+		return "a window function";
+	case LogicalOperatorType::LOGICAL_LIMIT:
+		return "a LIMIT";
+	case LogicalOperatorType::LOGICAL_ORDER_BY:
+		return "an ORDER BY";
+	case LogicalOperatorType::LOGICAL_DISTINCT:
+		return "a DISTINCT";
+	case LogicalOperatorType::LOGICAL_UNNEST:
+	case LogicalOperatorType::LOGICAL_GET:
+		return "a set-returning function";
+	case LogicalOperatorType::LOGICAL_MATERIALIZED_CTE:
+	case LogicalOperatorType::LOGICAL_RECURSIVE_CTE:
+		return "a WITH item";
+	case LogicalOperatorType::LOGICAL_UNION:
+	case LogicalOperatorType::LOGICAL_EXCEPT:
+	case LogicalOperatorType::LOGICAL_INTERSECT:
+		return "a set operation";
+	default:
+		return JoinTypeOf(op) == JoinType::OUTER     ? "a FULL JOIN"
+		       : JoinTypeOf(op) != JoinType::INVALID ? "a subquery of IN or EXISTS"
+		                                             : "an operator";
+	}
+}
+
+void ScanObstacles::NoteScans(LogicalOperator &op, const LogicalOperator *barrier, const Path &path) {
 	if (auto scan = ScanOf(op); scan && scan->IsAccelerated()) {
 		auto index = op.Cast<LogicalGet>().table_index;
-		if (!is_reached) {
-			obstacles.emplace(index, Obstacle{"a set operation, window, limit or join that partials cannot pass stands "
-			                                  "between the aggregate and its largest dataset",
-			                                  scan->Known()->RowCount() > RowsOf(path)});
+		if (barrier) {
+			obstacles.emplace(index,
+			                  Obstacle{NameOfBarrier(*barrier) + " stands between the aggregate and the relation",
+			                           scan->Known()->RowCount() > RowsOf(path)});
 		} else if (!path.empty() && path[0]->get() != &op) {
 			obstacles.emplace(index, Obstacle{"it is joined to another relation, which is taken as the fact", false});
 		}
 	}
 	for (idx_t i = 0; op.type != LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY && i < op.children.size(); i++) {
-		NoteScans(*op.children[i], is_reached && (PassesRows(op, i) || IsUnionAll(op)), path);
+		NoteScans(*op.children[i], barrier || PassesRows(op, i) || IsUnionAll(op) ? barrier : &op, path);
 	}
 }
 
 void ScanObstacles::NoteDeclined(const Path &path, const string &obstacle) {
 	if (ScanOf(**path[0])) {
 		obstacles[(*path[0])->Cast<LogicalGet>().table_index] = {obstacle, true};
+	} else {
+		of_union = obstacle;
 	}
 }
 
@@ -37,6 +91,12 @@ void ScanObstacles::Report(ClientContext &context, LogicalOperator &plan, QueryF
 	for (auto &relation : facts.relations) {
 		largest = MaxValue<idx_t>(largest, relation.numbers.rows);
 	}
+	idx_t largest_scanned = 0;
+	EachOperator(plan, [&](LogicalOperator &op) {
+		bool counts = ScanOf(op) && ScanOf(op)->IsAccelerated();
+		largest_scanned = MaxValue<idx_t>(largest_scanned, counts ? ScanOf(op)->Known()->RowCount() : 0);
+	});
+	facts.declined = of_union.empty() ? facts.declined : of_union;
 	AnyOperator(plan, [&](LogicalOperator &op) {
 		auto scan = ScanOf(op);
 		if (!scan || !scan->IsAccelerated()) {
@@ -44,11 +104,14 @@ void ScanObstacles::Report(ClientContext &context, LogicalOperator &plan, QueryF
 		}
 		auto rows = scan->Known()->RowCount();
 		auto known = obstacles.find(op.Cast<LogicalGet>().table_index);
-		if (known != obstacles.end() && known->second.is_decisive && rows > decisive_rows) {
+		bool is_large = rows * LARGE_SHARE >= largest;
+		// A small relation's obstacle matters only where it is all that the plan reads.
+		if (known != obstacles.end() && known->second.is_decisive && rows >= decisive_rows &&
+		    (is_large || (facts.aggregates.empty() && rows * LARGE_SHARE >= largest_scanned))) {
 			std::tie(facts.declined, decisive_rows) = std::tuple(known->second.text, rows);
 		}
-		if (facts.relations.size() > 1 && !obstacles.empty() && rows * LARGE_SHARE >= largest) {
-			NoteRewrite(context, "fast path for " + scan->name,
+		if (facts.relations.size() > 1 && !obstacles.empty() && is_large) {
+			NoteRewrite(context, FAST_PATH_FOR + ShownName(*scan),
 			            known != obstacles.end() ? known->second.text : "no aggregate reads its rows");
 		}
 		return false;

@@ -6,6 +6,12 @@
 
 namespace lbx {
 
+// The relation's name. A stored subquery has its number in leibrix.stored_subqueries.
+string ShownName(const ScanBindData &scan);
+
+// After a later pass has taken scans out of the plan.
+void ForgetObstaclesOfUnscanned(LogicalOperator &plan, QueryFacts &facts);
+
 class ScanObstacles {
 public:
 	// Before an aggregate over `input` is rewritten along `path`, which may be empty.
@@ -22,10 +28,11 @@ private:
 		bool is_decisive;
 	};
 
-	void NoteScans(LogicalOperator &op, bool is_reached, const Path &path);
+	void NoteScans(LogicalOperator &op, const LogicalOperator *barrier, const Path &path);
 
 	// By the scan's table index.
 	std::map<idx_t, Obstacle> obstacles;
+	string of_union;
 };
 
 } // namespace lbx

@@ -1,5 +1,6 @@
 #include "paths.hpp"
 #include "../derived/calendars.hpp"
+#include "../joins/index_joins.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -54,7 +55,6 @@ idx_t RowsOf(const Path &path) {
 
 // Whether statistics say that the join finds at most one row of the path's scan by a key. The join index checks it.
 static bool IsOneSide(LogicalOperator &join, idx_t side, const Path &path) {
-	constexpr double DISTINCT_SHARE_MIN = 0.85;
 	if (join.type != LogicalOperatorType::LOGICAL_COMPARISON_JOIN) {
 		return false;
 	}
@@ -62,13 +62,18 @@ static bool IsOneSide(LogicalOperator &join, idx_t side, const Path &path) {
 	return std::any_of(conditions.begin(), conditions.end(), [&](const JoinCondition &condition) {
 		auto origin = OriginOf(*join.children[side], side == 0 ? *condition.left : *condition.right);
 		return condition.comparison == ExpressionType::COMPARE_EQUAL && origin.scan == path[0]->get() &&
-		       origin.DistinctValues() >= DISTINCT_SHARE_MIN * RowsOf(path);
+		       origin.LooksUnique();
 	});
 }
 
 static bool IsRightTheFact(LogicalOperator &join, const Path &left, const Path &right) {
 	bool is_left_one = IsOneSide(join, 0, left), is_right_one = IsOneSide(join, 1, right);
-	return is_left_one == is_right_one ? RowsOf(right) > RowsOf(left) : is_left_one;
+	if (is_left_one != is_right_one) {
+		return is_left_one;
+	}
+	// Of one to one, a few rows look up their partners sooner than many rows find that they have none.
+	auto [fewer, more] = std::minmax({RowsOf(left), RowsOf(right)});
+	return (RowsOf(right) > RowsOf(left)) != (is_left_one && fewer * SCANNED_ROWS_PER_FETCH <= more);
 }
 
 Path FindPath(unique_ptr<LogicalOperator> &plan) {

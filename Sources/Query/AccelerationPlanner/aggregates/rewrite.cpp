@@ -2,6 +2,7 @@
 #include "SQL/DuckDBPostgres/functions/numeric/summands.hpp"
 #include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 #include "../derived/calendars.hpp"
+#include "obstacles.hpp"
 #include "plain_partials.hpp"
 #include "splitter.hpp"
 
@@ -63,6 +64,7 @@ public:
 	// Whether Run took the groups as they are, see RewriteOptions.
 	bool is_split_exactly = false;
 	vector<LogicalOperator *> branches;
+	DeclineCause cause = DeclineCause::OTHER;
 
 	// Of the filter part of a statement: its conditions, if none is left for the plan above. Returns why not.
 	string TakeFilter() {
@@ -109,7 +111,8 @@ public:
 		}
 		if (options.lookups == RewriteOptions::Lookups::WHERE_NEEDED && !is_split_exactly && !filters_dimension &&
 		    tree.DimensionRows() <= state.options.merged_groups_max) {
-			return SMALL_DIMENSIONS;
+			cause = DeclineCause::SMALL_DIMENSIONS;
+			return "grouping by the keys of small dimensions is as fast";
 		}
 		is_split_exactly |= aggregate->is_final = HasManyGroups();
 		auto ranked = SplitAll(limit);
@@ -357,9 +360,11 @@ private:
 		auto is_column = [](const Bound &expression) { return ColumnOf(*expression); };
 		for (idx_t i = 1, last = LastFillingJoin(path); i < last; i++) {
 			auto &op = **path[i];
+			auto is_null = [](const Bound &value) { return ConstantOf(*value) && ConstantOf(*value)->IsNull(); };
+			auto is_filled_alike = [&](const Bound &value) { return is_column(value) || is_null(value); };
 			if ((op.children.size() > 1 && i < filling_join) ||
 			    (op.type == Op::LOGICAL_PROJECTION &&
-			     !std::all_of(op.expressions.begin(), op.expressions.end(), is_column))) {
+			     !std::all_of(op.expressions.begin(), op.expressions.end(), is_filled_alike))) {
 				return false;
 			}
 		}
@@ -403,13 +408,16 @@ private:
 				estimate.kernel_groups = 1;
 			}
 		}
-		auto name = !scan ? "the UNION ALL" : (scan->facts ? "table " : "dataset ") + scan->name;
+		auto name = !scan                            ? "the UNION ALL"
+		            : ShownName(*scan) != scan->name ? ShownName(*scan)
+		                                             : (scan->facts ? "table " : "dataset ") + scan->name;
 		return StringUtil::Replace(Ask(state, estimate), "the dataset", name);
 	}
 
 	string CollectSimplified() {
 		Collect();
 		if (!tree.declined.empty()) {
+			cause = tree.reads_partners ? DeclineCause::READS_PARTNERS : cause;
 			return tree.declined;
 		}
 		// Terms are compared, and run, in the form that the optimizer would give them.
@@ -610,7 +618,7 @@ RewriteResult RewriteAggregate(Optimizer &optimizer, FactsState &state, JoinSear
 		state.facts->ForgetAppliedRewrites(noted);
 	}
 	bool is_final = declined.empty() && rewrite.IsFinal();
-	return {std::move(declined), rewrite.is_split_exactly, is_final, std::move(rewrite.branches)};
+	return {std::move(declined), rewrite.is_split_exactly, is_final, std::move(rewrite.branches), rewrite.cause};
 }
 
 } // namespace lbx

@@ -31,7 +31,8 @@ struct RewriteOptions {
 	idx_t groups_max = SIZE_MAX;
 };
 
-constexpr const char *SMALL_DIMENSIONS = "grouping by the keys of small dimensions is as fast";
+// Those after which another attempt is made, or another note.
+enum class DeclineCause { OTHER, READS_PARTNERS, SMALL_DIMENSIONS };
 
 struct RewriteResult {
 	// Why nothing was changed.
@@ -41,6 +42,7 @@ struct RewriteResult {
 	bool is_final = false;
 	// The aggregates that it has put into the branches of a UNION ALL.
 	vector<duckdb::LogicalOperator *> branches;
+	DeclineCause cause = DeclineCause::OTHER;
 };
 
 // A table's rows of now serve for estimates alone: the plan relies on its facts. Null if they cannot be read.

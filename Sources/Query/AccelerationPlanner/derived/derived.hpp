@@ -29,6 +29,8 @@ struct PlanKnowledge {
 	std::map<idx_t, vector<duckdb::ColumnBinding>> ordered;
 	// Comparisons of a window function's result. Rows that fail one are dropped further up.
 	vector<Bound> rank_conditions;
+	// By a snapshot's serial and a column.
+	std::map<std::pair<uint64_t, column_t>, bool> proven_keys;
 };
 
 // Memory that is held outside DuckDB's buffers, and counts against its limit. One thread adds to it.
@@ -60,7 +62,7 @@ struct DerivedInput {
 idx_t RowsAtMost(PlanKnowledge &search, duckdb::LogicalOperator &plan);
 // Whether the operator has all its rows at hand before it gives the first, so that holding them costs little more.
 bool HoldsRows(JoinSearch &search, duckdb::LogicalOperator &plan);
-// Whether its operators guarantee that no two rows agree in these columns.
+// Whether its operators, or a proven key of a dataset, guarantee that no two rows agree in these columns.
 bool IsUnique(PlanKnowledge &search, duckdb::LogicalOperator &plan, const vector<duckdb::ColumnBinding> &columns);
 // Nothing if the statement can have no derived relation, or the subplan reads a row from outside.
 std::optional<DerivedInput> Derive(JoinSearch &search, LogicalPlan &plan);
@@ -90,6 +92,13 @@ private:
 // After the optimizer. Makes each source wait for the subplans below it.
 void RunDerivedInputsFirst(duckdb::Binder &binder, LogicalPlan &plan);
 duckdb::TableFunction EstimateFunction();
+
+// joins/unique_columns.cpp
+
+// The rows of a scan, if a plan may be fitted to them: a dataset that is wholly here, and of which no policy hides any.
+shared_ptr<Snapshot> ReadableRows(ClientContext &context, duckdb::LogicalOperator &scan);
+// Whether each of those rows has its own value in the relation's column, and none NULL.
+bool IsProvenKey(PlanKnowledge &plans, duckdb::LogicalGet &scan, column_t column);
 
 // collector.cpp
 

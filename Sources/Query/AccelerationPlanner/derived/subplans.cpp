@@ -84,6 +84,24 @@ const Expression &WithoutIntegerCast(const Expression &value) {
 	return is_exact ? *cast->child : value;
 }
 
+bool IsUniqueGet(PlanKnowledge &search, LogicalGet &get, const vector<ColumnBinding> &columns) {
+	if (ScanOf(get)) {
+		auto &ids = get.GetColumnIds();
+		return std::any_of(columns.begin(), columns.end(), [&](auto &column) {
+			bool is_own = column.table_index == get.table_index && column.column_index < ids.size();
+			return is_own && !ids[column.column_index].HasChildren() &&
+			       IsProvenKey(search, get, ids[column.column_index].GetPrimaryIndex());
+		});
+	}
+	if (get.function.name == "generate_series" || get.function.name == "range") {
+		// Its input has the arguments of each series.
+		return ContainsAll(columns, {{get.table_index, 0}}) &&
+		       (get.children.empty() || IsUnique(search, *get.children[0], {}));
+	}
+	auto key = search.ordered.find(get.table_index);
+	return key != search.ordered.end() && !key->second.empty() && ContainsAll(columns, key->second);
+}
+
 struct EstimateData final : TableFunctionData {
 	explicit EstimateData(idx_t rows) : rows(rows) {}
 	unique_ptr<FunctionData> Copy() const override { return make_uniq<EstimateData>(rows); }
@@ -111,6 +129,9 @@ idx_t RowsAtMost(PlanKnowledge &search, LogicalOperator &plan) {
 		if (rows && rows->has_estimated_cardinality) {
 			return rows->estimated_cardinality;
 		}
+	}
+	if (plan.type == Op::LOGICAL_CHUNK_GET) {
+		return plan.Cast<LogicalColumnDataGet>().collection->Count();
 	}
 	if (auto definition = DefinitionOf(search, plan)) {
 		// Items that each read the one before twice would take exponential time.
@@ -154,6 +175,8 @@ bool IsUnique(PlanKnowledge &search, LogicalOperator &plan, const vector<ColumnB
 	switch (plan.type) {
 	case Op::LOGICAL_DUMMY_SCAN:
 		return true;
+	case Op::LOGICAL_EXPRESSION_GET:
+		return plan.Cast<LogicalExpressionGet>().expressions.size() == 1 && IsUnique(search, *plan.children[0], {});
 	case Op::LOGICAL_CROSS_PRODUCT:
 		return IsUnique(search, *plan.children[0], columns) && IsUnique(search, *plan.children[1], columns);
 	case Op::LOGICAL_LIMIT:
@@ -180,16 +203,8 @@ bool IsUnique(PlanKnowledge &search, LogicalOperator &plan, const vector<ColumnB
 			others.push_back(ColumnOf(*target) ? ColumnOf(*target)->binding : ColumnBinding());
 		}
 		return !others.empty() && ContainsAll(columns, others);
-	case Op::LOGICAL_GET: {
-		if (auto &get = plan.Cast<LogicalGet>();
-		    get.function.name == "generate_series" || get.function.name == "range") {
-			// Its input has the arguments of each series.
-			return ContainsAll(columns, {{get.table_index, 0}}) &&
-			       (get.children.empty() || IsUnique(search, *get.children[0], {}));
-		}
-		auto key = search.ordered.find(plan.Cast<LogicalGet>().table_index);
-		return key != search.ordered.end() && !key->second.empty() && ContainsAll(columns, key->second);
-	}
+	case Op::LOGICAL_GET:
+		return IsUniqueGet(search, plan.Cast<LogicalGet>(), columns);
 	default:
 		auto definition = DefinitionOf(search, plan);
 		for (auto &column : definition ? columns : vector<ColumnBinding>()) {

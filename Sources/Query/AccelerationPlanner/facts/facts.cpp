@@ -2,6 +2,7 @@
 #include "SQL/DuckDBPostgres/dialect.hpp"
 #include "SQL/DuckDBPostgres/optimizer/optimizer.hpp"
 #include "SQL/DuckDBPostgres/passes/row_policies.hpp"
+#include "../joins/index_joins.hpp"
 #include "../reruns/reruns.hpp"
 #include "../rows/rows.hpp"
 #include "../stored/stored.hpp"
@@ -62,6 +63,11 @@ static void AddTimeRange(lbx_relation_facts &relation, const Snapshot &snapshot,
 
 bool QueryFacts::HasTemplates() const {
 	return std::any_of(aggregates.begin(), aggregates.end(), [](auto &aggregate) { return aggregate->IsTemplate(); });
+}
+
+bool QueryFacts::HasRowsElsewhere() const {
+	auto is_elsewhere = [](auto &own) { return own.numbers.kind == LBX_SHARDED_DATASET || own.numbers.is_partial; };
+	return std::any_of(relations.begin(), relations.end(), is_elsewhere);
 }
 
 void QueryFacts::NoteAggregates() {
@@ -191,12 +197,11 @@ static void NormalizeBound(Binder &binder, FactsState &state, BoundStatement &st
 	}
 	Rewriting rewriting(state);
 	RuleContext rules(binder, state, statement.plan);
-	rules.keeps_unread_columns = state.extraction != nullptr;
-	ApplyRules(rules, RulePhase::BOUND);
+	ApplyRules(rules, RulePhase::WRITTEN);
 	auto dialect = DialectState::Of(binder.context);
 	if (state.part != LBX_PLAN_WHOLE || dialect->likeness != DialectState(nullptr).likeness ||
 	    dialect->connection->drafts) {
-		return;
+		return ApplyRules(rules, RulePhase::BOUND);
 	}
 	if (state.extraction) {
 		ExtractSubquery(rules, *state.extraction, statement);
@@ -204,6 +209,7 @@ static void NormalizeBound(Binder &binder, FactsState &state, BoundStatement &st
 		// A locked filter would be lifted like any other, to where the visitor's conditions stand.
 		UseStoredSubqueries(rules, *state.stored);
 	}
+	ApplyRules(rules, RulePhase::BOUND);
 }
 
 // By the names that were looked up, since a materialized view has policies too, and is no longer in the plan.
@@ -270,6 +276,7 @@ static void ApplyRewrites(OptimizerExtensionInput &input, unique_ptr<LogicalOper
 	} else {
 		facts.plan = PlanKey(input.context, *plan);
 		facts.NoteAggregates();
+		PlanIndexJoins(input.optimizer, state, plan);
 	}
 }
 

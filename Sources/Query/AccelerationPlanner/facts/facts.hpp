@@ -52,6 +52,8 @@ struct QueryFacts {
 	string key;
 
 	bool HasTemplates() const;
+	// On shards, or at the source.
+	bool HasRowsElsewhere() const;
 	// Once the aggregates are there: sets the key, and adds their time ranges to the relations.
 	void NoteAggregates();
 	// After an attempt that left the plan as it was. `first` is the number of notes before it. Its obstacles stay.

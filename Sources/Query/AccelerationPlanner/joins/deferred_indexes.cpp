@@ -34,9 +34,7 @@ idx_t RowCost(const Dimension &dimension) {
 
 // A warm-up reads only rows that are in this process.
 bool CanWarmUp(ClientContext &context, const QueryFacts &facts) {
-	auto is_elsewhere = [](auto &own) { return own.numbers.kind == LBX_SHARDED_DATASET || own.numbers.is_partial; };
-	return !context.registered_state->Get<StageShards>(StageShards::KEY) &&
-	       std::none_of(facts.relations.begin(), facts.relations.end(), is_elsewhere);
+	return !context.registered_state->Get<StageShards>(StageShards::KEY) && !facts.HasRowsElsewhere();
 }
 
 } // namespace

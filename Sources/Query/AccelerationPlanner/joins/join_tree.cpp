@@ -45,10 +45,7 @@ JoinSearch::JoinSearch(Optimizer &optimizer, FactsState &state, LogicalPlan &roo
 	  is_whole(state.part == LBX_PLAN_WHOLE && !state.declares &&
                !context.registered_state->Get<StageShards>(StageShards::KEY)) {
 	// Stages and sources run only DuckDB's own operators.
-	auto is_elsewhere = [](auto &own) { return own.numbers.kind == LBX_SHARDED_DATASET || own.numbers.is_partial; };
-	auto &relations = state.facts->relations;
-	may_derive =
-		(is_whole || state.part == LBX_PLAN_TEMPLATE) && std::none_of(relations.begin(), relations.end(), is_elsewhere);
+	may_derive = (is_whole || state.part == LBX_PLAN_TEMPLATE) && !state.facts->HasRowsElsewhere();
 }
 
 Bound JoinTree::Input::Call(optional_idx column) const {
@@ -164,7 +161,7 @@ Bound JoinTree::ColumnOfInput(Input &input, const BoundColumnRefExpression &colu
 		auto is_own = [&](auto &key) { return ColumnOf(*key) && ColumnOf(*key)->binding == own.binding; };
 		auto &keys = input.dimension->keys;
 		if (input.dimension->allows_duplicates && std::none_of(keys.begin(), keys.end(), is_own)) {
-			declined = READS_PARTNERS;
+			std::tie(declined, reads_partners) = std::tuple("it reads a join that is not to-one", true);
 		}
 	});
 	bool needs_test = input.kind == Input::LEFT && !(input.residual.empty() && IsNullWithoutRow(*value));

@@ -87,7 +87,7 @@ public:
 	bool may_derive = true;
 	// Repeated rows would not change the result, so an inner join need not be to-one. Unless its columns are read.
 	bool ignores_duplicates = false;
-	static constexpr const char *READS_PARTNERS = "it reads a join that is not to-one";
+	bool reads_partners = false;
 
 private:
 	struct Condition;

@@ -8,7 +8,7 @@ using namespace duckdb;
 namespace {
 
 // A dimension is scanned while a statement is planned, so the rows read must be few, also beside the fact's.
-constexpr idx_t SCANNED_ROWS_MAX = 250'000, TINY_DIMENSION_ROWS = 16'384, FACT_ROWS_PER_SCANNED_ROW = 8;
+constexpr idx_t SCANNED_ROWS_MAX = 250'000, TINY_DIMENSION_ROWS = 16'384, FACT_ROWS_PER_SCANNED_ROW = 3;
 constexpr idx_t LISTED_KEYS_MAX = 64;
 
 // Conditions that read nothing but one dimension, by one column of the fact.

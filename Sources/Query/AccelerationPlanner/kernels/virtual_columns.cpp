@@ -1,5 +1,6 @@
 #include "virtual_columns.hpp"
 #include "../aggregates/aggregate.hpp"
+#include "../normal_form/outer_classes.hpp"
 #include "SQL/DuckDBPostgres/functions/numeric/summands.hpp"
 #include "SQL/DuckDBPostgres/functions/types/long_lists.hpp"
 
@@ -12,13 +13,13 @@ namespace {
 constexpr double FEW_COMBINATIONS = 65536;
 constexpr idx_t SUMMAND_MEMO_VALUES_MAX = 16384;
 
-// It trusts no function but a lookup, a long list and the parts of a summand, since not all declare their errors.
+// It trusts no function but the planner's own, since not all declare their errors.
 bool CannotFail(const Expression &expression) {
 	switch (expression.GetExpressionClass()) {
 	case ExpressionClass::BOUND_FUNCTION:
 	case ExpressionClass::BOUND_CAST:
 		if (!LookupOf(expression) && !IsSummandPart(expression) && !LongListOf(expression) &&
-		    &WithoutIntegerWidening(expression) == &expression) {
+		    !IsClassCall(expression) && &WithoutIntegerWidening(expression) == &expression) {
 			return false;
 		}
 	default:
@@ -159,7 +160,7 @@ bool VirtualColumns::IsOperand(const Expression &part, const Cut &cut) {
 	if (cut.keeps_whole || KindOf(part.return_type) == LBX_VALUE_OPAQUE || ColumnOf(WithoutIntegerWidening(part))) {
 		return false;
 	}
-	if (LookupOf(part)) {
+	if (LookupOf(part) || IsClassCall(part)) {
 		return true;
 	}
 	auto columns = ColumnsOf(part);
@@ -237,8 +238,8 @@ uint32_t VirtualColumns::Add(const Expression &expression, Use use, lbx_value_ki
 	computed.time = TimeFunctionOf(expression);
 	// Arithmetic is cheaper than a memo by row, and a filter's rows are cached as a selection.
 	bool is_condition = use == Use::FILTER || (expression.return_type == LogicalType::BOOLEAN && !LookupOf(expression));
-	bool is_costly =
-		LookupOf(expression) || (cut.columns.size() == 1 && (HasLookup(expression) || ReadsText(cut.columns)));
+	bool is_costly = LookupOf(expression) || IsClassCall(expression) ||
+	                 (cut.columns.size() == 1 && (HasLookup(expression) || ReadsText(cut.columns)));
 	computed.is_transient = ReadsDerived(expression);
 	bool is_kept = !computed.is_transient && (use == Use::KEY || (is_costly && !is_condition));
 	computed.signature = is_kept ? signature : "";

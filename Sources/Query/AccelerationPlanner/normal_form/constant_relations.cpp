@@ -12,6 +12,11 @@
 //
 //   SELECT sum(amount * rate) FROM lines JOIN (VALUES (1, 1.0), (2, 0.5)) r(entity, rate) USING (entity)
 //   SELECT sum(amount * CASE WHEN entity = 1 THEN 1.0 WHEN entity = 2 THEN 0.5 END) FROM lines WHERE entity IN (1, 2)
+//
+// So does one that IN or ANY searches:
+//
+//   … WHERE channel = ANY (ARRAY['web', 'shop'])
+//   … WHERE channel IN ('web', 'shop')
 #include "../aggregates/properties.hpp"
 #include "../kernels/kernel_plan.hpp"
 #include "rules.hpp"
@@ -100,6 +105,14 @@ vector<KnownRow> RowsOfValues(ClientContext &context, LogicalOperator &op, idx_t
 	if (op.type == LogicalOperatorType::LOGICAL_PROJECTION) {
 		for (auto &input : RowsOfValues(context, *op.children[0], count_max)) {
 			are_known = are_known && add(op.expressions, input);
+		}
+	} else if (op.type == LogicalOperatorType::LOGICAL_UNNEST && op.expressions.size() == 1 &&
+	           op.children[0]->type == LogicalOperatorType::LOGICAL_DUMMY_SCAN) {
+		auto list = EvaluateOnRow(context, *op.expressions[0]->Cast<BoundUnnestExpression>().child, {});
+		are_known = list && !list->IsNull() && list->type().id() == LogicalTypeId::LIST &&
+		            ListValue::GetChildren(*list).size() <= count_max;
+		for (idx_t i = 0; are_known && i < ListValue::GetChildren(*list).size(); i++) {
+			rows.push_back({{ColumnBinding(op.GetTableIndex()[0], 0), ListValue::GetChildren(*list)[i]}});
 		}
 	} else if (op.type == LogicalOperatorType::LOGICAL_EXPRESSION_GET &&
 	           op.children[0]->type == LogicalOperatorType::LOGICAL_DUMMY_SCAN) {
@@ -240,6 +253,15 @@ Bound ChoiceByKey(const ValuesKey &key, const vector<KnownRow> &rows, const Boun
 	return std::move(choice);
 }
 
+Bound IsAmong(const ValuesKey &key) {
+	auto list = make_uniq<BoundOperatorExpression>(ExpressionType::COMPARE_IN, LogicalType::BOOLEAN);
+	list->children.push_back(key.column->Copy());
+	for (auto &value : key.values) {
+		list->children.push_back(make_uniq<BoundConstantExpression>(value));
+	}
+	return std::move(list);
+}
+
 bool FoldValues(RuleContext &context, LogicalPlan &plan, idx_t side, const Readers &readers) {
 	// Each row costs a comparison wherever a column is read.
 	constexpr idx_t ROWS_MAX = 32;
@@ -265,17 +287,16 @@ bool FoldValues(RuleContext &context, LogicalPlan &plan, idx_t side, const Reade
 	if (!key) {
 		return false;
 	}
+	auto mark = JoinTypeOf(*plan) == JoinType::MARK ? optional_idx(plan->Cast<LogicalJoin>().mark_index) : optional_idx();
 	ReplaceInReaders(readers, [&](auto &column) {
+		if (mark == column.binding.table_index) {
+			return IsAmong(*key);
+		}
 		return KnownValue(rows[0], column.binding) ? ChoiceByKey(*key, rows, column) : nullptr;
 	});
 	plan = is_inner ? WithoutSide(*plan, side) : std::move(plan->children[0]);
 	if (is_inner) {
-		auto list = make_uniq<BoundOperatorExpression>(ExpressionType::COMPARE_IN, LogicalType::BOOLEAN);
-		list->children.push_back(key->column->Copy());
-		for (auto &value : key->values) {
-			list->children.push_back(make_uniq<BoundConstantExpression>(value));
-		}
-		AddFilter(plan, std::move(list));
+		AddFilter(plan, IsAmong(*key));
 	}
 	return true;
 }
@@ -295,7 +316,8 @@ void FoldJoinsBelow(RuleContext &context, LogicalPlan &plan, Readers readers, Jo
 		FoldJoinsBelow(context, op.children[side], !is_join || KeepsRowsOf(op, side) ? readers : Readers(), fold);
 	}
 	for (idx_t side = 0; passes && is_join && side < 2; side++) {
-		bool may_go = IsInnerJoin(op) || (side == 1 && JoinTypeOf(op) == JoinType::LEFT);
+		bool is_test = fold == FoldValues && op.type == LogicalOperatorType::LOGICAL_COMPARISON_JOIN && JoinTypeOf(op) == JoinType::MARK;
+		bool may_go = IsInnerJoin(op) || (side == 1 && (JoinTypeOf(op) == JoinType::LEFT || is_test));
 		if (may_go && fold(context, plan, side, readers)) {
 			return context.Applied();
 		}

@@ -90,13 +90,6 @@ public:
 	}
 
 private:
-	static bool HasBlockBelow(LogicalOperator &plan) {
-		return AnyOperator(plan, [](LogicalOperator &op) {
-			return op.type != Op::LOGICAL_GET && op.type != Op::LOGICAL_PROJECTION && op.type != Op::LOGICAL_FILTER &&
-			       JoinTypeOf(op) == JoinType::INVALID;
-		});
-	}
-
 	// Comparisons that hold for all rows of a join's input, since a filter in it has them.
 	static void EachKnownCondition(LogicalOperator &op, const std::function<void(const Expression &)> &visit) {
 		for (idx_t i = 0; op.type == Op::LOGICAL_FILTER && i < op.expressions.size(); i++) {

@@ -108,6 +108,10 @@ public:
 		    !IsUnique(context, *join.children[0], left_keys)) {
 			return;
 		}
+		if (RowsOf(FindPath(join.children[0])) > context.state.options.merged_groups_max &&
+		    Contains(*join.children[0], Op::LOGICAL_FILTER)) {
+			return context.Decline(RuleObstacle::FEW_OUTER_ROWS);
+		}
 		auto fits_group = [&](const Bound &group) { return ReadsOnly(*group, left) || IsNullIfFilled(*group); };
 		auto fits_call = [&](const Bound &call) { return IgnoresFilledRow(call->Cast<BoundAggregateExpression>()); };
 		if (!std::all_of(aggregate.groups.begin(), aggregate.groups.end(), fits_group) ||
@@ -131,7 +135,9 @@ private:
 	}
 
 	static bool CountsRows(const BoundAggregateExpression &call) {
-		return call.function.name == "count_star" && !call.filter;
+		auto value = call.children.size() == 1 && !call.IsDistinct() ? ConstantOf(*call.children[0]) : nullptr;
+		return PropertiesOf(call).kind == AggregateProperties::COUNT && !call.filter &&
+		       (call.children.empty() || (value && !value->IsNull()));
 	}
 
 	bool IgnoresFilledRow(const BoundAggregateExpression &call) const {

@@ -112,6 +112,11 @@ void RenameColumns(LogicalOperator &root, const vector<ColumnBinding> &before, c
 	Rename(root, names, except);
 }
 
+void ResetDepth(Bound &expression) {
+	ExpressionIterator::VisitExpressionMutable<BoundColumnRefExpression>(
+		expression, [](BoundColumnRefExpression &column, Bound &) { column.depth = 0; });
+}
+
 void AddFilter(LogicalPlan &plan, Bound condition) {
 	if (plan->type != Op::LOGICAL_FILTER) {
 		PutAbove(plan, make_uniq<LogicalFilter>());
@@ -166,6 +171,13 @@ bool KeepsRowsOf(const LogicalOperator &join, idx_t side) {
 	return side == 0 ? type == JoinType::INNER || keeps_left : type == JoinType::INNER && !is_correlated;
 }
 
+bool HasBlockBelow(LogicalOperator &plan) {
+	return AnyOperator(plan, [](LogicalOperator &op) {
+		return op.type != Op::LOGICAL_GET && op.type != Op::LOGICAL_PROJECTION && op.type != Op::LOGICAL_FILTER &&
+		       JoinTypeOf(op) == JoinType::INVALID;
+	});
+}
+
 bool ReadsByPosition(const LogicalOperator &op) {
 	switch (op.type) {
 	case Op::LOGICAL_PROJECTION:
@@ -193,6 +205,12 @@ idx_t ColumnOrigin::DistinctValues() const {
 	auto known = rows->ColumnStatistics(column);
 	auto count = known ? known->GetDistinctCount() : 0;
 	return count > 0 ? MinValue(count, rows->RowCount()) : rows->RowCount();
+}
+
+bool ColumnOrigin::LooksUnique() const {
+	constexpr double DISTINCT_SHARE_MIN = 0.85;
+	auto rows = scan ? ScanOf(*scan)->Known() : nullptr;
+	return rows && DistinctValues() >= DISTINCT_SHARE_MIN * rows->RowCount();
 }
 
 ColumnOrigin OriginOf(LogicalOperator &plan, const Expression &expression) {

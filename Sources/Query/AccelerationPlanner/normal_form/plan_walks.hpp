@@ -31,6 +31,8 @@ void CollectReaders(LogicalPlan &plan, idx_t item, vector<LogicalPlan *> &reader
 // Everywhere but in `except` and below it.
 void RenameColumns(duckdb::LogicalOperator &root, const vector<duckdb::ColumnBinding> &before,
                    const vector<duckdb::ColumnBinding> &after, const duckdb::LogicalOperator *except = nullptr);
+// For an expression that leaves a correlated subquery.
+void ResetDepth(Bound &expression);
 // Into the filter at the top of the plan, or a new one.
 void AddFilter(LogicalPlan &plan, Bound condition);
 // Copies of the conjuncts of a filter or join, with constants on the right.
@@ -39,6 +41,8 @@ vector<Bound> ConditionsOf(duckdb::LogicalOperator &op);
 duckdb::JoinType JoinTypeOf(const duckdb::LogicalOperator &op);
 // Whether each row of a join has the values of a row of this input, and never NULLs in their place.
 bool KeepsRowsOf(const duckdb::LogicalOperator &join, idx_t side);
+// Whether it has more than scans, joins, filters and projections.
+bool HasBlockBelow(duckdb::LogicalOperator &plan);
 // Whether it takes the columns of its inputs by their positions.
 bool ReadsByPosition(const duckdb::LogicalOperator &op);
 
@@ -49,6 +53,8 @@ struct ColumnOrigin {
 
 	// Estimated. Without a scan there may be any number.
 	idx_t DistinctValues() const;
+	// By that estimate.
+	bool LooksUnique() const;
 };
 ColumnOrigin OriginOf(duckdb::LogicalOperator &plan, const Expression &column);
 

@@ -15,33 +15,44 @@ struct Rule {
 };
 
 static const Rule RULES[] = {
+	{"WITH item in place", RulePhase::WRITTEN, InlineSingleItems, true},
+	{"no inner sort", RulePhase::WRITTEN, DropInnerSorts, true},
+	// Before the next, which would spend their work on subqueries that nobody reads.
+	{"no unread join", RulePhase::BOUND, DropUnread, true},
+	// Its other readers may have gone by now.
 	{"WITH item in place", RulePhase::BOUND, InlineSingleItems, true},
-	{"no inner sort", RulePhase::BOUND, DropInnerSorts, true},
-	// Before the next, which would spend its work on subqueries that nobody reads.
-	{"no unread join", RulePhase::BOUND, DropUnread, true},
 	{"subquery as a join", RulePhase::BOUND, JoinSubqueries, false},
-	{"no unread join", RulePhase::BOUND, DropUnread, true},
+	{"no determined key", RulePhase::BOUND, DropDeterminedKeys, true},
+	{"subquery as a lookup", RulePhase::BOUND, LookUpLaterals, false},
 	{"WITH item in place", RulePhase::TRANSLATED, InlinePlainItems, true},
 	{"one-row join as constants", RulePhase::TRANSLATED, FoldOneRowJoins, true},
 	{"VALUES as an expression", RulePhase::TRANSLATED, FoldValuesJoins, false},
+	// Those that were joined to constants.
+	{"WITH item in place", RulePhase::TRANSLATED, InlinePlainItems, true},
 	{"outer join as inner", RulePhase::TRANSLATED, SimplifyOuterJoins, true},
 	{"aggregate before outer join", RulePhase::TRANSLATED, AggregateBeforeOuterJoins, false},
-	// Last, so that filters reach the blocks that the other rules have made.
+	// So that filters reach the blocks that the rules above have made.
 	{"filter below subquery", RulePhase::TRANSLATED, MoveFiltersDown, false},
+	{"range of a header's keys", RulePhase::TRANSLATED, AddKeyRanges, false},
+	{"filter below subquery", RulePhase::TRANSLATED, MoveFiltersDown, false},
+	// Those that only the filters above had read.
+	{"no determined key", RulePhase::TRANSLATED, DropDeterminedKeys, true},
 };
 
 static const char *TextOf(RuleObstacle obstacle) {
 	switch (obstacle) {
 	case RuleObstacle::COSTLY_ITEM:
 		return "each reader would compute its costly expressions again";
-	case RuleObstacle::NOT_AN_EQUALITY:
-		return "it is tied to the outer row by more than equalities";
 	case RuleObstacle::READS_OUTER_ROW:
 		return "it reads the outer row outside its WHERE clause";
 	case RuleObstacle::UNKNOWN_EMPTY_VALUE:
 		return "the result of one of its aggregates for no rows is not known";
 	case RuleObstacle::FEW_OUTER_ROWS:
 		return "the outer rows need only some of its many groups";
+	case RuleObstacle::NOT_A_COMPARISON:
+		return "it does more with the outer row than to compare it with the columns of one dataset";
+	case RuleObstacle::MANY_CLASSES:
+		return "its dataset has too many values to compute it for all of them";
 	case RuleObstacle::KEY_REPEATS:
 		return "a key repeats in the list";
 	case RuleObstacle::SEES_FILLED_ROWS:
@@ -59,6 +70,11 @@ void RuleContext::Applied() {
 
 void RuleContext::Decline(RuleObstacle obstacle) {
 	NoteRewrite(context, running->name, TextOf(obstacle));
+}
+
+void RuleContext::FindLiveness() {
+	NoteItems(*root);
+	liveness.emplace(*this, *root);
 }
 
 void ApplyRules(RuleContext &context, RulePhase phase) {

@@ -7,11 +7,14 @@
 //   … LEFT JOIN LATERAL (SELECT tier FROM contracts c WHERE c.org = j.org ORDER BY signed DESC LIMIT 1) c ON true
 //   … LEFT JOIN (SELECT DISTINCT ON (org) org, tier FROM contracts ORDER BY org, signed DESC) c ON c.org = j.org
 //
+//   … JOIN LATERAL (SELECT * FROM checks c WHERE c.build = b.id) c ON true
+//   … JOIN (SELECT * FROM checks) c ON c.build = b.id
+//
 // DuckDB computes only the groups that outer rows ask for, so a subquery with many groups stays as it is unless nearly
-// all of them are needed.
+// all of them are needed. Other comparisons may first become an equality (class_joins.cpp).
 #include "../aggregates/properties.hpp"
 #include "../kernels/kernel_plan.hpp"
-#include "rules.hpp"
+#include "class_joins.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -23,19 +26,17 @@ using Op = LogicalOperatorType;
 // Outer rows for each group, below which most groups would be computed in vain.
 constexpr double OUTER_ROWS_PER_GROUP_MIN = 0.25;
 
-void ResetDepth(Bound &expression) {
-	ExpressionIterator::VisitExpressionMutable<BoundColumnRefExpression>(
-		expression, [](BoundColumnRefExpression &column, Bound &) { column.depth = 0; });
-}
-
 class SubqueryJoin {
 public:
-	SubqueryJoin(RuleContext &context, LogicalPlan &plan, bool is_outer_filtered)
+	SubqueryJoin(RuleContext &context, LogicalPlan &plan, bool is_outer_filtered, bool is_by_class)
 		: context(context), plan(plan), join(plan->Cast<LogicalDependentJoin>()), is_outer_filtered(is_outer_filtered),
-		  outer(OutputTables(*join.children[0])) {}
+		  is_by_class(is_by_class), outer(OutputTables(*join.children[0])) {}
 
 	void Run() {
 		bool gives_values = join.subquery_type == SubqueryType::SCALAR || join.subquery_type == SubqueryType::INVALID;
+		if (!is_by_class && join.perform_delim && join.conditions.empty() && JoinFiltered()) {
+			return;
+		}
 		if (!gives_values || !join.perform_delim || !join.conditions.empty() || !join.arbitrary_expressions.empty()) {
 			return;
 		}
@@ -54,7 +55,36 @@ private:
 		const Expression *condition, *outer, *inner;
 	};
 
-	bool Decline(RuleObstacle obstacle) { return context.Decline(obstacle), false; }
+	// The rule for classes comes second, and has nothing to add to these.
+	bool Decline(RuleObstacle obstacle) const {
+		if (!is_by_class) {
+			context.Decline(obstacle);
+		}
+		return false;
+	}
+
+	bool FindClass(LogicalOperator &filter, const TableSet &inner) {
+		if (auto obstacle = CorrelateByClass(context, filter, *join.children[0], inner)) {
+			return context.Decline(*obstacle), false;
+		}
+		auto &sides = filter.expressions.back()->Cast<BoundComparisonExpression>();
+		equalities = {{&sides, sides.left.get(), sides.right.get()}};
+		return true;
+	}
+
+	bool AddEquality(const Expression &condition, const TableSet &inner) {
+		if (condition.GetExpressionType() != ExpressionType::COMPARE_EQUAL) {
+			return false;
+		}
+		auto &sides = condition.Cast<BoundComparisonExpression>();
+		Equality found{&condition, sides.left.get(), sides.right.get()};
+		if (!ReadsOnly(*found.outer, outer)) {
+			std::swap(found.outer, found.inner);
+		}
+		equalities.push_back(found);
+		return ReadsOnly(*found.outer, outer) && ReadsOnly(*found.inner, inner) &&
+		       EqualsByBytes(found.inner->return_type) && found.inner->return_type == found.outer->return_type;
+	}
 
 	// Finds the equalities in the filter at the top of `input`. Nothing else in `body` may read an outer row.
 	bool FindEqualities(LogicalOperator &body, LogicalOperator &input) {
@@ -71,24 +101,11 @@ private:
 			return Decline(RuleObstacle::READS_OUTER_ROW);
 		}
 		for (auto &condition : input.expressions) {
-			if (is_inner(*condition)) {
-				continue;
+			if (!is_inner(*condition) && !AddEquality(*condition, inner)) {
+				return is_by_class && FindClass(input, inner);
 			}
-			if (condition->GetExpressionType() != ExpressionType::COMPARE_EQUAL) {
-				return Decline(RuleObstacle::NOT_AN_EQUALITY);
-			}
-			auto &sides = condition->Cast<BoundComparisonExpression>();
-			Equality found{condition.get(), sides.left.get(), sides.right.get()};
-			if (!ReadsOnly(*found.outer, outer)) {
-				std::swap(found.outer, found.inner);
-			}
-			if (!ReadsOnly(*found.outer, outer) || !ReadsOnly(*found.inner, inner) ||
-			    !EqualsByBytes(found.inner->return_type) || found.inner->return_type != found.outer->return_type) {
-				return Decline(RuleObstacle::NOT_AN_EQUALITY);
-			}
-			equalities.push_back(found);
 		}
-		return !equalities.empty() && (NeedsMostGroups(input) || Decline(RuleObstacle::FEW_OUTER_ROWS));
+		return !is_by_class && !equalities.empty() && (NeedsMostGroups(input) || Decline(RuleObstacle::FEW_OUTER_ROWS));
 	}
 
 	bool NeedsMostGroups(LogicalOperator &input) {
@@ -135,6 +152,60 @@ private:
 		context.Applied();
 	}
 
+	static bool IsConstantRows(LogicalOperator &op) {
+		return op.type == Op::LOGICAL_PROJECTION ? IsConstantRows(*op.children[0]) : op.type == Op::LOGICAL_EXPRESSION_GET;
+	}
+
+	// A LATERAL that only filters its input by the outer row, or EXISTS over VALUES.
+	bool JoinFiltered() {
+		auto &list = *join.children[1];
+		bool is_test = join.subquery_type == SubqueryType::EXISTS;
+		if ((!is_test && join.subquery_type != SubqueryType::INVALID) || !join.arbitrary_expressions.empty() ||
+		    list.type != Op::LOGICAL_PROJECTION || list.children[0]->type != Op::LOGICAL_FILTER) {
+			return false;
+		}
+		auto &filter = list.children[0];
+		auto inner = OutputTables(*filter);
+		auto is_inner = [&](const Bound &own) { return own->IsScalar() || ReadsOnly(*own, inner); };
+		// The select list will be computed for rows that no outer row wants.
+		auto is_plain = [&](const Bound &own) { return is_inner(own) && !own->CanThrow() && IsCheap(*own); };
+		if (ReadsOuterColumns(*filter->children[0]) || !std::all_of(list.expressions.begin(), list.expressions.end(), is_plain)) {
+			return false;
+		}
+		LogicalFilter::SplitPredicates(filter->expressions);
+		for (auto &condition : filter->expressions) {
+			if (!is_inner(condition) && !AddEquality(*condition, inner)) {
+				return equalities.clear(), false;
+			}
+		}
+		if (equalities.empty() || (is_test && (equalities.size() > 1 || !IsConstantRows(*filter->children[0])))) {
+			return equalities.clear(), false;
+		}
+		ColumnBinding first_key(list.GetTableIndex()[0], list.expressions.size());
+		for (auto &key : TakeEqualities(filter)) {
+			list.expressions.push_back(std::move(key));
+		}
+		auto mark = join.mark_index;
+		ReplaceJoin(join.join_type, std::move(join.children[1]), first_key);
+		if (is_test) {
+			MakeMarkCertain(*context.root, plan->Cast<LogicalJoin>().mark_index = mark);
+		}
+		return true;
+	}
+
+	// The mark of IN may be NULL where that of EXISTS is false.
+	static void MakeMarkCertain(LogicalOperator &root, idx_t mark) {
+		EachOperator(root, [&](LogicalOperator &op) {
+			LogicalOperatorVisitor::EnumerateExpressions(op, [&](Bound *expression) {
+				if (op.type != Op::LOGICAL_FILTER || !ColumnOf(**expression)) {
+					ReplaceColumns(*expression, [&](auto &column) {
+						return column.binding.table_index == mark ? OrElse(column.Copy(), Value::BOOLEAN(false)) : nullptr;
+					});
+				}
+			});
+		});
+	}
+
 	// The subquery's projection moves above the join, where it also sees the outer rows without a group.
 	void JoinTotal(LogicalProjection &projection, LogicalAggregate &aggregate) {
 		auto known = outer;
@@ -142,10 +213,10 @@ private:
 		auto is_known = [&](const Bound &value) { return value->IsScalar() || ReadsOnly(*value, known); };
 		auto has_empty_value = [](const Bound &call) { return PropertiesOf(*call).HasEmptyValue(); };
 		if (!std::all_of(projection.expressions.begin(), projection.expressions.end(), is_known)) {
-			return context.Decline(RuleObstacle::READS_OUTER_ROW);
+			return void(Decline(RuleObstacle::READS_OUTER_ROW));
 		}
 		if (!std::all_of(aggregate.expressions.begin(), aggregate.expressions.end(), has_empty_value)) {
-			return context.Decline(RuleObstacle::UNKNOWN_EMPTY_VALUE);
+			return void(Decline(RuleObstacle::UNKNOWN_EMPTY_VALUE));
 		}
 		if (!FindEqualities(aggregate, *aggregate.children[0])) {
 			return;
@@ -202,27 +273,31 @@ private:
 	RuleContext &context;
 	LogicalPlan &plan;
 	LogicalDependentJoin &join;
-	const bool is_outer_filtered;
+	const bool is_outer_filtered, is_by_class;
 	const TableSet outer;
 	vector<Equality> equalities;
 	vector<JoinCondition> conditions;
 };
 
 // `is_filtered`: an operator above may keep only some of the plan's rows.
-void JoinSubqueriesBelow(RuleContext &context, LogicalPlan &plan, bool is_filtered) {
+void JoinSubqueriesBelow(RuleContext &context, LogicalPlan &plan, bool is_filtered, bool is_by_class) {
 	bool filters = plan->type == Op::LOGICAL_FILTER || (JoinTypeOf(*plan) == JoinType::INNER && IsJoin(*plan));
 	for (auto &child : plan->children) {
-		JoinSubqueriesBelow(context, child, is_filtered || filters);
+		JoinSubqueriesBelow(context, child, is_filtered || filters, is_by_class);
 	}
 	if (plan->type == Op::LOGICAL_DEPENDENT_JOIN) {
-		SubqueryJoin(context, plan, is_filtered).Run();
+		SubqueryJoin(context, plan, is_filtered, is_by_class).Run();
 	}
 }
 
 } // namespace
 
 void JoinSubqueries(RuleContext &context) {
-	JoinSubqueriesBelow(context, context.root, false);
+	JoinSubqueriesBelow(context, context.root, false, false);
+}
+
+void LookUpLaterals(RuleContext &context) {
+	JoinSubqueriesBelow(context, context.root, false, true);
 }
 
 } // namespace lbx

@@ -109,6 +109,14 @@ bool IsWorthDeriving(JoinSearch &search, FactsState &state, LogicalOperator &pla
 	return !state.facts->aggregates.empty() && RowsAtMost(search, plan) >= search.options.derived_rows_min;
 }
 
+// A few rows beside a large relation. Why they take no fast path would only distract.
+bool IsMinor(JoinSearch &search, FactsState &state, LogicalOperator &plan) {
+	auto is_large = [&](auto &own) { return own.numbers.rows >= search.options.derived_rows_min; };
+	auto &relations = state.facts->relations;
+	return std::any_of(relations.begin(), relations.end(), is_large) &&
+	       RowsAtMost(search, plan) < search.options.derived_rows_min;
+}
+
 bool Attempt(JoinSearch &search, FactsState &state, const char *name, const std::function<string()> &rewrite) {
 	auto noted = state.facts->rewrites.size();
 	auto obstacle = rewrite();
@@ -152,6 +160,9 @@ void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan) {
 	}
 	auto attempt = [&](const char *name, auto rewrite) { return Attempt(search, state, name, rewrite); };
 	auto path = FindPath(plan->children[0]);
+	if (IsMinor(search, state, *plan)) {
+		return;
+	}
 	bool has_scan = HasScan(search, path);
 	bool has_first = has_scan && ranking.rank_max > 0 && !ranking.partition.empty() && !ranking.orders.empty();
 	auto join_best = [&](idx_t keys_max) {

@@ -19,12 +19,14 @@ bool IsTransparent(const LogicalOperator &op) {
 }
 
 // Whether it costs more than reading its result would.
-bool DoesWork(LogicalOperator &op) {
-	auto is_cheap = [](const Bound &value) { return IsCheap(*value); };
-	if (op.type == Op::LOGICAL_PROJECTION) {
-		return !std::all_of(op.expressions.begin(), op.expressions.end(), is_cheap);
+bool DoesWork(const Liveness &liveness, LogicalOperator &op) {
+	if (auto input = liveness.NeededInput(op)) {
+		return DoesWork(liveness, **input);
 	}
-	return !IsTransparent(op) && !op.children.empty();
+	auto does_work = [&](auto &child) { return DoesWork(liveness, *child); };
+	return (op.type == Op::LOGICAL_PROJECTION ? CountCostly(liveness, op) > 0
+	                                          : !IsTransparent(op) && !op.children.empty()) ||
+	       std::any_of(op.children.begin(), op.children.end(), does_work);
 }
 
 // Stored rows have no order.
@@ -42,6 +44,21 @@ bool GivesOrder(const PlanKnowledge &plans, LogicalOperator &op) {
 	}
 	return op.type == Op::LOGICAL_ORDER_BY ||
 	       (passes && std::any_of(op.children.begin(), op.children.end(), gives_order));
+}
+
+// A subquery with the names that an ORM joins to it for sorting. Those are lookups from its stored rows, which all its
+// statements then share.
+bool IsSubqueryWithLookups(RuleContext &context, LogicalOperator &plan) {
+	auto op = &plan;
+	while (op->type == Op::LOGICAL_FILTER) {
+		op = op->children[0].get();
+	}
+	auto top = op;
+	while (op->type == Op::LOGICAL_COMPARISON_JOIN && JoinTypeOf(*op) == JoinType::LEFT && ScanOf(*op->children[1]) &&
+	       RowsAtMost(context, *op->children[1]) < RowsAtMost(context, *op->children[0])) {
+		op = op->children[0].get();
+	}
+	return op != top && op->type == Op::LOGICAL_PROJECTION && DoesWork(*context.liveness, *op);
 }
 
 class CandidateFinder {
@@ -73,9 +90,7 @@ public:
 private:
 	// After its readers, some of which may be gone by now.
 	void VisitItem(LogicalOperator &item, int32_t parent) {
-		vector<LogicalPlan *> readers;
-		CollectReaders(item.children[1], item.Cast<LogicalCTE>().table_index, readers);
-		if (!readers.empty()) {
+		if (!context.liveness->NeededInput(item)) {
 			Visit(item.children[0], true, parent);
 		}
 	}
@@ -93,8 +108,8 @@ private:
 		if (keys.size() >= CANDIDATES_MAX || descriptions >= DESCRIPTIONS_MAX) {
 			return;
 		}
-		if (may_store && plan->type != Op::LOGICAL_MATERIALIZED_CTE && AnyOperator(*plan, DoesWork) &&
-		    !GivesOrder(context, *plan) && HasLargeScan(*plan)) {
+		if (may_store && plan->type != Op::LOGICAL_MATERIALIZED_CTE && DoesWork(*context.liveness, *plan) &&
+		    !GivesOrder(context, *plan) && HasLargeScan(*plan) && !IsSubqueryWithLookups(context, *plan)) {
 			descriptions++;
 			Description description(context, *plan, settings);
 			if (description.key && (parent < 0 || !(keys[parent] == *description.key))) {
@@ -108,7 +123,7 @@ private:
 			Visit(plan->children[1], may_store, parent);
 			return VisitItem(*plan, parent);
 		}
-		for (idx_t side = 0; side < plan->children.size(); side++) {
+		for (idx_t side = 0; side < (context.liveness->NeededInput(*plan) ? 1 : plan->children.size()); side++) {
 			// Below a projection the key is the same, and a filter's conditions may all be lifted.
 			bool is_same = plan->type == Op::LOGICAL_PROJECTION && plan->children[0]->type != Op::LOGICAL_FILTER;
 			Visit(plan->children[side], !is_same && StartsCandidate(*plan, side), parent);
@@ -131,13 +146,22 @@ private:
 
 } // namespace
 
+idx_t CountCostly(const Liveness &liveness, LogicalOperator &op) {
+	idx_t count = 0;
+	for (idx_t i = 0; i < op.expressions.size(); i++) {
+		bool is_read = op.type != Op::LOGICAL_PROJECTION || liveness.IsRead(op, {op.GetTableIndex()[0], i});
+		count += is_read && !IsCheap(*op.expressions[i]);
+	}
+	return count;
+}
+
 void EachCandidate(RuleContext &context, const CandidateVisitor &visit) {
-	context.NoteItems(*context.root);
 	EachOperator(*context.root, [](LogicalOperator &op) {
 		if (op.type == Op::LOGICAL_FILTER) {
 			LogicalFilter::SplitPredicates(op.expressions);
 		}
 	});
+	context.FindLiveness();
 	CandidateFinder(context, visit).VisitStatement(context.root, false);
 }
 

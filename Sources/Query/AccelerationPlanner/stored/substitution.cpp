@@ -16,54 +16,31 @@ using Op = LogicalOperatorType;
 
 // In rows that operators read. A correlated subquery or a costly expression takes several times as long for each.
 double WorkOf(RuleContext &context, LogicalOperator &op) {
+	if (auto input = context.liveness->NeededInput(op)) {
+		return WorkOf(context, **input);
+	}
 	double weight = op.type == Op::LOGICAL_DEPENDENT_JOIN || op.type == Op::LOGICAL_DELIM_JOIN ? 8 : 1;
 	if (op.type == Op::LOGICAL_PROJECTION || op.type == Op::LOGICAL_FILTER || op.type == Op::LOGICAL_MATERIALIZED_CTE) {
-		weight =
-			4 * std::count_if(op.expressions.begin(), op.expressions.end(), [](auto &own) { return !IsCheap(*own); });
+		weight = 4 * CountCostly(*context.liveness, op);
 	} else if (op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY) {
 		weight += op.Cast<LogicalAggregate>().groups.size() / 4.0;
 	}
-	double work = weight > 0 && !op.children.empty() ? weight * RowsAtMost(context, *op.children[0]) : 0;
+	double work = 0;
 	for (auto &child : op.children) {
-		work += WorkOf(context, *child);
+		work += WorkOf(context, *child) + (weight > 0 ? weight * RowsAtMost(context, *child) : 0);
 	}
 	return work;
-}
-
-// Whether a column of the plan's place is read from outside it, by each of its columns.
-vector<bool> ColumnsRead(LogicalOperator &root, LogicalOperator &place) {
-	column_binding_set_t read;
-	bool reads_all = false;
-	std::function<void(LogicalOperator &, bool)> visit = [&](LogicalOperator &op, bool is_by_position) {
-		if (&op == &place) {
-			reads_all = is_by_position;
-			return;
-		}
-		EachColumnRead(op, [&](auto &column) { read.insert(column.binding); });
-		bool renames = op.type == Op::LOGICAL_PROJECTION || op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY;
-		for (idx_t i = 0; i < op.children.size(); i++) {
-			bool is_body = op.type == Op::LOGICAL_MATERIALIZED_CTE && i == 1;
-			visit(*op.children[i], is_body ? is_by_position : ReadsByPosition(op) || (is_by_position && !renames));
-		}
-	};
-	visit(root, true);
-	vector<bool> are_read;
-	for (auto &column : place.GetColumnBindings()) {
-		are_read.push_back(reads_all || read.count(column));
-	}
-	return are_read;
 }
 
 class Substitution {
 public:
 	Substitution(RuleContext &context, LogicalPlan &place, Description &description)
 		: context(context), place(place), description(description), outputs(ColumnsOfPlan(*place)) {
-		auto are_read = ColumnsRead(*context.root, *place);
 		for (idx_t i = 0; i < outputs.size(); i++) {
 			// A constant of the select list needs no column, and may be another one in each statement.
 			if (place->type == Op::LOGICAL_PROJECTION && place->expressions[i]->IsScalar()) {
 				outputs[i] = place->expressions[i]->Copy();
-			} else if (!are_read[i]) {
+			} else if (!context.liveness->IsRead(*place, ColumnOf(*outputs[i])->binding)) {
 				outputs[i] = make_uniq<BoundConstantExpression>(Value(outputs[i]->return_type));
 			}
 		}
@@ -88,6 +65,7 @@ public:
 			facts.conditions.push_back({{condition.digest.value_or(Digest()), may_stay, column != nullptr, is_of_time},
 			                            {condition.columns.begin(), condition.columns.end()}});
 		}
+		AddTimesComparedAbove(facts);
 		for (auto scan : description.inputs) {
 			facts.inputs.emplace_back(scan->Known()->dataset.id, scan->name);
 		}
@@ -152,6 +130,23 @@ public:
 	}
 
 private:
+	// These conditions stay where they are, and only say by which column the rows should be sorted.
+	void AddTimesComparedAbove(SubqueryFacts &facts) {
+		auto tables = OutputTables(*place);
+		AnyOperator(*context.root, [&](LogicalOperator &op) {
+			for (idx_t i = 0; op.type == Op::LOGICAL_FILTER && &op != place.get() && i < op.expressions.size(); i++) {
+				auto column = ComparedColumn(*op.expressions[i]);
+				bool is_own = column && TicksPerDay(column->return_type) > 0 &&
+				              tables.count(column->binding.table_index) &&
+				              context.liveness->IsRead(*place, column->binding);
+				if (auto digest = is_own ? description.OfColumn(column->binding) : std::nullopt) {
+					facts.conditions.push_back({{Digest(), false, true, true}, {*digest}});
+				}
+			}
+			return false;
+		});
+	}
+
 	static bool IsApplied(const LiftedCondition &condition, const ExtractedRows &source) {
 		return !condition.is_policy && condition.digest && source.conditions.count(*condition.digest);
 	}
@@ -228,7 +223,7 @@ void UseStoredSubqueries(RuleContext &context, const StoredSet &set) {
 		if (is_served) {
 			own->is_served = true;
 			removed.push_back(substitution.Replace(*stored));
-			context.NoteItems(*context.root);
+			context.FindLiveness();
 			NoteRewrite(context.context, "stored subquery");
 			facts.has_moved_conditions = true;
 		}
@@ -246,9 +241,6 @@ void UseStoredSubqueries(RuleContext &context, const StoredSet &set) {
 	facts.subqueries = make_shared_ptr<const vector<SubqueryFacts>>(std::move(found));
 	if (auto &dependencies = context.state.looked_up) {
 		std::tie(dependencies->watched, dependencies->watched_value) = std::tuple(set.changes, changes);
-	}
-	if (!removed.empty()) {
-		ApplyRules(context, RulePhase::BOUND);
 	}
 }
 

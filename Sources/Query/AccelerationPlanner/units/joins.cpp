@@ -3,6 +3,7 @@
 #include "../joins/deferred_indexes.cpp"
 #include "../joins/dimension.cpp"
 #include "../joins/index_changes.cpp"
+#include "../joins/index_joins.cpp"
 #include "../joins/join_conditions.cpp"
 #include "../joins/join_index.cpp"
 #include "../joins/join_tree.cpp"
@@ -10,3 +11,4 @@
 #include "../joins/passing_keys.cpp"
 #include "../joins/resolver.cpp"
 #include "../joins/sent_dimensions.cpp"
+#include "../joins/unique_columns.cpp"
