@@ -115,7 +115,8 @@ with source_servers.postgres() as (postgres, _), Server(*sys.argv[1:3], "--resul
         both(f"CREATE VIEW shown AS {listed}")
         both(f"CREATE MATERIALIZED VIEW kept AS SELECT * FROM few WHERE owner IN ({QUOTED})")
         both(f"CREATE FUNCTION is_listed(n int) RETURNS bool LANGUAGE sql AS $$ SELECT n IN ({NUMBERS}) $$")
-        both(f"UPDATE few SET owner = 0 WHERE id + 600 IN ({NUMBERS}); DELETE FROM few WHERE id - 800 IN ({NUMBERS})")
+        both(f"UPDATE few SET owner = 0 WHERE id + 600 IN ({NUMBERS}); DELETE FROM few WHERE id - 801 IN ({NUMBERS})")
+        postgres.execute("REFRESH MATERIALIZED VIEW kept")
         for rows in "few", "shown", "kept", "few WHERE is_listed(id / 2)":
             sql = f"SELECT count(*), sum(owner) FROM {rows}"
             equal(visits.answer(session, sql)[1], visits.answer(postgres, sql)[1])
