@@ -35,6 +35,8 @@ package struct ShapeTable: Sendable {
     package var budget: RerunBudget
     private let choosesPlans: Bool
     private var records = LRUCache<Shape, ShapeRecord>(countMax: CheckLimits.shapesMax)
+    /// The hash values of shapes whose records start again at their next use.
+    private var forgotten: Set<Int> = []
     /// Apart, so that other statements do not push them out.
     private var distrusted = LRUCache<Shape, Distrust>(countMax: CheckLimits.distrustedShapesMax)
 
@@ -45,15 +47,25 @@ package struct ShapeTable: Sendable {
     /// `constants` are nil before the parameters are known.
     package mutating func plan(of shape: Shape, constants: Int?) -> ShapePlan {
         if distrusted.count > 0, let distrust = distrusted.value(for: shape) { return distrust.plan }
-        return records.value(for: shape)?[constants].plan ?? .accelerated
+        return knownRecord(of: shape)?[constants].plan ?? .accelerated
     }
 
-    /// Every shape runs accelerated again, and is checked and measured anew, unless it is distrusted.
-    package mutating func forgetCosts() { records.removeAll() }
+    /// The shapes with these hash values run accelerated again, and are checked and measured anew, unless distrusted.
+    package mutating func forgetCosts(ofShapes hashValues: [Int]) {
+        forgotten.formUnion(hashValues)
+        guard forgotten.count > CheckLimits.shapesMax else { return }
+        records.removeAll()
+        forgotten = []
+    }
+
+    private mutating func knownRecord(of shape: Shape) -> ShapeRecord? {
+        if !forgotten.isEmpty, forgotten.remove(shape.hashValue) != nil { records.insert(ShapeRecord(), for: shape) }
+        return records.value(for: shape)
+    }
 
     /// Before an accelerated run: whether to keep what a rerun would need.
     package mutating func mayRerun(_ statement: ShapedStatement, route: String, at now: UInt64) -> Bool {
-        let record = records.value(for: statement.shape) ?? ShapeRecord()
+        let record = knownRecord(of: statement.shape) ?? ShapeRecord()
         let measures = choosesPlans && record[statement.constants].measuresNextRun
         return measures && record.mayMeasureNextRun && budget.lends(at: now)
             || order(statement, route, record, acceleratedNanos: measures ? 0 : nil, at: now) != nil
@@ -64,7 +76,7 @@ package struct ShapeTable: Sendable {
     package mutating func ranAccelerated(
         _ statement: ShapedStatement, route: String, nanos: Int, isKept: Bool, isCold: Bool = false, at now: UInt64
     ) -> RerunOrder? {
-        var record = records.value(for: statement.shape) ?? ShapeRecord()
+        var record = knownRecord(of: statement.shape) ?? ShapeRecord()
         let warmNanos = choosesPlans ? record[statement.constants].ranAccelerated(nanos: nanos, isCold: isCold) : nil
         let ordered = isKept ? order(statement, route, record, acceleratedNanos: warmNanos, at: now) : nil
         (record.runs, record.route) = (record.runs + 1, route)
@@ -78,7 +90,7 @@ package struct ShapeTable: Sendable {
 
     /// After a run with the plan that was measured as cheaper. `nanos` is nil if it failed.
     package mutating func ranPlain(_ statement: ShapedStatement, nanos: Int?) {
-        guard var record = records.value(for: statement.shape) else { return }
+        guard var record = knownRecord(of: statement.shape) else { return }
         if record[statement.constants].ranPlain(nanos: nanos) { record.dependsOnConstants = true }
         records.insert(record, for: statement.shape)
     }
@@ -105,7 +117,7 @@ package struct ShapeTable: Sendable {
 
     @discardableResult
     private mutating func update<Result>(_ shape: Shape, _ change: (inout ShapeRecord) -> Result) -> Result? {
-        guard var record = records.value(for: shape) else { return nil }
+        guard var record = knownRecord(of: shape) else { return nil }
         defer { records.insert(record, for: shape) }
         return change(&record)
     }

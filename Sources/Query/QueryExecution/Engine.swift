@@ -36,8 +36,8 @@ package final class Engine: Sendable {
         let admission = Admission(runningMax: limits.running, queueMax: limits.queued, pool: pool)
         self.admission = admission
         let reruns = Reruns(database: database, results: results, admission: admission, options, metrics)
-        let subqueries = (storesSubqueries ? accelerator : nil).map {
-            SubqueryStore(database: database, accelerator: $0) { reruns.forgetCosts() }
+        let subqueries = (storesSubqueries ? accelerator : nil).map { accelerator in
+            SubqueryStore(database: database, accelerator: accelerator) { reruns.forgetCosts(ofShapes: $0) }
         }
         (self.reruns, self.subqueries) = (reruns, subqueries)
         let aggregates =

@@ -67,14 +67,15 @@ final class Learner: Sendable {
         }
         let limits = BackgroundRunner.Limits(deadlineNanos: BackgroundRunner.deadlineNanos)
         let isQueued = runner.enqueue(isUrgent: false) { [self] in
-            let (hasRollup, spent) = runner.run(over: input.tables, limits) { (connection) throws(LeibrixError) in
+            let (route, spent) = runner.run(over: input.tables, limits) {
+                (connection) throws(LeibrixError) -> String? in
                 let (plan, facts) = try bind(input, on: connection)
                 defer { extendLifetime(plan) }
                 if let sample { reportSubqueries(of: facts, statement, sample, nanos: nanos, runs: runs) }
-                return reportAggregates(of: facts, tenant: run.origin.tenant, runs: runs)
+                let hasRollup = reportAggregates(of: facts, tenant: run.origin.tenant, runs: runs)
+                return hasRollup ? ObservedRun.checkedRoute(Route.rollup.rawValue, facts) : nil
             }
-            let route = hasRollup == true ? Route.rollup.rawValue : nil
-            reruns.shapes.withLock { $0.reportEnded(statement, nanos: spent, rollupRoute: route) }
+            reruns.shapes.withLock { $0.reportEnded(statement, nanos: spent, rollupRoute: route.flatMap(\.self)) }
             reports.add()
         }
         if !isQueued { reruns.shapes.withLock { $0.reportEnded(statement, nanos: 0, rollupRoute: nil) } }

@@ -48,10 +48,15 @@ final class ObservedRun: @unchecked Sendable {
         learnable?.observed = nil
         connection.deferKernelBuilds(learnable != nil)
         guard run.plan == .accelerated, let facts, facts.volatility != .volatile,
-            reruns.mayRerun(run, route: route), let tables = connection.pinTables(of: facts)
+            reruns.mayRerun(run, route: Self.checkedRoute(route, facts)), let tables = connection.pinTables(of: facts)
         else { return }
         let isRepeat = madeNanos == 0 && request.parameters.isEmpty && facts.volatility == .immutable
         kept = RerunInput(request, facts: facts.shared, tables: tables, countsPlanning: !isRepeat)
+    }
+
+    /// A shape's first answer on each of these is checked.
+    static func checkedRoute(_ route: String, _ facts: QueryFacts?) -> String {
+        facts?.readsStoredSubquery == true ? route + " over a stored subquery" : route
     }
 
     /// DuckDB bound it again as it started, perhaps over other versions.
@@ -92,7 +97,8 @@ final class ObservedRun: @unchecked Sendable {
         let usedIndex = (routed.scannedRows ?? 0) < (routed.estimatedRows ?? 0) / 2
         let differs = hasFastPath || usedIndex || planningNanos > taskNanos
         reruns.ranAccelerated(
-            run, route: route, nanos: nanos, kept.take(), isCold: input != nil, differsFromPlain: differs)
+            run, route: Self.checkedRoute(route, routed.query), nanos: nanos, kept.take(), isCold: input != nil,
+            differsFromPlain: differs)
         learner?.ranAccelerated(run, cold: input)
     }
 

@@ -47,8 +47,8 @@ package final class Reruns: Sendable {
         shapes.withLock { $0.budget.setRate(nanosPerSecond: cpuNanosPerSecond, at: Self.now) }
     }
 
-    /// What was measured no longer holds, since plans have new rows to read.
-    func forgetCosts() { shapes.withLock { $0.forgetCosts() } }
+    /// What was measured no longer holds, since their plans have new rows to read.
+    func forgetCosts(ofShapes hashValues: [Int]) { shapes.withLock { $0.forgetCosts(ofShapes: hashValues) } }
 
     package var distrustsAnyShape: Bool { shapes.withLock { $0.distrustsAnyShape } }
 

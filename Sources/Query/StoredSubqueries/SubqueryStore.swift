@@ -29,14 +29,14 @@ package final class SubqueryStore: StoredRelations {
     private let database: Database
     private let options: PlannerOptions
     private let accelerator: Accelerator
-    private let didChange: @Sendable () -> Void
+    private let didChange: @Sendable ([Int]) -> Void
     private let state: Lock<State>
     private let pool: BlockingPool = BlockingPool(name: "subqueries", threads: 1, priority: .rollups)
 
-    /// `didChange` is called after new rows were stored.
+    /// `didChange` is called after new rows were stored, with the shapes that have asked for them.
     package init(
         database: Database, accelerator: Accelerator, limits: StoredLimits = StoredLimits(),
-        options: PlannerOptions = PlannerOptions(), didChange: @escaping @Sendable () -> Void = {}
+        options: PlannerOptions = PlannerOptions(), didChange: @escaping @Sendable ([Int]) -> Void = { _ in }
     ) {
         (self.database, self.accelerator, self.options, self.didChange) = (database, accelerator, options, didChange)
         state = Lock(State(advisor: SubqueryAdvisor(limits: limits)))
@@ -147,7 +147,7 @@ package final class SubqueryStore: StoredRelations {
         }
         extendLifetime(replaced)
         accelerator.refresh()
-        if held != nil { didChange() }
+        if held != nil { didChange(state.withLock { $0.advisor.records[key]?.baselines.map(\.key) ?? [] }) }
     }
 
     private func build(_ order: BuildOrder<any SampleStatement>, on connection: Connection) throws(BuildFailure) -> (

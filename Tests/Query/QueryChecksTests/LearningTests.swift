@@ -69,10 +69,19 @@ private struct Server {
         #expect(measured == [false, false, false, false, false, true])
     }
 
+    @Test(arguments: [0, 1]) func aStoredSubqueryRestartsOnlyItsOwnShapes(number: Int) throws {
+        var server = Server()
+        let order = server.thirdRun(ms: 500)
+        server.end(try #require(order), plainMS: 200)
+        server.table.forgetCosts(ofShapes: [Server.statement(number).shape.hashValue])
+        let isAccelerated = server.isAccelerated()
+        #expect(isAccelerated == (number == 0))
+    }
+
     @Test func aMeasurementDoesNotOutliveTheCostsThatItWasFor() throws {
         var server = Server()
         let order = server.thirdRun(ms: 500)
-        server.table.forgetCosts()
+        server.table.forgetCosts(ofShapes: [Server.statement().shape.hashValue])
         _ = server.run(ms: 5)
         server.end(try #require(order), plainMS: 200)
         let isAccelerated = server.isAccelerated()
