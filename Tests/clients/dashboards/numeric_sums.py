@@ -129,7 +129,8 @@ with source_servers.postgres() as (postgres, options), Server(program, folder, "
             agree(f"SELECT sum(odd), avg(odd) FROM sales WHERE shop = {shop}")
         agree("SELECT id, sum(odd) FROM sales WHERE id % 20 = 2 GROUP BY 1")
         agree("SELECT sum(share * 1.0000001 / 7 * 1.0001), avg(-share * 0.0000000000000000000000001) FROM sales")
-        assert "48 behind" in agree("SELECT sum(share * share * share) FROM sales", is_accelerated=False)["not partials"]
+        report = agree("SELECT sum(share * share * share) FROM sales", is_accelerated=False)
+        assert "48 behind" in report["not partials"]
 
     @checked
     def table():

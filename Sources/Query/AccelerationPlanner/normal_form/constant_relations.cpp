@@ -287,7 +287,8 @@ bool FoldValues(RuleContext &context, LogicalPlan &plan, idx_t side, const Reade
 	if (!key) {
 		return false;
 	}
-	auto mark = JoinTypeOf(*plan) == JoinType::MARK ? optional_idx(plan->Cast<LogicalJoin>().mark_index) : optional_idx();
+	auto mark =
+		JoinTypeOf(*plan) == JoinType::MARK ? optional_idx(plan->Cast<LogicalJoin>().mark_index) : optional_idx();
 	ReplaceInReaders(readers, [&](auto &column) {
 		if (mark == column.binding.table_index) {
 			return IsAmong(*key);
@@ -316,7 +317,8 @@ void FoldJoinsBelow(RuleContext &context, LogicalPlan &plan, Readers readers, Jo
 		FoldJoinsBelow(context, op.children[side], !is_join || KeepsRowsOf(op, side) ? readers : Readers(), fold);
 	}
 	for (idx_t side = 0; passes && is_join && side < 2; side++) {
-		bool is_test = fold == FoldValues && op.type == LogicalOperatorType::LOGICAL_COMPARISON_JOIN && JoinTypeOf(op) == JoinType::MARK;
+		bool is_test = fold == FoldValues && op.type == LogicalOperatorType::LOGICAL_COMPARISON_JOIN &&
+		               JoinTypeOf(op) == JoinType::MARK;
 		bool may_go = IsInnerJoin(op) || (side == 1 && (JoinTypeOf(op) == JoinType::LEFT || is_test));
 		if (may_go && fold(context, plan, side, readers)) {
 			return context.Applied();

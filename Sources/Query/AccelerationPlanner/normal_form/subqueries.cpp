@@ -153,7 +153,8 @@ private:
 	}
 
 	static bool IsConstantRows(LogicalOperator &op) {
-		return op.type == Op::LOGICAL_PROJECTION ? IsConstantRows(*op.children[0]) : op.type == Op::LOGICAL_EXPRESSION_GET;
+		return op.type == Op::LOGICAL_PROJECTION ? IsConstantRows(*op.children[0])
+		                                         : op.type == Op::LOGICAL_EXPRESSION_GET;
 	}
 
 	// A LATERAL that only filters its input by the outer row, or EXISTS over VALUES.
@@ -169,7 +170,8 @@ private:
 		auto is_inner = [&](const Bound &own) { return own->IsScalar() || ReadsOnly(*own, inner); };
 		// The select list will be computed for rows that no outer row wants.
 		auto is_plain = [&](const Bound &own) { return is_inner(own) && !own->CanThrow() && IsCheap(*own); };
-		if (ReadsOuterColumns(*filter->children[0]) || !std::all_of(list.expressions.begin(), list.expressions.end(), is_plain)) {
+		if (ReadsOuterColumns(*filter->children[0]) ||
+		    !std::all_of(list.expressions.begin(), list.expressions.end(), is_plain)) {
 			return false;
 		}
 		LogicalFilter::SplitPredicates(filter->expressions);
@@ -199,7 +201,8 @@ private:
 			LogicalOperatorVisitor::EnumerateExpressions(op, [&](Bound *expression) {
 				if (op.type != Op::LOGICAL_FILTER || !ColumnOf(**expression)) {
 					ReplaceColumns(*expression, [&](auto &column) {
-						return column.binding.table_index == mark ? OrElse(column.Copy(), Value::BOOLEAN(false)) : nullptr;
+						return column.binding.table_index == mark ? OrElse(column.Copy(), Value::BOOLEAN(false))
+						                                          : nullptr;
 					});
 				}
 			});

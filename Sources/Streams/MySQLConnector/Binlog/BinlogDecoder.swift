@@ -86,7 +86,10 @@ struct BinlogDecoder {
 
     /// Between two transactions. With nil, the table has no more events.
     mutating func redescribe(_ table: Int, as description: SourceTable?) {
-        guard let description else { return tables[table].after = .max }
+        guard let description else {
+            tables[table].after = .max
+            return
+        }
         (tables[table].table, types[table]) = (description, description.columns.map { MySQLType($0.declared) })
     }
 
