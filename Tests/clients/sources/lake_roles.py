@@ -128,8 +128,8 @@ with Server(program, f"{folder}/container", "--archive-url", "s3://lake/archive"
         (loading := threading.Thread(target=lambda: names.append(load(server.connect(), f"{source}.t")))).start()
         cloud.until(lambda: signers("slow/"))
         role.key, written = "second", 1
-        while not all("second" in signers(prefix) for prefix in ("acme/delta", "acme/iceberg", "slow/")):
-            assert written < 30, "the keys are not renewed"
+        while old := [prefix for prefix in ("acme/delta", "acme/iceberg", "slow/") if "second" not in signers(prefix)]:
+            assert written < 30, f"the keys for {old} are not renewed"
             write_rows(written)
             written += 1
             time.sleep(10)

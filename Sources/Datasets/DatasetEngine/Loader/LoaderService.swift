@@ -126,6 +126,9 @@ final class LoaderService: Sendable {
     ) throws(LeibrixError) -> JSON {
         guard let spec = request["spec"].flatMap({ DatasetSpec(json: $0) }) else { throw Self.unknown(request) }
         let poll = try adapter.poll(table, pinned: spec.snapshot, connection)
+        // It may read every file's footer, which for many files takes as long as a load.
+        let renewal = CredentialRenewal(adapter, table, poll, database)
+        defer { renewal?.stop() }
         let record = DatasetRecord(spec: spec, createdMicros: 0)
         let found = try adapter.describe(table, poll, for: SourceUse(record), connection)
         let columns = try found.columns(selectedBy: spec)
