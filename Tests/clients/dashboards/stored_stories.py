@@ -5,6 +5,7 @@ stored_stories.py LEIBRIX FOLDER
 
 import itertools
 import sys
+import time
 
 import visits
 from check import checked, done, equal
@@ -44,12 +45,14 @@ def load_rates(rate):
 
 
 def learn():
-    for _ in range(3):
-        admin.execute(tile())
-
     def is_stored():
-        ready = "SELECT count(*) FROM leibrix.stored_subqueries WHERE state = 'READY'"
-        return visits.value(admin, ready) > 0
+        """How many tiles earn a build depends on the machine's speed, and a build waits for a pause."""
+        states = {state for (state,) in admin.execute("SELECT state FROM leibrix.stored_subqueries")}
+        if not states & {"READY", "BUILDING"}:
+            for _ in range(3):
+                admin.execute(tile())
+            time.sleep(1)
+        return "READY" in states
 
     wait_until(is_stored, "a stored subquery")
     assert reads_stored_rows(admin)
