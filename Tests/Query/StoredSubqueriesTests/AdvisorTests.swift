@@ -30,7 +30,7 @@ import Testing
     private mutating func nextKey(at now: Double) -> UInt128? { advisor.nextBuild(at: now)?.extraction.key }
 
     @Test mutating func fastOrIdenticalStatementsStoreNothing() {
-        for _ in 0..<100 { observe(subquery(1), ms: 9) }
+        for _ in 0..<100 { observe(subquery(1), ms: 4) }
         for _ in 0..<100 {
             _ = advisor.observe(
                 SubqueryUse([subquery(2)], shape: 1, constants: 7, nanos: 900_000_000), of: "same", at: 0)

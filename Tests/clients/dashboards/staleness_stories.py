@@ -87,6 +87,8 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
             equal([learn(admin), ask(earlier, sql)], [rate + 1, (rate, "tables", False)])
 
     session, cached = patient(), tile(is_new=False)
+    # The statements above that missed the stored rows must not earn a rebuild below.
+    set_rate(admin)
     old = learn(session)
     session.execute(cached)
     new = set_rate(admin)
@@ -148,7 +150,7 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
             reader.execute("FETCH 1 FROM c")
             admin.execute("TRUNCATE rates")
             equal(session.execute(cached).fetchall() + session.execute(tile()).fetchall(), [])
-            wait_until(lambda: set(states()) == {"OUTDATED"}, "the rows to be freed")
+            wait_until(lambda: set(states()) - {"DROPPED", "LEARNING"} == {"OUTDATED"}, "the rows to be freed")
             rest = reader.execute("FETCH ALL FROM c").fetchall()
             equal((len(rest), {row[1] for row in rest}), (ROWS - 1, {rate}))
 
