@@ -1,8 +1,6 @@
 """Random statements over related tables, with changing dimensions and row policies: acceleration on against off.
 
 join_sequences.py LEIBRIX FOLDER [QUERIES] [SEED]
-
-Their dimensions are tables. PlannerTests runs the same statements over datasets.
 """
 
 import sys
@@ -15,14 +13,14 @@ from own_server import Server
 from related import dice
 
 program, folder = sys.argv[1:3]
-count = int(sys.argv[3]) if len(sys.argv) > 3 else 24
+count = int(sys.argv[3]) if len(sys.argv) > 3 else 40
 seed = int(sys.argv[4]) if len(sys.argv) > 4 else 1
 dice.seed(seed)
 lake = f"{folder}/lake"
 
 
 def run(server):
-    related.compare(server.connect(), server.connect("viewer"), lake, count, suffixes=["_t"])
+    related.compare(server.connect(), server.connect("viewer"), lake, count)
     tiles.assert_no_hidden_failure(server)
 
 

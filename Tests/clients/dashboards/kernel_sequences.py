@@ -2,8 +2,7 @@
 
 kernel_sequences.py LEIBRIX FOLDER [QUERIES] [SEED] [THINNING]
 
-With THINNING the events have that many times fewer rows. Nearly all the time goes to the plain plans. PlannerTests
-runs many more of these tiles, also in DuckDB's dialect and over a union, without learned indexes or reused plans.
+With THINNING the events have that many times fewer rows. Nearly all the time goes to the plain plans.
 """
 
 import os
@@ -16,7 +15,7 @@ from own_server import Server
 from tiles import DAYS, day_rows, dice
 
 program, folder = sys.argv[1:3]
-count = int(sys.argv[3]) if len(sys.argv) > 3 else sized(18, 100)
+count = int(sys.argv[3]) if len(sys.argv) > 3 else sized(24, 100)
 seed = int(sys.argv[4]) if len(sys.argv) > 4 else 1
 thinning = int(sys.argv[5]) if len(sys.argv) > 5 else 1
 dice.seed(seed)
@@ -41,7 +40,8 @@ def set_up(admin):
 
 def run(server):
     session = server.connect()
-    relations = [("events", [], [])] * 6 + tiles.joined("events")
+    halves = "(SELECT * FROM events WHERE tz < '2025-10-29' UNION ALL SELECT * FROM events WHERE tz >= '2025-10-28') u"
+    relations = [(name, [], []) for name in ["events"] * 6 + ["plain"] * 3 + [halves]] + tiles.joined("events")
     for sql in tiles.pages(session, relations, count):
         if dice.random() < 0.02:
             change_data(session)

@@ -1,8 +1,6 @@
 """Random statements of two levels, windows and calendars, with changing rows: acceleration on against off.
 
 level_sequences.py LEIBRIX FOLDER [QUERIES] [SEED]
-
-They read a table. PlannerTests runs the same statements over a dataset.
 """
 
 import sys
@@ -16,7 +14,7 @@ from levels import dice
 from own_server import Server
 
 program, folder = sys.argv[1:3]
-count = int(sys.argv[3]) if len(sys.argv) > 3 else 8
+count = int(sys.argv[3]) if len(sys.argv) > 3 else 24
 seed = int(sys.argv[4]) if len(sys.argv) > 4 else 1
 dice.seed(seed)
 lake = f"{folder}/lake"
@@ -45,6 +43,10 @@ def set_up(admin):
 
 
 def change(admin, number):
+    if dice.random() < 0.2:
+        visits.write(f"{lake}/hits/late.parquet", levels.hit_rows(number + 5, 500).replace(f"({number + 5} -", "(1 -"))
+        admin.execute("REFRESH DATASET hits")
+        return
     part = dice.randrange(500)
     admin.execute(
         levels.pick(
@@ -63,8 +65,8 @@ def run(server):
         if dice.random() < 0.2:
             change(admin, number)
         # A statement that comes again meets its plan, with other rows.
-        kind = levels.KINDS[number % len(levels.KINDS)]
-        known = known[-5:] + [dice.choice(known) if known and dice.random() < 0.15 else kind("live")]
+        kind, hits = levels.KINDS[number % len(levels.KINDS)], "live" if dice.random() < 0.15 else "hits"
+        known = known[-5:] + [dice.choice(known) if known and dice.random() < 0.15 else kind(hits)]
         try:
             visits.judge(viewer if dice.random() < 0.2 else admin, known[-1])
         except psycopg.Error as error:

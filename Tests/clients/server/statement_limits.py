@@ -6,6 +6,7 @@ Without its limit each of these would run for hours, so none needs a clock.
 """
 import sys
 
+import duckdb
 from check import check, checked, done, equal
 from own_server import Server, refusal
 
@@ -114,6 +115,43 @@ with Server(program, folder, "--memory", "256MB", "--threads", "1") as server:
         "SET sql_dialect = duckdb; SELECT list_reduce(list_resize([note], 3000000, note), (x, y) -> x || y) FROM t",
     ]:
         check(f"timeout: {sql[:60]}", lambda sql=sql: fails(f"SET statement_timeout = 100; {sql}", "57014"))
+
+    RUN = "repeat(note, 3000000), 'a*x|a'"
+    # Statistics would refute a plainer condition.
+    PAIRS = """FROM range(4000000) a(i) {} JOIN range(2000000) b(j)
+        ON i // 9000000 = j // 9000000 AND i % 2 > j % 2 + sign(j + 1)"""
+    for sql in [
+        f"SELECT regexp_replace({RUN}, '', 'g') FROM t", f"SELECT regexp_extract_all({RUN}) FROM t",
+        f"SELECT string_split_regex({RUN}) FROM t",
+        "SELECT max(regexp_replace(repeat('a', 2000) || i, 'a*x|a', '', 'g')) FROM range(100000000) r(i)",
+        "SELECT max((repeat('7', 100000) || i)::bignum::text) FROM range(1000000) r(i)",
+        *(f"SELECT count(*) {PAIRS.format(kind)}" for kind in ["INNER", "LEFT", "SEMI", "ANTI"]),
+    ]:
+        settings = "SET sql_dialect = duckdb; SET statement_timeout = 500"
+        check(f"timeout: {sql[:60]}", lambda sql=sql: fails(f"{settings}; {sql}", "57014"))
+
+    @checked
+    def _():
+        """a long text is replaced and split as DuckDB does it"""
+        connection = server.connect()
+        connection.execute("SET sql_dialect = duckdb")
+        texts = "SELECT i, repeat('Aab ä1' || chr(10) || 'b,', nullif(i, 3) % 2 * 300 + i) AS v FROM range(6) r(i)"
+        calls = [f"regexp_replace(v, '{{}}', '{new}', '{options}')" for new, options in [
+            ("-", "g"), (r"<\0\\>", "gi"), (r"\2\1", "gs"), ("", "gl"), ("-", "igc"), ("-", "i"),
+        ]] + [f"string_split_regex(v, '{{}}'{rest})" for rest in ["", ", 'is'", " || v[:0], 'i'"]]
+        for pattern in ["a", "a*", "", "^.", "b.|$", "(a)|(b)", r"\b", "(x)?(ä)", "1.b", r"\Q,A"]:
+            sql = f"SELECT {', '.join(calls).replace('{}', pattern)} FROM ({texts}) s ORDER BY i"
+            assert connection.execute(sql).fetchall() == duckdb.sql(sql).fetchall(), pattern
+
+    @checked
+    def _():
+        """the digits of a bignum are limited"""
+        connection = server.connect()
+        connection.execute("SET sql_dialect = duckdb")
+        texts = "SELECT CASE WHEN i > 0 THEN repeat('7', 3000) || nullif(i::text, '1') || ['', 'x'][i % 2 + 1] END AS v"
+        sql = f"SELECT count(*) FROM ({texts} FROM range(7) r(i)) s WHERE try_cast(v AS bignum)::text = v"
+        equal(connection.execute(sql).fetchall(), [(3,)])
+        fails("SET sql_dialect = duckdb; SELECT repeat('7', 200000 + id)::bignum::text FROM t", "54000")
 
     @checked
     def _():

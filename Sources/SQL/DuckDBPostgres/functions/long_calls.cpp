@@ -33,6 +33,8 @@ namespace {
 // 1. Slices
 
 constexpr idx_t SLICE_BYTES = 4 << 20;
+// Each byte may be read once for each match in its text (text/repeated_searches.cpp).
+constexpr idx_t SEARCHED_SLICE_BYTES = 256 << 10;
 // What an element of a list counts for.
 constexpr idx_t ELEMENT_BYTES = 16;
 
@@ -79,11 +81,12 @@ idx_t SumBytes(DataChunk &input, idx_t begin, idx_t end) {
 	return sum;
 }
 
-void RunInSlices(const scalar_function_t &body, DataChunk &input, ExpressionState &state, Vector &result) {
+void RunInSlices(const scalar_function_t &body, idx_t slice_bytes, DataChunk &input, ExpressionState &state,
+                 Vector &result) {
 	result.SetVectorType(VectorType::FLAT_VECTOR);
 	for (idx_t begin = 0, end = 0; begin < input.size(); begin = end) {
 		StopIfCancelled(&state);
-		for (idx_t bytes = 0; end < input.size() && bytes < SLICE_BYTES; end++) {
+		for (idx_t bytes = 0; end < input.size() && bytes < slice_bytes; end++) {
 			bytes += SumBytes(input, end, end + 1);
 		}
 		DataChunk slice;
@@ -160,7 +163,7 @@ void CheckCombiningMarks(DataChunk &input) {
 	}
 }
 
-void LimitCalls(const string &name, ScalarFunction &function) {
+void LimitCalls(const string &name, idx_t slice_bytes, ScalarFunction &function) {
 	auto &types = function.arguments;
 	bool normalizes = name == "normalize" || name == "is_normalized" || name == "nfc_normalize";
 	if (auto check = name == "bitstring" ? CheckBitCount : normalizes ? CheckCombiningMarks : nullptr) {
@@ -176,16 +179,16 @@ void LimitCalls(const string &name, ScalarFunction &function) {
 		return;
 	}
 	double limit = types.size() >= 2 && types[0] == TEXT && types[1] == TEXT ? ProductMax(name) : 0;
-	function.SetFunctionCallback(
-		[name, limit, body = function.GetFunctionCallback()](DataChunk &input, ExpressionState &state, Vector &result) {
-			auto bytes = SumBytes(input, 0, input.size());
-			// The product of two lengths is at most a quarter of their sum's square.
-			if (limit > 0 && double(bytes) * double(bytes) / 4 > limit) {
-				CheckProduct(name, limit, input);
-			}
-			bool is_sliced = bytes > SLICE_BYTES && input.size() > 1 && !input.AllConstant();
-			return is_sliced ? RunInSlices(body, input, state, result) : body(input, state, result);
-		});
+	auto body = function.GetFunctionCallback();
+	function.SetFunctionCallback([=](DataChunk &input, ExpressionState &state, Vector &result) {
+		auto bytes = SumBytes(input, 0, input.size());
+		// The product of two lengths is at most a quarter of their sum's square.
+		if (limit > 0 && double(bytes) * double(bytes) / 4 > limit) {
+			CheckProduct(name, limit, input);
+		}
+		bool is_sliced = bytes > slice_bytes && input.size() > 1 && !input.AllConstant();
+		return is_sliced ? RunInSlices(body, slice_bytes, input, state, result) : body(input, state, result);
+	});
 }
 
 // 3. Memory and interrupts
@@ -220,6 +223,7 @@ void Watch(ScalarFunction &function) {
 } // namespace
 
 void LimitLongCalls(ClientContext &context, Catalog &catalog) {
+	LimitBignumCasts(context);
 	for (auto schema : {DEFAULT_SCHEMA, "pg_catalog"}) {
 		catalog.GetSchema(context, schema).Scan(CatalogType::SCALAR_FUNCTION_ENTRY, [](CatalogEntry &entry) {
 			if (entry.type != CatalogType::SCALAR_FUNCTION_ENTRY) {
@@ -227,7 +231,8 @@ void LimitLongCalls(ClientContext &context, Catalog &catalog) {
 			}
 			for (auto &function : entry.Cast<ScalarFunctionCatalogEntry>().functions.functions) {
 				WatchBinding(function);
-				LimitCalls(entry.name, function);
+				bool repeats_searches = SearchRepeatedlyHere(entry.name, function);
+				LimitCalls(entry.name, repeats_searches ? SEARCHED_SLICE_BYTES : SLICE_BYTES, function);
 				Watch(function);
 			}
 		});

@@ -1,6 +1,9 @@
 // One translation unit for what bounds the work of planning, of patterns and of joins, and for steps in a time zone.
+#include "../functions/interrupt_points.cpp"
 #include "../functions/long_calls.cpp"
+#include "../functions/numeric/bignum_casts.cpp"
 #include "../functions/running_call.cpp"
+#include "../functions/text/repeated_searches.cpp"
 #include "../functions/text/wildcards.cpp"
 #include "../functions/time/zoned_steps.cpp"
 #include "../passes/coalesce_guards.cpp"
