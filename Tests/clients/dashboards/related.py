@@ -295,7 +295,7 @@ def change(admin, lake):
     )
 
 
-def compare(admin, viewer, lake, count, suffixes=("", "_t")):
+def compare(admin, viewer, lake, count):
     known = []
     for number in range(count):
         if number % 30 == 0:
@@ -305,7 +305,7 @@ def compare(admin, viewer, lake, count, suffixes=("", "_t")):
         if dice.random() < 0.25:
             change(admin, lake)
         # A statement that comes again meets its plan and its memos, with other rows in its dimensions.
-        known = known[-5:] + [dice.choice(known) if known and dice.random() < 0.3 else statement(suffixes=suffixes)]
+        known = known[-5:] + [dice.choice(known) if known and dice.random() < 0.3 else statement()]
         try:
             visits.judge(viewer if dice.random() < 0.25 else admin, known[-1])
         except psycopg.Error as error:
