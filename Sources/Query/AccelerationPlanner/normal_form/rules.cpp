@@ -17,6 +17,7 @@ struct Rule {
 static const Rule RULES[] = {
 	{"WITH item in place", RulePhase::WRITTEN, InlineSingleItems, true},
 	{"no inner sort", RulePhase::WRITTEN, DropInnerSorts, true},
+	{"null-safe join as equality", RulePhase::BOUND, SimplifyNullSafeJoins, true},
 	// Before the next, which would spend their work on subqueries that nobody reads.
 	{"no unread join", RulePhase::BOUND, DropUnread, true},
 	// Its other readers may have gone by now.

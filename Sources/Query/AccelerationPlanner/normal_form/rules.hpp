@@ -58,6 +58,7 @@ void ApplyRules(RuleContext &context, RulePhase phase);
 // In the order of rules.cpp.
 void InlineSingleItems(RuleContext &context);
 void DropInnerSorts(RuleContext &context);
+void SimplifyNullSafeJoins(RuleContext &context);
 void DropUnread(RuleContext &context);
 void JoinSubqueries(RuleContext &context);
 void DropDeterminedKeys(RuleContext &context);

@@ -1,5 +1,6 @@
 // A WITH item hides its rows from its readers' filters and aggregates. So it takes the place of its only reader, and is
 // copied for several if it is constants, or a scan with filters, and no two of them read the same costly expression.
+// An item that says MATERIALIZED does so only below an aggregate, a sort or a window, and still guards its expressions.
 //
 //   WITH span AS (SELECT DATE '2026-01-01' AS first) SELECT (SELECT count(*) FROM orders, span WHERE day >= first), …
 //   SELECT (SELECT count(*) FROM orders, (SELECT DATE '2026-01-01' AS first) span WHERE day >= first), …
@@ -137,6 +138,28 @@ void FindStreamed(LogicalOperator &op, std::set<idx_t> &streamed) {
 	}
 }
 
+// A recursion would run the item again in each round.
+bool IsReadInRecursion(LogicalOperator &plan, idx_t item) {
+	auto reads = [&](LogicalOperator &op) {
+		return op.type == Op::LOGICAL_CTE_REF && op.Cast<LogicalCTERef>().cte_index == item;
+	};
+	return AnyOperator(
+		plan, [&](LogicalOperator &op) { return op.type == Op::LOGICAL_RECURSIVE_CTE && AnyOperator(op, reads); });
+}
+
+// MATERIALIZED keeps a reader's filter from computing an expression for rows that the item drops, in whichever way.
+void MoveFencedItem(RuleContext &context, Plan &definition, Plan &reader) {
+	auto columns = ColumnsOfPlan(*definition);
+	for (auto &column : columns) {
+		if (!OriginOf(*definition, *column).scan) {
+			column = OwnCall(context.context, "lbx_fallible", Arguments(std::move(column)));
+		}
+	}
+	reader = make_uniq<LogicalProjection>(reader->GetTableIndex()[0], std::move(columns));
+	reader->AddChild(std::move(definition));
+	context.Applied();
+}
+
 // Returns whether the item has no reader left.
 bool InlineItem(RuleContext &context, LogicalMaterializedCTE &item, const std::set<idx_t> &streamed) {
 	auto &binder = context.binder;
@@ -146,9 +169,18 @@ bool InlineItem(RuleContext &context, LogicalMaterializedCTE &item, const std::s
 	auto is_whole = [&](Plan *reader) {
 		return (*reader)->GetColumnBindings().size() == definition.GetColumnBindings().size();
 	};
-	if (item.materialize == CTEMaterialize::CTE_MATERIALIZE_ALWAYS || !IsPlainItem(definition) ||
+	bool is_fenced = item.materialize == CTEMaterialize::CTE_MATERIALIZE_ALWAYS;
+	if ((is_fenced && (streamed.count(item.table_index) || IsReadInRecursion(*item.children[1], item.table_index))) ||
 	    readers.size() > ITEM_READERS_MAX || !std::all_of(readers.begin(), readers.end(), is_whole)) {
 		return false;
+	}
+	if (!IsPlainItem(definition)) {
+		// After unnesting, a correlated item reads the outer rows from an operator above it.
+		bool moves = is_fenced && readers.size() == 1 && item.correlated_columns.empty();
+		if (moves) {
+			MoveFencedItem(context, item.children[0], *readers[0]);
+		}
+		return moves;
 	}
 	if (readers.size() > 1 && RepeatsCostly(item, readers)) {
 		context.Decline(RuleObstacle::COSTLY_ITEM);
@@ -179,15 +211,6 @@ void InlineItems(RuleContext &context, Plan &plan, const std::set<idx_t> &stream
 	for (auto &child : plan->children) {
 		InlineItems(context, child, streamed);
 	}
-}
-
-// A recursion would run the item again in each round.
-bool IsReadInRecursion(LogicalOperator &plan, idx_t item) {
-	auto reads = [&](LogicalOperator &op) {
-		return op.type == Op::LOGICAL_CTE_REF && op.Cast<LogicalCTERef>().cte_index == item;
-	};
-	return AnyOperator(
-		plan, [&](LogicalOperator &op) { return op.type == Op::LOGICAL_RECURSIVE_CTE && AnyOperator(op, reads); });
 }
 
 void InlineSingleBelow(RuleContext &context, Plan &plan) {

@@ -6,6 +6,7 @@
 #include "../normal_form/inner_sorts.cpp"
 #include "../normal_form/key_ranges.cpp"
 #include "../normal_form/liveness.cpp"
+#include "../normal_form/null_safe_joins.cpp"
 #include "../normal_form/outer_classes.cpp"
 #include "../normal_form/outer_joins.cpp"
 #include "../normal_form/plan_walks.cpp"
