@@ -4,6 +4,7 @@
 internal import Base
 internal import DuckDBKit
 internal import Foundation
+internal import Leibrix
 internal import PostgresClient
 internal import SampleDashboards
 internal import Synchronization
@@ -80,6 +81,7 @@ struct EventPageBench {
                 $0.milliseconds.prefix(tilesPerPage).reduce(0, +)
             }
             return try each(ours, peers) + page(ours, peers, atMost: (0.1, 0.1)) + cold + [memory(wire)]
+                + residentMemory(server, wire)
         }
     }
 
@@ -159,6 +161,19 @@ struct EventPageBench {
 
     private func memory(_ wire: PostgresConnection) throws -> BenchFigure {
         try context.derivedMemory(wire, name: "derived data", atMost: 0.4)
+    }
+
+    /// With the mapped files, at once and after the server has returned what it has freed.
+    private func residentMemory(_ server: BenchServer, _ wire: PostgresConnection) throws -> [BenchFigure] {
+        func figure(_ name: String) throws -> BenchFigure {
+            BenchFigure(
+                name, unit: "MB", ours: Double(server.child.residentBytes) / 1e6, peer: try wire.datasetMegabytes(),
+                peerName: "the datasets")
+        }
+        let busy = try figure("the whole server")
+        guard !context.isSmall else { return [busy] }
+        Thread.sleep(forTimeInterval: 2.5 * Double(IdleTrim.periodMS) / 1_000)
+        return [busy, try figure("the whole server, idle")]
     }
 
     /// Each connection runs its share of page loads that the server has not seen. The peers are not run concurrently.

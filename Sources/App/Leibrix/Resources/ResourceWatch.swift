@@ -17,8 +17,12 @@ final class ResourceWatch: Sendable {
     /// `reserve` is nil where there is none, or another process refills it.
     init(_ sql: SQLServer, _ datasets: DatasetEngine, reserve: DiskReserve?) {
         let memory = Ticker(name: "memory-watch", milliseconds: Self.memoryMS) { Self.watchMemory(sql, datasets) }
+        let idle = Lock(IdleTrim())
+        let trim = Ticker(name: "idle-trim", milliseconds: IdleTrim.periodMS) {
+            if idle.withLock({ $0.isDue(cpuNanos: Clock.processCPUNanos()) }) { FreeMemory.trimAllocators() }
+        }
         guard let reserve else {
-            tickers = [memory]
+            tickers = [memory, trim]
             return
         }
         reserve.refill(to: 0)
@@ -31,7 +35,7 @@ final class ResourceWatch: Sendable {
             }
             reserve.refill(to: most)
         }
-        tickers = [memory, disk]
+        tickers = [memory, trim, disk]
     }
 
     /// Returns when nothing runs, memory is plenty, or a statement was stopped.
