@@ -155,6 +155,28 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
             equal((len(rest), {row[1] for row in rest}), (ROWS - 1, {rate}))
 
     @checked
+    def bulk_changes():
+        """nor what is older than a TRUNCATE that deletes row by row, or than a change of partitions"""
+        admin.execute("CREATE TABLE followed AS SELECT 0 AS k, 1 AS n")
+        admin.execute("CREATE MATERIALIZED VIEW follower AS SELECT k, sum(n) FROM followed GROUP BY k")
+        admin.execute("CREATE TABLE parted (k int, n int) PARTITION BY LIST (n)")
+        for n in 1, 2, 3, 4:
+            admin.execute(f"CREATE TABLE part{n} PARTITION OF parted FOR VALUES IN ({n})")
+            admin.execute(f"INSERT INTO parted VALUES (0, {n})")
+        for table, change, wanted in [
+            ("followed", "TRUNCATE followed", None),
+            ("parted", "TRUNCATE part4", 3),
+            ("parted", "DROP TABLE part3", 2),
+            ("parted", "ALTER TABLE parted DETACH PARTITION part2", 1),
+            ("parted", "ALTER TABLE parted ATTACH PARTITION part2 FOR VALUES IN (2)", 2),
+        ]:
+            sql = f"SELECT max(n) FROM items JOIN {table} ON k = id % 2"
+            session.execute(sql)
+            equal(ask(session, sql)[1], "cache")
+            admin.execute(change)
+            equal(value(session, sql), wanted)
+
+    @checked
     def ahead():
         """a result that is in use is replaced before it is too old"""
         admin.execute("INSERT INTO rates VALUES (0, 1)")

@@ -1,7 +1,20 @@
 internal import Base
 internal import DuckDBKit
+internal import Platform
 package import SQLSyntax
 package import TableEngine
+
+/// When a database last committed a TRUNCATE, or attached, detached or dropped a partition. These may be carried out as
+/// changes of rows, but users take them for definitions, so each counts as a write of every session.
+package final class BulkChanges: Sendable {
+    private let last: Lock<UInt64> = Lock(0)
+
+    package init() {}
+
+    var committedAt: UInt64 { last.withLock { $0 } }
+
+    package func noteCommit() { last.withLock { $0 = Staleness.now } }
+}
 
 /// What decides whether a session's statements may be stale, beside its settings. One statement runs at a time, so it
 /// needs no lock.
@@ -24,10 +37,15 @@ package final class StaleReads: @unchecked Sendable {
     }
 
     /// For a client's query outside a transaction block; nil for any other statement.
-    package func staleness(of statement: Statement, limitMS: Int, tables: TableTransaction?) -> Staleness? {
+    package func staleness(
+        of statement: Statement, limitMS: Int, tables: TableTransaction?, after bulkChanges: BulkChanges
+    ) -> Staleness? {
         guard enclosingStatements == 0, tables?.hasWritten != true else { return nil }
+        // The statements of one message share a transaction, whose snapshot may be older than the session's settings.
+        guard tables?.isolation != .repeatableRead, tables?.isolation != .serializable else { return nil }
         switch statement {
-        case .query, .explain, .explainRoute: return Staleness(limitMS: limitMS, wroteAt: wroteAt)
+        case .query, .explain, .explainRoute:
+            return Staleness(limitMS: limitMS, wroteAt: max(wroteAt, bulkChanges.committedAt))
         default: return nil
         }
     }

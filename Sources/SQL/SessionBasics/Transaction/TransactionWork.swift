@@ -18,6 +18,8 @@ package final class TransactionWork: @unchecked Sendable {
     package var drafts: Drafts?
     /// While rows go into or out of a partition as a whole.
     package var movesRows = false
+    /// Since the last commit, a TRUNCATE or a statement on partitions has changed rows.
+    package var hasBulkChange: Bool = false
     /// What the current row of a `RowByRowChange` is computed from.
     package var rowInput = Value.null
     /// Once the session has made a temporary relation.

@@ -71,7 +71,8 @@ extension SQLSession {
             derived.isolation != .repeatableRead, derived.isolation != .serializable,
             plan?.mayBeStale(isInCluster: server.configuration.cluster != nil) != false
         else { return nil }
-        return staleReads.staleness(of: parsed.statement, limitMS: derived.profile.maxStalenessMS, tables: tables)
+        return staleReads.staleness(
+            of: parsed.statement, limitMS: derived.profile.maxStalenessMS, tables: tables, after: server.bulkChanges)
     }
 
     /// Waits for an equal query that is running. Returns the key to end, if this one is the first.

@@ -32,6 +32,7 @@ public final class SQLServer: Sendable {
     package let relationNumbers: RelationLookup
     let statements = StatementCache()
     let results: ResultCache
+    let bulkChanges: BulkChanges = BulkChanges()
     package let queries: QueryLog
     let tenants: TenantGates
     let notifications = NotificationHub()

@@ -30,6 +30,7 @@ struct MaintenanceHandler: StatementWork {
             }
         }
         let all = wanted
+        if all.contains(where: { !$0.isTemporary }) { context.work.hasBulkChange = true }
         try await TriggerFiring(context).fireTruncate("BEFORE", all, control)
         try await context.defining(control) { (tables) async throws(LeibrixError) in
             for table in all {

@@ -41,6 +41,7 @@ struct PartitionMoves: StatementWork {
         for table in tables {
             try context.privileges.requireUnrestricted(table, for: "ATTACH, DETACH, DROP and TRUNCATE of partitions")
         }
+        context.work.hasBulkChange = true
         let before = exchange(&context.work.movesRows, with: true)
         defer { context.work.movesRows = before }
         try await context.tableTransaction().readingLatest(of: tables) { () async throws(LeibrixError) in
