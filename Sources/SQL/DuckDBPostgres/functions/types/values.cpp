@@ -586,6 +586,15 @@ static unique_ptr<FunctionData> BindText(ClientContext &context, ScalarFunction 
 	return nullptr;
 }
 
+// PostgreSQL prints this cast around each varchar column, and tools copy it. Without the call, scans and policies see the
+// column. The call stays around a constant, which would become a literal of any type, and around a real cast.
+static unique_ptr<Expression> WithoutTextCast(FunctionBindExpressionInput &input) {
+	auto &value = input.children[0];
+	bool is_text = value->return_type == TEXT && StringType::GetCollation(value->return_type).empty();
+	bool stays = !is_text || value->IsScalar() || value->GetExpressionClass() == ExpressionClass::BOUND_CAST;
+	return stays ? nullptr : std::move(value);
+}
+
 void AddValues(Functions &functions) {
 	auto json = LogicalType::JSON();
 	auto jsonb = JsonbType();
@@ -614,6 +623,7 @@ void AddValues(Functions &functions) {
 	functions.Macro("pg_typeof(x) AS lbx_typeof(x)");
 	ScalarFunction text("lbx_text", {LogicalType::ANY}, LogicalType::VARCHAR, nullptr, BindText);
 	text.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
+	text.SetBindExpressionCallback(WithoutTextCast);
 	functions.Add(text);
 }
 
