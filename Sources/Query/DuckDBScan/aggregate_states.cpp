@@ -191,7 +191,12 @@ void CountAll(LogicalOperator &op, const shared_ptr<StatementHeap> &heap) {
 	} else if (op.type == LogicalOperatorType::LOGICAL_WINDOW) {
 		for (auto &expression : op.expressions) {
 			if (auto &call = expression->Cast<BoundWindowExpression>(); call.aggregate) {
+				auto destructor = call.aggregate->destructor;
 				Count(*call.aggregate, call.bind_info, heap);
+				// So does a window that streams its rows.
+				if (call.partitions.empty() && call.orders.empty()) {
+					call.aggregate->destructor = destructor;
+				}
 			}
 		}
 	}
