@@ -1,6 +1,7 @@
-"""Runs one workload: first each peer, then a new server for each kind of storage.
+"""Runs one workload, on a new server for each kind of storage.
 
-All systems get the same queries in the same rounds. Only one of them works at a time.
+All systems get the same queries in the same rounds. Only one of them works at a time. A machine's speed drifts, so
+DuckDB is timed on each query right after Leibrix.
 """
 
 import contextlib
@@ -133,9 +134,10 @@ class WorkloadRun:
         start = time.perf_counter()
         with contextlib.closing(DuckDB(self._workload, self._lake, self._options.threads)) as duckdb:
             self._loads[DuckDB.name] = Load(time.perf_counter() - start, duckdb.stored_bytes())
-            for step in self._warm_up + self._measured:
-                step.peers[DuckDB.name], step.reference = duckdb.run(duckdb.spelling(step.query))
-            if self._workload.has_clickhouse and not self._options.is_check:
+            has_clickhouse = self._workload.has_clickhouse and not self._options.is_check
+            for step in self._warm_up + self._measured * has_clickhouse:
+                _, step.reference = duckdb.run(duckdb.spelling(step.query))
+            if has_clickhouse:
                 self._run_clickhouse()
             for storage in filter(self._workload.runs_on, self._options.storages):
                 yield from self._run_server(storage, duckdb)
@@ -185,9 +187,9 @@ class WorkloadRun:
                 try:
                     if is_measured and writer:
                         with server.one_snapshot():
-                            self._measure(step, result, server, None)
+                            self._measure(step, result, server, duckdb, has_same_rows=False)
                     elif is_measured:
-                        self._measure(step, result, server, duckdb)
+                        self._measure(step, result, server, duckdb, has_same_rows=True)
                     else:
                         server.run(step.query.sql)
                 except psycopg.Error as error:
@@ -214,13 +216,14 @@ class WorkloadRun:
             new_rows_per_second=writer.rows_per_second if writer else None,
         )
 
-    def _measure(self, step: Step, result: QueryResult, server: Server, duckdb: DuckDB | None) -> None:
-        """Without DuckDB, which lacks the new rows of live tables, the reference is the run with acceleration off."""
+    def _measure(self, step: Step, result: QueryResult, server: Server, duckdb: DuckDB, has_same_rows: bool) -> None:
+        """DuckDB lacks the new rows of live tables, so there the reference is the run with acceleration off."""
         sql = step.query.sql
         runs = {LEIBRIX: server.run(sql)}
-        if not (self._options.is_check and duckdb):
+        if not (self._options.is_check and has_same_rows):
             result.routes.add(server.last_route())
             runs[UNACCELERATED] = server.run_unaccelerated(sql)
+        step.peers[DuckDB.name], step.reference = duckdb.run(duckdb.spelling(step.query))
         for system, timing in ({system: timing for system, (timing, _) in runs.items()} | step.peers).items():
             result.timings.setdefault(system, []).append(timing)
         # The first wrong query is the one to keep.
@@ -229,7 +232,7 @@ class WorkloadRun:
         result.sql, result.rows = sql, len(runs[LEIBRIX][1].rows)
         result.plan = server.explain(sql) if self._options.keeps_plans else None
         for system, (_, answer) in runs.items():
-            if duckdb:
+            if has_same_rows:
                 mismatch = find_mismatch(step, answer, duckdb)
             else:
                 mismatch = answers.difference(answer, runs[UNACCELERATED][1])

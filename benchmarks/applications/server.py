@@ -18,7 +18,7 @@ from .workload import Table, Workload
 
 STATEMENT_TIMEOUT_S = 120
 BUILD_WAIT_S = 120
-QUIET_S, QUIET_CPU_MS = 3, 15
+QUIET_S, QUIET_CPU_MS = 3, 40
 
 
 class Server:
@@ -141,9 +141,14 @@ def serving(binary: Path, threads: int, *flags: str) -> Iterator[Server]:
                 time.sleep(0.02)
             if process.poll() is None:
                 yield Server(process.pid, int(json.loads(ready.read_text())["pg"].rpartition(":")[2]))
+        except psycopg.OperationalError:
+            # A server that has crashed closes its connections before it has written its backtrace.
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                process.wait(BUILD_WAIT_S)
+            raise
         finally:
             status = process.poll()
             process.kill()
             process.wait()
             if status is not None:
-                raise SystemExit(f"the server ended with status {status}:\n{log.read_text()[-2000:]}")
+                raise SystemExit(f"the server ended with status {status}:\n{log.read_text()[-20_000:]}")
