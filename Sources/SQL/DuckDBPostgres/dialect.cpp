@@ -589,9 +589,15 @@ bool DialectState::IsPostgres(ClientContext &context) {
 	if (prepares_postgres) {
 		return *prepares_postgres;
 	}
-	auto node = dialect == LBX_DIALECT_AUTO && bound ? QueryOf(*bound) : nullptr;
-	return dialect == LBX_DIALECT_POSTGRES || dialect == LBX_DIALECT_TRANSLATED ||
-	       (node && !TraitsOf(context, *node).duckdb_dialect);
+	if (dialect != LBX_DIALECT_AUTO) {
+		return dialect == LBX_DIALECT_POSTGRES || dialect == LBX_DIALECT_TRANSLATED;
+	}
+	std::lock_guard guard(deciding);
+	if (!is_bound_postgres) {
+		auto node = bound ? QueryOf(*bound) : nullptr;
+		is_bound_postgres = node && !TraitsOf(context, *node).duckdb_dialect;
+	}
+	return *is_bound_postgres;
 }
 
 } // namespace lbx

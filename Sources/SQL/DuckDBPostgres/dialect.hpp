@@ -37,17 +37,17 @@ public:
 	bool widens = false;
 
 	static shared_ptr<DialectState> Of(ClientContext &context);
-	// Whether the statement that is being bound has PostgreSQL's meaning.
+	// Whether the statement that is being bound or run has PostgreSQL's meaning. On any of its threads.
 	bool IsPostgres(ClientContext &context);
 
 	// For as long as it lives, the statement is being bound. It is looked at only if somebody asks.
 	class Binding {
 	public:
 		Binding(DialectState &state, duckdb::SQLStatement *statement) : state(state) {
-			state.bound = statement;
+			state.SetBound(statement);
 		}
 		~Binding() {
-			state.bound = nullptr;
+			state.SetBound(nullptr);
 		}
 
 	private:
@@ -55,7 +55,7 @@ public:
 	};
 	// The engine binds a statement anew for its parameters.
 	duckdb::RebindQueryInfo OnExecutePrepared(ClientContext &, duckdb::PreparedStatementCallbackInfo &info, duckdb::RebindQueryInfo) override {
-		bound = info.prepared_statement.unbound_statement.get();
+		SetBound(info.prepared_statement.unbound_statement.get());
 		loses_digits = false;
 		return duckdb::RebindQueryInfo::DO_NOT_REBIND;
 	}
@@ -66,11 +66,20 @@ public:
 		if (bound) {
 			widens = connection->hides_statistics = false;
 		}
-		bound = nullptr;
+		SetBound(nullptr);
 	}
 
 private:
+	void SetBound(duckdb::SQLStatement *statement) {
+		std::lock_guard guard(deciding);
+		bound = statement;
+		is_bound_postgres.reset();
+	}
+
 	optional_ptr<duckdb::SQLStatement> bound;
+	// The answer takes lookups in the catalog, which only one thread at a time may make. A view's may ask again.
+	std::recursive_mutex deciding;
+	std::optional<bool> is_bound_postgres;
 };
 
 // Reads a statement in a dialect, and says whether it is PostgreSQL's. Inside a transaction of the context. With `keeps_sets` functions of several
