@@ -4,11 +4,11 @@ import Testing
 
 @Suite(.enabled(if: Generator.isInstalled, "needs .deps/venv-clients: scripts/setup --tests"))
 struct WorkloadTests {
-    /// The percentage of each workload's spellings that must keep their fast paths. The aim is 95.
-    static let keptPercentMin = ["erp": 85, "usage": 95, "billing": 80, "desk": 90]
+    /// The percentage of each workload's spellings that must keep their fast paths.
+    static let keptPercentMin = 95
     static let usualSpellings = 4
 
-    @Test(arguments: keptPercentMin.keys.sorted()) func spellingsAgree(_ name: String) throws {
+    @Test(arguments: ["billing", "desk", "erp", "usage"]) func spellingsAgree(_ name: String) throws {
         let count = Seeded.count(Self.usualSpellings)
         let workload = try Generator.output(Workload.self, of: "export_workload.py", name, count: count)
         let instance = try Instance()
@@ -27,7 +27,7 @@ struct WorkloadTests {
         #expect(compared * 2 >= workload.statements.count, "too few statements are accelerated as written")
         // Another sample has another share.
         guard Seeded.seed == 1, count == Self.usualSpellings else { return }
-        #expect((compared - losses.count) * 100 >= compared * Self.keptPercentMin[name, default: 100], "\(summary)")
+        #expect((compared - losses.count) * 100 >= compared * Self.keptPercentMin, "\(summary)")
     }
 
     /// Only the spellings of a statement that takes a fast path as written count as compared.
