@@ -3,6 +3,7 @@
 #include "../functions/long_calls.cpp"
 #include "../functions/numeric/bignum_casts.cpp"
 #include "../functions/running_call.cpp"
+#include "../functions/text/like_lists.cpp"
 #include "../functions/text/repeated_searches.cpp"
 #include "../functions/text/wildcards.cpp"
 #include "../functions/time/zoned_steps.cpp"

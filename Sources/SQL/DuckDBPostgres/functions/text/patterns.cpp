@@ -1,5 +1,6 @@
 // regexp_… , substring(… FROM pattern), LIKE, SIMILAR TO and ~.
 #include "citext.hpp"
+#include "like_lists.hpp"
 #include "../binding.hpp"
 #include "regex.hpp"
 #include "../running_call.hpp"
@@ -302,7 +303,11 @@ static void AddArrayMatches(Functions &functions) {
 				string name = string("`") + (is_negated ? "!" : "") + match.first + (is_any ? "|" : "&");
 				// All match when none does not.
 				auto test = string(is_negated == is_any ? "NOT (" : "(") + match.second + ")";
-				functions.Macro("\"" + name + "\"(x, patterns) AS " + (is_any ? "" : "NOT ") + "lbx_any(list_transform(patterns::VARCHAR[], lambda p: " + test + "))");
+				auto any = "lbx_any(list_transform(patterns::VARCHAR[], lambda p: " + test + "))";
+				if (string kind = match.first; kind[0] == '%' && is_negated != is_any) {
+					any = (kind == "%" ? "lbx_like_list" : "lbx_ilike_list") + ("(x, patterns::VARCHAR[], " + any + ")");
+				}
+				functions.Macro("\"" + name + "\"(x, patterns) AS " + (is_any ? "" : "NOT ") + any);
 			}
 		}
 	}
@@ -342,6 +347,7 @@ void AddPatterns(Functions &functions) {
 	AddLike<1>(functions);
 	AddLike<2>(functions);
 	AddLike<3>(functions);
+	AddLikeLists(functions);
 	AddArrayMatches(functions);
 	functions.Macro("regexp_matches(s, p) AS unnest(lbx_regexp_matches(s, p)), (s, p, f) AS unnest(lbx_regexp_matches(s, p, f))");
 }
