@@ -170,8 +170,7 @@ void SearchRows(const scalar_function_t &body, DataChunk &input, ExpressionState
 bool SearchRepeatedlyHere(const string &name, ScalarFunction &function) {
 	static const unordered_set<string> names = {"regexp_replace", "string_split_regex", "str_split_regex",
 	                                            "regexp_split_to_array"};
-	// Ours of the same names have no state.
-	if (!names.count(name) || !function.HasInitStateCallback()) {
+	if (!names.count(name)) {
 		return false;
 	}
 	function.SetFunctionCallback(
