@@ -43,12 +43,8 @@ public:
 	// For as long as it lives, the statement is being bound. It is looked at only if somebody asks.
 	class Binding {
 	public:
-		Binding(DialectState &state, duckdb::SQLStatement *statement) : state(state) {
-			state.SetBound(statement);
-		}
-		~Binding() {
-			state.SetBound(nullptr);
-		}
+		Binding(DialectState &state, duckdb::SQLStatement *statement) : state(state) { state.SetBound(statement); }
+		~Binding() { state.SetBound(nullptr); }
 
 	private:
 		DialectState &state;

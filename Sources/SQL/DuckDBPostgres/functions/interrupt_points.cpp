@@ -24,8 +24,8 @@ Function *LibraryFunction(const char *symbol) {
 } // namespace
 
 // A hash join follows the chain of equal keys until a pair passes its other conditions.
-[[gnu::visibility("default")]]
-void JoinHashTable::ScanStructure::AdvancePointers(const SelectionVector &rows, const idx_t row_count) {
+[[gnu::visibility("default")]] void JoinHashTable::ScanStructure::AdvancePointers(const SelectionVector &rows,
+                                                                                  const idx_t row_count) {
 	static const auto advance = LibraryFunction<void(ScanStructure *, const SelectionVector &, idx_t)>(
 		"_ZN6duckdb13JoinHashTable13ScanStructure15AdvancePointersERKNS_15SelectionVectorEm");
 	if (ht.context.interrupted.load(std::memory_order_relaxed)) {
@@ -35,9 +35,8 @@ void JoinHashTable::ScanStructure::AdvancePointers(const SelectionVector &rows, 
 }
 
 // Each search for the next match may read all the rest of the text, as `a*b|a` does in a long run of `a`.
-[[gnu::visibility("default")]]
-bool ExtractAll(duckdb_re2::StringPiece &text, duckdb_re2::RE2 &pattern, idx_t *position,
-                duckdb_re2::StringPiece *groups, int group_count) {
+[[gnu::visibility("default")]] bool ExtractAll(duckdb_re2::StringPiece &text, duckdb_re2::RE2 &pattern, idx_t *position,
+                                               duckdb_re2::StringPiece *groups, int group_count) {
 	static const auto search =
 		LibraryFunction<decltype(ExtractAll)>("_ZN6duckdb10ExtractAllERN10duckdb_re211StringPieceERNS0_3RE2EPmPS1_i");
 	lbx::CheckRunningCall();

@@ -232,7 +232,8 @@ void LimitLongCalls(ClientContext &context, Catalog &catalog) {
 			for (auto &function : entry.Cast<ScalarFunctionCatalogEntry>().functions.functions) {
 				WatchBinding(function);
 				// Those of the same names in pg_catalog have PostgreSQL's meaning, and look for interrupts.
-				bool repeats_searches = entry.ParentSchema().name == DEFAULT_SCHEMA && SearchRepeatedlyHere(entry.name, function);
+				bool repeats_searches =
+					entry.ParentSchema().name == DEFAULT_SCHEMA && SearchRepeatedlyHere(entry.name, function);
 				LimitCalls(entry.name, repeats_searches ? SEARCHED_SLICE_BYTES : SLICE_BYTES, function);
 				Watch(function);
 			}

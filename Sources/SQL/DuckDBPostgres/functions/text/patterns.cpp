@@ -305,7 +305,8 @@ static void AddArrayMatches(Functions &functions) {
 				auto test = string(is_negated == is_any ? "NOT (" : "(") + match.second + ")";
 				auto any = "lbx_any(list_transform(patterns::VARCHAR[], lambda p: " + test + "))";
 				if (string kind = match.first; kind[0] == '%' && is_negated != is_any) {
-					any = (kind == "%" ? "lbx_like_list" : "lbx_ilike_list") + ("(x, patterns::VARCHAR[], " + any + ")");
+					any =
+						(kind == "%" ? "lbx_like_list" : "lbx_ilike_list") + ("(x, patterns::VARCHAR[], " + any + ")");
 				}
 				functions.Macro("\"" + name + "\"(x, patterns) AS " + (is_any ? "" : "NOT ") + any);
 			}

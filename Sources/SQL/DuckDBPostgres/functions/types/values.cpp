@@ -586,8 +586,8 @@ static unique_ptr<FunctionData> BindText(ClientContext &context, ScalarFunction 
 	return nullptr;
 }
 
-// PostgreSQL prints this cast around each varchar column, and tools copy it. Without the call, scans and policies see the
-// column. The call stays around a constant, which would become a literal of any type, and around a real cast.
+// PostgreSQL prints this cast around each varchar column, and tools copy it. Without the call, scans and policies see
+// the column. The call stays around a constant, which would become a literal of any type, and around a real cast.
 static unique_ptr<Expression> WithoutTextCast(FunctionBindExpressionInput &input) {
 	auto &value = input.children[0];
 	bool is_text = value->return_type == TEXT && StringType::GetCollation(value->return_type).empty();
