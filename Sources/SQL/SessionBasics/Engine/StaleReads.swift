@@ -4,7 +4,7 @@ internal import Platform
 package import SQLSyntax
 package import TableEngine
 
-/// When a database last committed a TRUNCATE, or attached, detached or dropped a partition. These may be carried out as
+/// When a session last committed a TRUNCATE, or attached, detached or dropped a partition. These may be carried out as
 /// changes of rows, but users take them for definitions, so each counts as a write of every session.
 package final class BulkChanges: Sendable {
     private let last: Lock<UInt64> = Lock(0)

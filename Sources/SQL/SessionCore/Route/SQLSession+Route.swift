@@ -72,7 +72,7 @@ extension SQLSession {
             plan?.mayBeStale(isInCluster: server.configuration.cluster != nil) != false
         else { return nil }
         return staleReads.staleness(
-            of: parsed.statement, limitMS: derived.profile.maxStalenessMS, tables: tables, after: server.bulkChanges)
+            of: parsed.statement, limitMS: derived.profile.maxStalenessMS, tables: tables, after: SQLServer.bulkChanges)
     }
 
     /// Waits for an equal query that is running. Returns the key to end, if this one is the first.

@@ -72,7 +72,7 @@ extension SQLSession {
         let needsStandby = isDurableWrite || !work.pendingRows.isEmpty
         let isWrite = tables?.hasWritten == true || !work.pendingRows.isEmpty || !work.views.isEmpty
         defer { if isWrite { staleReads.noteWrite() } }
-        defer { if exchange(&work.hasBulkChange, with: false) { server.bulkChanges.noteCommit() } }
+        defer { if exchange(&work.hasBulkChange, with: false) { SQLServer.bulkChanges.noteCommit() } }
         var prepared: [any PreparedCommit] = []
         do throws(LeibrixError) {
             if work.needsLastSteps, tables != nil {

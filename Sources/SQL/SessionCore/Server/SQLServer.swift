@@ -32,7 +32,8 @@ public final class SQLServer: Sendable {
     package let relationNumbers: RelationLookup
     let statements = StatementCache()
     let results: ResultCache
-    let bulkChanges: BulkChanges = BulkChanges()
+    /// For all databases of the process. Sharing it costs only stale reads.
+    static let bulkChanges: BulkChanges = BulkChanges()
     package let queries: QueryLog
     let tenants: TenantGates
     let notifications = NotificationHub()
