@@ -120,7 +120,9 @@ struct RestrictedParser {
         guard isMeasure else {
             return LeibrixError(
                 .permissionDenied, "this token may only read its page: \(reason)",
-                hint: "Other statements need a token without the claim leibrix_page.", position: text.position(token))
+                hint: "Put each name in double quotes, and give each relation its schema. "
+                    + "Other statements need a token without the claim leibrix_page.",
+                position: text.position(token))
         }
         return LeibrixError(
             .invalidValue, reason,

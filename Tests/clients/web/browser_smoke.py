@@ -1,4 +1,4 @@
-"""The shortest way through the console in Chromium: a file's dashboard, and a click that filters it.
+"""The shortest way through the console in Chromium: a file's dashboard, a click that filters it, and saving it.
 
 usage: browser_smoke.py LEIBRIX FOLDER
 """
@@ -41,6 +41,16 @@ with server, sync_playwright() as playwright:
         expect(rows).to_have_text("100")
         page.reload()
         expect(rows).to_have_text("100")
+
+    @checked
+    def saving():
+        """the keyboard alone names and saves the page, which a site's tokens cannot open yet"""
+        page.get_by_role("button", name="Save", exact=True).click()
+        expect(page.get_by_role("dialog").get_by_label("Name")).to_be_focused()
+        page.keyboard.type("Kenya")
+        page.keyboard.press("Enter")
+        page.get_by_role("button", name="Embed", exact=True).click()
+        expect(page.get_by_role("dialog")).to_contain_text("published only for this server's users")
 
     @checked
     def no_problems():

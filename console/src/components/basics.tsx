@@ -140,7 +140,11 @@ export function Form(props: { onSubmit: (fields: Record<string, string>) => void
 
 export function Dialog({ title, isWide, onClose, children }: Titled & { isWide?: boolean; onClose: () => void }) {
   const dialog = useRef<HTMLDialogElement>(null);
-  useEffect(() => dialog.current!.showModal(), []);
+  useEffect(() => {
+    dialog.current!.showModal();
+    // The browser would focus the first control, which is Close.
+    dialog.current!.querySelector<HTMLInputElement>("form input")?.focus();
+  }, []);
   return (
     <dialog ref={dialog} className={isWide ? "wide" : undefined} onClose={onClose} aria-label={title}>
       <header className="row">

@@ -42,6 +42,13 @@ async function exposure(relation: RelationName): Promise<string | undefined> {
     : `${title} has no row policy: every viewer can read all its rows.`;
 }
 
+function audience(published: Publication | null): string {
+  if (!published) return "The page is not published, so no token opens it.";
+  return admitsVisitors(published)
+    ? "The page is published."
+    : "The page is published only for this server's users. Publish it below to let your site's tokens open it.";
+}
+
 interface FormProps {
   name: string;
   published: Publication | null;
@@ -232,7 +239,7 @@ export function EmbedDialog({ name, state, fields, onClose }: Props) {
         {data && (
           <>
             <p className={data.origins.length ? undefined : "warning"}>
-              {data.published ? "The page is published. " : "The page is not published, so no token opens it. "}
+              {audience(data.published)}{" "}
               {data.origins.length
                 ? `It may be framed by ${data.origins.join(", ")}.`
                 : "No site may frame it yet. Name yours in the server's setting embed_origins."}
