@@ -20,6 +20,9 @@ package struct StoredLimits: Sendable {
     /// After so many uses it must have saved this part of what those statements took before.
     static let judgedHits: Int = 6
     static let savedShareMin: Double = 0.15
+    /// One that makes its statements take twice as long is judged after so many. An expression over a small dimension's
+    /// column, for example, is computed for each stored row, where a lookup computed it for each row of the dimension.
+    static let harmfulHits: Int = 3
     /// What was dropped needs so many times the credit.
     static let retryCreditFactor: Int = 2
     /// From this replacement of current rows on, each further one needs that factor too.

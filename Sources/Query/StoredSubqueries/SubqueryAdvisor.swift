@@ -93,6 +93,10 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         guard let baseline, record.state == .ready || record.state == .stale else { return true }
         let before = record.trial
         record.trial = (before.hits + 1, before.baselineNanos + baseline / count, before.savedNanos + saved)
+        if record.trial.hits >= StoredLimits.harmfulHits, record.trial.savedNanos < -record.trial.baselineNanos {
+            Self.drop(&record, "its statements were slower with it", at: now)
+            return false
+        }
         let isPaying =
             Double(record.trial.savedNanos) >= StoredLimits.savedShareMin * Double(record.trial.baselineNanos)
         guard record.trial.hits >= StoredLimits.judgedHits, !isPaying else { return true }

@@ -90,6 +90,15 @@ import Testing
         #expect(third == nil && advisor.records[1]?.state == .dropped)
     }
 
+    @Test mutating func whatSlowsItsStatementsIsDroppedEarlyButNotForOneSlowUse() {
+        build(1)
+        build(2, at: 3)
+        let harmful = [500, 500, 500].map { observe(subquery(1, served: true), ms: $0, at: 4) }
+        let slowAtFirst = [900, 20, 20, 20, 20, 20].flatMap { observe(subquery(2, served: true), ms: $0, at: 4) }
+        #expect(harmful == [[], [], [1]])
+        #expect(slowAtFirst.isEmpty)
+    }
+
     @Test mutating func whatDoesNotPayIsDroppedAndNotTriedSoon() {
         build(1)
         var dropped: [[UInt128]] = []
