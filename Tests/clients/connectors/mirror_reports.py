@@ -42,6 +42,8 @@ with running:
     @checked
     def changed():
         """a commit at the source is seen at once, but for a session that accepts stale rows"""
+        # Outdated rows are kept only if a session that accepts them has asked before.
+        equal(ask(patient), (1, True, False))
         source.execute("UPDATE rates SET rate = 2")
         server.expect("SELECT max(rate) FROM rates", [(2,)])
         equal(ask(patient), (1, True, True))

@@ -617,7 +617,9 @@ def waiting():
         client.add_notice_handler(lambda notice: warnings.append((notice.severity, notice.message_primary)))
         equal(one(client, "SELECT pg_promote()"), True)
     store.trigger, store.refusals = "/owners/2", 8
-    equal(warnings, [("WARNING", "the primary has not handed over: commits that it had not uploaded are lost")])
+    # The promotion ends the session, and that message may arrive together with the answer.
+    equal(warnings[:1], [("WARNING", "the primary has not handed over: commits that it had not uploaded are lost")])
+    assert all(severity == "FATAL" for severity, _ in warnings[1:]), warnings
     until(lambda: "archive.promoted" in log.read_text())
 
 
