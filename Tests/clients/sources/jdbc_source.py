@@ -1,6 +1,8 @@
 """Catalogs of type jdbc, with Debian's drivers for H2, SQLite and PostgreSQL.
 
-  jdbc_source.py LEIBRIX FOLDER
+  jdbc_source.py LEIBRIX FOLDER [short]
+
+With `short` it ends after the first loads.
 """
 import glob
 import os
@@ -176,6 +178,9 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
         for place, (value, kind, text) in enumerate(POSTGRES):
             equal((value, rows(f"SELECT typeof(c{place}), c{place}::VARCHAR FROM kinds ORDER BY id")),
                   (value, [(kind, text), (kind, None)]))
+
+    if sys.argv[3:] == ["short"]:
+        done()
 
     @checked
     def inexact():
