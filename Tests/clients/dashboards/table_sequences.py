@@ -128,6 +128,18 @@ def indexes(server):
     assert visits.value(session, "SELECT sum(hits) FROM leibrix.dataset_indexes WHERE dataset = 'live'")
 
 
+def first_rows(server):
+    session = server.connect()
+    session.execute("CREATE TABLE devices AS SELECT DISTINCT device FROM live")
+    sql = """SELECT d.device, l.tz FROM devices d
+        JOIN LATERAL (SELECT tz FROM live WHERE device = d.device ORDER BY tz DESC LIMIT 1) l ON true ORDER BY 1"""
+    visits.judge(session, sql)
+    paths = "SELECT string_agg(fast_paths, ', ') FROM leibrix.queries WHERE query LIKE 'SELECT d.device, l.tz%'"
+    assert "first row of each key" in visits.value(session, paths)
+    session.execute("DELETE FROM live WHERE tz IS NULL OR tz = (SELECT max(tz) FROM live)")
+    visits.judge(session, sql)
+
+
 def growth(server):
     session = server.connect()
     session.execute("CREATE TABLE grown AS SELECT (i % 2)::int AS k FROM generate_series(0, 9) g(i)")
@@ -171,6 +183,7 @@ with Server(program, f"{folder}/server", "--auto-rollups=false") as running:
 with Server(program, f"{folder}/server") as running:
     check("a rollup serves a table", lambda: rollups(running))
     check("a selective filter gets an index, which skips deleted rows", lambda: indexes(running))
+    check("LATERAL with LIMIT 1 finds each key's first row by an aggregate", lambda: first_rows(running))
     check("a table is accelerated once it has grown", lambda: growth(running))
     check("SERIALIZABLE sees the reads of cached answers", lambda: write_skew(running))
     check(f"{count // 2} tiles agree", lambda: run(running, count // 2))

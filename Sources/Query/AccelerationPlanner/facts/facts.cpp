@@ -165,6 +165,12 @@ static bool HasAggregate(LogicalOperator &op) {
 	       std::any_of(op.children.begin(), op.children.end(), [](auto &child) { return HasAggregate(*child); });
 }
 
+static bool AggregatesTables(const QueryFacts &facts, LogicalOperator &plan) {
+	auto is_live = [](auto &relation) { return relation.numbers.kind == LBX_LIVE; };
+	return !facts.relations.empty() && HasAggregate(plan) &&
+	       std::all_of(facts.relations.begin(), facts.relations.end(), is_live);
+}
+
 static bool ReadsAccelerated(LogicalOperator &op) {
 	return (ScanOf(op) && ScanOf(op)->IsAccelerated()) ||
 	       std::any_of(op.children.begin(), op.children.end(), [](auto &child) { return ReadsAccelerated(*child); });
@@ -230,9 +236,7 @@ static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement
 	state->facts = make_uniq<QueryFacts>();
 	auto &facts = *state->facts;
 	AddRelations(*statement.plan, facts);
-	auto is_live = [](auto &relation) { return relation.numbers.kind == LBX_LIVE; };
-	facts.aggregates_tables = !facts.relations.empty() && HasAggregate(*statement.plan) &&
-	                          std::all_of(facts.relations.begin(), facts.relations.end(), is_live);
+	facts.aggregates_tables = AggregatesTables(facts, *statement.plan);
 	facts.is_postgres = !facts.reads_datasets || DialectState::Of(input.context)->IsPostgres(input.context);
 	facts.volatility = VolatilityOf(*statement.plan);
 	facts.is_restricted = HasAnyRowPolicy(input.context) && IsRestricted(input.context, *state);
@@ -241,6 +245,8 @@ static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement
 		facts.volatility = MaxValue(facts.volatility, LBX_PER_TRANSACTION);
 	}
 	NormalizeBound(input.binder, *state, statement);
+	// A rule may have made one, which is slower than the subquery that it replaces unless it is matched too.
+	facts.aggregates_tables |= AggregatesTables(facts, *statement.plan);
 	// DuckDB may bind a build again as it starts. The whole statement's rows must not be taken for the subquery's.
 	if (state->extraction && state->extraction->was_found && !facts.extracted) {
 		throw InvalidInputException("the statement no longer has the subquery");
