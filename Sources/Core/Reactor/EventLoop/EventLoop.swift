@@ -220,7 +220,7 @@ public final class EventLoop: TaskExecutor, @unchecked Sendable {
     }
 
     private func poll(_ events: UnsafeMutableBufferPointer<epoll_event>, _ timeoutMS: Int32) -> Int32 {
-        unsafe epoll_wait(epoll, events.baseAddress, Int32(events.count), timeoutMS)
+        unsafe epoll_wait(epoll, events.baseAddress!, Int32(events.count), timeoutMS)
     }
 
     /// Asks the kernel again and again for a short while. nil when nothing came of it.
