@@ -1,6 +1,9 @@
 // The headers of DuckDB that every unit reads. A file still includes what it uses, so it compiles without this one.
 #pragma once
 
+// Says what to do where DuckDB's headers are missing.
+#include "../include/lbx_found.h"
+
 #include "duckdb.hpp"
 #include "duckdb/catalog/catalog.hpp"
 #include "duckdb/catalog/catalog_entry/table_catalog_entry.hpp"
