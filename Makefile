@@ -89,10 +89,11 @@ soak: build
 	LEIBRIX_SOAK=1 LEIBRIX_SOAK_SECONDS=$(or $(SECONDS),3600) LEIBRIX_QUERIES=$(or $(QUERIES),5000) \
 	  scripts/test --width $(WIDTH) --silence 10800
 
-# The programs of Examples/, from a package of their own that has this one as a dependency.
+# The programs of Examples/, from a package of their own that has this one as a dependency. They share the debug build.
 examples:
 	@scripts/setup
-	for name in Trades FraudDetection IoT CustomConnector; do $(SWIFT) run --package-path Examples --scratch-path .build $$name || exit 1; done
+	$(BUILD) --package-path Examples --scratch-path .build
+	for name in Trades FraudDetection IoT CustomConnector; do .build/debug/$$name || exit 1; done
 
 # BINARY=PATH takes another build than the release, with leibrix-bench and libleibrix-c.so beside it.
 BINARY ?= .build/release/leibrix
