@@ -245,7 +245,7 @@ static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement
 		facts.volatility = MaxValue(facts.volatility, LBX_PER_TRANSACTION);
 	}
 	NormalizeBound(input.binder, *state, statement);
-	// A rule may have made one, which is slower than the subquery that it replaces unless it is matched too.
+	// A rule may have turned a subquery into an aggregate, which is slower than that subquery unless it is matched.
 	facts.aggregates_tables |= AggregatesTables(facts, *statement.plan);
 	// DuckDB may bind a build again as it starts. The whole statement's rows must not be taken for the subquery's.
 	if (state->extraction && state->extraction->was_found && !facts.extracted) {
