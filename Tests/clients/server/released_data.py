@@ -68,6 +68,10 @@ ANSWERS = {
         ("admin", "SELECT id, size, twice FROM app.boxes ORDER BY size", "2|small|4\n1|large|2"),
         ("admin", "TABLE app.smallest", "small|6"),
     ],
+    "0.5.0": [
+        ("admin", "SELECT count(*), sum(id), count(DISTINCT day) FROM visits", "200|20100|20"),
+        ("k3", "SHOW max_staleness", "3min"),
+    ],
 }
 REFUSED = [
     ("INSERT INTO shop.orders (who, total) VALUES ('w', -1)", psycopg.errors.CheckViolation),
@@ -105,6 +109,8 @@ def opens_whole(release):
             assert "answer" in str(json.loads(get(server.http_port, "/api/v1/saved-queries")[1]))
         if numbers(release) >= [0, 4, 0, 2]:
             assert "takings" in str(json.loads(get(server.http_port, "/api/v1/models/packed")[1]))
+        if numbers(release) >= [0, 5, 0]:
+            assert "Boxes" in str(json.loads(get(server.http_port, "/api/v1/published-pages")[1]))
         server.execute("INSERT INTO trades VALUES ('new', 960, '2026-01-01 00:30:00')")
     with server:
         until(lambda: psql(server, "admin", "SELECT count(*) FROM big") == "101\n")
