@@ -127,7 +127,8 @@ let rooms: [Room] = [
     Room(2, "Streams/RE2Kit", uses: ["CRE2"]),
     Room(2, "Streams/ExpressionJIT", uses: ["CAsmJit"]),
     // Floor 3: engines.
-    Room(3, "Query/Acceleration", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "ColumnStore", "ScanKernels"]),
+    Room(3, "Query/Scheduling", uses: ["Base", "Platform", "DuckDBKit"]),
+    Room(3, "Query/Acceleration", uses: ["Caching", "Scheduling", "Base", "Platform", "Columnar", "DuckDBKit", "ColumnStore", "ScanKernels"]),
     Room(3, "Storage/ControlStore", uses: ["CSQLite", "Base", "Platform", "Columnar", "ProcessLink", "Catalog"]),
     Room(3, "Storage/Workspace", uses: [
         "Base", "Platform", "Catalog", "ControlStore", "ExploreSQL", "Publishing", "Visitors",
@@ -200,10 +201,10 @@ let rooms: [Room] = [
     ]),
     Room(4, "Query/QueryChecks", uses: ["Backoff", "Platform", "Columnar", "Caching", "DuckDBKit"]),
     Room(4, "Query/QueryRouter", uses: ["Base", "Platform", "Columnar", "Caching", "Doorway", "DuckDBKit", "Acceleration", "QueryChecks"]),
-    Room(4, "Query/StoredSubqueries", uses: ["Base", "Platform", "Columnar", "DuckDBKit", "ColumnStore", "Acceleration"]),
+    Room(4, "Query/StoredSubqueries", uses: ["Caching", "Scheduling", "Base", "Platform", "Columnar", "DuckDBKit", "ColumnStore", "Acceleration"]),
     Room(4, "Query/QueryExecution", uses: [
         "Doorway", "Base", "Platform", "Columnar", "Caching", "SQLSyntax", "DuckDBKit", "Acceleration", "QueryChecks",
-        "QueryRouter", "StoredSubqueries",
+        "QueryRouter", "Scheduling", "StoredSubqueries",
     ]),
     Room(4, "SQL/SessionBasics", uses: [
         "Acceleration", "Analyzer", "Base", "Caching", "Catalog", "Columnar", "ControlStore", "DatasetEngine",
@@ -215,6 +216,7 @@ let rooms: [Room] = [
         "Acceleration", "Analyzer", "Audit", "Base", "Caching", "Catalog", "Columnar", "ControlStore", "Coordination",
         "DatasetEngine", "DuckDBKit", "Platform", "PostgresCatalog", "PostgresInput", "QueryChecks", "QueryExecution",
         "Reactor", "SQLPlanning", "SQLSyntax", "SessionBasics", "StreamEngine", "StreamHost", "TableEngine", "Tracing",
+        "Scheduling",
     ]),
     Room(4, "SQL/SessionProcedures", uses: [
         "Analyzer", "Base", "Catalog", "Columnar", "DuckDBKit", "Platform", "SQLSyntax", "SessionCore",
@@ -241,6 +243,7 @@ let rooms: [Room] = [
         "Analyzer", "Audit", "Base", "Catalog", "Columnar", "ControlStore", "Coordination", "Doorway", "DuckDBKit",
         "Platform", "QueryChecks", "QueryExecution", "SQLSyntax", "SessionAdministration", "SessionChanges", "SessionCore",
         "SessionDefinitions", "SessionInspection", "SessionProcedures", "StoredSubqueries", "StreamHost", "TableEngine",
+        "Caching",
     ]),
     Room(4, "Cluster/ClusterStore", uses: ["Backoff", "Base", "Platform", "Reactor", "Catalog", "EtcdClient", "Coordination", "ControlStore"]),
     Room(4, "Cluster/Shards", uses: ["Acceleration", "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "DuckDBKit", "Catalog", "Coordination", "DatasetEngine", "ClusterStore"]),
@@ -286,7 +289,7 @@ let rooms: [Room] = [
         "KafkaConnector", "Mirrors", "PostgresConnector", "MySQLConnector", "LakeConnector", "WebSocketConnector",
         "CHeap", "ResourceControl", "Confinement", "RemoteCalls",
         "ObjectStore", "Archive",
-        "Acceleration",
+        "Acceleration", "Scheduling",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",
         "DatasetEngine", "WriteAheadLog", "TableEngine", "StreamEngine", "Connectors", "IcebergWriter", "PostgresCatalog", "StreamHost", "Session", "PostgresDoor", "HTTPDoor",
         "SessionLink", "FlightDoor", "MySQLDoor",
@@ -327,6 +330,7 @@ let tests: [(path: String, uses: [String])] = [
         "Acceleration", "Analyzer", "Base", "ColumnStore", "Columnar", "DuckDBKit", "Platform", "SQLSyntax", "StoredSubqueries",
     ]),
     ("Query/StoredSubqueriesTests", ["StoredSubqueries", "DuckDBKit"]),
+    ("Query/SchedulingTests", ["Scheduling", "DuckDBKit", "Base", "Platform"]),
     ("Query/QueryChecksTests", ["QueryChecks", "DuckDBKit", "Columnar"]),
     ("Query/QueryRouterTests", ["QueryRouter", "Acceleration", "Doorway", "DuckDBKit", "Columnar", "Base", "Platform"]),
     ("Query/QueryExecutionTests", ["QueryExecution", "DuckDBKit", "Columnar", "Base"]),

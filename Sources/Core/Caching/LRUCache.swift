@@ -59,6 +59,11 @@ package struct LRUCache<Key: Hashable, Value> {
         while cost > costMax, oldest >= 0 { remove(oldest) }
     }
 
+    /// Takes time for every entry.
+    package mutating func removeAll(where isRemoved: (Value) -> Bool) {
+        for slot in entries.indices where entries[slot].map({ isRemoved($0.value) }) == true { remove(slot) }
+    }
+
     package mutating func removeAll() { self = LRUCache(countMax: countMax) }
 
     @inlinable

@@ -49,6 +49,8 @@ enum AccelerationLimits {
     /// What was derived from a table is dropped when no aggregate has read it for so long.
     static let tableIdleSeconds: Double = 86_400
 
+    /// The least working memory for building rollups.
+    static let buildBytesMin: Int = 32 << 20
     static let epochGroupsMax = 2_000_000
     static let sampleRowsMax = 4_000_000
     /// Files of a rollup, beyond which they are merged.

@@ -1,9 +1,10 @@
 // Partial aggregates and rollups of all datasets and large tables in this process. Each has its own lock and its own budget, so
-// tenants share only the one thread that builds rollups.
+// tenants share only the maintenance of rollups, which is one background job at a time.
 package import Base
 package import DuckDBKit
 package import Platform
 internal import ScanKernels
+package import Scheduling
 internal import Synchronization
 
 public final class Accelerator: Sendable {
@@ -16,9 +17,11 @@ public final class Accelerator: Sendable {
     private let told: Lock<(datasets: [DatasetStatus], spareBytes: Int?)> = Lock(([], nil))
     private let directory: String
     private let clock: Clock
-    private let pool = BlockingPool(name: "rollups", threads: 1, priority: .rollups)
+    /// For all background work of the process.
+    package let scheduler: Scheduler = Scheduler()
     private let builder = Lock<Connection?>(nil)
-    private let isScheduled = Atomic(false)
+    /// The tenants whose maintenance is waiting.
+    private let scheduled: Lock<Set<String>> = Lock([])
     private let stopped = Atomic(false)
     private let quarantines = Atomic<UInt64>(0)
 
@@ -28,7 +31,10 @@ public final class Accelerator: Sendable {
 
     var now: Double { Double(clock.monotonicNanos()) / 1e9 }
     var isStopped: Bool { stopped.load(ordering: .relaxed) }
-    package func stop() { stopped.store(true, ordering: .relaxed) }
+    package func stop() {
+        stopped.store(true, ordering: .relaxed)
+        scheduler.cancelJobs(of: self)
+    }
 
     /// Grows when a rollup was found wrong. Results that were cached before must not be served.
     package var generation: UInt64 { quarantines.load(ordering: .acquiring) }
@@ -156,32 +162,41 @@ public final class Accelerator: Sendable {
             statuses[index].spareBytes = Int(Double(spareBytes) * Double(statuses[index].bytes) / allBytes)
         }
         var current: [String: RollupMaintenance] = [:]
-        var due: [RollupMaintenance] = []
+        var due: [String: [String]] = [:]
         for status in statuses {
             let own =
                 before[status.id] ?? RollupMaintenance(AcceleratedDataset(status, now: now), directory: folder(status))
             current[status.id] = own
-            if own.dataset.update(status, now: now) { due.append(own) }
+            if own.dataset.update(status, now: now) { due[status.tenant, default: []].append(status.id) }
         }
         datasets.withLock { [current] in $0 = current }
         for (id, dropped) in before where current[id] == nil {
-            pool.start { try? Files.removeTree(dropped.files.directory) }
+            deleteFiles { try? Files.removeTree(dropped.files.directory) }
         }
-        guard !due.isEmpty, !isScheduled.exchange(true, ordering: .acquiringAndReleasing) else { return }
-        pool.start { [self, due] in
-            isScheduled.store(false, ordering: .releasing)
-            for own in due { maintain(own) }
+        for (tenant, ids) in due where scheduled.withLock({ $0.insert(tenant).inserted }) {
+            scheduler.submit(JobTicket(.rollups, owner: self, tenant: tenant)) { [self] job in
+                scheduled.withLock { _ = $0.remove(tenant) }
+                for id in ids { maintain(id, job) }
+            }
         }
+    }
+
+    /// It is urgent so that it precedes any later maintenance of the same folder.
+    private func deleteFiles(_ delete: @escaping @Sendable () -> Void) {
+        scheduler.submit(JobTicket(.rollups, owner: self, tenant: "", isUrgent: true)) { _ in delete() }
     }
 
     /// Returns once a dataset's rollups have followed the last `update`.
     package func catchUp(_ id: String) async throws(LeibrixError) {
-        try await pool.run { [self] in if let own = datasets.withLock({ $0[id] }) { maintain(own) } }
+        guard let tenant = dataset(id)?.state.withLock({ $0.status.tenant }) else { return }
+        await scheduler.complete(JobTicket(.rollups, owner: self, tenant: tenant, isUrgent: true)) {
+            self.maintain(id, $0)
+        }
     }
 
     /// Deletes the files of a tenant's datasets that were dropped just before a crash. After the first `update`.
     package func removeOrphans(ofTenants tenants: Set<String>) {
-        pool.start { [self] in
+        deleteFiles { [self] in
             for folder in tenants.map({ directory + "/" + stableDigest([$0]) }) {
                 for entry in (try? Files.list(folder)) ?? [] where dataset(entry.name) == nil {
                     try? Files.removeTree(folder + "/" + entry.name)
@@ -194,18 +209,28 @@ public final class Accelerator: Sendable {
         "\(directory)/\(stableDigest([status.tenant]))/\(status.id)"
     }
 
-    private func maintain(_ own: RollupMaintenance) {
-        guard !isStopped else { return }
-        do throws(LeibrixError) { try own.run(for: self) } catch {
+    private func maintain(_ id: String, _ job: BackgroundJob) {
+        guard !isStopped, let own = datasets.withLock({ $0[id] }) else { return }
+        do throws(LeibrixError) { try own.run(for: self, job) } catch {
             Log.warning("rollup.maintenance", .text("error", error.description))
         }
     }
 
-    /// On the maintenance thread. The instance is opened when the first rollup is considered.
-    func connection() throws(LeibrixError) -> Connection {
-        if let known = builder.withLock({ $0 }) { return known }
-        let made = try Database(DatabaseConfiguration(threads: 1, settings: ["enable_external_access": "false"]))
-            .connect()
+    /// From within maintenance. Like all background work it gets half of the tenant's working memory, but a declared
+    /// rollup gets what a statement would.
+    func connection(for status: DatasetStatus) throws(LeibrixError) -> Connection {
+        let memory: Int = scheduler.memoryBytes(of: status.tenant)
+        let bytes: Int = max(status.declared.isEmpty ? memory / 2 : memory, AccelerationLimits.buildBytesMin)
+        let connection: Connection = if let known = builder.withLock({ $0 }) { known } else { try openBuilder() }
+        connection.revive()
+        if connection.memoryLimitBytes != bytes { try connection.execute("SET memory_limit = '\(bytes)B'") }
+        return connection
+    }
+
+    /// The instance is opened when the first rollup is considered. It has no folder to spill to.
+    private func openBuilder() throws(LeibrixError) -> Connection {
+        let made: Connection = try Database(DatabaseConfiguration(threads: 1)).connect()
+        try made.execute("SET temp_directory = ''; SET enable_external_access = false")
         try made.installDialect()
         builder.withLock { $0 = made }
         return made

@@ -13,10 +13,7 @@ inline bool IsRerun(ClientContext &context) {
 	return context.registered_state->Get<duckdb::ClientContextState>(RERUN_STATE_KEY) != nullptr;
 }
 
-// A rerun leaves the other half to clients.
-inline bool IsMemoryShort(ClientContext &context) {
-	auto &buffers = duckdb::BufferManager::GetBufferManager(context);
-	return buffers.GetUsedMemory() > buffers.GetMaxMemory() / 2;
-}
+// Whether half of the memory is in use, not counting caches. A rerun leaves the other half to clients.
+bool IsMemoryShort(ClientContext &context);
 
 } // namespace lbx

@@ -39,8 +39,6 @@ package enum CheckLimits {
     /// Of a larger answer only the number of rows is compared.
     package static let answerBytesMax: Int = 2 << 20
     package static let answerCellsMax: Int = 200_000
-    package static let waitingRerunsMax: Int = 16
-    package static let waitingWarmUpsMax: Int = 64
     /// From a statement's end until its rerun has ended or is given up. So long it may keep the rows of tables.
     package static let rerunLifeMS: Int = 60_000
     /// How long a rerun may go on after a publication, and so keep retired epochs mapped.

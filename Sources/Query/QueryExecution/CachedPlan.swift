@@ -17,6 +17,8 @@ package final class CachedPlan: QueryPlan {
     package var named = AskedNames()
     package var facts: QueryFacts?
     package var planningNanos: Int = 0
+    /// Of the large constants that planning has computed.
+    var constantBytes: Int = 0
     /// The parameters that the plan holds as constants.
     private var boundValues: (values: ExactValues, types: [DataType])?
     /// Planning it in two parts was tried.

@@ -4,12 +4,14 @@
 // fails before its first rows runs again within that first hop, as `QueryRetries` says.
 package import Acceleration
 package import Base
+package import Caching
 package import Columnar
 internal import Doorway
 package import DuckDBKit
 package import Platform
 internal import QueryChecks
 package import QueryRouter
+internal import Scheduling
 package import StoredSubqueries
 
 package final class Engine: Sendable {
@@ -19,7 +21,9 @@ package final class Engine: Sendable {
     package let planHits: Counter
     package let planMisses: Counter
     package let replans: Counter
-    let refreshes: ResultRefreshes = ResultRefreshes()
+    package let background: BackgroundAccount
+    package let ledger: MemoryLedger
+    let scheduled: ScheduledEngine
     package let reruns: Reruns
     /// nil where none are stored.
     package let subqueries: SubqueryStore?
@@ -29,27 +33,29 @@ package final class Engine: Sendable {
 
     package init(
         database: Database, limits: (running: Int, queued: Int, executors: Int), results: ResultCache,
-        accelerator: Accelerator?, storesSubqueries: Bool, reruns options: Reruns.Options, _ metrics: MetricsRegistry
+        accelerator: Accelerator?, storesSubqueries: Bool, reruns options: Reruns.Options,
+        background: BackgroundAccount, _ metrics: MetricsRegistry
     ) {
         self.results = results
         pool = BlockingPool(name: "engine", threads: limits.running, priority: .queries)
         let binds = metrics.counter("leibrix_binds_total", "Statements that DuckDB has bound on executors.")
         let admission = Admission(runningMax: limits.running, queueMax: limits.queued, pool: pool)
         self.admission = admission
-        let reruns = Reruns(database: database, results: results, admission: admission, options, metrics)
+        (self.background, ledger) = (background, MemoryLedger(tenant: background.tenant))
+        let runner: BackgroundRunner = BackgroundRunner(
+            background.scheduler, database: database, tenant: background.tenant)
+        let reruns = Reruns(runner, results: results, ledger: ledger, options, metrics)
         let subqueries = (storesSubqueries ? accelerator : nil).map { accelerator in
-            SubqueryStore(database: database, accelerator: accelerator) { reruns.forgetCosts(ofShapes: $0) }
+            SubqueryStore(database: database, accelerator: accelerator, runner: runner) {
+                reruns.forgetCosts(ofShapes: $0)
+            }
         }
         (self.reruns, self.subqueries) = (reruns, subqueries)
         let aggregates =
             accelerator?.makeAdmission(stored: subqueries?.stored)
             ?? AggregateAdmission { _ in "this server has no accelerator" }
         learner = (options.choosesPlans ? accelerator : nil).map {
-            let runner = BackgroundRunner(
-                name: "learning", waitingMax: CheckLimits.waitingWarmUpsMax, database: database, admission: admission,
-                publications: options.publications)
-            return Learner(
-                runner, reruns: reruns, accelerator: $0, aggregates: aggregates, subqueries: subqueries, metrics)
+            Learner(reruns: reruns, accelerator: $0, aggregates: aggregates, subqueries: subqueries, metrics)
         }
         executors = ExecutorPool(
             database: database, executorsMax: limits.executors, admission: aggregates,
@@ -58,14 +64,13 @@ package final class Engine: Sendable {
         replans = metrics.counter(
             "leibrix_replans_total", "Statements planned again because a relation was published while they began.")
         planMisses = metrics.counter("leibrix_plan_cache_misses_total", "Statements that an executor had to plan.")
-    }
-
-    /// Blocks until no statement runs again in the background.
-    package func stopBackgroundWork() {
-        refreshes.close()
-        subqueries?.close()
-        learner?.runner.close()
-        reruns.runner.close()
+        scheduled = ScheduledEngine(background, admission: admission, reruns: reruns, ledger: ledger)
+        ledger.register(JoinCaches(monitor: background.monitor))
+        if let subqueries { ledger.register(subqueries) }
+        if let accelerator { ledger.register(DerivedData(accelerator, tenant: background.tenant)) }
+        ledger.register(PlanCaches(executors: executors))
+        ledger.register(self.results)
+        background.scheduler.attach(scheduled)
     }
 
     package struct Started: Sendable {
@@ -132,8 +137,8 @@ package final class Engine: Sendable {
             request.profile.accelerates = false
             request.routed?.abandonAcceleration(after: error.sqlState)
         case .afterFreeingMemory:
-            let hadRerun = [reruns.runner.giveWay(), learner?.runner.giveWay()].contains(true)
-            return !holdsExecutor && [results.giveUpMemory(), executors.giveUpMemory()].contains(true) || hadRerun
+            let hadRerun = reruns.runner.giveUpMemory()
+            return !holdsExecutor && ledger.giveUpMemory() || hadRerun
         case .cautiously(let caution): request.caution = caution
         }
         return true

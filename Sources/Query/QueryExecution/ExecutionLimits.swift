@@ -11,6 +11,9 @@ package enum ExecutionLimits {
     /// Parts of statements that an executor keeps: one template for each tile, and one filter for each recent page.
     static let templatesPerExecutorMax: Int = 256
     static let filtersPerExecutorMax: Int = 64
+    /// About what a kept plan takes for each relation or aggregate, and for each byte of its text.
+    static let planPartBytes: Int = 16 << 10
+    static let planBytesPerTextByte: Int = 80
     /// A plan with more bytes of large constants is not kept.
     static let planConstantBytesMax = 256 << 10
     /// Rows of relations read at most by a plan that serves all values of its parameters: reading more takes longer than planning anew.

@@ -1,5 +1,5 @@
 package import Base
-internal import Caching
+package import Caching
 internal import Columnar
 package import DuckDBKit
 
@@ -8,6 +8,9 @@ package final class Executor: @unchecked Sendable {
     package let number: Int
     package let connection: Connection
     private let admission: AggregateAdmission?
+    private let budget: SharedBudget?
+    /// What `budget` was last told.
+    private var reported: SharedBudget.Use = SharedBudget.Use()
     private var applied: ExecutionProfile?
     private var plans = LRUCache<PlanKey, any QueryPlan>(countMax: ExecutionLimits.plansPerExecutorMax)
     private var templates: LRUCache<PlanKey, Template> = LRUCache(countMax: ExecutionLimits.templatesPerExecutorMax)
@@ -23,6 +26,15 @@ package final class Executor: @unchecked Sendable {
         let profile: ExecutionProfile
         let caution: Caution
 
+        /// An estimate of an entry's memory: the syntax tree, the bound plan and the physical plan.
+        func bytes(with plan: CachedPlan? = nil) -> Int {
+            let own: Int = 512 + sql.utf8.count + 2 * profile.key.utf8.count
+            guard let plan else { return own }
+            let parts: Int = 1 + (plan.facts.map { $0.relations.count + $0.aggregates.count } ?? 0)
+            return own + plan.constantBytes + parts * ExecutionLimits.planPartBytes + sql.utf8.count
+                * ExecutionLimits.planBytesPerTextByte
+        }
+
         func ofTemplate(_ sql: String) -> PlanKey { PlanKey(sql: sql, profile: profile.forTemplates, caution: caution) }
     }
 
@@ -34,11 +46,15 @@ package final class Executor: @unchecked Sendable {
         case unsuitable(Dependencies?)
     }
 
-    package init(number: Int, connection: Connection, admission: AggregateAdmission? = nil) {
+    package init(number: Int, connection: Connection, admission: AggregateAdmission? = nil, budget: SharedBudget? = nil)
+    {
+        self.budget = budget
         self.admission = admission
         self.number = number
         self.connection = connection
     }
+
+    deinit { budget?.replace(reported, with: SharedBudget.Use()) }
 
     package var profile: ExecutionProfile? { applied }
 
@@ -78,6 +94,9 @@ package final class Executor: @unchecked Sendable {
             forgetPlans()
             macroVersion = version
         }
+        // The plan that is made now stays until the next, since a description is followed by its execution.
+        if budget?.isExceeded == true { trimPlans() }
+        defer { report() }
         let key = PlanKey(
             sql: sql, profile: applied ?? ExecutionProfile(searchPath: "", timeZone: ""), caution: caution)
         let known = isAnew ? nil : plans.value(for: key).flatMap { Self.holds($0) ? $0 : nil }
@@ -88,24 +107,25 @@ package final class Executor: @unchecked Sendable {
             let began = CPUClock.threadNanos()
             if let plan = split(key, parameters, isKnown: whole != nil) {
                 plan.planningNanos = CPUClock.threadNanos() - began
-                plans.insert(plan, for: key)
+                plans.insert(plan, for: key, cost: key.bytes(with: plan.prepared))
                 note(plan.prepared)
                 return (plan, known != nil)
             }
         }
         if let known {
+            budget?.countHit()
             note(known.prepared)
             return (known, true)
         }
         let began = CPUClock.threadNanos()
         let (plan, isKept) = try prepare(sql, caution, as: .whole)
         plan.planningNanos = CPUClock.threadNanos() - began
-        if isKept { plans.insert(plan, for: key) }
+        if isKept { plans.insert(plan, for: key, cost: key.bytes(with: plan)) }
         if isKept, parameters != nil, Self.hasOneAggregate(plan), let parts = StatementParts(sql),
             case let shape = key.ofTemplate(parts.template.sql)
         {
             switch templates.value(for: shape) {
-            case nil: templates.insert(.seen, for: shape)
+            case nil: templates.insert(.seen, for: shape, cost: shape.bytes())
             case .planned(let template) where template.isSlow: plan.slowTemplate = template
             default: break
             }
@@ -142,9 +162,10 @@ package final class Executor: @unchecked Sendable {
         }
         (plan.named, plan.facts) = (names, facts)
         plan.callsSession = connection.takeCalls()
+        plan.constantBytes = connection.takePlanConstants()
         // Long texts are made by programs, with other constants each time; large constants that were computed would stay in the plan.
         let isKept =
-            connection.takePlanConstants() <= ExecutionLimits.planConstantBytesMax
+            plan.constantBytes <= ExecutionLimits.planConstantBytesMax
             && sql.utf8.count <= ExecutionLimits.planTextBytesMax
         return (plan, isKept)
     }
@@ -166,10 +187,10 @@ package final class Executor: @unchecked Sendable {
             // With parameters, that shows only once it is bound to their values.
             let mayBeReusable = made.map { $0.plan.hasParameters || $0.plan.facts?.isReusable == true } ?? false
             guard let (plan, isKept) = made, isKept, !plan.callsSession, mayBeReusable else {
-                templates.insert(.unsuitable(made?.plan.facts?.dependencies), for: shape)
+                templates.insert(.unsuitable(made?.plan.facts?.dependencies), for: shape, cost: shape.bytes())
                 return nil
             }
-            templates.insert(.planned(plan), for: shape)
+            templates.insert(.planned(plan), for: shape, cost: shape.bytes(with: plan))
             template = plan
         }
         let filterKey = PlanKey(sql: parts.filter.sql, profile: key.profile, caution: key.caution)
@@ -178,12 +199,12 @@ package final class Executor: @unchecked Sendable {
             guard let (plan, isKept) = try? prepare(parts.filter.sql, Caution(), as: .filter), isKept,
                 !plan.callsSession
             else { return nil }
-            filters.insert(plan, for: filterKey)
+            filters.insert(plan, for: filterKey, cost: filterKey.bytes(with: plan))
             filter = plan
         }
         let plan = filter.flatMap { SplitPlan(parts, template: template, filter: $0, parameters, on: connection) }
         if template.facts?.isReusable != true {
-            templates.insert(.unsuitable(template.facts?.dependencies), for: shape)
+            templates.insert(.unsuitable(template.facts?.dependencies), for: shape, cost: shape.bytes())
         }
         return plan
     }
@@ -201,6 +222,26 @@ package final class Executor: @unchecked Sendable {
         plans.removeAll()
         templates.removeAll()
         filters.removeAll()
+        report()
+    }
+
+    /// Evicts the least recently used entries of its largest cache until it is within its share of the budget.
+    func trimPlans() {
+        guard let bytesMax = budget?.allowance(beside: reported) else { return }
+        while plans.cost + templates.cost + filters.cost > bytesMax {
+            switch max(plans.cost, templates.cost, filters.cost) {
+            case plans.cost: plans.evict(toCost: plans.cost - 1)
+            case filters.cost: filters.evict(toCost: filters.cost - 1)
+            default: templates.evict(toCost: templates.cost - 1)
+            }
+        }
+        report()
+    }
+
+    private func report() {
+        let use: SharedBudget.Use = SharedBudget.Use(
+            bytes: plans.cost + templates.cost + filters.cost, entries: plans.count + templates.count + filters.count)
+        if use != reported { budget?.replace(exchange(&reported, with: use), with: use) }
     }
 
     private func note(_ plan: CachedPlan) { if ran.last !== plan { ran.append(plan) } }

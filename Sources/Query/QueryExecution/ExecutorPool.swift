@@ -1,4 +1,5 @@
 package import Base
+internal import Caching
 package import DuckDBKit
 internal import Platform
 
@@ -14,6 +15,7 @@ package final class ExecutorPool: Sendable {
     private let admission: AggregateAdmission
     private let defersJoinIndexes: Bool
     private let binds: Counter
+    let planBudget: SharedBudget = SharedBudget()
     private let state = Lock(State())
 
     package init(
@@ -51,7 +53,7 @@ package final class ExecutorPool: Sendable {
                 try connection.execute(Self.progressSettings)
                 connection.collectFacts()
                 connection.deferJoinIndexes(defersJoinIndexes)
-                return Executor(number: number, connection: connection, admission: admission)
+                return Executor(number: number, connection: connection, admission: admission, budget: planBudget)
             } catch {
                 state.withLock { $0.made -= 1 }
                 throw error
@@ -60,6 +62,20 @@ package final class ExecutorPool: Sendable {
             throw LeibrixError(
                 .queueFull, "all \(executorsMax) executors are held by open cursors, portals and transactions",
                 hint: "Read results to their end, or close cursors and transactions.")
+        }
+    }
+
+    /// Has idle executors evict the plans beyond their share. It takes one at a time, so that statements find the others.
+    func trimIdlePlans() {
+        for executor in state.withLock({ $0.idle }) where planBudget.isExceeded {
+            let place: Int? = state.withLock { state in
+                guard let place = state.idle.firstIndex(where: { $0 === executor }) else { return nil }
+                state.idle.remove(at: place)
+                return place
+            }
+            guard let place else { continue }
+            executor.trimPlans()
+            state.withLock { $0.idle.insert(executor, at: min(place, $0.idle.count)) }
         }
     }
 

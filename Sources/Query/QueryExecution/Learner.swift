@@ -11,10 +11,10 @@ internal import DuckDBKit
 internal import Platform
 internal import QueryChecks
 internal import QueryRouter
+internal import Scheduling
 internal import StoredSubqueries
 
 final class Learner: Sendable {
-    let runner: BackgroundRunner
     private let reruns: Reruns
     private let accelerator: Accelerator
     private let aggregates: AggregateAdmission
@@ -23,10 +23,10 @@ final class Learner: Sendable {
     private let reports: Counter
 
     init(
-        _ runner: BackgroundRunner, reruns: Reruns, accelerator: Accelerator, aggregates: AggregateAdmission,
+        reruns: Reruns, accelerator: Accelerator, aggregates: AggregateAdmission,
         subqueries: SubqueryStore?, _ metrics: MetricsRegistry
     ) {
-        (self.runner, self.reruns, self.accelerator) = (runner, reruns, accelerator)
+        (self.reruns, self.accelerator) = (reruns, accelerator)
         (self.aggregates, self.subqueries) = (aggregates, subqueries)
         warmUps = metrics.counter(
             "leibrix_warm_ups_total", "Statements that ran again in the background to build ids and indexes.")
@@ -44,15 +44,14 @@ final class Learner: Sendable {
         let (shape, isCold) = (run.statement.shape, cold != nil)
         guard reruns.shapes.withLock({ $0.ordersWarmUp(of: shape, isCold: isCold) }), let cold else { return }
         // Its dependencies fail as soon as it has built a join index.
-        let limits = BackgroundRunner.Limits(deadlineNanos: BackgroundRunner.deadlineNanos)
-        let isQueued = runner.enqueue(isUrgent: true) { [self] in
-            let (isComplete, nanos) = runner.run(over: cold.tables, limits) { (connection) throws(LeibrixError) in
+        let deadline: UInt64 = Reruns.deadlineNanos
+        let isQueued = reruns.runner.submit(.warmUp) { [self] job in
+            let ran = reruns.runAgain(job, over: cold.tables, until: deadline) { (connection) throws(LeibrixError) in
                 try warmUp(cold, on: connection)
-                return true
             }
             Log.debug(
-                "warm_up.ended", .text("fingerprint", run.origin.fingerprint), .number("cpu_us", nanos / 1_000),
-                .text("outcome", isComplete == true ? "complete" : "stopped"))
+                "warm_up.ended", .text("fingerprint", run.origin.fingerprint), .number("cpu_us", ran.nanos / 1_000),
+                .text("outcome", ran.result != nil ? "complete" : "stopped"))
             reruns.shapes.withLock { $0.warmUpEnded(of: shape) }
             warmUps.add()
         }
@@ -65,9 +64,9 @@ final class Learner: Sendable {
         guard let runs = reruns.shapes.withLock({ $0.ordersReport(of: statement.shape, plainNanos: nanos) }) else {
             return
         }
-        let limits = BackgroundRunner.Limits(deadlineNanos: BackgroundRunner.deadlineNanos)
-        let isQueued = runner.enqueue(isUrgent: false) { [self] in
-            let (route, spent) = runner.run(over: input.tables, limits) {
+        let deadline: UInt64 = Reruns.deadlineNanos
+        let isQueued = reruns.runner.submit(.demandReport) { [self] job in
+            let ran = reruns.runAgain(job, over: input.tables, until: deadline) {
                 (connection) throws(LeibrixError) -> String? in
                 let (plan, facts) = try bind(input, on: connection)
                 defer { extendLifetime(plan) }
@@ -75,7 +74,9 @@ final class Learner: Sendable {
                 let hasRollup = reportAggregates(of: facts, tenant: run.origin.tenant, runs: runs)
                 return hasRollup ? ObservedRun.checkedRoute(Route.rollup.rawValue, facts) : nil
             }
-            reruns.shapes.withLock { $0.reportEnded(statement, nanos: spent, rollupRoute: route.flatMap(\.self)) }
+            reruns.shapes.withLock {
+                $0.reportEnded(statement, nanos: ran.nanos, rollupRoute: ran.result.flatMap(\.self))
+            }
             reports.add()
         }
         if !isQueued { reruns.shapes.withLock { $0.reportEnded(statement, nanos: 0, rollupRoute: nil) } }

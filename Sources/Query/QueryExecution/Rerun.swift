@@ -54,6 +54,13 @@ struct Rerun: Sendable {
         return outcome
     }
 
+    /// How it has ended, for the log.
+    func summary(of outcome: RerunOutcome, gaveWay: Bool) -> String {
+        if order.checks ? outcome.verdict != nil : outcome.plainNanos != nil { return "complete" }
+        if !input.facts.dependencies.hold { return "outdated" }
+        return outcome.hasOverdrawn ? "over budget" : gaveWay ? "no memory" : "failed"
+    }
+
     /// The answer is empty unless it is to be checked.
     private func run(with profile: ExecutionProfile, on executor: Executor) throws(LeibrixError) -> (
         answer: Answer, nanos: Int

@@ -1,11 +1,14 @@
 // Drives a database's `ShapeTable`: has the statements that it orders run again without acceleration, until they have
 // their result or overdraw the budget.
 internal import Base
+internal import Caching
 internal import Columnar
 internal import DuckDBKit
 internal import Platform
 package import QueryChecks
 internal import QueryRouter
+internal import Scheduling
+internal import Synchronization
 
 package final class Reruns: Sendable {
     package struct Options: Sendable {
@@ -28,20 +31,45 @@ package final class Reruns: Sendable {
     let runner: BackgroundRunner
     let shapes: Lock<ShapeTable>
     private let results: ResultCache
+    /// It is weak since it holds the stored subqueries, which report to this.
+    private weak let ledger: MemoryLedger?
+    private let publications: @Sendable () -> UInt64
     private let counters: RerunCounters
     private let totals: Lock<ShapeTotals> = Lock(ShapeTotals())
 
-    init(database: Database, results: ResultCache, admission: Admission, _ options: Options, _ metrics: MetricsRegistry)
-    {
-        runner = BackgroundRunner(
-            name: "reruns", waitingMax: CheckLimits.waitingRerunsMax, database: database, admission: admission,
-            publications: options.publications)
+    init(
+        _ runner: BackgroundRunner, results: ResultCache, ledger: MemoryLedger, _ options: Options,
+        _ metrics: MetricsRegistry
+    ) {
+        (self.runner, self.ledger, publications) = (runner, ledger, options.publications)
         (self.results, counters) = (results, RerunCounters(metrics))
         let budget = RerunBudget(nanosPerSecond: options.cpuNanosPerSecond, now: Self.now)
         shapes = Lock(ShapeTable(budget: budget, choosesPlans: options.choosesPlans))
     }
 
-    private static var now: UInt64 { BackgroundRunner.now }
+    private static var now: UInt64 { Scheduler.now }
+
+    /// By the monotonic clock, for a statement that has just ended.
+    static var deadlineNanos: UInt64 { now + UInt64(CheckLimits.rerunLifeMS) * 1_000_000 }
+
+    /// Runs a client's statement again, from within a job. It is stopped at the deadline, and soon after a publication
+    /// or after `dependencies` have failed. The result is nil then, and after an error.
+    func runAgain<Result>(
+        _ job: BackgroundJob, over tables: PinnedTables, until deadlineNanos: UInt64, dependencies: Dependencies? = nil,
+        hasSpentEnough: @escaping @Sendable (Int) -> Bool = { _ in false },
+        _ body: (Connection) throws(LeibrixError) -> Result
+    ) -> BackgroundRunner.Run<Result> {
+        guard Self.now < deadlineNanos, dependencies?.hold ?? true else { return BackgroundRunner.Run() }
+        let published: UInt64 = publications()
+        let deadline: Atomic<UInt64> = Atomic(deadlineNanos)
+        let isOver: @Sendable (Int) -> Bool = { [publications] nanos in
+            if publications() != published || dependencies?.hold == false {
+                deadline.min(Self.now + UInt64(CheckLimits.outdatedMS) * 1_000_000, ordering: .relaxed)
+            }
+            return Self.now >= deadline.load(ordering: .relaxed) || hasSpentEnough(nanos)
+        }
+        return runner.run(job, over: tables, isOver: isOver) { try? body($0) }
+    }
 
     package func setBudget(cpuNanosPerSecond: Int) {
         shapes.withLock { $0.budget.setRate(nanosPerSecond: cpuNanosPerSecond, at: Self.now) }
@@ -64,7 +92,8 @@ package final class Reruns: Sendable {
     }
 
     func mayRerun(_ run: ShapeRun, route: String) -> Bool {
-        shapes.withLock { $0.mayRerun(run.statement, route: route, at: Self.now) } && runner.hasRoom
+        shapes.withLock { $0.mayRerun(run.statement, route: route, at: Self.now) }
+            && (runner.hasRoom(for: .check) || runner.hasRoom(for: .measurement))
     }
 
     func ranPlain(_ run: ShapeRun, nanos: Int?) {
@@ -80,20 +109,24 @@ package final class Reruns: Sendable {
             $0.ranAccelerated(run.statement, route: route, nanos: nanos, isKept: isKept, isCold: isCold, at: now)
         }
         guard let order, let input else { return }
-        let rerun = Rerun(order: order, run: run, input: input, deadlineNanos: BackgroundRunner.deadlineNanos)
-        if differsFromPlain, runner.enqueue(isUrgent: order.borrowedNanos > 0, { self.perform(rerun) }) { return }
+        let rerun = Rerun(order: order, run: run, input: input, deadlineNanos: Self.deadlineNanos)
+        let kind: JobKind = order.borrowedNanos > 0 ? .measurement : .check
+        if differsFromPlain, runner.submit(kind, { self.perform(rerun, $0) }) { return }
         shapes.withLock { _ = $0.rerunEnded(order, RerunOutcome(), at: now) }
     }
 
-    private func perform(_ rerun: Rerun) {
-        let outcome = outcome(of: rerun)
+    private func perform(_ rerun: Rerun, _ job: BackgroundJob) {
+        let (outcome, gaveWay) = outcome(of: rerun, job)
         Log.debug(
             "rerun.ended", .text("fingerprint", rerun.run.origin.fingerprint),
             .number("accelerated_us", (rerun.order.acceleratedNanos ?? 0) / 1_000),
-            .number("plain_us", (outcome.plainNanos ?? 0) / 1_000))
+            .number("plain_us", (outcome.plainNanos ?? 0) / 1_000),
+            .text("outcome", rerun.summary(of: outcome, gaveWay: gaveWay)))
         let hasLostTrust = shapes.withLock { $0.rerunEnded(rerun.order, outcome, at: Self.now) }
-        // Other shapes with the same bound plan share its entries.
-        if hasLostTrust || (outcome.verdict == .mismatch && outcome.ruling != .accelerated) { results.removeAll() }
+        let isWrong: Bool = outcome.verdict == .mismatch && outcome.ruling != .accelerated
+        // Other shapes read the same stored subqueries and join indexes, and with the same bound plan the same results.
+        if isWrong { ledger?.discard(derivedFrom: rerun.input.facts.relations.map(\.ledgerName)) }
+        if hasLostTrust || isWrong { results.removeAll() }
         if outcome.verdict == .mismatch {
             let origin = rerun.run.origin
             Log.error(
@@ -106,23 +139,21 @@ package final class Reruns: Sendable {
         rerun.run.verdict = outcome.verdict
     }
 
-    private func outcome(of rerun: Rerun) -> RerunOutcome {
+    private func outcome(of rerun: Rerun, _ job: BackgroundJob) -> (RerunOutcome, gaveWay: Bool) {
         let order = rerun.order
-        guard order.borrowedNanos > 0 || balanceNanos > 0 else { return RerunOutcome() }
+        guard order.borrowedNanos > 0 || balanceNanos > 0 else { return (RerunOutcome(hasOverdrawn: true), false) }
         // Without a check it is enough to know that the plain plan is no cheaper.
         let enoughNanos = order.acceleratedNanos.map { $0 + Self.setupNanos } ?? .max
         let loanNanos = order.borrowedNanos > 0 ? enoughNanos : 0
         let hasOverdrawn: @Sendable (Int) -> Bool = { [self] in $0 > loanNanos + max(balanceNanos, 0) }
-        let limits = BackgroundRunner.Limits(
-            deadlineNanos: rerun.deadlineNanos, dependencies: rerun.input.facts.dependencies,
-            hasSpentEnough: { hasOverdrawn($0) || !order.checks && $0 > enoughNanos })
-        let (finished, spent) = runner.run(over: rerun.input.tables, limits) { (connection) throws(LeibrixError) in
-            try rerun.perform(on: connection)
-        }
+        let run: BackgroundRunner.Run<RerunOutcome> = runAgain(
+            job, over: rerun.input.tables, until: rerun.deadlineNanos, dependencies: rerun.input.facts.dependencies,
+            hasSpentEnough: { hasOverdrawn($0) || !order.checks && $0 > enoughNanos }, rerun.perform)
+        let (finished, spent): (RerunOutcome?, Int) = (run.result, run.nanos)
         var outcome =
             finished ?? RerunOutcome(plainNanos: spent > enoughNanos ? spent : nil, hasOverdrawn: hasOverdrawn(spent))
         outcome.spentNanos = spent
-        return outcome
+        return (outcome, run.gaveWay)
     }
 
     private var balanceNanos: Int { shapes.withLock { $0.budget.balance(at: Self.now) } }

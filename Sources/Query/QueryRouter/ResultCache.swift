@@ -83,7 +83,7 @@ package final class CachedResult: Sendable {
     }
 }
 
-package final class ResultCache: Sendable {
+package final class ResultCache: MemoryHolder {
     package struct Counts: Sendable, Hashable {
         package var entries = 0
         package var bytes = 0
@@ -98,12 +98,17 @@ package final class ResultCache: Sendable {
     /// first failed, was cancelled or was too large.
     package let running = SingleFlight<ResultKey, Void>()
     package let reserve: @Sendable (_ bytes: Int) -> Bool
+    private let didReserve: @Sendable (_ bytes: Int) -> Void
     private let state: Lock<State>
     private let reservedBytes = Lock(0)
 
     /// `reserve` counts memory against the tenant, or gives it back if negative, and returns false if there is no room.
-    package init(bytesMax: Int, entryBytesMax: Int, reserve: @escaping @Sendable (Int) -> Bool = { _ in true }) {
-        self.reserve = reserve
+    /// `didReserve` hears of the bytes that the cache has reserved for itself.
+    package init(
+        bytesMax: Int, entryBytesMax: Int, reserve: @escaping @Sendable (Int) -> Bool = { _ in true },
+        didReserve: @escaping @Sendable (Int) -> Void = { _ in }
+    ) {
+        (self.reserve, self.didReserve) = (reserve, didReserve)
         state = Lock(State(bytesMax: bytesMax, entryBytesMax: entryBytesMax))
     }
 
@@ -127,7 +132,27 @@ package final class ResultCache: Sendable {
     /// Keeps an answer, if it is small enough, and lets the least recently used go for it.
     package func insert(_ key: ResultKey, _ result: CachedResult) {
         let bytes = result.bytes + key.bytes
-        if bytes <= entryBytesMax { change { $0.results.insert(result, for: key, cost: bytes) } }
+        guard bytes <= entryBytesMax else { return }
+        change { state in
+            state.results.insert(result, for: key, cost: bytes)
+            for relation in result.relations { state.relations.insert(relation.ledgerName) }
+        }
+    }
+
+    package var ledgerEntries: [LedgerEntry] {
+        let now: Counts = counts
+        return [LedgerEntry(.result, bytes: now.bytes, entries: now.entries, hits: Int(clamping: now.hits))]
+    }
+
+    package func tidy(_ database: MemoryLedger.Database) {
+        let gone: Set<MemoryLedger.Relation> = state.withLock { $0.relations }.filter {
+            !database.hasRelation($0.qualifiedName)
+        }
+        guard !gone.isEmpty else { return }
+        change { state in
+            state.relations.subtract(gone)
+            state.results.removeAll { $0.relations.contains { gone.contains($0.ledgerName) } }
+        }
     }
 
     package func resize(to bytesMax: Int) { change { $0.bytesMax = bytesMax } }
@@ -150,6 +175,7 @@ package final class ResultCache: Sendable {
             }
             let wanted = bytes - bytes % Self.granuleBytes
             if wanted == reserved || reserve(wanted - reserved) {
+                if wanted != reserved { didReserve(wanted - reserved) }
                 reserved = wanted
             } else {
                 state.withLock { [reserved] in $0.results.evict(toCost: reserved) }
@@ -158,10 +184,16 @@ package final class ResultCache: Sendable {
     }
 }
 
+extension QueryFacts.Relation {
+    package var ledgerName: MemoryLedger.Relation { MemoryLedger.Relation(schema: schema, name: name) }
+}
+
 private struct State {
     var bytesMax: Int
     let entryBytesMax: Int
     var results = LRUCache<ResultKey, CachedResult>()
+    /// Those that any result has read.
+    var relations: Set<MemoryLedger.Relation> = []
     var hits: UInt64 = 0
     var misses: UInt64 = 0
 }

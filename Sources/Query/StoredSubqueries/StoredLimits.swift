@@ -17,12 +17,15 @@ package struct StoredLimits: Sendable {
     /// Rebuilding may take what stored subqueries have saved, and this part of the time of all observed statements.
     static let upkeepShare: Double = 0.1
     static let balanceNanosMax: Int = 600_000_000_000
-    /// After so many uses it must have saved this part of what those statements took before.
+    /// After so many uses by one shape it must have saved this part of what those statements took before.
     static let judgedHits: Int = 6
     static let savedShareMin: Double = 0.15
     /// One that makes its statements take twice as long is judged after so many. An expression over a small dimension's
     /// column, for example, is computed for each stored row, where a lookup computed it for each row of the dimension.
     static let harmfulHits: Int = 3
+    /// A shape that is not judged yet keeps the rows from being dropped for so long after its last use, or the build.
+    /// One that gains keeps them for `benefitHalfLifeSeconds`.
+    static let unjudgedSeconds: Double = 600
     /// What was dropped needs so many times the credit.
     static let retryCreditFactor: Int = 2
     /// From this replacement of current rows on, each further one needs that factor too.
@@ -52,7 +55,8 @@ package struct StoredLimits: Sendable {
     static let columnsMax: Int = 128
     static let shapesMax: Int = 64
     static let statementBytesMax: Int = 256 << 10
-    static let watchMS: Int = 20
+    /// Of the statements that all records keep together.
+    static let keptStatementBytesMax: Int = 8 << 20
 
     package init() {}
 }

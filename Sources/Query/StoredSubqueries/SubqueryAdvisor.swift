@@ -37,6 +37,8 @@ struct BuildOrder<Statement: Sendable>: Sendable {
     let nanosMax: Int
     /// Of the inputs that are tables.
     let tableBytes: Int
+    /// Sessions read the stale rows that it replaces, and those will soon be too old for them.
+    let isUrgent: Bool
 }
 
 enum BuildOutcome: Sendable, Equatable {
@@ -78,7 +80,7 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
 
     private mutating func earn(_ nanos: Int) { upkeepNanos = min(upkeepNanos + nanos, StoredLimits.balanceNanosMax) }
 
-    /// Returns whether it still pays.
+    /// Returns whether it still pays for any shape.
     private mutating func noteHit(_ key: Subquery.Digest, _ use: SubqueryUse, among count: Int, at now: Double) -> Bool
     {
         guard var record = records[key], record.size != nil else { return true }
@@ -91,16 +93,12 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         record.see(addingNanos: saved, at: now)
         earn(max(saved, 0))
         guard let baseline, record.state == .ready || record.state == .stale else { return true }
-        let before = record.trial
-        record.trial = (before.hits + 1, before.baselineNanos + baseline / count, before.savedNanos + saved)
-        if record.trial.hits >= StoredLimits.harmfulHits, record.trial.savedNanos < -record.trial.baselineNanos {
-            Self.drop(&record, "its statements were slower with it", at: now)
-            return false
-        }
-        let isPaying =
-            Double(record.trial.savedNanos) >= StoredLimits.savedShareMin * Double(record.trial.baselineNanos)
-        guard record.trial.hits >= StoredLimits.judgedHits, !isPaying else { return true }
-        Self.drop(&record, "its statements were hardly faster with it", at: now)
+        record.trials[use.shape, default: ShapeTrial(at: now)].add(
+            baselineNanos: baseline / count, savedNanos: saved, at: now)
+        guard let failure = record.trials[use.shape]?.failure,
+            !record.trials.values.contains(where: { $0.needsRows(at: now) })
+        else { return true }
+        Self.drop(&record, failure, at: now)
         return false
     }
 
@@ -142,9 +140,15 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         records[subquery.key] = record
     }
 
+    private mutating func makeRoom() -> Bool { records.count < StoredLimits.subqueriesMax || forgetOne() }
+
+    /// Forgets subqueries without rows until the statements of the others fit.
+    mutating func forgetStatements(beyond bytesMax: Int, size: (Statement) -> Int) {
+        while records.values.reduce(0, { $0 + size($1.statement) }) > bytesMax, forgetOne() {}
+    }
+
     /// A literal inside a subquery gives it a new key in each statement, and those records go first.
-    private mutating func makeRoom() -> Bool {
-        guard records.count >= StoredLimits.subqueriesMax else { return true }
+    private mutating func forgetOne() -> Bool {
         func rank(_ record: Record) -> (Int, Double) {
             (record.state == .learning && record.statements.count < limits.statementsMin ? 0 : 1, record.seenAt)
         }
@@ -165,7 +169,7 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         return BuildOrder(
             number: record.number, statement: record.statement, inputs: Array(record.inputs.keys),
             extraction: record.demand.extraction(of: key), nanosMax: invested,
-            tableBytes: record.tables.values.reduce(0) { $0 + $1.bytes })
+            tableBytes: record.tables.values.reduce(0) { $0 + $1.bytes }, isUrgent: record.state == .stale)
     }
 
     /// Of those in use whose inputs have changed. No statement has to miss them first, and no pause is waited for.
@@ -221,7 +225,7 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
             (record.currentAt, record.change) = (running.orderedAt, .current)
             (record.isInUse, record.hasFailed) = (false, false)
             record.tolerances = record.tolerances.filter { [record] in record.isWorthTolerating($0.key) }
-            record.trial = (0, 0, 0)
+            record.trials = record.baselines.mapValues { _ in ShapeTrial(at: now) }
             record.forgetCredit()
             for relative in record.relatives { records[relative]?.forgetCredit() }
         case .failed(let reason):
@@ -247,7 +251,8 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         if record.change == .current {
             record.reason = "a dataset or table that it reads has changed"
             // Tables may change at any time. A rebuild waits until statements have spent as much at one version.
-            let hasPaid = record.tables.isEmpty || record.trial.savedNanos >= record.buildNanos
+            let savedNanos: Int = record.trials.values.reduce(0) { $0 + max($1.savedNanos, 0) }
+            let hasPaid = record.tables.isEmpty || savedNanos >= record.buildNanos
             if !hasPaid { record.neededCreditNanos = max(record.neededCreditNanos, record.buildNanos) }
         }
         record.change = inputs
@@ -271,6 +276,18 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
             evicted.append(key)
         }
         return evicted
+    }
+
+    /// After a wrong answer over these relations. Returns the keys of the stored subqueries that it may have read.
+    mutating func distrust(over relations: Set<String>, at now: Double) -> [Subquery.Digest] {
+        let suspect: [Subquery.Digest: Record] = records.filter {
+            $1.size != nil && relations.isSuperset(of: $1.inputs.values)
+        }
+        for (key, var record) in suspect {
+            Self.drop(&record, "an answer over its inputs failed its check", at: now)
+            records[key] = record
+        }
+        return Array(suspect.keys)
     }
 
     private static func drop(_ record: inout Record, _ reason: String, at now: Double) {

@@ -20,6 +20,11 @@ package protocol SampleStatement: Sendable {
     ) throws(LeibrixError) -> [DataType.Field]
 }
 
+extension SampleStatement {
+    /// About what the record of a subquery takes with this statement in it.
+    var keptBytes: Int { 2_048 + sql.utf8.count }
+}
+
 /// The row groups of a stored subquery. Each is an epoch, and keeps its number for as long as its part is kept.
 struct StoredRows: Sendable {
     struct Group: Sendable {
@@ -58,6 +63,8 @@ struct SubqueryBuilder {
     /// By the size of its inputs, and by the memory that is spare.
     let bytesMax: Int
     let spareBytes: Int
+    /// It may block. DuckDB computes only a few batches ahead, and its workers are free meanwhile.
+    let giveWay: () -> Void
 
     /// Within each part the rows are sorted by the time that statements filter. `id` is for rows that keep no part of
     /// `previous`. `didPlan` gets the subquery's text.
@@ -69,8 +76,6 @@ struct SubqueryBuilder {
         var groups = RowGroups(StoredRows(id: id), parts: [])
         let damageBefore = MappedFile.damageCount
         do throws(LeibrixError) {
-            connection.collectFacts()
-            connection.holdSnapshot(true)
             connection.extract(extraction)
             let admission = AggregateAdmission(options: options, stored: stored) { _ in "its rows are being stored" }
             let columns = try statement.run(on: connection, admission: admission) { (bound) throws(LeibrixError) in
@@ -80,6 +85,7 @@ struct SubqueryBuilder {
                 guard obstacle == nil, let plan else { throw Self.stopped }
                 groups = RowGroups(try Self.kept(of: previous, plan.parts) ?? StoredRows(id: id), parts: plan.parts)
             } consume: { (batch, columns) throws(LeibrixError) in
+                giveWay()
                 try groups.append(batch, columns)
                 guard groups.bytes > min(bytesMax, spareBytes) else { return }
                 obstacle = groups.bytes > bytesMax ? "it is much larger than its inputs" : "there is no room for it"

@@ -60,8 +60,8 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
     var baselines: [Int: Int] = [:]
     var hits: Int = 0
     var savedNanos: Int = 0
-    /// Since the last build: the uses that had a baseline, its sum, and what they saved.
-    var trial: (hits: Int, baselineNanos: Int, savedNanos: Int) = (0, 0, 0)
+    /// By shape, for those that have a baseline.
+    var trials: [Int: ShapeTrial] = [:]
     /// Saved or expected time, as of `seenAt`.
     private var recentNanos: Double = 0
 

@@ -1,6 +1,19 @@
+package import Caching
 package import Columnar
 
-extension SubqueryStore {
+extension SubqueryStore: MemoryHolder {
+    package var ledgerEntries: [LedgerEntry] {
+        records.flatMap { record -> [LedgerEntry] in
+            let rows: LedgerEntry = LedgerEntry(
+                .storedSubquery, relation: Set(record.inputs.values).sorted().joined(separator: ", "),
+                name: String(record.number), bytes: record.size?.bytes ?? 0, entries: 1, hits: record.hits,
+                savedNanos: record.savedNanos, spentNanos: record.spentNanos)
+            return [
+                rows, LedgerEntry(.statement, name: "with subqueries", bytes: record.statement.keptBytes, entries: 1),
+            ]
+        }
+    }
+
     /// Those of leibrix.stored_subqueries.
     package static let columns: [DataType.Field] = [
         .init("id", .bigInt), .init("state", .varchar), .init("datasets", .varchar), .init("query", .varchar),

@@ -1,9 +1,11 @@
-// Drives a database's `SubqueryAdvisor`: builds what it orders, one at a time on a thread of low priority, and holds
+// Drives a database's `SubqueryAdvisor`: builds what it orders, one at a time as a background job, and holds
 // the rows. No statement waits for it. The accelerator's updates are its clock.
 package import Acceleration
 package import Base
+package import Caching
 package import DuckDBKit
 internal import Platform
+package import Scheduling
 
 package final class SubqueryStore: StoredRelations {
     private struct Held {
@@ -19,7 +21,6 @@ package final class SubqueryStore: StoredRelations {
         var datasetBytes: [String: Int] = [:]
         var tenantBytes: Int = 0
         var spareBytes: Int = 0
-        var building: Connection?
         var isClosed: Bool = false
 
         /// Of all stored subqueries together.
@@ -32,23 +33,23 @@ package final class SubqueryStore: StoredRelations {
         }
     }
 
-    private static let timer: Deadlines = Deadlines()
-
     /// For the plans of clients.
     package let stored: StoredSet = StoredSet()
-    private let database: Database
+    private let runner: BackgroundRunner
     private let options: PlannerOptions
     private let accelerator: Accelerator
     private let didChange: @Sendable ([Int]) -> Void
     private let state: Lock<State>
-    private let pool: BlockingPool = BlockingPool(name: "subqueries", threads: 1, priority: .rollups)
 
-    /// `didChange` is called after new rows were stored, with the shapes that have asked for them.
+    /// `didChange` is called after new rows were stored, with the shapes that have asked for them. Without a `runner`
+    /// its builds belong to no tenant.
     package init(
-        database: Database, accelerator: Accelerator, limits: StoredLimits = StoredLimits(),
+        database: Database, accelerator: Accelerator, runner: BackgroundRunner? = nil,
+        limits: StoredLimits = StoredLimits(),
         options: PlannerOptions = PlannerOptions(), didChange: @escaping @Sendable ([Int]) -> Void = { _ in }
     ) {
-        (self.database, self.accelerator, self.options, self.didChange) = (database, accelerator, options, didChange)
+        self.runner = runner ?? BackgroundRunner(accelerator.scheduler, database: database, tenant: "")
+        (self.accelerator, self.options, self.didChange) = (accelerator, options, didChange)
         state = Lock(State(advisor: SubqueryAdvisor(limits: limits)))
         accelerator.add(self)
     }
@@ -93,10 +94,11 @@ package final class SubqueryStore: StoredRelations {
             let tenant = state.advisor.records.first?.value.statement.tenant
             state.tenantBytes = datasets.reduce(0) { $0 + ($1.tenant == tenant ? $1.bytes : 0) }
             state.spareBytes = spareBytes.map { Int(Double($0) * StoredLimits.spareShare) } ?? .max
+            state.advisor.forgetStatements(beyond: StoredLimits.keptStatementBytesMax, size: \.keptBytes)
             return useless + state.advisor.evict(toBytes: state.bytesMax, at: now)
         }
         if let order = state.withLock({ $0.isClosed ? nil : $0.advisor.nextBuild(at: now) }) {
-            pool.start { self.perform(order) }
+            runner.submit(.storedSubquery, isUrgent: order.isUrgent) { self.perform(order, $0) }
         }
         return state.withLock { $0.held.values.map(\.status) }
     }
@@ -109,47 +111,44 @@ package final class SubqueryStore: StoredRelations {
     package func catchUp() async throws(LeibrixError) {
         repeat {
             accelerator.refresh()
-            try await pool.run {}
-        } while state.withLock({ $0.advisor.records.values.contains { $0.state == .building } })
+            await runner.scheduler.complete(JobTicket(.storedSubquery, owner: runner, tenant: runner.tenant)) { _ in }
+        } while state.withLock({ !$0.isClosed && $0.advisor.records.values.contains { $0.state == .building } })
     }
 
     /// Stops a build, and frees all rows.
     package func close() {
         remove { state in
             state.isClosed = true
-            state.building?.interrupt()
             return Array(state.held.keys)
         }
     }
 
-    private func perform(_ order: BuildOrder<any SampleStatement>) {
+    package func discard(derivedFrom relations: [MemoryLedger.Relation]) {
+        let (names, now): (Set<String>, Double) = (Set(relations.map(\.name)), Self.now)
+        remove { $0.advisor.distrust(over: names, at: now) }
+    }
+
+    private func perform(_ order: BuildOrder<any SampleStatement>, _ job: BackgroundJob) {
         let key = order.extraction.key
-        var (outcome, nanos) = (BuildOutcome.failed(reason: "no connection could be opened"), 0)
-        var held: Held?
-        var facts: QueryFacts?
-        var isWhole = true
+        var reason: String = "no connection could be opened"
         let began = Clock.system.monotonicNanos()
-        if let connection = try? database.connect() {
-            connection.beginBackgroundWork()
-            do throws(BuildFailure) {
-                let built = try build(order, on: connection)
-                var status = DatasetStatus(
-                    id: built.rows.id, tenant: order.statement.tenant, name: "stored subquery \(order.number)")
-                (status.snapshot, status.bytes) = (built.snapshot, built.rows.unpackedBytes)
-                held = Held(snapshot: built.snapshot, status: status, rows: built.rows)
-                (facts, isWhole) = (built.facts, built.isWhole)
-            } catch {
-                let isOverdrawn = connection.rerunCPUNanos > order.nanosMax
-                outcome = .failed(
-                    reason: isOverdrawn
-                        ? "building it costs far more than its statements have spent on it" : error.reason)
-                // DuckDB frees an interrupted query's memory when the next begins.
-                try? connection.execute("SELECT 1")
-            }
-            nanos = connection.rerunCPUNanos
-            connection.endRerun()
+        let isOver: @Sendable (Int) -> Bool = { [self] nanos in nanos > order.nanosMax || state.withLock { $0.isClosed }
         }
-        let replaced = state.withLock { [held, facts, nanos, outcome, isWhole] state -> Held? in
+        let run: BackgroundRunner.Run<BuiltRows> = runner.run(job, over: nil, isOver: isOver) { connection in
+            do throws(BuildFailure) { return try build(order, on: connection, job) } catch { reason = error.reason }
+            return nil
+        }
+        if run.gaveWay { reason = "there was too little working memory to build it" }
+        if run.nanos > order.nanosMax { reason = "building it costs far more than its statements have spent on it" }
+        let held: Held? = run.result.map { built in
+            var status = DatasetStatus(
+                id: built.rows.id, tenant: order.statement.tenant, name: "stored subquery \(order.number)")
+            (status.snapshot, status.bytes) = (built.snapshot, built.rows.unpackedBytes)
+            return Held(snapshot: built.snapshot, status: status, rows: built.rows)
+        }
+        let (outcome, nanos): (BuildOutcome, Int) = (.failed(reason: reason), run.nanos)
+        let (facts, isWhole): (QueryFacts?, Bool) = (run.result?.facts, run.result?.isWhole ?? true)
+        let replaced = state.withLock { state -> Held? in
             var (outcome, replaced): (BuildOutcome, Held?) = (outcome, nil)
             if let held, let facts, !state.isClosed {
                 let isStored = stored.put(held.snapshot, extractedBy: facts, currentAt: began)
@@ -167,33 +166,21 @@ package final class SubqueryStore: StoredRelations {
         if held != nil { didChange(state.withLock { $0.advisor.records[key]?.baselines.map(\.key) ?? [] }) }
     }
 
-    private func build(_ order: BuildOrder<any SampleStatement>, on connection: Connection) throws(BuildFailure)
+    private func build(_ order: BuildOrder<any SampleStatement>, on connection: Connection, _ job: BackgroundJob)
+        throws(BuildFailure)
         -> BuiltRows
     {
         let key = order.extraction.key
         let (inputBytes, bytesMax, previous) = state.withLock { state in
-            state.building = connection
             let bytes = order.inputs.reduce(order.tableBytes) { $0 + (state.datasetBytes[$1] ?? 0) }
             return (bytes, state.bytesMax, state.held[key]?.rows)
         }
-        defer { extendLifetime(state.withLock { $0.building.take() }) }
-        watch(connection, nanosMax: order.nanosMax)
         let id = "stored-subquery-\(order.number)-\(String(Random.integer(UInt64.self), radix: 36))"
         let builder = SubqueryBuilder(
             connection: connection, options: options, stored: stored, bytesMax: Self.sizeLimit(for: inputBytes),
-            spareBytes: bytesMax)
+            spareBytes: bytesMax, giveWay: job.giveWay)
         return try builder.build(order.extraction, from: order.statement, previous: previous, id: id) { sql in
             state.withLock { $0.advisor.describe(key, sql: sql) }
-        }
-    }
-
-    /// DuckDB forgets an interrupt between planning and running, so this goes on until the build has ended.
-    private func watch(_ connection: Connection, nanosMax: Int) {
-        _ = Self.timer.arm(milliseconds: StoredLimits.watchMS) { [self] in
-            let (isBuilding, isClosed) = state.withLock { ($0.building === connection, $0.isClosed) }
-            guard isBuilding else { return }
-            if isClosed || connection.rerunCPUNanos > nanosMax || connection.isMemoryShort { connection.interrupt() }
-            watch(connection, nanosMax: nanosMax)
         }
     }
 

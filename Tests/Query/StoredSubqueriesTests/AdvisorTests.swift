@@ -108,6 +108,47 @@ import Testing
         #expect(dropped == [[], [], [], [], [], [1]] && soon == nil && later == 1)
     }
 
+    private mutating func observeOtherShape(served: Bool, ms: Int, at now: Double) {
+        let use = SubqueryUse([subquery(1, served: served)], shape: 2, constants: 0, nanos: ms * 1_000_000)
+        _ = advisor.observe(use, of: "", at: now)
+    }
+
+    @Test(arguments: [200, 900]) mutating func oneShapeCannotTakeTheRowsFromAnotherThatIsInUse(ms: Int) {
+        observeOtherShape(served: false, ms: 46, at: 0)
+        build(1)
+        let beforeItsUse = (0..<20).flatMap { _ in observe(subquery(1, served: true), ms: ms, at: 2) }
+        observeOtherShape(served: true, ms: 10, at: 3)
+        let afterItsUse = observe(subquery(1, served: true), ms: ms, at: 3_000)
+        let muchLater = observe(subquery(1, served: true), ms: ms, at: 4_000)
+        #expect(beforeItsUse.isEmpty && afterItsUse.isEmpty && muchLater == [1])
+    }
+
+    @Test mutating func rowsThatHelpNoShapeAreDropped() {
+        observeOtherShape(served: false, ms: 46, at: 0)
+        build(1)
+        for _ in 0..<6 {
+            observe(subquery(1, served: true), ms: 200, at: 2)
+            observeOtherShape(served: true, ms: 45, at: 2)
+        }
+        #expect(advisor.records[1]?.state == .dropped)
+    }
+
+    @Test mutating func aWrongAnswerDropsWhatItMayHaveRead() {
+        var own = subquery(1)
+        own.inputs = ["1": "sales", "2": "shops"]
+        build(1)
+        observe(own, ms: 200, at: 2)
+        let dropped = [["sales"], ["sales", "shops", "days"]].map { advisor.distrust(over: Set($0), at: 2) }
+        #expect(dropped == [[], [1]])
+    }
+
+    @Test mutating func keptStatementsAreLimitedInBytes() {
+        build(1)
+        for key in 2..<20 { observe(subquery(UInt128(key)), ms: 200, at: Double(key)) }
+        advisor.forgetStatements(beyond: 300) { _ in 100 }
+        #expect(Set(advisor.records.keys) == [1, 18, 19])
+    }
+
     @Test mutating func aRebuildTakesOnlyWhatWasSavedAndATenth() {
         build(1, ms: 1_000)
         for _ in 0..<3 { observe(subquery(1, served: true), ms: 0, at: 2) }

@@ -137,9 +137,13 @@ with Server(program, f"{folder}/server", *OPTIONS, "--plan-by-cost=true") as ser
         sql = "SELECT paid, min(visitor) + {} FROM visits GROUP BY 1 ORDER BY 1"
         wait_until(lambda: explain(admin, sql.format(0))["route"] == "rollup", "the rollups")
         equal(run(admin, "SELECT paid, max(visitor) FROM visits GROUP BY 1"), "equal")
+        derived = "SELECT count(*) FROM leibrix.memory WHERE relation = 'visits' AND kind <> 'rollup'"
+        equal(run(admin, "SELECT page, sum(qty) FROM visits GROUP BY 1"), "equal")
+        assert value(admin, derived)
         wrong = admin.execute(sql.format(7000000)).fetchall()
         equal(verdict(sql.format(7000000)), "mismatch")
         equal([metric(admin, name) for name in ("answer_mismatches_total", "result_cache_entries")], [1, 0])
+        equal(value(admin, derived), 0)
         (line,) = [line for line in open(f"{server.folder}/log") if "answer.mismatch" in line]
         assert last_query(admin, "+ 7000000", "fingerprint")[0] in line and str(wrong[0][1]) not in line, line
         assert "reference_agrees_with" in line and "plain" in line, line

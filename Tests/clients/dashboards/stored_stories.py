@@ -72,6 +72,8 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
         learn()
         listed = "SELECT datasets, rows, hits > 0 FROM leibrix.stored_subqueries WHERE state = 'READY'"
         equal(admin.execute(listed).fetchall(), [("rates, visits", DAYS * visits.DAY_ROWS + 50, True)])
+        ledger = "SELECT relation, hits > 0, spent_ms > 0 FROM leibrix.memory WHERE kind = 'stored subquery'"
+        equal(admin.execute(ledger).fetchall(), [("rates, visits", True, True)])
         own, statement = admin.execute("SELECT query, statement FROM leibrix.stored_subqueries").fetchone()
         assert "FROM visits" in own and "md5(" in own and "sum(" not in own and "sum(" in statement, own
 
@@ -86,6 +88,8 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
             equal([row[0] for row in web.execute(tile())], ["phone"])
             assert reads_stored_rows(web)
             shown = web.execute("SELECT query, rows, reason FROM leibrix.stored_subqueries").fetchall()
+            equal(set(shown), {("<insufficient privilege>", None, None)})
+            shown = web.execute("SELECT state, hits, spent_ms FROM leibrix.stored_subqueries").fetchall()
             equal(set(shown), {("<insufficient privilege>", None, None)})
 
     @checked

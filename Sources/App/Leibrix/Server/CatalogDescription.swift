@@ -32,7 +32,7 @@ final class CatalogDescription: Sendable {
     /// What the default tenant's users see of all tenants.
     private static let common: Set<String> = [
         "catalogs", "datasets", "epochs", "loads", "rollups", "queries", "sessions", "file_notes", "imports",
-        "dataset_indexes", "archive",
+        "dataset_indexes", "archive", "memory",
     ]
 
     init(

@@ -14,6 +14,7 @@ internal import Mirrors
 internal import Platform
 internal import PostgresCatalog
 internal import Replicas
+internal import Scheduling
 internal import Session
 internal import Shards
 internal import StreamHost
@@ -331,14 +332,15 @@ final class TenantParts: Sendable {
             of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.memory, database: name)
         sql.resultCacheBytesMax = min(configuration.features.resultCache, memory / resultCacheDivisor)
         let threads = tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads
-        sql.rerunNanosPerSecond = rerunRate(tenant, name, threads, percent: configuration.features.rerunCPUPercent)
+        sql.rerunNanosPerSecond = cpuRate(tenant, name, threads, percent: configuration.features.rerunCPUPercent)
+        sql.backgroundNanosPerSecond = cpuRate(tenant, name, threads, percent: SchedulingLimits.busyCPUPercent)
         sql.choosesPlansByCost = configuration.features.choosesPlansByCost
         sql.storesSubqueries = configuration.features.storesSubqueries
         return sql
     }
 
     /// In nanoseconds of CPU a second. A tenant's databases share it as they do its memory.
-    private static func rerunRate(_ tenant: TenantRecord, _ database: String?, _ threads: Int, percent: Int) -> Int {
+    private static func cpuRate(_ tenant: TenantRecord, _ database: String?, _ threads: Int, percent: Int) -> Int {
         tenant.share(of: min(threads, 1 << 16) * percent * 10_000_000, database: database)
     }
 
@@ -350,7 +352,9 @@ final class TenantParts: Sendable {
         if let streams {
             StreamMemory(streams).setLimit(tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory)
         }
-        sql.limitReruns(cpuNanosPerSecond: Self.rerunRate(tenant, database, threads, percent: defaults.rerunPercent))
+        sql.limitReruns(cpuNanosPerSecond: Self.cpuRate(tenant, database, threads, percent: defaults.rerunPercent))
+        sql.limitBackgroundWork(
+            cpuNanosPerSecond: Self.cpuRate(tenant, database, threads, percent: SchedulingLimits.busyCPUPercent))
         sql.resizeResultCache(to: min(resultCacheBytesMax, memory / Self.resultCacheDivisor))
         try ThreadPriority.queries.run(name: "duckdb") { [connection] () throws(LeibrixError) in
             try connection.execute("SET memory_limit = '\(memory)B'; SET threads = \(threads)")

@@ -27,6 +27,7 @@ struct Rollup: Sendable {
         struct Counts {
             var hits = 0
             var savedRows = 0
+            var spentNanos: Int = 0
             /// What a row of the dataset took at the last check.
             var nanosPerRow = 0.0
         }

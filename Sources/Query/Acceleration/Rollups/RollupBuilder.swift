@@ -9,6 +9,7 @@ struct RollupBuilder {
     /// Of a table: the only epochs that a rollup gets.
     let settledEpochs: Set<UInt64>?
     let files: RollupFiles
+    /// It is asked before each step, and may block while statements need the processors.
     let isStopped: @Sendable () -> Bool
 
     private func bind(_ definition: RollupDefinition) throws(LeibrixError) -> EpochAggregate {

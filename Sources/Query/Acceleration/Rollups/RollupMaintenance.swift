@@ -5,8 +5,9 @@ internal import DuckDBKit
 internal import Glibc
 internal import Platform
 internal import ScanKernels
+internal import Scheduling
 
-/// Used by the maintenance thread alone.
+/// Used by one job at a time.
 final class RollupMaintenance: @unchecked Sendable {
     let dataset: AcceleratedDataset
     let files: RollupFiles
@@ -24,7 +25,7 @@ final class RollupMaintenance: @unchecked Sendable {
         files = RollupFiles(directory: directory)
     }
 
-    func run(for accelerator: Accelerator) throws(LeibrixError) {
+    func run(for accelerator: Accelerator, _ job: BackgroundJob) throws(LeibrixError) {
         let (status, hasChanged, checks) = dataset.state.withLock { state in
             (state.status, exchange(&state.hasChanged, with: false), exchange(&state.checks, with: []))
         }
@@ -38,7 +39,7 @@ final class RollupMaintenance: @unchecked Sendable {
         }
         saveIndexes()
         if let check = dataset.state.withLock({ exchange(&$0.partialCheck, with: nil) }),
-            (try? check.agrees(makeBuilder(snapshot, accelerator))) == false
+            (try? check.agrees(makeBuilder(snapshot, accelerator, job))) == false
         {
             distrustPartials(of: status, accelerator)
         }
@@ -46,7 +47,7 @@ final class RollupMaintenance: @unchecked Sendable {
         let suggested = takeSuggestions()
         let heat = (demands ?? []).reduce(0) { $0 + $1.heat }
         guard !rollups.isEmpty || !suggested.isEmpty || heat >= AccelerationLimits.heatToBuild else { return }
-        let builder = try makeBuilder(snapshot, accelerator)
+        let builder = try makeBuilder(snapshot, accelerator, job)
         for check in checks where (try? check.agrees(builder)) == false {
             // Before, for whoever sees the quarantine; after, for results that the rollup gave meanwhile.
             accelerator.distrustResults()
@@ -84,13 +85,19 @@ final class RollupMaintenance: @unchecked Sendable {
         }
     }
 
-    private func makeBuilder(_ snapshot: RelationSnapshot, _ accelerator: Accelerator) throws(LeibrixError)
+    private func makeBuilder(_ snapshot: RelationSnapshot, _ accelerator: Accelerator, _ job: BackgroundJob)
+        throws(LeibrixError)
         -> RollupBuilder
     {
-        let settled = dataset.state.withLock { $0.status.settledEpochs }
+        let status: DatasetStatus = dataset.state.withLock { $0.status }
         return RollupBuilder(
-            connection: try accelerator.connection(), dataset: snapshot, settledEpochs: settled, files: files
-        ) { accelerator.isStopped }
+            connection: try accelerator.connection(for: status), dataset: snapshot, settledEpochs: status.settledEpochs,
+            files: files
+        ) { [dataset] in
+            // A pause would keep retired epochs mapped for longer.
+            if dataset.state.withLock({ !$0.hasChanged || $0.status.settledEpochs != nil }) { job.giveWay() }
+            return job.isStopped
+        }
     }
 
     private func saveIndexes() {
@@ -190,6 +197,8 @@ final class RollupMaintenance: @unchecked Sendable {
             rollup.isDeclared
                 ? state.status.spareBytes - state.rollupBytes(declared: true) + rollup.bytes : state.budget
         }
+        let began: Int = CPUClock.threadNanos()
+        defer { rollup.usage.counts.withLock { $0.spentNanos += CPUClock.threadNanos() - began } }
         do throws(LeibrixError) {
             try builder.update(&rollup, bytesMax: bytesMax)
             (rollup.state, rollup.reason) = (.ready, nil)

@@ -49,7 +49,7 @@ bool JoinIndex::IsDeferred(ClientContext &context, const Dimension &dimension, i
 	auto rows = dimension.Rows();
 	auto rows_max = (FREE_BUILD_COST + fact_rows * FACT_ROW_COST) / RowCost(dimension);
 	auto &cache = ObjectCache::GetObjectCache(context);
-	auto earlier = cache.GetWithTypePrefix<JoinIndex>(dimension.definition);
+	auto earlier = CachedObjects::Of(context).Get<JoinIndex>(dimension.definition);
 	if (rows->RowCount() <= rows_max || (earlier && earlier->name == NameOf(dimension))) {
 		return false;
 	}
@@ -65,7 +65,7 @@ bool JoinIndex::IsDeferred(ClientContext &context, const Dimension &dimension, i
 	auto awaited =
 		cache.GetOrCreateWithTypePrefix<AwaitedIndex>(dimension.definition, 256 + dimension.definition.size());
 	// A build that ended just now has not removed this entry.
-	if (!awaited || cache.GetWithTypePrefix<JoinIndex>(dimension.definition) != earlier) {
+	if (!awaited || CachedObjects::Of(context).Get<JoinIndex>(dimension.definition) != earlier) {
 		return false;
 	}
 	state->looked_up->awaited.push_back(awaited->token);

@@ -2,6 +2,7 @@
 #include "../kernels/kernel_plan.hpp"
 
 #include "duckdb/storage/buffer_manager.hpp"
+#include "lbx_reruns.h"
 
 namespace lbx {
 using namespace duckdb;
@@ -127,25 +128,49 @@ shared_ptr<JoinIndex> JoinIndex::Of(ClientContext &context, const Dimension &dim
 		if (!index->Build(context, dimension, nullptr)) {
 			throw InvalidInputException("an intermediate result could not be indexed");
 		}
-		index->memory.emplace(context).Add(index->GetEstimatedCacheMemory().GetIndex());
 		return index;
 	}
-	auto &cache = ObjectCache::GetObjectCache(context);
+	auto &cache = CachedObjects::Of(context);
 	auto name = NameOf(dimension);
 	// A newer version takes the place of the one before.
 	auto entry = IsFixed(dimension) ? dimension.definition
 	                                : std::to_string(EncodedKeys::HashOf(dimension.definition) % FILTERED_INDEXES_MAX);
-	auto index = cache.GetWithTypePrefix<JoinIndex>(entry);
+	auto index = cache.Get<JoinIndex>(entry);
+	std::optional<CachedObjects::BuildTurn> turn;
 	if (!index || index->name != name) {
-		auto earlier = std::exchange(index, make_shared_ptr<JoinIndex>());
+		turn.emplace(context, name);
+		index = cache.Get<JoinIndex>(entry);
+	}
+	if (index && index->name == name) {
+		index->hits++;
+		return index->is_usable ? index : nullptr;
+	}
+	auto began = lbx_thread_cpu_nanos();
+	auto earlier = std::exchange(index, make_shared_ptr<JoinIndex>());
+	try {
 		if (!(index->is_usable = index->Build(context, dimension, std::move(earlier)))) {
 			index = make_shared_ptr<JoinIndex>();
 		}
-		index->name = name;
-		cache.PutWithTypePrefix<JoinIndex>(entry, index);
-		NoteBuilt(context, dimension);
+	} catch (const OutOfMemoryException &) {
+		// DuckDB's own join can spill. Nothing is cached, since a later statement may find room.
+		return nullptr;
 	}
+	index->name = name;
+	index->relation = dimension.is_extract ? "" : dimension.relation;
+	index->source = dimension.Rows();
+	index->build_nanos = lbx_thread_cpu_nanos() - began;
+	index->memory.reset();
+	cache.Put(entry, index);
+	NoteBuilt(context, dimension);
 	return index->is_usable ? index : nullptr;
+}
+
+void JoinIndex::Reserve() {
+	// The cache counts the base already.
+	auto bytes = GetEstimatedCacheMemory().GetIndex() - (base ? base->GetEstimatedCacheMemory().GetIndex() : 0);
+	if (bytes > memory->Bytes()) {
+		memory->Add(bytes - memory->Bytes());
+	}
 }
 
 optional_idx JoinIndex::GetEstimatedCacheMemory() const {
@@ -189,12 +214,17 @@ bool JoinIndex::Build(ClientContext &context, const Dimension &dimension, shared
 	auto indexed = Inherit(*rows, has_room ? earlier : nullptr);
 	earlier = nullptr;
 	Allocate(dimension, indexed, bytes_max);
+	memory.emplace(context);
 	bool fits = rows->GroupCount() < NO_PLACE / Dimension::GROUP_PLACES;
 	auto add = [&](DataChunk &values, const uint32_t *places) {
 		uint32_t in_base[STANDARD_VECTOR_SIZE];
 		fits = fits && (!base || FindInBase(values, in_base) == 0);
 		fits = fits && (is_dense ? AddDense(dimension, values, places) : Add(dimension, values, places));
-		return fits = fits && GetEstimatedCacheMemory().GetIndex() <= bytes_max;
+		fits = fits && GetEstimatedCacheMemory().GetIndex() <= bytes_max;
+		if (fits) {
+			Reserve();
+		}
+		return fits;
 	};
 	try {
 		dimension.ScanGroups(context, indexed, {}, dimension.IndexedValues(), add);

@@ -6,14 +6,18 @@
 
 #include "duckdb/storage/object_cache.hpp"
 
+#include "Query/DuckDBScan/cached_objects.hpp"
+
 namespace lbx {
 
 // Immutable. The instance's object cache keeps it, counts it against the memory limit, and evicts it when it must.
-class JoinIndex final : public duckdb::ObjectCacheEntry {
+class JoinIndex final : public CachedObject {
 public:
 	static constexpr uint32_t NO_PLACE = UINT32_MAX;
+	static constexpr lbx_cached_kind KIND = LBX_CACHED_JOIN_INDEX;
 
-	// Builds it unless it is cached. Null if the join is not to-one, or an expression of the dimension fails.
+	// Builds it unless it is cached. Null if the join is not to-one, an expression of the dimension fails, or there is
+	// no memory for it.
 	static shared_ptr<JoinIndex> Of(ClientContext &context, const Dimension &dimension);
 	// Whether the plan is to do without it for now, since building it would take much longer than the plain plan. The
 	// plan then holds until it is built.
@@ -65,6 +69,8 @@ private:
 	idx_t FindInBase(DataChunk &keys, uint32_t *places) const;
 
 	bool Build(ClientContext &context, const Dimension &dimension, shared_ptr<JoinIndex> earlier);
+	// Counts its present size against the memory limit, or throws.
+	void Reserve();
 	void Allocate(const Dimension &dimension, const vector<idx_t> &indexed, idx_t bytes_max);
 	void FindInOwn(DataChunk &arguments, uint32_t *places) const;
 	bool Add(const Dimension &dimension, DataChunk &values, const uint32_t *places);
@@ -76,8 +82,7 @@ private:
 	std::string_view KeyAt(uint32_t number) const;
 	void Grow();
 
-	string name;
-	// Of an index that is in no cache.
+	// While it is being built, and for as long as it is in no cache.
 	std::optional<Reservation> memory;
 	bool is_usable = false, is_dense = false, has_validity = false;
 	vector<bool> matches_null;

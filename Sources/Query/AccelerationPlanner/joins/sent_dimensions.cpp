@@ -48,12 +48,12 @@ struct ExtractHeader {
 	}
 };
 
-struct ReceivedRows final : ObjectCacheEntry {
+struct ReceivedRows final : CachedObject {
+	static constexpr lbx_cached_kind KIND = LBX_CACHED_JOIN_EXTRACT;
 	static string ObjectType() { return "lbx_received_extract"; }
 	string GetObjectType() override { return ObjectType(); }
 	optional_idx GetEstimatedCacheMemory() const override { return name.size() + held.bytes; }
 
-	string name;
 	HeldRows held;
 };
 
@@ -95,12 +95,12 @@ shared_ptr<const Dimension> DimensionOver(ClientContext &context, const ExtractH
 
 } // namespace
 
-struct SentDimensions::Rows final : ObjectCacheEntry {
+struct SentDimensions::Rows final : CachedObject {
+	static constexpr lbx_cached_kind KIND = LBX_CACHED_JOIN_EXTRACT;
 	static string ObjectType() { return "lbx_sent_extract"; }
 	string GetObjectType() override { return ObjectType(); }
 	optional_idx GetEstimatedCacheMemory() const override { return name.size() + chunks.size(); }
 
-	string name;
 	vector<LogicalType> types;
 	// Empty if they were given up after `bytes`.
 	string chunks;
@@ -125,9 +125,9 @@ string SentDimensions::Extract::Slot() const {
 }
 
 shared_ptr<SentDimensions::Rows> SentDimensions::Extract::Serialized(ClientContext &context, idx_t bytes_max) const {
-	auto &cache = ObjectCache::GetObjectCache(context);
+	auto &cache = CachedObjects::Of(context);
 	auto name = Name(), slot = Slot();
-	auto rows = cache.GetWithTypePrefix<Rows>(slot);
+	auto rows = cache.Get<Rows>(slot);
 	if (!rows || rows->name != name || (rows->chunks.empty() && rows->bytes <= bytes_max)) {
 		rows = make_shared_ptr<Rows>();
 		auto outputs = dimension->IndexedValues();
@@ -148,7 +148,11 @@ shared_ptr<SentDimensions::Rows> SentDimensions::Extract::Serialized(ClientConte
 		EndRows(stream);
 		std::tie(rows->name, rows->bytes) = std::tuple(name, stream.GetPosition());
 		rows->chunks.assign(const_char_ptr_cast(stream.GetData()), rows->bytes <= bytes_max ? rows->bytes : 0);
-		cache.PutWithTypePrefix<Rows>(slot, rows);
+		rows->relation = dimension->relation;
+		rows->source = dimension->Rows();
+		cache.Put(slot, rows);
+	} else {
+		rows->hits++;
 	}
 	return rows->bytes <= bytes_max ? rows : nullptr;
 }
@@ -243,11 +247,11 @@ bool SentDimensions::AreSuspended(ClientContext &context, const string &fact) co
 }
 
 bool ReceivedDimensions::Read(ClientContext &context, MemoryStream &stream, const ExpressionSettings &settings) {
-	auto &cache = ObjectCache::GetObjectCache(context);
+	auto &cache = CachedObjects::Of(context);
 	for (auto left = stream.Read<uint32_t>(); left > 0; left--) {
 		auto header = ReadObject<ExtractHeader>(stream, context);
 		auto end = stream.GetPosition() + header->bytes;
-		auto rows = cache.GetWithTypePrefix<ReceivedRows>(header->slot);
+		auto rows = cache.Get<ReceivedRows>(header->slot);
 		if (!rows || rows->name != header->name) {
 			if (header->bytes == 0) {
 				return false;
@@ -255,7 +259,9 @@ bool ReceivedDimensions::Read(ClientContext &context, MemoryStream &stream, cons
 			rows = make_shared_ptr<ReceivedRows>();
 			rows->name = header->name;
 			rows->held = HoldRows(context, header->types, [&](DataChunk &chunk) { return ReadChunk(stream, chunk); });
-			cache.PutWithTypePrefix<ReceivedRows>(header->slot, rows);
+			cache.Put(header->slot, rows);
+		} else {
+			rows->hits++;
 		}
 		stream.SetPosition(end);
 		extracts.push_back({DimensionOver(context, *header, rows->held.rows, settings), std::move(header->columns)});

@@ -44,7 +44,7 @@ extension Connection {
     /// The CPU time of its tasks on all threads since the last call. The first call starts the count.
     package func takeTaskNanos() -> Int { unsafe Int(lbx_connection_take_task_nanos(handle)) }
 
-    /// Whether half of the instance's working memory is in use. Any thread.
+    /// Whether half of the instance's working memory is in use, not counting caches. Any thread.
     package var isMemoryShort: Bool { unsafe lbx_connection_is_memory_short(handle) }
 
     /// At the scan token. nil if a table cannot be read.

@@ -13,6 +13,7 @@
 #include "../sink.cpp"
 #include "../snapshot.cpp"
 // behind it: uses what it has
+#include "../cached_objects.cpp"
 #include "../caller.cpp"
 #include "../aggregate_states.cpp"
 #include "../heap.cpp"

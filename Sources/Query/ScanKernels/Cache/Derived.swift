@@ -38,6 +38,7 @@ struct ColumnCache: Sendable {
 
     var name: String
     var ids: Derived<GroupIds> = Derived()
+    var idsHits: Int = 0
     var dictionary: ValueDictionary?
     var dictionaryBytes: Int = 0
     /// Row groups whose values are in the dictionary, retired ones too.

@@ -23,6 +23,7 @@ extension KernelCache {
         let known = state.withLock { state in
             let run = state.runs
             state[column].ids.benefit.add(rows * KernelLimits.numberingCost, at: run)
+            if state[column].dictionary != nil { state[column].idsHits += 1 }
             return state[column]
         }
         for piece in pieces { piece.scan.ids[index] = known.ids.groups[piece.scan.group] }

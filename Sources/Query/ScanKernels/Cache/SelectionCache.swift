@@ -30,15 +30,22 @@ struct SelectionCache: Sendable {
     /// The least recently used first.
     private var entries: [(signature: String, groups: Groups, bytes: Int)] = []
     private(set) var bytes: Int = 0
+    private(set) var hits: Int = 0
 
     mutating func groups(of signature: String) -> Groups {
+        let groups: Groups = makeNewest(signature)
+        if !groups.isEmpty { hits += 1 }
+        return groups
+    }
+
+    private mutating func makeNewest(_ signature: String) -> Groups {
         guard let index = entries.lastIndex(where: { $0.signature == signature }) else { return [:] }
         entries.append(entries.remove(at: index))
         return entries[entries.count - 1].groups
     }
 
     mutating func add(_ added: Groups, to signature: String) {
-        var groups = groups(of: signature)
+        var groups = makeNewest(signature)
         if entries.last?.signature == signature { bytes -= entries.removeLast().bytes }
         groups.merge(added) { $1 }
         let size = groups.values.reduce(signature.utf8.count) { $0 + $1.rows.bytes + 96 }

@@ -95,6 +95,7 @@ struct SystemColumns: Sendable {
                 """,
             owner: "error"),
         "materialized_views": .init(.role, all: "tenant schema view maintenance owner", owner: "reason"),
+        "memory": .init(administrators: "tenant kind relation name budget entries bytes hits saved_ms spent_ms"),
         "metrics": .init(all: "name labels kind value help"),
         "mirrors": .init(
             .mirror,

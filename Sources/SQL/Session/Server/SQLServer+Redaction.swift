@@ -33,9 +33,12 @@ extension SQLServer {
 
     private static func rows(of table: SystemTable, for reader: SQLSession?) throws(LeibrixError) -> [[Value]] {
         let declared = SystemColumns(of: table.name)
-        let audiences = table.columns.map { declared.audience(of: $0.name) ?? .administrators }
+        let learned: LearnedVisibility = LearnedVisibility(of: table, reader: reader?.context)
+        let audiences: [SystemColumns.Audience] = table.columns.map {
+            learned.hidesAllColumns ? .administrators : declared.audience(of: $0.name) ?? .administrators
+        }
         let restricted = audiences.indices.filter { audiences[$0] != .all }
-        var rows = try table.rows()
+        var rows = try table.rows().filter(learned.shows)
         guard !restricted.isEmpty else { return rows }
         let owns = reader?.ownership(declared.owner, in: table)
         for row in rows.indices where restricted.contains(where: { !rows[row][$0].isNull }) {

@@ -1,5 +1,6 @@
 internal import Audit
 internal import Base
+internal import Caching
 public import Catalog
 internal import Columnar
 internal import DuckDBKit
@@ -10,7 +11,14 @@ internal import StoredSubqueries
 extension SQLServer {
     /// What the SQL layer knows, as relations of the schema leibrix: queries, sessions, settings, metrics.
     public var systemTables: [SystemTable] {
-        [queriesTable, sessionsTable, settingsTable, metricsTable, locksTable, storedSubqueriesTable, shapesTable]
+        [
+            queriesTable, sessionsTable, settingsTable, metricsTable, locksTable, storedSubqueriesTable, shapesTable,
+            memoryTable,
+        ]
+    }
+
+    private var memoryTable: SystemTable {
+        SystemTable(schema: "leibrix", name: "memory", columns: MemoryLedger.columns) { [engine] in engine.ledger.rows }
     }
 
     private var shapesTable: SystemTable {

@@ -1,6 +1,6 @@
 package import Analyzer
 package import Base
-internal import Caching
+package import Caching
 package import Columnar
 
 /// What the analyzer has said of statements, for all sessions. A key holds everything that it depends on.
@@ -26,14 +26,16 @@ package final class AnalysisCache: Sendable {
         }
     }
 
-    private let cache = VersionedCache<Key, Analysis?>(countMax: SessionLimits.descriptionsMax)
+    package let cache: VersionedCache<Key, Analysis?> = KeptStatements.analyzed.makeCache(
+        countMax: SessionLimits.descriptionsMax)
 
     /// Without a key nothing is kept.
     package func analysis(_ key: Key?, _ analyze: () -> Analysis?) -> Analysis? {
         guard let key else { return analyze() }
         if let known = cache.value(for: key, version: key.version) { return known }
         let analysis = analyze()
-        cache.insert(analysis, for: key, version: key.version)
+        let bytes: Int = KeptStatements.analyzed.bytes(ofText: key.sql, settings: key.profile.key)
+        cache.insert(analysis, for: key, version: key.version, bytes: bytes)
         return analysis
     }
 }

@@ -1,5 +1,5 @@
 package import Base
-internal import Caching
+package import Caching
 package import Columnar
 
 /// What was learned by describing statements, for all sessions. A key holds everything a description depends on.
@@ -26,10 +26,12 @@ package final class DescriptionCache: Sendable {
         }
     }
 
-    private let cache = VersionedCache<Key, Description>(countMax: SessionLimits.descriptionsMax)
+    package let cache: VersionedCache<Key, Description> = KeptStatements.described.makeCache(
+        countMax: SessionLimits.descriptionsMax)
 
     package func lookup(_ key: Key) -> Description? { cache.value(for: key, version: key.version) }
     package func insert(_ key: Key, _ description: Description) {
-        cache.insert(description, for: key, version: key.version)
+        let bytes: Int = KeptStatements.described.bytes(ofText: key.sql, settings: key.profile.key)
+        cache.insert(description, for: key, version: key.version, bytes: bytes)
     }
 }

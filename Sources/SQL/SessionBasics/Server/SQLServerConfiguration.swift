@@ -39,6 +39,8 @@ public struct SQLServerConfiguration: Sendable {
     package var fence: (@Sendable () -> LeibrixError?)?
     /// The CPU time for checking answers and measuring plain plans.
     package var rerunNanosPerSecond: Int = 0
+    /// The CPU time for other background work while statements run.
+    package var backgroundNanosPerSecond: Int = 250_000_000
     package var choosesPlansByCost: Bool = false
     package var storesSubqueries: Bool = false
 

@@ -1,8 +1,7 @@
 package import Analyzer
 package import Base
-internal import Caching
+package import Caching
 package import SQLSyntax
-internal import Platform
 
 /// A statement's text, lexed, parsed and rewritten once for all sessions that send it.
 package final class ParsedQuery: Sendable {
@@ -60,12 +59,15 @@ package final class ParsedQuery: Sendable {
 package final class ParsedQueries: Sendable {
 
     package init() {}
-    private let cache = Lock(LRUCache<Bytewise, ParsedQuery>(countMax: SessionLimits.parsedStatementsMax))
+    package let cache: VersionedCache<Bytewise, ParsedQuery> = KeptStatements.parsed.makeCache(
+        countMax: SessionLimits.parsedStatementsMax)
 
     package func parse(_ sql: String) throws(LeibrixError) -> ParsedQuery {
-        if let parsed = cache.withLock({ $0.value(for: Bytewise(wrappedValue: sql)) }) { return parsed }
+        if let parsed = cache.value(for: Bytewise(wrappedValue: sql)) { return parsed }
         let parsed = try ParsedQuery(sql)
-        if sql.utf8.count <= SessionLimits.parsedBytesMax { cache.withLock { $0.insert(parsed, for: Bytewise(wrappedValue: sql)) } }
+        if sql.utf8.count <= SessionLimits.parsedBytesMax {
+            cache.insert(parsed, for: Bytewise(wrappedValue: sql), bytes: KeptStatements.parsed.bytes(ofText: sql))
+        }
         return parsed
     }
 }

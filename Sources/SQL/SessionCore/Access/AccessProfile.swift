@@ -1,14 +1,14 @@
 internal import Analyzer
 package import Base
 package import Catalog
-internal import DuckDBKit
+package import DuckDBKit
 package import SQLSyntax
 internal import Visitors
 
 /// What a user's grants and row policies make of datasets and tables. The session's values stand in the conditions
 /// as constants, so users who see the same rows and columns share plans and cached results.
 package struct AccessProfile: Sendable {
-    var policies: [RowPolicy] = []
+    package internal(set) var policies: [RowPolicy] = []
     /// Empty for a user who reads everything.
     var key = ""
     /// A condition calls now() or the like.

@@ -2,7 +2,6 @@ internal import Base
 internal import Caching
 internal import Columnar
 internal import DuckDBKit
-internal import Platform
 internal import SQLSyntax
 
 /// Prepared statements that ask nothing of their session, for all sessions: a text sent again is neither parsed nor planned again,
@@ -23,6 +22,8 @@ final class StatementCache: Sendable {
             return key
         }
 
+        fileprivate var entryBytes: Int { KeptStatements.prepared.bytes(ofText: sql, settings: profile.key) }
+
         /// The text tells nearly all apart; the rest is compared.
         func hash(into hasher: inout Hasher) { hasher.combine(sql) }
     }
@@ -36,22 +37,26 @@ final class StatementCache: Sendable {
         case lifted(PreparedStatement)
     }
 
-    private let statements = VersionedCache<Key, PreparedStatement>(countMax: SessionLimits.plansMax)
-    private let overDatasets = Lock(LRUCache<Key, PreparedStatement>(countMax: SessionLimits.plansMax))
-    private let shapes = VersionedCache<Key, Shape>(countMax: SessionLimits.plansMax)
+    private let statements: VersionedCache<Key, PreparedStatement> = KeptStatements.prepared.makeCache(
+        countMax: SessionLimits.plansMax)
+    private let overDatasets: VersionedCache<Key, PreparedStatement> = KeptStatements.overDatasets.makeCache(
+        countMax: SessionLimits.plansMax)
+    private let shapes: VersionedCache<Key, Shape> = KeptStatements.shapes.makeCache(countMax: SessionLimits.plansMax)
+
+    var caches: [any MemoryHolder] { [statements, overDatasets, shapes] }
 
     func statement(_ key: Key) -> PreparedStatement? { statements.value(for: key, version: key.relations) }
 
     func keep(_ statement: PreparedStatement, for key: Key) {
-        statements.insert(statement, for: key, version: key.relations)
+        statements.insert(statement, for: key, version: key.relations, bytes: key.entryBytes)
         if Self.dependencies(of: statement) != nil {
-            overDatasets.withLock { $0.insert(statement, for: key.unversioned) }
+            overDatasets.insert(statement, for: key.unversioned, bytes: key.entryBytes)
         }
     }
 
     /// A query over datasets from before a change of the catalog that did not touch it.
     func survivor(_ key: Key) -> PreparedStatement? {
-        let known = overDatasets.withLock { $0.value(for: key.unversioned) }
+        let known = overDatasets.value(for: key.unversioned)
         return known.flatMap(Self.dependencies)?.hold == true ? known : nil
     }
 
@@ -65,5 +70,7 @@ final class StatementCache: Sendable {
     }
 
     func shape(_ key: Key) -> Shape? { shapes.value(for: key, version: key.relations) }
-    func keep(_ shape: Shape, for key: Key) { shapes.insert(shape, for: key, version: key.relations) }
+    func keep(_ shape: Shape, for key: Key) {
+        shapes.insert(shape, for: key, version: key.relations, bytes: key.entryBytes)
+    }
 }

@@ -3,8 +3,10 @@
 internal import Acceleration
 package import Audit
 public import Base
+internal import Caching
 package import ControlStore
 package import DuckDBKit
+internal import Scheduling
 package import StreamHost
 package import TableEngine
 internal import Catalog
@@ -108,26 +110,48 @@ public final class SQLServer: Sendable {
         volatileNames = facts.volatileNames
         defaults = SettingsDefaults(configuration, zones: facts.zones)
         results = ResultCache(
-            bytesMax: configuration.resultCacheBytesMax, entryBytesMax: configuration.resultCacheEntryBytesMax
-        ) { connection.reserveMemory($0) }
+            bytesMax: configuration.resultCacheBytesMax, entryBytesMax: configuration.resultCacheEntryBytesMax,
+            reserve: { connection.reserveMemory($0) }, didReserve: { connection.noteCachedMemory($0) })
+        let background: BackgroundAccount = BackgroundAccount(
+            datasets?.accelerator?.scheduler ?? home?.engine.background.scheduler ?? Scheduler(),
+            tenant: tenant ?? TenantRecord.defaultName, monitor: connection,
+            cpuNanosPerSecond: configuration.backgroundNanosPerSecond)
         let reruns = Reruns.Options(
             cpuNanosPerSecond: configuration.rerunNanosPerSecond, choosesPlans: configuration.choosesPlansByCost
         ) { datasets?.relationVersion ?? 0 }
         engine = Engine(
             database: database, limits: (configuration.concurrency, configuration.queueMax, configuration.executorsMax),
             results: results, accelerator: datasets?.accelerator, storesSubqueries: configuration.storesSubqueries,
-            reruns: reruns, metrics)
+            reruns: reruns, background: background, metrics)
         deadlines = home?.deadlines ?? Deadlines()
         counters = home?.counters ?? ServerCounters(metrics)
         measured = home?.measured ?? Measured(engine, results)
         var parts = (engine, results)
         if self.tenant == nil { measured.parts.withLock { swap(&$0, &parts) } }
-        if home == nil {
-            publishGauges()
-            metrics.beforeReading { [queries, counters] in queries.takeTally().flush(into: counters) }
-        }
+        registerCachesAndMetrics()
         let authority = StreamAuthority(principals: principals, datasets: datasets, tables: tables, host: streams)
         streams?.checkOwners { authority.missingPrivilege(of: $0, inputs: $1) }
+    }
+
+    private func registerCachesAndMetrics() {
+        let caches: [any MemoryHolder] = [descriptions.cache, analyses.cache, tablePolicies]
+        for cache in caches + statements.caches { engine.ledger.register(cache) }
+        guard home == nil else { return }
+        engine.ledger.register(parsed.cache)
+        publishGauges()
+        metrics.beforeReading { [queries, counters] in queries.takeTally().flush(into: counters) }
+        let scheduler: Scheduler = engine.background.scheduler
+        metrics.computed("leibrix_background_jobs_running", "Background jobs that run now.") {
+            scheduler.counts.running
+        }
+        metrics.computed("leibrix_background_jobs_waiting", "Background jobs that wait now.") {
+            scheduler.counts.waiting
+        }
+        scheduler.countCPU(
+            in: metrics.counter("leibrix_background_cpu_microseconds_total", "CPU time of background jobs."))
+        metrics.computed("leibrix_join_index_bytes", "Bytes of cached join indexes.") { [measured] in
+            measured.engine.ledger.entries.reduce(0) { $0 + ($1.kind == .joinIndex ? $1.bytes : 0) }
+        }
     }
 
     /// Number of the next transaction block.
@@ -143,6 +167,9 @@ public final class SQLServer: Sendable {
     public func resizeResultCache(to bytes: Int) { results.resize(to: bytes) }
 
     package func limitReruns(cpuNanosPerSecond: Int) { engine.reruns.setBudget(cpuNanosPerSecond: cpuNanosPerSecond) }
+    package func limitBackgroundWork(cpuNanosPerSecond: Int) {
+        engine.background.setBudget(cpuNanosPerSecond: cpuNanosPerSecond)
+    }
     /// Blocks until no statement runs again in the background.
     package func stopReruns() { engine.stopBackgroundWork() }
 

@@ -23,7 +23,9 @@ final class TablePolicies: Sendable {
 
     static let unrestricted = TablePolicies(scopes: [[]], views: [], twins: TwinNames())
 
-    static func makeCache() -> Lock<LRUCache<CacheKey, TablePolicies>> { Lock(LRUCache(countMax: 1_024)) }
+    static func makeCache() -> VersionedCache<CacheKey, TablePolicies> {
+        KeptStatements.policies.makeCache(countMax: 1_024)
+    }
 
     private let scopes: [[RowRules]]
     /// The scope of each view that reads a secured relation.
@@ -44,9 +46,9 @@ final class TablePolicies: Sendable {
             versions: [catalog.version, server.datasets?.directoryVersion ?? 0, server.principals.version],
             roles: context.user.isAdministrator ? nil : context.privileges.roles)
         let isCommitted = context.tables?.hasDefined != true && context.work.userChanges.isEmpty
-        if isCommitted, let known = server.tablePolicies.withLock({ $0.value(for: key) }) { return known }
+        if isCommitted, let known = server.tablePolicies.value(for: key) { return known }
         let made = make(for: key.roles, catalog, context)
-        if isCommitted { server.tablePolicies.withLock { $0.insert(made, for: key) } }
+        if isCommitted { server.tablePolicies.insert(made, for: key, bytes: made.bytes) }
         return made
     }
 
@@ -75,6 +77,10 @@ final class TablePolicies: Sendable {
         }
         return scopes.allSatisfy(\.isEmpty)
             ? unrestricted : TablePolicies(scopes: scopes, views: views, twins: catalog.twins)
+    }
+
+    private var bytes: Int {
+        scopes.joined().reduce(512 + 128 * views.count) { $0 + KeptStatements.policies.bytes(ofText: $1.signature) }
     }
 
     /// Those of the user.

@@ -1,0 +1,93 @@
+// An engine's side of the scheduler: its load, its budget, and the refresh of cached results.
+internal import Base
+internal import Caching
+package import Doorway
+package import DuckDBKit
+internal import Platform
+internal import QueryChecks
+package import QueryRouter
+package import Scheduling
+internal import StoredSubqueries
+internal import Synchronization
+
+/// Where a database's background work runs, and on whose account.
+package final class BackgroundAccount: Sendable {
+    package let scheduler: Scheduler
+    let tenant: String
+    /// For questions about the instance. No statement runs on it.
+    let monitor: Connection
+    fileprivate let cpuNanosPerSecond: Atomic<Int>
+
+    package init(_ scheduler: Scheduler, tenant: String, monitor: Connection, cpuNanosPerSecond: Int) {
+        (self.scheduler, self.tenant, self.monitor) = (scheduler, tenant, monitor)
+        self.cpuNanosPerSecond = Atomic(cpuNanosPerSecond)
+    }
+
+    /// The budget while statements run, without that of reruns.
+    package func setBudget(cpuNanosPerSecond nanos: Int) { cpuNanosPerSecond.store(nanos, ordering: .relaxed) }
+}
+
+/// The scheduler holds it weakly. A weak reference to the engine itself would slow down each of its retains.
+final class ScheduledEngine: ScheduledDatabase {
+    private let background: BackgroundAccount
+    private let admission: Admission
+    private let reruns: Reruns
+    private let ledger: MemoryLedger
+
+    init(_ background: BackgroundAccount, admission: Admission, reruns: Reruns, ledger: MemoryLedger) {
+        (self.background, self.admission, self.reruns, self.ledger) = (background, admission, reruns, ledger)
+    }
+
+    var load: DatabaseLoad {
+        let rate: Int =
+            background.cpuNanosPerSecond.load(ordering: .relaxed) + reruns.shapes.withLock { $0.budget.nanosPerSecond }
+        var load: DatabaseLoad = DatabaseLoad(
+            tenant: background.tenant, memoryBytes: background.monitor.memoryLimitBytes, cpuNanosPerSecond: rate)
+        (load.hasStatements, load.isMemoryShort) = (admission.counts.running > 0, background.monitor.isMemoryShort)
+        return load
+    }
+
+    func tidy() {
+        let monitor: Connection = background.monitor
+        ledger.tidy(MemoryLedger.Database(memoryBytes: monitor.memoryLimitBytes) { monitor.isPublished($0) })
+    }
+}
+
+extension Engine {
+    /// Blocks until no statement runs in the background.
+    package func stopBackgroundWork() {
+        background.scheduler.detach(scheduled)
+        subqueries?.close()
+        reruns.runner.close()
+    }
+
+    /// Computes the stale result that `served` has found again, shortly before it is too old for the sessions that read
+    /// it, and in no log of theirs. `withSnapshot` calls its argument with a scan token that sees what is committed.
+    /// A failure is left for the next client to meet.
+    package func refresh(
+        _ served: RoutedQuery, _ request: EngineRequest, columns: [ResultColumn], timeoutMS: Int,
+        withSnapshot: @escaping @Sendable ((UInt64) -> Void) -> Void
+    ) {
+        let limitMS: Int = min(timeoutMS > 0 ? timeoutMS : .max, request.profile.maxStalenessMS)
+        reruns.runner.submit(.resultRefresh, isUrgent: true) { [self] job in
+            guard let routed = served.makeRefresh() else { return }
+            var own: EngineRequest = request
+            // The privileges of each reader are checked before it looks into the cache.
+            (own.routed, own.requireReadable) = (routed, nil)
+            own.profile.oldestAccepted = routed.inputs.staleness?.oldest
+            let control: StatementControl = StatementControl(isLong: true)
+            let deadline: UInt64 = Scheduler.now + UInt64(limitMS) * 1_000_000
+            let watcher: @Sendable () -> Void = {
+                if job.isStopped || Scheduler.now >= deadline { control.stop(.closed) }
+            }
+            withSnapshot { token in
+                own.scanToken = token
+                guard let started = job.watching(watcher, { try? startNow(own, nil, nil, control) }) else { return }
+                started.stream.release()
+                if started.isFinished, !started.stream.callsSession, served.keepsDefinitions {
+                    routed.store(columns, started.batches)
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,120 @@
+// Decides which background jobs run. It has no threads and no clock: the caller reports the time, the load and the
+// CPU time of jobs, and starts those that it is given.
+//
+// While no statement runs, jobs start at once and cost nothing. Otherwise each tenant has a balance of CPU time, which
+// accrues at a fixed rate. Its jobs start, and its builds go on, only while that balance is positive. So they take a
+// bounded share of a server that is never idle, and always get that share.
+
+struct JobQueue<Job: AnyObject & Sendable>: Sendable {
+    struct Entry: Sendable {
+        let job: Job
+        let ticket: JobTicket
+        let queuedAt: UInt64
+        var chargedNanos: Int = 0
+    }
+
+    private(set) var waiting: [Entry] = []
+    private(set) var running: [Entry] = []
+    private var loads: [DatabaseLoad] = []
+    private var isBusy: Bool = false
+    /// By tenant. One that is missing has the greatest balance.
+    private var balances: [String: Int] = [:]
+    private var now: UInt64 = 0
+
+    func hasRoom(for ticket: JobTicket) -> Bool {
+        waiting.count { $0.ticket.owner == ticket.owner && $0.ticket.kind == ticket.kind } < ticket.kind.waitingMax
+    }
+
+    /// Returns false if too many such jobs are waiting.
+    mutating func add(_ job: Job, _ ticket: JobTicket, at time: UInt64) -> Bool {
+        guard hasRoom(for: ticket) else { return false }
+        waiting.append(Entry(job: job, ticket: ticket, queuedAt: time))
+        return true
+    }
+
+    mutating func removeWaiting(where isRemoved: (Entry) -> Bool) -> [Job] {
+        defer { waiting.removeAll(where: isRemoved) }
+        return waiting.filter(isRemoved).map(\.job)
+    }
+
+    mutating func advance(to time: UInt64, loads: [DatabaseLoad]) {
+        let seconds: Double = Double(time - min(now, time)) / 1e9
+        (now, self.loads, isBusy) = (time, loads, loads.contains(where: \.hasStatements))
+        for (tenant, balance) in balances {
+            let rate: Double = Double(rate(of: tenant))
+            let grown: Double = Double(balance) + rate * seconds
+            balances[tenant] = grown < rate * Double(SchedulingLimits.savedSecondsMax) ? Int(grown) : nil
+        }
+    }
+
+    /// `totalNanos` is the CPU time of a running job since its start.
+    mutating func charge(_ job: Job, totalNanos: Int) {
+        guard let index = running.firstIndex(where: { $0.job === job }) else { return }
+        let nanos: Int = totalNanos - exchange(&running[index].chargedNanos, with: totalNanos)
+        let ticket: JobTicket = running[index].ticket
+        guard isBusy, !ticket.isUrgent else { return }
+        let rate: Int = rate(of: ticket.tenant)
+        let balance: Int = balances[ticket.tenant] ?? rate * SchedulingLimits.savedSecondsMax
+        balances[ticket.tenant] = max(balance - nanos, -rate * SchedulingLimits.owedSecondsMax)
+    }
+
+    /// The next job to start, if any may. `ended` must follow.
+    mutating func startNext() -> Job? {
+        let ready: [Int] = waiting.indices.filter { hasThread(for: waiting[$0].ticket) && isDue(waiting[$0]) }
+        guard let first = ready.min(by: { rank(ofWaiting: $0) < rank(ofWaiting: $1) }) else { return nil }
+        running.append(waiting.remove(at: first))
+        return running.last?.job
+    }
+
+    mutating func ended(_ job: Job) { running.removeAll { $0.job === job } }
+
+    /// Whether a running job is to wait at its next step. It hurries if an urgent job needs its lane.
+    func mustPause(_ ticket: JobTicket) -> Bool {
+        !ticket.isUrgent && isOverBudget(ticket)
+            && !waiting.contains { $0.ticket.isUrgent && $0.ticket.sharesLane(with: ticket) }
+    }
+
+    /// The working memory of all of a tenant's databases.
+    func memoryBytes(of tenant: String) -> Int {
+        sum(\.memoryBytes, of: tenant) ?? loads.map(\.memoryBytes).max() ?? SchedulingLimits.defaultMemoryBytes
+    }
+
+    private func rate(of tenant: String) -> Int {
+        sum(\.cpuNanosPerSecond, of: tenant) ?? SchedulingLimits.defaultNanosPerSecond
+    }
+
+    private func sum(_ part: (DatabaseLoad) -> Int, of tenant: String) -> Int? {
+        let parts: [Int] = loads.filter { $0.tenant == tenant }.map(part)
+        return parts.isEmpty ? nil : Int(clamping: parts.reduce(Int128(0)) { $0 + Int128($1) })
+    }
+
+    private func isOverBudget(_ ticket: JobTicket) -> Bool {
+        isBusy && !ticket.kind.isPrepaid && balances[ticket.tenant, default: .max] <= 0
+    }
+
+    private func hasThread(for ticket: JobTicket) -> Bool {
+        guard running.count < SchedulingLimits.threads, !running.contains(where: { $0.ticket.sharesLane(with: ticket) })
+        else { return false }
+        if ticket.isUrgent { return true }
+        let others: [JobTicket] = running.map(\.ticket).filter { !$0.isUrgent }
+        return others.count < SchedulingLimits.threads - 1
+            && (!ticket.kind.isBuild || others.count(where: \.kind.isBuild) < SchedulingLimits.buildsMax)
+    }
+
+    private func isOverdue(_ entry: Entry) -> Bool { now >= entry.queuedAt + SchedulingLimits.overdueNanos }
+
+    private func isDue(_ entry: Entry) -> Bool {
+        let ticket: JobTicket = entry.ticket
+        if ticket.isUrgent { return true }
+        if !isOverdue(entry), loads.contains(where: { $0.tenant == ticket.tenant && $0.isMemoryShort }) { return false }
+        // A worker of DuckDB's that takes a background task is lost to clients until that ends.
+        return !isBusy || now >= entry.queuedAt + SchedulingLimits.idleWaitNanos && !isOverBudget(ticket)
+    }
+
+    /// Urgent jobs go first, then overdue ones by their age, and then the others by their priority.
+    private func rank(ofWaiting index: Int) -> (group: Int, kind: JobKind, arrival: Int) {
+        let entry: Entry = waiting[index]
+        if entry.ticket.isUrgent { return (0, entry.ticket.kind, index) }
+        return isOverdue(entry) ? (1, .resultRefresh, index) : (2, entry.ticket.kind, index)
+    }
+}

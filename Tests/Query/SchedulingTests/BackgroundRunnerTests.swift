@@ -1,0 +1,65 @@
+import Base
+import DuckDBKit
+import Platform
+import Scheduling
+import Testing
+import Waiting
+
+@Suite final class BackgroundRunnerTests: Sendable {
+    private let database: Database
+    private let runner: BackgroundRunner
+    private let events = Lock<[String]>([])
+
+    init() throws {
+        database = try Database(DatabaseConfiguration(threads: 1, memoryLimit: 64 << 20))
+        runner = BackgroundRunner(Scheduler(), database: database, tenant: "a")
+    }
+
+    private func submit(rows: Int = 1 << 50, nanosMax: Int = .max) -> Bool {
+        runner.submit(.check) { [self] job in
+            let isOver: @Sendable (Int) -> Bool = { $0 > nanosMax }
+            let run = runner.run(job, over: nil, isOver: isOver) { connection -> Bool? in
+                events.withLock { $0.append("started") }
+                return (try? connection.execute("SELECT max(hash(i)) FROM range(\(rows)) r(i)")) != nil
+            }
+            let end = run.result == true ? "complete" : run.gaveWay ? "gave way" : "stopped"
+            events.withLock { $0.append(end) }
+        }
+    }
+
+    private func firstEvents(_ count: Int) throws -> [String] {
+        try eventually { events.withLock { $0.count } >= count }
+        return events.withLock { $0 }
+    }
+
+    @Test func aStatementIsStoppedWhenItHasSpentEnough() throws {
+        #expect(submit(nanosMax: 10_000_000))
+        #expect(try firstEvents(2) == ["started", "stopped"])
+    }
+
+    @Test func aStatementGivesWayToAClientThatNeedsMemory() throws {
+        #expect(!runner.giveUpMemory() && submit())
+        _ = try firstEvents(1)
+        #expect(runner.giveUpMemory())
+        #expect(try firstEvents(2) == ["started", "gave way"])
+    }
+
+    @Test func cachesAreNoShortage() throws {
+        let connection = try database.connect()
+        #expect(connection.reserveMemory(40 << 20) && submit(rows: 1))
+        defer { _ = connection.reserveMemory(-40 << 20) }
+        #expect(try firstEvents(1) == ["gave way"])
+        connection.noteCachedMemory(40 << 20)
+        #expect(submit(rows: 1))
+        #expect(try firstEvents(3) == ["gave way", "started", "complete"])
+    }
+
+    @Test func nothingRunsAfterClosing() throws {
+        #expect(submit() && submit())
+        _ = try firstEvents(1)
+        runner.close()
+        #expect(!submit())
+        try eventually { runner.scheduler.counts == (0, 0) }
+        #expect(try firstEvents(2) == ["started", "gave way"])
+    }
+}
