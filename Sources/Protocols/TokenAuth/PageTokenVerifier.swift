@@ -7,15 +7,13 @@ internal import Visitors
 /// Checks the tokens of a site that embeds pages. Whatever it signs, the bearer is the `Visitor` of one tenant, and
 /// confined to a page. Only HTTP asks it, so no other protocol accepts these tokens.
 public final class PageTokenVerifier: Sendable {
-    /// RFC 7518, section 3.2.
-    private static let secretBytesMin = 32
     /// In the year 5138. Today's time in milliseconds is far beyond it.
     private static let expirySecondsMax = 1e11
     private static let secretAlgorithm = "HS256"
     private static let algorithms = [secretAlgorithm] + UnverifiedToken.algorithms
 
     private let settings: PageTokenSettings
-    private let secret: [UInt8]?
+    private let secretFile: SecretFile?
     private let keys: KeyCache?
 
     /// nil when neither a secret nor keys are set. Reads the secret.
@@ -23,7 +21,7 @@ public final class PageTokenVerifier: Sendable {
         try settings.validate(beside: logins)
         guard settings != PageTokenSettings() else { return nil }
         self.settings = settings
-        secret = try settings.secretFile.map { (path) throws(LeibrixError) in try Self.secret(in: path) }
+        secretFile = try settings.secretFile.map { (path) throws(LeibrixError) in try SecretFile(path) }
         guard let keySet = settings.keySet, let issuer = settings.issuer else {
             keys = nil
             return
@@ -33,30 +31,20 @@ public final class PageTokenVerifier: Sendable {
         keys = KeyCache(try IdentityProvider(issuer: issuer, source), refreshMS: logins.refreshMS)
     }
 
-    /// The file's text, without the white space around it.
-    private static func secret(in path: String) throws(LeibrixError) -> [UInt8] {
-        var bytes = Array(try Files.read(path).drop { $0 <= 32 })
-        while let last = bytes.last, last <= 32 { bytes.removeLast() }
-        guard bytes.count >= secretBytesMin else {
-            throw LeibrixError(
-                .configuration, "the secret in \(path) is shorter than \(secretBytesMin) bytes",
-                hint: "openssl rand -hex 32 makes one.")
-        }
-        return bytes
-    }
-
     /// nil for a token that claims to be another issuer's. Throws `authenticationFailed`, and `notReady` while the
     /// keys cannot be read.
     public func verify(_ text: String) async throws(LeibrixError) -> TokenIdentity? {
         try UnverifiedToken.checkLength(text)
         guard let token = try? UnverifiedToken(text, algorithms: Self.algorithms) else { return nil }
         let namesIssuer = settings.issuer != nil && token.claims["iss"]?.string == settings.issuer
-        if token.algorithm == Self.secretAlgorithm, let secret {
+        if token.algorithm == Self.secretAlgorithm, let secretFile {
             let signed = Array(text.utf8.reversed().drop { $0 != UInt8(ascii: ".") }.dropFirst().reversed())
-            guard Digest.constantTimeEqual(Digest.hmacSHA256(key: secret, signed), token.signature) else {
+            let signatures: [[UInt8]] = secretFile.current().map { Digest.hmacSHA256(key: $0, signed) }
+            guard signatures.contains(where: { Digest.constantTimeEqual($0, token.signature) }) else {
                 throw .invalidToken(
                     "its signature does not match",
-                    hint: "Sign it with the text of embed.secret_file, without the line break at its end.")
+                    hint: "Sign it with a secret of embed.secret_file, without the line break at its end. "
+                        + "The file holds one or two, each on a line of 32 bytes or more.")
             }
         } else if token.algorithm != Self.secretAlgorithm, namesIssuer, let keys {
             try await keys.checkSignature(text, token)

@@ -45,7 +45,7 @@ extension Setting {
             "File with that client's secret, if it has one."),
         Setting(
             "embed.secret_file", \.integrations.pageTokens.secretFile, .path,
-            "File with the secret (HS256) that your site signs page tokens with."),
+            "File with the secret (HS256) that your site signs page tokens with, or two on a line each."),
         Setting(
             "embed.jwks", \.integrations.pageTokens.keySet, .text("URL"),
             "URL or file of the site's public keys, if it signs page tokens with a key. Needs embed.issuer."),
