@@ -3,6 +3,7 @@
 internal import Analyzer
 internal import Base
 internal import Catalog
+internal import Columnar
 internal import SQLSyntax
 internal import SessionCore
 internal import TableEngine
@@ -17,14 +18,46 @@ extension ViewHandler {
             try refuseNaturalJoin(view, text, names, beside: changed)
             guard let definition = uses(view)?.pinning(names, stars: grows, in: text), definition != view.definition else { continue }
             let (whole, columns) = (context.tableCatalog.qualified(definition, of: view), view.columns)
+            let isMaterialized: Bool = view.isMaterialized
             view.sql = try await context.planner.correcting(try context.server.parsed.parse(whole)) { (parsed) async throws(LeibrixError) in
-                try await viewText(try await context.planner.enginePlan(parsed, [], range: 0..<whole.utf8.count, tag: "SELECT"), columns, nil).sql
+                try await viewText(
+                    try await context.planner.enginePlan(parsed, [], range: 0..<whole.utf8.count, tag: "SELECT"),
+                    columns, nil, isMaterialized: isMaterialized
+                ).sql
             }
             view.definition = definition
             let pinned = view
             try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.put(pinned) }
             context.noteDefinitions()
         }
+    }
+
+    /// The engine's text of a view, with the columns that its datasets have now. See `StarredRelations`.
+    func fixingDatasetColumns(in sql: String, isMaterialized: Bool) async throws(LeibrixError) -> String {
+        let (text, resolver): (SQLText, RelationResolver) = (try SQLText(sql), RelationResolver(context))
+        guard !resolver.datasets(readBy: text).isEmpty, let tree = try await syntaxTree(of: sql) else { return sql }
+        let starred: StarredRelations = StarredRelations(tree)
+        // A join is maintained incrementally only if it names its dataset directly.
+        guard !isMaterialized || starred.hasSetOperation else { return sql }
+        var fixed: [(use: StarredRelations.Use, columns: [String])] = []
+        for use in starred.uses {
+            guard case .dataset(let record)? = resolver.resolve(use.schema, use.name) else { continue }
+            let path: [String] = [record.spec.relationPath.schema, record.spec.relationPath.name]
+            let all: String = "SELECT * FROM " + path.map(sqlIdentifier).joined(separator: ".")
+            let plan: EnginePlan = try await context.planner.enginePlan(
+                try context.server.parsed.parse(all), [], range: 0..<all.utf8.count, tag: "SELECT")
+            fixed.append((use, plan.description.columns.map(\.name)))
+        }
+        return StarredRelations.fixing(fixed, in: text)
+    }
+
+    /// The definition with the same columns in the place of those stars, since dumps and `pinReaders` start from it.
+    func spellingOutDatasetStars(of view: ViewDefinition) throws(LeibrixError) -> String {
+        let fixed: Set<String> = StarredRelations.fixedColumns(in: try SQLText(view.sql))
+        guard !fixed.isEmpty, var uses = uses(view) else { return view.definition }
+        // The dialects name computed columns differently, so a star over any of those stays.
+        uses.stars = uses.stars.filter { $0.value.columns?.allSatisfy { fixed.contains($0.path?.last ?? "") } == true }
+        return uses.pinning([], stars: true, in: try SQLText(view.definition))
     }
 
     private func refuseNaturalJoin(_ view: ViewDefinition, _ text: SQLText, _ names: Set<String>, beside changed: Set<TableID>) throws(LeibrixError) {

@@ -65,12 +65,14 @@ struct ViewHandler: StatementWork {
         try refuseState(plan, create)
         try context.privileges.requireReadable(plan)
         let columns = try viewColumns(create, plan)
-        let (sql, reads) = try await viewText(plan, columns, create.name.position)
+        let (sql, reads) = try await viewText(
+            plan, columns, create.name.position, isMaterialized: create.isMaterialized)
         let id = try context.requireTables().makeID()
         var view = ViewDefinition(
             id: old?.id ?? id, schema: schema, name: name, sql: sql, columns: columns, reads: reads, owner: old?.owner ?? context.user.name,
             privileges: old?.privileges ?? context.tableCatalog.defaultGrants(.relation, in: schema, of: context.user.name), comment: old?.comment)
         view.definition = try qualified(parsed.text.string(create.query))
+        view.definition = try spellingOutDatasetStars(of: view)
         view.isMaterialized = create.isMaterialized
         view.triggers = old?.triggers ?? []
         view.rowSecurity = old?.rowSecurity ?? RowSecurity()
@@ -168,16 +170,12 @@ struct ViewHandler: StatementWork {
     }
 
     /// The engine's text, and the tables and views that it reads.
-    func viewText(_ plan: EnginePlan, _ columns: [ColumnDefinition], _ position: Int?) async throws(LeibrixError) -> (sql: String, reads: [TableID]) {
+    func viewText(_ plan: EnginePlan, _ columns: [ColumnDefinition], _ position: Int?, isMaterialized: Bool)
+        async throws(LeibrixError) -> (sql: String, reads: [TableID])
+    {
         let fixed = context.describing()
         let text = plan.text(session: { $0.question ?? fixed($0) }).sql
-        let token = context.work.definitions == 0 ? 0 : try context.tableTransaction().scanToken
-        let profile = context.profile
-        let tree = try await context.tracked { (control) async throws(LeibrixError) in
-            try await context.server.engine.withExecutor(profile, scanToken: token, control) { (executor) throws(LeibrixError) in
-                executor.connection.syntaxTree(of: text)
-            }
-        }
+        let tree: JSON? = try await syntaxTree(of: text)
         guard let tree, let references = ViewText.references(in: tree) else {
             throw LeibrixError(
                 .notSupported, "this query cannot be made a view", hint: "Leave PIVOT, BETWEEN SYMMETRIC and DESCRIBE out.", position: position)
@@ -200,7 +198,19 @@ struct ViewHandler: StatementWork {
         }
         let given = ViewText.hasStar(tree) ? plan.description.columns.map(\.name) : nil
         let mark = context.planner.dialectMark(forView: try SQLText(whole))
-        return (TwinNames.shown(Self.named(whole + mark, given, columns.map(\.name))), reads.sorted())
+        let query: String = try await fixingDatasetColumns(in: whole, isMaterialized: isMaterialized)
+        return (TwinNames.shown(Self.named(query + mark, given, columns.map(\.name))), reads.sorted())
+    }
+
+    func syntaxTree(of text: String) async throws(LeibrixError) -> JSON? {
+        let token = context.work.definitions == 0 ? 0 : try context.tableTransaction().scanToken
+        let profile = context.profile
+        return try await context.tracked { (control) async throws(LeibrixError) in
+            try await context.server.engine.withExecutor(profile, scanToken: token, control) {
+                (executor) throws(LeibrixError) in
+                executor.connection.syntaxTree(of: text)
+            }
+        }
     }
 
     /// The query with the view's names of its columns. By the names that are `given`, where they tell the columns apart, so that a column that a
