@@ -30,8 +30,12 @@ package final class ShapeRun: Sendable {
         package let tenant: String
         package let role: String
         package let fingerprint: String
+        /// The published page that sent it, and who read that.
+        let page: String?
+        var visitor: String?
 
-        package init(tenant: String, role: String, fingerprint: String) {
+        package init(tenant: String, role: String, fingerprint: String, page: String? = nil, visitor: String? = nil) {
+            (self.page, self.visitor) = (page, visitor)
             (self.tenant, self.role, self.fingerprint) = (tenant, role, fingerprint)
         }
     }

@@ -23,19 +23,25 @@ package struct ShapeTotals: Sendable {
         var last: Run
         /// The beginning of its first statement.
         let text: String
+        var slowestText: String = ""
+        var slowestVisitor: String?
     }
 
     package static let columns: [DataType.Field] = [
         .init("tenant", .varchar), .init("user", .varchar), .init("fingerprint", .varchar), .init("calls", .bigInt),
         .init("cpu_ms", .double), .init("mean_elapsed_ms", .double), .init("max_elapsed_ms", .double),
         .init("route", .varchar), .init("obstacle", .varchar), .init("query", .varchar),
+        .init("page", .varchar), .init("visitor", .varchar), .init("slowest_query", .varchar),
     ]
 
     private var totals: [ShapeRun.Origin: Total] = [:]
 
     package init() {}
 
-    package mutating func add(_ run: Run, of origin: ShapeRun.Origin, text: String) {
+    package mutating func add(_ run: Run, of sender: ShapeRun.Origin, text: String) {
+        // A tile has one row for all visitors of its page.
+        var origin: ShapeRun.Origin = sender
+        origin.visitor = nil
         if totals.count >= CheckLimits.totaledShapesMax, totals[origin] == nil {
             // Many at once, so that a new shape has time to add up.
             for cheap in byCost.suffix(CheckLimits.totaledShapesMax / 8) { totals[cheap.key] = nil }
@@ -43,6 +49,7 @@ package struct ShapeTotals: Sendable {
         var total = totals[origin] ?? Total(last: run, text: String(text.prefix(CheckLimits.totaledTextLengthMax)))
         (total.calls, total.cpuNanos, total.last) = (total.calls + 1, total.cpuNanos + run.cpuNanos, run)
         total.elapsedNanos += run.elapsedNanos
+        if run.elapsedNanos >= total.longestNanos { (total.slowestText, total.slowestVisitor) = (text, sender.visitor) }
         total.longestNanos = max(total.longestNanos, run.elapsedNanos)
         totals[origin] = total
     }
@@ -58,7 +65,9 @@ package struct ShapeTotals: Sendable {
             let nanos: [Int] = [total.cpuNanos, total.elapsedNanos / total.calls, total.longestNanos]
             let times: [Value] = nanos.map { .double(Double($0) / 1e6) }
             let last: [Value] = [.string(total.last.route), total.last.obstacle.map(Value.string) ?? .null]
-            return names + [Value.integer(Int64(total.calls))] + times + last + [Value.string(total.text)]
+            let texts: [String?] = [total.text, origin.page, total.slowestVisitor, total.slowestText]
+            let examples: [Value] = texts.map { $0.map(Value.string) ?? .null }
+            return names + [Value.integer(Int64(total.calls))] + times + last + examples
         }
     }
 }

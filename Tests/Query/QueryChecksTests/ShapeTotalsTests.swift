@@ -21,6 +21,20 @@ import Testing
         #expect(Array(totals.rows[0][3..<9]) == expected && totals.rows[0][9] == .string("after 30 ms"))
     }
 
+    @Test func aPageHasOneRowForAllVisitorsThatNamesTheSlowest() {
+        var totals = ShapeTotals()
+        for (page, visitor, nanos) in [
+            ("Bills", "one", 5), ("Bills", "two", 9), ("Bills", "three", 7), ("Stock", "one", 1),
+        ] {
+            let origin = ShapeRun.Origin(tenant: "acme", role: "ann", fingerprint: "f", page: page, visitor: visitor)
+            totals.add(
+                .init(cpuNanos: nanos, elapsedNanos: nanos, route: "local", obstacle: nil), of: origin,
+                text: "of \(visitor)")
+        }
+        #expect(totals.rows.map { $0[3] } == [.integer(3), .integer(1)])
+        #expect(Array(totals.rows[0][10..<13]) == [.string("Bills"), .string("two"), .string("of two")])
+    }
+
     @Test func manyCheapShapesDoNotPushOutACostlyOne() {
         var totals = ShapeTotals()
         add(&totals, "costly", ms: 100)

@@ -117,10 +117,10 @@ struct SystemColumns: Sendable {
                 plan_cached progress tenant peak_memory snapshot snapshot_age_ms estimated_rows scanned_rows cpu_ms
                 answer_check staleness_ms
                 """,
-            owner: "query error route_reason subject fast_paths"),
+            owner: "query error route_reason subject fast_paths page visitor"),
         "query_shapes": .init(
             all: "tenant user fingerprint calls cpu_ms mean_elapsed_ms max_elapsed_ms route",
-            administrators: "obstacle query"),
+            administrators: "obstacle query page visitor slowest_query"),
         "rollups": .init(
             .dataset, all: "tenant dataset name origin state epochs rows bytes hits saved_ms",
             owner: "dimensions measures reason"),

@@ -29,6 +29,7 @@ package final class QueryRecord: Sendable {
     package let tenant: String
     let door: String
     let subject: String?
+    let reader: PageReader?
     let text: String
     let fingerprint: String
     let startedMicros: Int64
@@ -37,9 +38,10 @@ package final class QueryRecord: Sendable {
 
     package init(
         id: UInt64, session: Int32, user: String, tenant: String, door: String, subject: String?, text: String,
-        fingerprint: String, micros: Int64, nanos: UInt64
+        fingerprint: String, micros: Int64, nanos: UInt64, reader: PageReader?
     ) {
         self.subject = subject
+        self.reader = reader
         self.id = id
         self.session = session
         self.user = user
@@ -61,6 +63,14 @@ package final class QueryRecord: Sendable {
     package func update(_ body: (inout sending Progress) -> Void) { progress.withLock { body(&$0) } }
 }
 
+/// The published page that a session's token is confined to, and `TokenIdentity.visitor`.
+package struct PageReader: Sendable {
+    package let page: String
+    package let visitor: String?
+
+    package init(page: String, visitor: String?) { (self.page, self.visitor) = (page, visitor) }
+}
+
 /// Whose statements they are.
 package final class SessionIdentity: Sendable {
     let number: Int32
@@ -69,8 +79,12 @@ package final class SessionIdentity: Sendable {
     package let door: String
     /// `TokenIdentity.subject`; nil without a token.
     package let subject: String?
+    package let reader: PageReader?
 
-    package init(number: Int32, user: String, tenant: String, door: String, subject: String? = nil) {
+    package init(
+        number: Int32, user: String, tenant: String, door: String, subject: String? = nil, reader: PageReader? = nil
+    ) {
+        self.reader = reader
         self.subject = subject
         self.number = number
         self.user = user
@@ -256,7 +270,7 @@ extension QueryRecord {
         self.init(
             id: id, session: note.session.number, user: note.session.user, tenant: note.session.tenant, door: note.session.door,
             subject: note.session.subject, text: note.text, fingerprint: note.parsed.shape,
-            micros: note.startedMicros, nanos: 0)
+            micros: note.startedMicros, nanos: 0, reader: note.session.reader)
         update { progress in
             progress.outcome = note.error == nil ? .finished : .failed
             progress.endedMicros = note.endedMicros
@@ -280,6 +294,7 @@ extension QueryRecord {
         .init("estimated_rows", .bigInt), .init("scanned_rows", .bigInt), .init("cpu_ms", .double),
         .init("subject", .varchar), .init("protocol", .varchar),
         .init("fast_paths", .varchar), .init("answer_check", .varchar), .init("staleness_ms", .bigInt),
+        .init("page", .varchar), .init("visitor", .varchar),
     ]
 
     /// `progress` is how far a running statement is, 0 to 1.
@@ -296,8 +311,10 @@ extension QueryRecord {
             .string(now.route),
             now.isPlanCached.map { .boolean($0) } ?? .null, .optional(now.error), progress.map { .double($0) } ?? .null, .string(tenant),
             .optional(now.peakMemoryBytes.map { Int64($0) }),
-        ] + routeValues(now.report) + last
+        ] + routeValues(now.report) + last + readerValues
     }
+
+    private var readerValues: [Value] { [.optional(reader?.page), .optional(reader?.visitor)] }
 
     private func routeValues(_ report: RouteReport?) -> [Value] {
         let rows: [Value] = [report?.estimatedRows, report?.scannedRows].map { .optional($0.map(Int64.init)) }

@@ -29,7 +29,8 @@ struct StatementShapes {
         // A rollup may stand in for evicted epochs, which the plain plan would fetch from the source.
         if case .plain = chosen, !canRerun || facts.relations.contains(where: \.isPartial) { chosen = .accelerated }
         let origin = ShapeRun.Origin(
-            tenant: context.user.tenant, role: context.currentUserName, fingerprint: plan.parsed.shape)
+            tenant: context.user.tenant, role: context.currentUserName, fingerprint: plan.parsed.shape,
+            page: context.session.identity.reader?.page, visitor: context.session.identity.reader?.visitor)
         return ShapeRun(
             statement, origin: origin, text: plan.parsed.shownText, plan: chosen,
             isObserved: canRerun && plan.tag != "EXPLAIN")

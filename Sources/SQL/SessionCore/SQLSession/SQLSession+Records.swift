@@ -15,7 +15,7 @@ extension SQLSession {
             QueryRecord(
                 id: id, session: cancelKey.processID, user: user.name, tenant: user.tenant, door: door,
                 subject: identity.subject, text: text,
-                fingerprint: parsed.shape, micros: micros, nanos: nanos)
+                fingerprint: parsed.shape, micros: micros, nanos: nanos, reader: identity.reader)
         }
         let planningNanos = exchange(&plannedNanos, with: 0)
         record.update { $0.planningNanos = planningNanos }

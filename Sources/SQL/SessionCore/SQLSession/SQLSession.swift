@@ -10,6 +10,7 @@ package import Platform
 internal import SQLSyntax
 internal import StreamHost
 package import TableEngine
+internal import Visitors
 
 public final class SQLSession: DoorSession, @unchecked Sendable {
     public let cancelKey: CancelKey
@@ -95,7 +96,8 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         door = opening.door
         identity = SessionIdentity(
             number: key.processID, user: user.name, tenant: user.tenant, door: opening.door,
-            subject: opening.token?.subject)
+            subject: opening.token?.subject,
+            reader: opening.token?.page.map { PageReader(page: $0, visitor: opening.token?.visitor) })
         token = opening.token
         tracer = StatementTracer(identity)
         openedMicros = server.clock.wallMicros()
