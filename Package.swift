@@ -111,7 +111,7 @@ let rooms: [Room] = [
     Room(2, "SQL/Analyzer", uses: ["CPostgresGrammar", "Base", "Platform", "Columnar", "SQLSyntax", "PostgresInput", "Catalog", "SQLPlanning"]),
     Room(2, "SQL/ExploreSQL", uses: ["Base", "SQLSyntax"]),
     Room(2, "Protocols/Visitors", uses: ["Base", "Columnar", "Doorway", "Catalog"]),
-    Room(2, "SQL/Publishing", uses: ["Base", "Doorway", "Catalog", "ExploreSQL", "Visitors"]),
+    Room(2, "SQL/Publishing", uses: ["Base", "Columnar", "Doorway", "Catalog", "ExploreSQL", "Visitors"]),
     Room(2, "Protocols/TokenAuth", uses: [
         "CJOSE", "Base", "Platform", "Reactor", "HTTPClient", "Doorway", "Catalog", "Visitors",
     ]),

@@ -29,6 +29,10 @@ public struct RelationFacts: Sendable, Equatable {
     public var hasReaderPolicies = false
     /// The owner, if the relation's own policies do not restrict that role.
     public var exemptRole: String?
+    /// The sets of columns that a constraint keeps unique.
+    public var uniqueKeys: [Set<String>] = []
+    /// The labels of each column that is an enum.
+    public var enumLabels: [String: [String]] = [:]
     /// Differs after a change of the above, even one that was undone since.
     public var versions: [UInt64] = []
 
@@ -42,6 +46,12 @@ public protocol RelationInspector: Sendable {
     func role(named name: String) -> UserRecord?
     /// The role, and all that it is a member of.
     func memberships(of role: String) -> Set<String>
+    /// A text that differs whenever the relation's rows do. nil if only a transaction can hold them still.
+    func contentVersion(schema: String, name: String) -> String?
+}
+
+extension RelationInspector {
+    public func contentVersion(schema: String, name: String) -> String? { nil }
 }
 
 /// A session that can say what its names stand for.

@@ -40,7 +40,21 @@ public struct ModelFile: Sendable {
         return paths.map { $0.compactMap { $0.string }.joined(separator: ".") }
     }
 
-    public func isHidden(_ field: String) -> Bool { json["columns"]?[field]?["hidden"]?.bool == true }
+    /// As the model spells them.
+    public var hiddenFields: [String] {
+        (json["columns"]?.members ?? []).filter { $0.value["hidden"]?.bool == true }.map(\.name)
+    }
+
+    /// The definition of a measure, as it was written.
+    public func measure(named name: String) -> JSON? { json["measures"]?.array?.first { $0["name"]?.string == name } }
+
+    /// The same model with other definitions in its list of measures.
+    public func replacingMeasures(with measures: [JSON]) throws(LeibrixError) -> ModelFile {
+        let members: [JSON.Member] = (json.members ?? []).map {
+            $0.name == "measures" ? JSON.Member($0.name, .array(measures)) : $0
+        }
+        return try ModelFile(.object(members))
+    }
 
     /// Without the measures and settings that name another field.
     public func keeping(_ isKept: (String) -> Bool) throws(LeibrixError) -> ModelFile {

@@ -18,9 +18,9 @@ extension PageRelations {
         public let reach: Reach
     }
 
-    /// Checks the query, and puts a subquery in the place of each relation. `source` makes it, with the `columns` of
-    /// that relation.
-    public func rewrite(query sql: String, columns: [RelationName: [String]], source: (Read) -> String)
+    /// Checks the query, and puts a subquery in the place of each relation. `source` makes it. `columns` are those of
+    /// each join by its alias, and under nil those of the page's relation.
+    public func rewrite(query sql: String, columns: [String?: [String]], source: (Read) -> String)
         throws(LeibrixError) -> String
     {
         let parser = try parse(sql)
@@ -39,7 +39,7 @@ extension PageRelations {
 
     /// The joins whose columns are selected as they are, and are in no expression or condition: the engine may compute
     /// those before it joins, on any row. Empty unless it is certain which relation each name means.
-    private func joinsThatAreOnlyShown(_ parser: RestrictedParser, _ columns: [RelationName: [String]]) -> Set<String> {
+    private func joinsThatAreOnlyShown(_ parser: RestrictedParser, _ columns: [String?: [String]]) -> Set<String> {
         // A subquery could make up keys, or compute with what another has selected. An alias could pose as a parent.
         guard parser.queries == 1, let first = parser.relations.first, first.relation == root, !first.hasAlias else {
             return []
@@ -55,8 +55,8 @@ extension PageRelations {
         var shown = Set(joined.keys)
         for column in parser.columns where !column.isPlain {
             // Any other name may be an item's alias, or a field of a struct, of any of the relations.
-            guard column.path.count == 2, let relation = column.path[0] == root.name ? root : joined[column.path[0]],
-                columns[relation]?.contains(column.path[1]) == true
+            guard column.path.count == 2, column.path[0] == root.name || joined[column.path[0]] != nil,
+                columns[column.path[0] == root.name ? nil : column.path[0]]?.contains(column.path[1]) == true
             else { return [] }
             shown.remove(column.path[0])
         }

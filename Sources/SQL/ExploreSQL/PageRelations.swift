@@ -3,7 +3,7 @@ internal import SQLSyntax
 
 /// The relations that a saved page reads, and so the only ones that a token for that page may read.
 public struct PageRelations: Sendable {
-    public struct Join: Sendable {
+    public struct Join: Sendable, Equatable {
         public let relation: RelationName
         public let alias: String
         /// The alias of the join that it starts from; nil for the page's own relation.

@@ -82,6 +82,11 @@ extension RestrictedParser {
             place += 2
         } else {
             try column()
+            // A map's key.
+            if !isMeasure, accept(.leftBracket) {
+                try expect(.string)
+                try expect(.rightBracket)
+            }
         }
     }
 

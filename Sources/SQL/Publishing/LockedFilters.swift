@@ -51,6 +51,9 @@ struct LockedFilters {
 
     var isEmpty: Bool { filters.isEmpty }
 
+    /// The locked fields that have one value in all of the token's rows.
+    var constantFields: [String] { filters.filter { $0.literals.count == 1 }.map { $0.lock.field } }
+
     private static func text(_ value: JSON) -> String? {
         switch value {
         case .string(let text): text.utf8.contains(0) ? nil : text

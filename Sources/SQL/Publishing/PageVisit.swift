@@ -16,12 +16,14 @@ public struct PageVisit {
     private let publication: Publication
     private let inspector: any RelationInspector
     private let facts: [RelationFacts?]
-    private let readable: [RelationName: [String]]
+    private let readable: [String?: [String]]
     private let filters: LockedFilters
     /// Whether a related table shows only the rows that those of the page's relation lead to.
     private let followsRows: Bool
     private let token: TokenIdentity
     private let roles: Set<String>
+    /// The versions of the relations whose keys were checked outside the statement's snapshot.
+    private var checkedVersions: [String?] = []
 
     /// Throws `permissionDenied` unless the token may read the page now. Its roles include the page's.
     public init(_ publication: Publication, _ token: TokenIdentity, _ inspector: any RelationInspector)
@@ -37,20 +39,37 @@ public struct PageVisit {
         let readable = try publication.readableColumns(facts)
         let filters = try LockedFilters(token.claims[TokenIdentity.filtersClaim], publication)
         let roles = Self.roles(of: token, inspector)
+        if isVisitor { try publication.requireRole(for: facts) }
         for case (let relation, let current?) in zip(publication.relations, facts) {
-            if isVisitor, current.hasReaderPolicies, publication.options.role == nil {
-                throw Publication.outdated("\(relation.name.sql) has row policies, and the page has no role")
-            }
             if let owner = current.exemptRole, roles.contains(owner) {
                 throw .pageRefusal(
                     "the row policies of \(relation.name.sql) do not apply to its owner",
                     hint: "Use a user or role that was only granted SELECT.")
             }
         }
-        followsRows = !filters.isEmpty || isVisitor && facts.contains { $0?.protections.isEmpty == false }
+        followsRows =
+            publication.confinesJoins || !filters.isEmpty
+            || isVisitor && facts.contains { $0?.protections.isEmpty == false }
         (self.publication, self.inspector, self.token, self.roles) = (publication, inspector, token, roles)
         (self.facts, self.readable, self.filters) = (facts, readable, filters)
     }
+
+    /// What the browser needs in order to ask for nothing that is closed, or that the token already determines.
+    public var outline: [JSON.Member] {
+        let columns: [String] = publication.openPaths.filter { readable[$0.join]?.contains($0.column) == true }.map(
+            \.field)
+        return [
+            JSON.Member("columns", Publication.json(columns)),
+            JSON.Member("locked", Publication.json(publication.options.locked)),
+            JSON.Member("constant", Publication.json(filters.constantFields)),
+        ]
+    }
+
+    /// They must pass before the statement runs. Their versions are those of this moment.
+    public func keyChecks() -> [KeyCheck] { publication.keyChecks(facts, inspector) }
+
+    /// Makes `confirm` fail once the rows that passed these checks are no longer the current ones.
+    public mutating func rely(on checks: [KeyCheck]) { checkedVersions = checks.map(\.version) }
 
     /// The statement to run for the visitor's. Throws `permissionDenied` for one that is not of the page's grammar.
     public func statement(for sql: String) throws(LeibrixError) -> String {
@@ -59,7 +78,10 @@ public struct PageVisit {
 
     /// Throws `serializationFailure` if a relation or the reader's roles have changed since the visit began.
     public func confirm() throws(LeibrixError) {
-        guard publication.facts(inspector) != facts || Self.roles(of: token, inspector) != roles else { return }
+        let isStale: Bool = !checkedVersions.isEmpty && keyChecks().map(\.version) != checkedVersions
+        guard isStale || publication.facts(inspector) != facts || Self.roles(of: token, inspector) != roles else {
+            return
+        }
         throw LeibrixError(.serializationFailure, "the page's relations were being changed", hint: "Try again.")
     }
 
@@ -69,9 +91,38 @@ public struct PageVisit {
 
     private func source(_ read: PageRelations.Read) -> String {
         let alias = LockedFilters.alias(0)
-        let columns = (readable[read.relation] ?? []).map { "\(alias).\(sqlIdentifier($0))" }
+        let enums: Set<String> = lockedEnums(of: read.relation)
+        let columns: [String] = columns(of: read).map { column in
+            let name: String = sqlIdentifier(column)
+            return enums.contains(column) ? "CAST(\(alias).\(name) AS text) AS \(name)" : "\(alias).\(name)"
+        }
         let list = columns.isEmpty ? "1 AS \(alias)" : columns.joined(separator: ", ")
         return "(SELECT \(list) FROM \(read.relation.sql) AS \(alias)\(LockedFilters.clause(conditions(read))))"
+    }
+
+    private func columns(of read: PageRelations.Read) -> [String] {
+        let page: PageDefinition = publication.page
+        if let join = read.join { return readable[join] ?? [] }
+        let lists: [[String]] = page.aliases.filter { page.relation(of: $0) == read.relation }.map {
+            readable[$0] ?? []
+        }
+        // The browser learns the types of all its joins' columns in this way.
+        if read.reach == .noRows { return lists.reduce([]) { all, list in all + list.filter { !all.contains($0) } } }
+        if read.relation == page.relations.root { return lists[0] }
+        // A related table by itself has the rows of all its joins, and so only the columns that all of them have.
+        return lists[0].filter { column in lists.allSatisfy { $0.contains(column) } }
+    }
+
+    /// The columns that have the enum type of a locked column. Its labels are the customers, and comparing it with a
+    /// guess would fail unless that is one of them.
+    private func lockedEnums(of relation: RelationName) -> Set<String> {
+        func labels(_ name: RelationName) -> [String: [String]] {
+            publication.relations.firstIndex { $0.name == name }.flatMap { facts[$0]?.enumLabels } ?? [:]
+        }
+        let locked: [[String]] = publication.locks.compactMap {
+            labels(publication.page.relation(of: $0.join))[$0.column.name]
+        }
+        return Set(labels(relation).filter { locked.contains($0.value) }.keys)
     }
 
     private func conditions(_ read: PageRelations.Read) -> [String] {

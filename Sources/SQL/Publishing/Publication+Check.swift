@@ -1,4 +1,5 @@
 internal import Base
+internal import Catalog
 internal import ExploreSQL
 public import Visitors
 
@@ -8,16 +9,32 @@ extension Publication {
         relations.map { inspector.facts(schema: $0.name.schema, name: $0.name.name) }
     }
 
-    /// Why the page no longer opens to any token; nil if it does.
+    /// Why the page no longer opens; nil if it does.
     public func problem(_ inspector: any RelationInspector) -> String? {
-        do throws(LeibrixError) { _ = try readableColumns(facts(inspector)) } catch { return error.detail }
+        let current: [RelationFacts?] = facts(inspector)
+        do throws(LeibrixError) {
+            try requireOpenFilters()
+            _ = try readableColumns(current)
+            if options.admitsVisitors { try requireRole(for: current) }
+        } catch { return error.detail ?? error.message }
+        if let role = options.role, inspector.role(named: role) == nil { return "its role \(role) does not exist" }
         return nil
     }
 
-    /// The published columns that are still there. Throws unless each relation is the one that was published, as well
-    /// protected as it was, and with the columns that joins and locked filters rely on.
-    func readableColumns(_ current: [RelationFacts?]) throws(LeibrixError) -> [RelationName: [String]] {
-        var readable: [RelationName: [String]] = [:]
+    /// A visitor has no user whose row policies could apply.
+    func requireRole(for current: [RelationFacts?]) throws(LeibrixError) {
+        for (relation, facts) in zip(relations, current) where facts?.hasReaderPolicies == true && options.role == nil {
+            throw Self.outdated("\(relation.name.sql) has row policies, and the page has no role")
+        }
+    }
+
+    /// The open columns of each join that are still there. Throws unless each relation is the one that was published,
+    /// as well protected as it was, and with the columns that joins and locked filters rely on.
+    func readableColumns(_ current: [RelationFacts?]) throws(LeibrixError) -> [String?: [String]] {
+        guard page.filteredFields.isEmpty || closed(among: page.filteredFields).isEmpty else {
+            throw Self.outdated("the page filters by a column that is not published")
+        }
+        var readable: [String?: [String]] = [:]
         for (relation, facts) in zip(relations, current) {
             guard let facts, facts.identity == relation.identity else {
                 throw Self.outdated("\(relation.name.sql) was dropped, renamed or replaced")
@@ -38,7 +55,9 @@ extension Publication {
             guard facts.columns.isEmpty || locked.allSatisfy({ facts.columns.contains($0.column) }) else {
                 throw Self.outdated("a locked column of \(relation.name.sql) has another type now")
             }
-            readable[relation.name] = columns
+            for alias in page.aliases where page.relation(of: alias) == relation.name {
+                readable[alias] = columns.filter { open.contains(ColumnPath(join: alias, column: $0)) }
+            }
         }
         return readable
     }

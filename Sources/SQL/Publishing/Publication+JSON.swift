@@ -1,16 +1,19 @@
 // The stored form of a publication:
 //
-//   {"format": 1, "content": "from=orders&…", "unfiltered": false, "role": null,
+//   {"format": 2, "content": "from=orders&…", "unfiltered": false, "role": null,
 //    "locks": [{"field": "order.customer_id", "join": "order", "column": ["customer_id", 2, "number"]}],
-//    "relations": [{"schema": …, "name": …, "identity": …, "protections": […], "columns": [["id", 1, null], …]}]}
+//    "relations": [{"schema": …, "name": …, "identity": …, "protections": […], "columns": [["id", 1, null], …]}],
+//    "open": [[null, "amount"], ["order", "id"], …], "open_though_hidden": […], "confines_joins": false,
+//    "kept_measures": […]}
 //
+// Format 1 ends with "relations". It lists only their open columns, which are the same for all joins of a relation.
 // A release that adds a restriction must raise `format`, so that an earlier one refuses the page.
 public import Base
 internal import ExploreSQL
 internal import Visitors
 
 extension Publication {
-    private static let format: Int64 = 1
+    private static let format: Int64 = 2
 
     public var json: JSON {
         let locks = locks.map { lock -> JSON in
@@ -26,27 +29,19 @@ extension Publication {
         return [
             "format": .integer(Self.format), "content": .string(page.content),
             "unfiltered": .bool(options.isUnfiltered), "role": .optional(options.role), "locks": .array(locks),
-            "relations": .array(relations),
+            "relations": .array(relations), "open": stored(open), "open_though_hidden": stored(openThoughHidden ?? []),
+            "confines_joins": .bool(confinesJoins), "kept_measures": .array(keptMeasures),
         ]
     }
 
-    /// For administrators.
-    public var summary: JSON {
-        let relations = relations.map { relation -> JSON in
-            [
-                "schema": .string(relation.name.schema), "name": .string(relation.name.name),
-                "columns": Self.json(relation.columns.map(\.name)), "protected": .bool(!relation.protections.isEmpty),
-            ]
-        }
-        return [
-            "content": .string(page.content), "locked": Self.json(options.locked),
-            "unfiltered": .bool(options.isUnfiltered), "role": .optional(options.role), "relations": .array(relations),
-        ]
+    private func stored(_ chosen: Set<ColumnPath>) -> JSON {
+        .array(paths.filter(chosen.contains).map { JSON.array([.optional($0.join), .string($0.column)]) })
     }
 
     /// Throws unless all of it can be read: a part that was skipped could be a restriction.
     public init(json: JSON) throws(LeibrixError) {
-        guard json["format"]?.integer == Self.format, let content = json["content"]?.string,
+        guard let format = json["format"]?.integer, (1...Self.format).contains(format),
+            let content = json["content"]?.string,
             let isUnfiltered = json["unfiltered"]?.bool, let storedLocks = json["locks"]?.array,
             let storedRelations = json["relations"]?.array
         else { throw Self.unreadable }
@@ -64,6 +59,25 @@ extension Publication {
         else { throw Self.unreadable }
         let options = Options(locked: locks.map(\.field), isUnfiltered: isUnfiltered, role: json["role"]?.string)
         self.init(page: page, options: options, relations: relations, locks: locks)
+        guard format > 1 else {
+            open = Set(paths)
+            return
+        }
+        guard let confines = json["confines_joins"]?.bool, let measures = json["kept_measures"]?.array else {
+            throw Self.unreadable
+        }
+        (open, openThoughHidden) = (try Self.paths(json["open"]), try Self.paths(json["open_though_hidden"]))
+        (confinesJoins, keptMeasures) = (confines, measures)
+    }
+
+    private static func paths(_ json: JSON?) throws(LeibrixError) -> Set<ColumnPath> {
+        guard let list = json?.array else { throw unreadable }
+        var paths: Set<ColumnPath> = []
+        for item in list {
+            guard let pair = item.array, pair.count == 2, let column = pair[1].string else { throw unreadable }
+            paths.insert(ColumnPath(join: pair[0].string, column: column))
+        }
+        return paths
     }
 
     private static func relation(_ json: JSON) throws(LeibrixError) -> Relation {
@@ -89,7 +103,7 @@ extension Publication {
         .array([.string(column.name), .integer(Int64(column.number)), .optional(column.keyType?.rawValue)])
     }
 
-    private static func json(_ texts: [String]) -> JSON { .array(texts.map { .string($0) }) }
+    static func json(_ texts: [String]) -> JSON { .array(texts.map { .string($0) }) }
 
     private static var unreadable: LeibrixError {
         .pageRefusal("its record is damaged, or of a later release", hint: "Unpublish the page, and publish it again.")

@@ -4,7 +4,7 @@ public import ExploreSQL
 public import Visitors
 
 /// What an administrator has opened to the tokens of a page. It holds its own copy of the page, so that a later save
-/// by anyone else changes nothing for visitors.
+/// by anyone else changes nothing for visitors. Only a new publication opens more than the last one did.
 public struct Publication: Sendable {
     /// The administrator's choices. They stay when the page is saved again.
     public struct Options: Sendable, Equatable {
@@ -25,12 +25,24 @@ public struct Publication: Sendable {
         var admitsVisitors: Bool { isUnfiltered || !locked.isEmpty }
     }
 
+    /// The columns to open, beside the keys of joins.
+    public enum Columns: Sendable {
+        /// Those of the page's relation and those that the page names, unless a model hides them.
+        case unhidden
+        /// These fields, hidden or not.
+        case chosen([String])
+        /// Also the hidden ones that the page names, so that a page of an earlier release keeps its tiles.
+        case named
+    }
+
+    typealias ColumnPath = PageDefinition.ColumnPath
+
     struct Relation: Sendable {
         let name: RelationName
         let identity: String
         let protections: Set<String>
-        /// Those that visitors may read.
-        var columns: [RelationFacts.Column]
+        /// Those that it had when it was published.
+        let columns: [RelationFacts.Column]
     }
 
     struct Lock: Sendable {
@@ -40,10 +52,25 @@ public struct Publication: Sendable {
         let column: RelationFacts.Column
     }
 
-    public let page: PageDefinition
+    public internal(set) var page: PageDefinition
     public let options: Options
-    let relations: [Relation]
+    var relations: [Relation]
     let locks: [Lock]
+    /// The columns that visitors may read. Two joins of one relation each have their own.
+    var open: Set<ColumnPath> = []
+    /// The open columns that a model already hid when they were opened. nil in a record of format 1.
+    var openThoughHidden: Set<ColumnPath>?
+    /// Whether related tables show only the rows that the page's relation leads to, even without a lock or a policy.
+    /// It is never reset, because a save or a model that removed its cause would then open the other rows.
+    var confinesJoins: Bool = false
+    /// Earlier definitions of the measures that the model has since changed to need a column that is not open.
+    var keptMeasures: [JSON] = []
+
+    /// Every recorded column of the page's relation and of each join, in order.
+    var paths: [ColumnPath] { page.paths { name in relations.first { $0.name == name }?.columns.map(\.name) ?? [] } }
+    var openPaths: [ColumnPath] { paths.filter(open.contains) }
+
+    func relation(of join: String?) -> Relation? { relations.first { $0.name == page.relation(of: join) } }
 }
 
 extension Publication {
@@ -51,7 +78,8 @@ extension Publication {
     /// Throws `undefinedRelation`, `notReady`, `undefinedColumn` and `invalidOption`.
     public init(
         _ page: PageDefinition, model: ModelFile, options: Options, tenant: String, _ inspector: any RelationInspector,
-        described: [RelationName: [RelationFacts.Column]] = [:]
+        described: [RelationName: [RelationFacts.Column]] = [:], relatedModels: [RelationName: ModelFile] = [:],
+        opening choice: Columns = .unhidden
     ) throws(LeibrixError) {
         try Self.check(options, tenant: tenant, inspector)
         try page.relations.requireTree()
@@ -73,7 +101,7 @@ extension Publication {
         let paths = page.paths(columns)
         var locks: [Lock] = []
         for field in options.locked {
-            guard let path = paths.first(where: { $0.field == field })?.path, let found = column(path) else {
+            guard let path = paths.first(where: { $0.field == field }), let found = column(path) else {
                 throw LeibrixError(
                     .undefinedColumn, "the page has no column \"\(field.prefix(200))\" to lock",
                     hint: "Lock a column of its relation, or of a related table that it uses: order.customer_id.")
@@ -85,16 +113,36 @@ extension Publication {
             }
             locks.append(Lock(field: field, join: path.join, column: found))
         }
-        // The view Rows shows every column of the page's own relation that is not hidden.
-        let shown = paths.filter { ($0.path.join == nil || !page.namesDimensions) && !model.isHidden($0.field) }
-        let named = page.fields(model).compactMap { page.column(of: $0, among: columns) }
-        let readable = shown.map { $0.path } + named + page.keys
-        for index in relations.indices {
-            let name = relations[index].name
-            let kept = Set(readable.filter { page.relation(of: $0.join) == name }.map(\.column))
-            relations[index].columns.removeAll { !kept.contains($0.name) }
-        }
         self.init(page: page, options: options, relations: relations, locks: locks)
+        let models: PageModels = PageModels(model, related: relatedModels)
+        open = try chosenColumns(choice, models).union(page.keys)
+        openThoughHidden = open
+        hide(by: models)
+    }
+
+    private func chosenColumns(_ choice: Columns, _ models: PageModels) throws(LeibrixError) -> Set<ColumnPath> {
+        let all: [ColumnPath] = paths
+        // The view Rows shows every column of the page's own relation.
+        let shown: Set<ColumnPath> = Set(all.filter { $0.join == nil || !page.namesDimensions })
+        let hidden: Set<ColumnPath> = models.hidden(among: all, of: page)
+        switch choice {
+        case .unhidden: return shown.union(namedColumns(models.own)).subtracting(hidden)
+        case .named: return shown.subtracting(hidden).union(namedColumns(models.own))
+        case .chosen(let fields):
+            let byField: [String: ColumnPath] = Dictionary(all.map { ($0.field, $0) }) { first, _ in first }
+            if let unknown = fields.first(where: { byField[$0] == nil }) {
+                throw LeibrixError(
+                    .undefinedColumn, "the page has no column \"\(unknown.prefix(200))\" to publish",
+                    hint: "Name columns of its relation, or of a related table that it uses: product.name.")
+            }
+            return Set(fields.compactMap { byField[$0] })
+        }
+    }
+
+    /// The columns that the page shows, filters by or computes with.
+    func namedColumns(_ model: ModelFile) -> Set<ColumnPath> {
+        let all: [ColumnPath] = paths
+        return Set(page.parts(model).flatMap(\.fields).compactMap { page.column(of: $0, among: all) })
     }
 
     /// With all its columns.
@@ -146,13 +194,6 @@ extension Publication {
             throw LeibrixError(
                 .invalidOption, "role \"\(role.prefix(200))\" does not exist, or is an administrator",
                 hint: "CREATE ROLE makes one for the page's row policies.")
-        }
-    }
-
-    /// The model as a visitor gets it: without what names a column that was not published.
-    public func visiblePart(of model: ModelFile) throws(LeibrixError) -> ModelFile {
-        try model.keeping { field in
-            page.column(of: field) { name in relations.first { $0.name == name }?.columns.map(\.name) ?? [] } != nil
         }
     }
 }

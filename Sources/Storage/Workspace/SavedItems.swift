@@ -27,15 +27,22 @@ public struct SavedItems: Sendable {
 
     public func find(_ kind: Kind, name: String) throws(LeibrixError) -> JSON? { try load()[key(kind, name)] }
 
-    /// A model belongs to its relation's owner, whoever wrote it last. nil deletes it.
-    public func setModel(of relation: String, to content: String?, ownsRelation: Bool) throws(LeibrixError) {
+    /// A model belongs to its relation's owner, whoever wrote it last. nil deletes it. Returns the effects on
+    /// published pages.
+    public func setModel(of relation: String, to content: String?, ownsRelation: Bool) throws(LeibrixError) -> [String]
+    {
         guard ownsRelation || user.isAdministrator else {
             throw LeibrixError(
                 .permissionDenied, "only the owner of \(relation) or an administrator may change its model",
                 hint: "Ask one of them, or create a view of your own and give it a model.")
         }
-        guard let content else { return try delete(.model, name: relation) }
-        _ = try save(.model, name: relation, content: content, replaces: true)
+        let (writes, effects): ([ControlWrite], [String]) = try publicationsFollowing(model: content, of: relation)
+        if let content {
+            _ = try save(.model, name: relation, content: content, replaces: true, with: writes)
+        } else {
+            try delete(.model, name: relation, with: writes)
+        }
+        return effects
     }
 
     /// Returns the item as `list` has it. Throws `duplicateObject` if the name is taken, unless it `replaces`.
@@ -66,7 +73,9 @@ public struct SavedItems: Sendable {
         return item
     }
 
-    public func delete(_ kind: Kind, name: String) throws(LeibrixError) {
+    public func delete(_ kind: Kind, name: String) throws(LeibrixError) { try delete(kind, name: name, with: []) }
+
+    private func delete(_ kind: Kind, name: String, with writes: [ControlWrite]) throws(LeibrixError) {
         guard let item = try load()[key(kind, name)] else {
             throw LeibrixError(
                 .undefinedObject, "there is no saved \(kind.rawValue) \"\(name)\"",
@@ -74,7 +83,7 @@ public struct SavedItems: Sendable {
         }
         if kind != .model { try requireOwner(of: item) }
         let kinds: [Kind] = kind == .page ? [.page, .publication] : [kind]
-        try store.commit(kinds.map { .delete(.setting(key($0, name))) })
+        try store.commit(kinds.map { ControlWrite.delete(.setting(key($0, name))) } + writes)
     }
 
     func key(_ kind: Kind, _ name: String) -> String {

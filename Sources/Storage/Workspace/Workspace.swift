@@ -14,6 +14,7 @@ public final class Workspace: Sendable {
     private let pool = BlockingPool(name: "workspace", threads: 1)
     /// Published pages by key. Changed only on the pool's thread, so a read never undoes a later write.
     private let recentPages = Lock<[String: (page: PublishedPage, expiryNanos: UInt64)]>([:])
+    public let keyVerdicts: KeyVerdicts = KeyVerdicts()
 
     /// `writeRefusal` says why the server takes no writes at the moment.
     public init(
@@ -47,7 +48,7 @@ public final class Workspace: Sendable {
         if let page = cachedPage(key) { return page }
         return try await pool.run { [self] () throws(LeibrixError) -> PublishedPage? in
             if let page = cachedPage(key) { return page }
-            guard let page = try items.publishedPage(name) else { return nil }
+            guard let page = try items.publishedPage(name, try items.load()) else { return nil }
             let now = Clock.system.monotonicNanos()
             recentPages.withLock { pages in
                 pages = pages.filter { $0.value.expiryNanos > now }
@@ -103,6 +104,11 @@ public final class Workspace: Sendable {
         // worker that loses a race can stop, because the winner goes on.
         for key in keys.sorted() { try principals.store.commit([.delete(.setting(key))]) }
         if !isInCluster { try Files.removeTree(Uploads.folder(of: tenant, in: dataDirectory)) }
+    }
+
+    /// A user of the tenant whom no row policy restricts.
+    public func administrator(of tenant: String) -> String? {
+        principals.users.filter { $0.tenant == tenant && $0.isAdministrator }.map(\.name).min()
     }
 
     /// Throws `undefinedUser`.

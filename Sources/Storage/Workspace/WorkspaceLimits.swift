@@ -7,6 +7,8 @@ public enum WorkspaceLimits {
     public static let savedBytesMax = 1 << 20
     /// How long an embedded page's statements may be checked against a page that another worker has since changed.
     public static let pageCacheMS = 2_000
+    /// Remembered checks of join keys, for all tenants of a process.
+    static let keyVerdictsMax: Int = 4_096
 
     public static let uploadBytesMax = 256 << 20
     /// All of a tenant's uploads, including unfinished ones.

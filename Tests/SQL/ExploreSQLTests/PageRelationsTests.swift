@@ -13,6 +13,7 @@ import Testing
 
     @Test(arguments: [
         "SELECT * FROM \(orders) LIMIT 0",
+        #"SELECT "tags"['env'], count(*) FROM \#(orders) WHERE "orders"."tags"['team'] = 'a' GROUP BY 1"#,
         #"SELECT "a", count(*) AS "Rows" FROM \#(orders) WHERE "a" NOT IN ('it''s', -1) GROUP BY 1 ORDER BY 2 DESC"#,
         #"SELECT sum("n") FROM \#(orders) LEFT JOIN "shop"."products" AS "p" ON "p"."id" = "orders"."p""#,
         #"SELECT date_trunc('day', "t" AT TIME ZONE 'UTC') FROM \#(orders) WHERE "t" >= DATE '2024-01-01'"#,

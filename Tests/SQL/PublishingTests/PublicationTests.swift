@@ -65,7 +65,7 @@ struct Shop: RelationInspector {
     @Test(arguments: [
         ("&dimension=&measure=count", "id", "maker id"),
         ("&dimension=item.name&time=order.day&measure=count", "id day", "maker id name"),
-        (#"&dimension=&measure=model:cost&in=["order.remark","x"]"#, "id remark", "maker id cost"),
+        (#"&dimension=&measure=model:cost&in=["order.remark","x"]"#, "id", "maker id cost"),
         ("", "id customer day", "maker id name cost"),
     ])
     func publishesWhatIsShownAndNeeded(more: String, orders: String, items: String) throws {
@@ -174,7 +174,7 @@ struct Shop: RelationInspector {
 
     @Test func aRecordOfALaterReleaseOpensNothing() throws {
         let members = try #require(try publish().json.members)
-        let later = JSON.object(members.map { $0.name == "format" ? JSON.Member("format", 2) : $0 })
+        let later = JSON.object(members.map { $0.name == "format" ? JSON.Member("format", 3) : $0 })
         #expect(throws: LeibrixError.self) { try Publication(json: later) }
     }
 }

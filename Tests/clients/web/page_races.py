@@ -57,6 +57,7 @@ class Administrator:
     def republish(self):
         for page in f"policy-{self.name}", f"locked-{self.name}":
             save(self.client, page, self.name)
+        publish(self.client, f"policy-{self.name}")
         publish(self.client, f"locked-{self.name}", locked=["customer"], role="guests")
 
     def swap(self):

@@ -40,7 +40,7 @@ final class PageUpgrade: Sendable {
             for page in withheld {
                 Log.warning(
                     "page.not_published", .text("tenant", tenant), .text("page", page),
-                    .text("hint", "It opens to no token until an administrator saves or publishes it."))
+                    .text("hint", "It opens to no token until an administrator publishes it."))
             }
         } catch {
             Log.warning("page.upgrade", .text("tenant", tenant), .text("error", error.description))

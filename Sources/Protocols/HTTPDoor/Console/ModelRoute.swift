@@ -3,6 +3,7 @@ internal import Base
 internal import Columnar
 internal import Doorway
 internal import ExploreSQL
+internal import Visitors
 internal import Workspace
 
 enum ModelRoute: String, CaseIterable {
@@ -49,23 +50,43 @@ enum ModelRoute: String, CaseIterable {
                 throw LeibrixError(
                     .undefinedRelation, "relation \(relation.sql) does not exist", hint: "Create it before its model.")
             }
-            if isDryRun { return Self.parsed(file) }
+            let unknown: [String] = Self.unknownHiddenColumns(file, relation, session)
+            if isDryRun { return Self.adding(unknown, to: Self.parsed(file)) }
             let isOwner = try await Self.exists(relation, session, where: Self.isOwned)
-            try await workspace.withSavedItems(of: opening.user) { (items) throws(LeibrixError) in
+            let effects: [String] = try await workspace.withSavedItems(of: opening.user) {
+                (items) throws(LeibrixError) in
                 try items.setModel(of: relation.sql, to: file.json.text(), ownsRelation: isOwner)
             }
-            return Self.parsed(file)
+            return Self.adding(unknown + effects, to: Self.parsed(file))
         case .delete:
             let isOwner = try await Self.exists(relation, session, where: Self.isOwned)
-            try await workspace.withSavedItems(of: opening.user) { (items) throws(LeibrixError) in
+            let effects: [String] = try await workspace.withSavedItems(of: opening.user) {
+                (items) throws(LeibrixError) in
                 try items.setModel(of: relation.sql, to: nil, ownsRelation: isOwner)
             }
-            return ["deleted": .string(relation.sql)]
+            return Self.adding(effects, to: ["deleted": .string(relation.sql)])
+        }
+    }
+
+    private static func adding(_ notices: [String], to answer: JSON) -> JSON {
+        guard !notices.isEmpty else { return answer }
+        return .object((answer.members ?? []) + [JSON.Member("notices", .array(notices.map { .string($0) }))])
+    }
+
+    /// A misspelled name hides nothing. It is no error, since a model may be written before its column exists.
+    private static func unknownHiddenColumns(_ file: ModelFile, _ relation: RelationName, _ session: some DoorSession)
+        -> [String]
+    {
+        let facts: RelationFacts? = try? session.relationInspector().facts(schema: relation.schema, name: relation.name)
+        let known: Set<String> = Set((facts?.columns ?? []).map { $0.name.lowercased() })
+        return file.hiddenFields.filter { !known.isEmpty && !$0.contains(".") && !known.contains($0.lowercased()) }.map
+        {
+            "\(relation.sql) has no column \"\($0.prefix(200))\" to hide"
         }
     }
 
     /// A misspelled `dry_run` must not save.
-    private static func flag(_ name: String, of request: HTTPRequest) throws(LeibrixError) -> Bool {
+    static func flag(_ name: String, of request: HTTPRequest) throws(LeibrixError) -> Bool {
         let given = String(request.target.drop { $0 != "?" }.dropFirst())
         guard ["", "\(name)=true", "\(name)=false"].contains(given) else {
             throw LeibrixError(
@@ -85,17 +106,6 @@ enum ModelRoute: String, CaseIterable {
             WHERE n.nspname::text = $1::text AND c.relname::text = $2::text AND c.relkind IN ('r', 'p', 'v', 'm', 'f')
             AND \(condition)
             """
-        let statement = try await session.prepare(StatementText(sql: sql), parameterTypes: [])
-        let (_, execution) = try await session.executeFollowingColumns(
-            statement, parameters: [.string(relation.schema), .string(relation.name)])
-        var rows = 0
-        do throws(LeibrixError) {
-            while let batch = try await execution.next() { rows += batch.rowCount }
-        } catch {
-            await execution.close().finished()
-            throw error
-        }
-        try await session.endImplicitTransaction(failed: false).finished()
-        return rows > 0
+        return try await session.hasRows(sql, parameters: [.string(relation.schema), .string(relation.name)])
     }
 }

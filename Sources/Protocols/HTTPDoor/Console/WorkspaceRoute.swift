@@ -71,11 +71,14 @@ struct WorkspaceRoute: Sendable {
             let publishes =
                 try workspace.user(user).isAdministrator && kind == .page && opening.database == HTTPLogin.database
             let sources = publishes ? try await PublicationRoute.sources(of: content, session) : nil
+            let problem: String? =
+                publishes ? try await PublicationRoute.problem(ofPage: title, user: user, session, workspace) : nil
             return try await workspace.withSavedItems(of: user) { (items) throws(LeibrixError) -> JSON in
                 guard kind == .page else {
                     return try items.save(kind, name: title, content: content, replaces: replaces)
                 }
-                return try items.savePage(name: title, content: content, replaces: replaces, publishing: sources)
+                return try items.savePage(
+                    name: title, content: content, replaces: replaces, publishing: sources, problem: problem)
             }
         case .delete:
             try await workspace.withSavedItems(of: user) { (items) throws(LeibrixError) in

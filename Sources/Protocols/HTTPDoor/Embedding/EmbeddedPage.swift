@@ -18,6 +18,7 @@ struct EmbeddedPage {
     private let name: String
     private let token: TokenIdentity
     private let page: PublishedPage
+    private let keys: JoinKeys
 
     static func isAsked(for request: HTTPRequest, _ opening: SessionOpening) -> Bool {
         opening.token?.page != nil || ViewAs.isAsked(request)
@@ -64,6 +65,7 @@ struct EmbeddedPage {
         let timeout = reader.settings["statement_timeout"] ?? String(HTTPLimits.visitorTimeoutMS)
         opening.settings.append(("statement_timeout", timeout))
         (self.opening, self.isPreview, self.name, self.token, self.page) = (opening, isPreview, name, token, page)
+        keys = JoinKeys(workspace: workspace, tenant: reader.tenant)
     }
 
     /// What the session of a statement is opened with.
@@ -76,16 +78,39 @@ struct EmbeddedPage {
         return opening
     }
 
-    /// Checks the page's record against the relations as they are now.
-    func visit(in session: some DoorSession) throws(LeibrixError) -> PageVisit {
-        try PageVisit(page.publication, token, try session.relationInspector())
+    /// Checks the page's record against the relations as they are now, and the keys of its joins.
+    func visit<Sessions: DoorService>(in session: Sessions.Session, of sessions: Sessions, isRetry: Bool = false)
+        async throws(LeibrixError) -> PageVisit
+    {
+        var visit: PageVisit = try PageVisit(page.publication, token, try session.relationInspector())
+        let checks: [KeyCheck] = visit.keyChecks()
+        let holdsSnapshot: Bool = checks.contains { $0.scope != .administrator && (isRetry || $0.version == nil) }
+        let failed: KeyCheck?
+        do throws(LeibrixError) {
+            failed = try await keys.firstFailure(of: checks, holdsSnapshot: holdsSnapshot, in: session, of: sessions)
+        } catch {
+            try visit.confirm()
+            throw isPreview ? error : error.forVisitor
+        }
+        if let failed { throw failed.refusal }
+        if !holdsSnapshot || checks.contains(where: { $0.scope == .administrator }) { visit.rely(on: checks) }
+        return visit
+    }
+
+    /// The statement to run. An administrator may also have a text of leibrix.queries explained, which is confined
+    /// already, and which EXPLAIN ROUTE does not execute.
+    func statement(for sql: String, _ visit: PageVisit) throws(LeibrixError) -> String {
+        isPreview && sql.hasPrefix("EXPLAIN ROUTE ") ? sql : try visit.statement(for: sql)
     }
 
     /// The page, and its relation's model.
-    func describe(in session: some DoorSession) throws(LeibrixError) -> JSON {
-        _ = try visit(in: session)
-        let content = page.publication.page.content
-        return ["name": .string(name), "content": .string(content), "model": ModelRoute.parsed(page.model)]
+    func describe(_ visit: PageVisit) throws(LeibrixError) -> JSON {
+        let members: [JSON.Member] = [
+            JSON.Member("name", .string(name)),
+            JSON.Member("content", .string(try page.publication.visibleContent(page.models.own))),
+            JSON.Member("model", ModelRoute.parsed(try page.publication.visiblePart(of: page.models.own))),
+        ]
+        return .object(members + visit.outline)
     }
 
     private static func refusal(_ reason: String) -> LeibrixError {

@@ -55,7 +55,7 @@ enum HTTPRoutes {
         if path == HTTPPaths.embeddedPage { return ["GET"] }
         if paths.contains(path) || ConsoleRoutes.serves(path) { return ["GET", "HEAD"] }
         return AdminRoute.matching(path).map(\.method) + WorkspaceRoute.matching(path).map(\.method)
-            + ModelRoute.matching(path).map(\.rawValue) + PublicationRoute.matching(path).map(\.rawValue)
+            + ModelRoute.matching(path).map(\.rawValue) + PublicationRoute.matching(path).map(\.method)
     }
 
     private static func route(_ request: HTTPRequest, _ service: some HTTPService, _ access: OriginAccess) -> HTTPResponse? {

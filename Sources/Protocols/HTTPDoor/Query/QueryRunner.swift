@@ -182,7 +182,7 @@ final class QueryRunner<Service: HTTPService> {
                 try await route.answer(request, opening, session, try workspace())
             }
             body.plain.append(answer.text(indent: true) + "\n")
-        } else if let route = PublicationRoute.matching(request.path).first(where: { $0.rawValue == request.method }) {
+        } else if let route = PublicationRoute.matching(request.path).first(where: { $0.method == request.method }) {
             let answer = try await withSession(sessions, opening) { (session) throws(LeibrixError) in
                 try await route.answer(request, opening, session, try workspace())
             }
@@ -200,7 +200,7 @@ final class QueryRunner<Service: HTTPService> {
     {
         guard let query = try statement(of: request) else {
             let answer = try await withSession(sessions, page.opening) { (session) throws(LeibrixError) in
-                try page.describe(in: session)
+                try page.describe(try await page.visit(in: session, of: sessions))
             }
             return body.plain.append(answer.text() + "\n")
         }
@@ -209,11 +209,11 @@ final class QueryRunner<Service: HTTPService> {
             var hasRows = false
             do throws(LeibrixError) {
                 return try await withSession(sessions, opening) { (session) throws(LeibrixError) in
-                    let visit = try page.visit(in: session)
+                    let visit = try await page.visit(in: session, of: sessions, isRetry: attempt > 1)
                     var confined = query
-                    confined.sql = try visit.statement(for: query.sql)
+                    confined.sql = try page.statement(for: query.sql, visit)
                     do throws(LeibrixError) {
-                        try await run(confined, session, body) { () throws(LeibrixError) in
+                        try await run(confined, session, body, hidesEnums: true) { () throws(LeibrixError) in
                             try visit.confirm()
                             hasRows = true
                         }
@@ -301,7 +301,7 @@ final class QueryRunner<Service: HTTPService> {
     /// `beforeRows` is called once the statement has bound its names and has its snapshot.
     private func run(
         _ query: QueryRequest, _ session: Service.Sessions.Session, _ body: AnswerBody,
-        beforeRows: () throws(LeibrixError) -> Void = {}
+        hidesEnums: Bool = false, beforeRows: () throws(LeibrixError) -> Void = {}
     ) async throws(LeibrixError) {
         let begun = Clock.system.monotonicNanos()
         let texts = try session.split(query.sql)
@@ -313,7 +313,10 @@ final class QueryRunner<Service: HTTPService> {
                 .notSupported, "\(command) has no effect here: each request is a session and a transaction of its own",
                 hint: "Settings go with the request: {\"sql\": …, \"settings\": {\"statement_timeout\": \"5s\"}}. A DO block runs several changes as one.")
         }
-        let statement = try await session.prepare(texts[0], parameterTypes: [])
+        var statement = try await session.prepare(texts[0], parameterTypes: [])
+        if hidesEnums, let sql = EnumResults.asText(query.sql, columns: statement.rowColumns) {
+            statement = try await session.prepare(StatementText(sql: sql), parameterTypes: [])
+        }
         let parameters = try query.values(statement.parameterTypes)
         switch statement.outcome {
         case .rows, .empty, .command: break

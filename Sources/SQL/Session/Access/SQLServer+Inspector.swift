@@ -34,10 +34,25 @@ extension SQLServer: RelationInspector {
         return first
     }
 
+    /// Only a dataset has one. It also changes when another dataset is published.
+    public func contentVersion(schema: String, name: String) -> String? {
+        guard tables?.catalog.lookup(schema: schema, name: name) == nil,
+            let dataset = datasets?.directory.dataset(schema: schema, name: name)
+        else { return nil }
+        return "\(relationVersion) \(dataset.flippedMicros ?? 0) \(dataset.snapshotID ?? "")"
+    }
+
+    private static func enumLabels(_ columns: [(name: String, type: DataType)]) -> [String: [String]] {
+        var found: [String: [String]] = [:]
+        for (name, type) in columns { if case .enumeration(let labels) = type.base { found[name] = labels } }
+        return found
+    }
+
     private static func facts(of dataset: DatasetRecord) -> RelationFacts {
         var facts = RelationFacts(
             identity: "dataset \(dataset.createdMicros)", columns: dataset.columns.map { .init($0.name, $0.type) })
         facts.versions = [UInt64(clamping: dataset.spec.access.version)]
+        facts.enumLabels = enumLabels(dataset.columns.map { ($0.name, $0.type) })
         guard dataset.spec.access.filtersRows else { return facts }
         (facts.protections, facts.hasReaderPolicies) = ([facts.identity], true)
         return facts
@@ -48,6 +63,7 @@ extension SQLServer: RelationInspector {
         var facts = RelationFacts(
             identity: "stream \(object.creation.firstMicros)", columns: columns.map { .init($0.name, $0.type) })
         facts.versions = [catalog.version, UInt64(clamping: object.number)]
+        facts.enumLabels = Self.enumLabels(columns.map { ($0.name, $0.type) })
         Self.protect(&facts, by: SecuredRelation(hostView: object.name, object, catalog))
         return facts
     }
@@ -62,9 +78,14 @@ extension SQLServer: RelationInspector {
             facts.columns = (catalog.table(id)?.columns ?? []).map {
                 .init($0.name, $0.type, number: Int($0.attributeNumber))
             }
+            if let table = catalog.table(id) {
+                facts.enumLabels = Self.enumLabels(table.columns.map { ($0.name, $0.type) })
+                facts.uniqueKeys = table.keys.map { Set(table.columnNames($0.columns)) }
+            }
             return facts
         }
         facts.columns = view.columns.map { .init($0.name, $0.type) }
+        facts.enumLabels = Self.enumLabels(view.columns.map { ($0.name, $0.type) })
         let secured = SecuredRelation.all(catalog) { streams?.object($0) }
         for inner in catalog.views(from: view) where inner.partition == nil {
             // A view reads datasets with the reader's policies, and all else with its owner's.
