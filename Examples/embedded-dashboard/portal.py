@@ -13,7 +13,7 @@ from urllib.parse import parse_qs, urlsplit
 
 import jwt
 
-SECRET = Path(sys.argv[1]).read_text().strip()
+SECRET = Path(sys.argv[1]).read_text().strip().splitlines()[-1]
 PORT = int(sys.argv[2]) if len(sys.argv) > 2 else 3000
 LEIBRIX_ORIGIN = sys.argv[3] if len(sys.argv) > 3 else "http://127.0.0.1:8080"
 TOKEN_SECONDS = 600

@@ -5,6 +5,7 @@ import { useSession, useWindowEvent } from "./lib/hooks";
 import { ApiPage } from "./pages/ApiPage";
 import { DatasetsPage } from "./pages/datasets/DatasetsPage";
 import { ExplorePage } from "./pages/explore/ExplorePage";
+import { PerformancePage } from "./pages/performance/PerformancePage";
 import { QueryPage } from "./pages/query/QueryPage";
 import { StreamsPage } from "./pages/streams/StreamsPage";
 import { TenantsPage } from "./pages/TenantsPage";
@@ -16,6 +17,7 @@ const PAGES = [
   { id: "streams", title: "Streams", content: <StreamsPage /> },
   { id: "tenants", title: "Tenants", content: <TenantsPage /> },
   { id: "api", title: "API", content: <ApiPage /> },
+  { id: "performance", title: "Performance", content: <PerformancePage /> },
 ] as const;
 
 /** A page that fails to render must not take the editor's text with it. */

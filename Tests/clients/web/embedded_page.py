@@ -32,9 +32,9 @@ NGINX = pathlib.Path(os.environ.get("LEIBRIX_DEPS", EXAMPLE.parents[1] / ".deps"
 portal, stranger, proxy = free_address(), free_address(), free_address()
 
 
-def expected(*conditions):
+def expected(*conditions, zone="UTC"):
     """Sales and the margin, as the tiles write them."""
-    where = " AND ".join(["placed_at >= (now() AT TIME ZONE 'UTC')::date - 89", *conditions])
+    where = " AND ".join([f"placed_at AT TIME ZONE '{zone}' >= (now() AT TIME ZONE '{zone}')::date - 89", *conditions])
     sums = f"SELECT sum(quantity * unit_price), sum(quantity * retail_price) FROM {JOINED} WHERE {where}"
     sales, retail = shop.execute(sums).fetchone()
     return float(sales), float(1 - sales / retail)
@@ -43,7 +43,8 @@ def expected(*conditions):
 def shows_figures(page, *conditions):
     def matches():
         shown = [page.locator(f"{card(title)} .figure").get_attribute("title") for title in ("Sales", "Retail margin")]
-        return all(text and abs(float(text) - value) < 1e-6 for text, value in zip(shown, expected(*conditions)))
+        wanted = expected(*conditions, zone=page.get_by_label("Time zone").text_content())
+        return all(text and abs(float(text) - value) < 1e-6 for text, value in zip(shown, wanted))
 
     eventually(matches, 60)
     expect(page.locator("[aria-busy=true], [role=alert]")).to_have_count(0)
@@ -137,17 +138,17 @@ with peers.running:
 
         @checked
         def _():
-            """the dialog warns of open relations, publishes with a locked column, and shows a customer's view"""
+            """the dialog publishes with a locked column, and shows a customer's view"""
             tab.press("Save")
             tab.fill({"Name": "Purchases"})
             page.keyboard.press("Enter")
             tab.press("Embed")
-            expect(page.locator("dialog .warning")).to_have_count(5)
             tab.choose("Lock a column", "order.customer_id")
             tab.press("Publish")
-            tab.shows("locked by order.customer_id", "dialog table")
+            tab.shows("locked by order.customer_id", "dialog [role=status]")
             expect(page.locator("dialog .warning")).to_have_count(0)
             tab.fill({"order.customer_id": "2"})
+            page.get_by_text("Code for your site").click()
             tab.shows('{"order.customer_id": "2"}', "dialog pre")
             tab.look("embed-dialog")
             page.set_viewport_size({"width": 390, "height": 844})

@@ -25,7 +25,15 @@ function columnWidth({ name, type }: Column, values: unknown[]): number {
   return Math.min(440, Math.ceil(characters * 7.6) + 26);
 }
 
-export function Grid({ columns, rows: unsorted }: { columns: Column[]; rows: unknown[][] }) {
+interface Props {
+  columns: Column[];
+  rows: unknown[][];
+  /** Writes the cells for readers who do not know SQL. The columns' types are then left out. */
+  plainText?: (value: unknown, column: Column) => string;
+}
+
+export function Grid({ columns, rows: unsorted, plainText }: Props) {
+  const textOf = (value: unknown, column: number) => (plainText ?? cellText)(value, columns[column]);
   const scroller = useRef<HTMLDivElement>(null);
   const [view, setView] = useState({ first: 0, rows: 0 });
   const [sort, setSort] = useState<Sort>();
@@ -34,7 +42,8 @@ export function Grid({ columns, rows: unsorted }: { columns: Column[]; rows: unk
   const rows = useMemo(() => sort ? sorted(unsorted, sort, columns[sort.column].type) : unsorted, [unsorted, sort]);
   const widths = useMemo(() => {
     const sample = [...unsorted.slice(0, 100), ...unsorted.slice(-100)];
-    return columns.map((column, index) => columnWidth(column, sample.map((row) => row[index])));
+    const heads = plainText ? columns.map(({ name }) => ({ name, type: "" })) : columns;
+    return heads.map((column, index) => columnWidth(column, sample.map((row) => textOf(row[index], index))));
   }, [unsorted]);
 
   function measure() {
@@ -66,7 +75,7 @@ export function Grid({ columns, rows: unsorted }: { columns: Column[]; rows: unk
       ArrowDown: [1, 0], ArrowUp: [-1, 0], ArrowRight: [0, 1], ArrowLeft: [0, -1],
       PageDown: [view.rows - 1, 0], PageUp: [1 - view.rows, 0], End: [Infinity, 0], Home: [-Infinity, 0],
     };
-    const text = cellText(rows[active.row][active.column]);
+    const text = textOf(rows[active.row][active.column], active.column);
     if (event.key in moves) moveBy(...moves[event.key]);
     else if (event.key === "Enter") setOpened(text);
     else if (event.key === "c" && (event.ctrlKey || event.metaKey)) navigator.clipboard?.writeText(text);
@@ -88,9 +97,9 @@ export function Grid({ columns, rows: unsorted }: { columns: Column[]; rows: unk
         <div
           key={column} role="gridcell" className={`${aligns[column]} ${value == null ? "null" : ""}`}
           aria-selected={row === active.row && column === active.column}
-          onClick={() => setActive({ row, column })} onDoubleClick={() => setOpened(cellText(value))}
+          onClick={() => setActive({ row, column })} onDoubleClick={() => setOpened(textOf(value, column))}
         >
-          {cellText(value).slice(0, CELL_CHARACTERS)}
+          {textOf(value, column).slice(0, CELL_CHARACTERS)}
         </div>
       ))}
     </div>
@@ -106,7 +115,8 @@ export function Grid({ columns, rows: unsorted }: { columns: Column[]; rows: unk
           <div />
           {columns.map(({ name, type }, column) => (
             <button key={column} role="columnheader" className={aligns[column]} onClick={() => cycleSort(column)}>
-              {["↓ ", "", "↑ "][signOf(column) + 1]}{name} <small className="muted">{type.toLowerCase()}</small>
+              {["↓ ", "", "↑ "][signOf(column) + 1]}{name}{" "}
+              {!plainText && <small className="muted">{type.toLowerCase()}</small>}
             </button>
           ))}
         </div>

@@ -3,6 +3,7 @@ const PATHS = {
   datasets: "M2.5 4c0-2.7 11-2.7 11 0s-11 2.7-11 0v8c0 2.7 11 2.7 11 0V4M2.5 8c0 2.7 11 2.7 11 0",
   streams: "M1.5 8h3l2-5 3 10 2-5h3",
   tenants: "M2 14V2.5h7V14M9 6.5h5V14M1 14h14M4.5 5.5h2M4.5 8.5h2",
+  performance: "M3.4 13a6.2 6.2 0 1 1 9.2 0M8 9.5L10.8 6",
   api: "M5 4L1.5 8 5 12M11 4l3.5 4-3.5 4M9 3L7 13",
   explore: "M3 13.5V9M8 13.5v-11M13 13.5V6",
   table: "M2 3h12v10H2zM2 6.5h12M6.5 6.5V13",

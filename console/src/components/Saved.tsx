@@ -10,7 +10,8 @@ interface SaveProps {
   content: string;
   /** What others will see of it. */
   about: string;
-  onSaved: (name: string) => void;
+  /** `notPublished` says why the tokens of a page do not get what was saved. */
+  onSaved: (name: string, notPublished?: string) => void;
   onClose: () => void;
 }
 
@@ -24,8 +25,8 @@ export function SaveDialog({ kind, name: initialName, content, about, onSaved, o
 
   async function submit() {
     setTried(name);
-    await save(kind, name.trim(), content, isTaken);
-    onSaved(name.trim());
+    const answer = await (await save(kind, name.trim(), content, isTaken)).json();
+    onSaved(name.trim(), answer.not_published);
     onClose();
   }
 

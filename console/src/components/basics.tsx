@@ -1,6 +1,6 @@
 import { FormEvent, InputHTMLAttributes, ReactNode, useEffect, useRef } from "react";
 import { Failure, isEmbedded, Result } from "../lib/api";
-import { duration } from "../lib/format";
+import { duration, sentence } from "../lib/format";
 import { Loaded } from "../lib/hooks";
 import { Icon, IconButton, IconName } from "./Icon";
 
@@ -50,6 +50,11 @@ export function ErrorNote({ error }: { error?: Omit<Failure, "name"> | string | 
       <strong>{message}</strong>{detail && <p>{detail}</p>}{hint && <p>{hint}</p>}
     </div>
   );
+}
+
+export function Warnings({ clauses }: { clauses: string[] }) {
+  if (!clauses.length) return null;
+  return <div className="warning" role="status">{clauses.map((one) => <p key={one}>{sentence(one)}</p>)}</div>;
 }
 
 export function tone(state: string): string {

@@ -46,25 +46,36 @@ export function setAuthorization(value: string | null, afterReload = value?.star
   if (isEmbedded) dispatchEvent(new Event("token"));
 }
 
-let viewAs: string | undefined;
+let viewAs: PageToken | undefined;
+
+export interface PageToken { user?: string; claims: object }
+
+/** Whether the page is shown as its visitors see it, who should read no database terms. */
+export const isVisiting = () => isEmbedded || viewAs !== undefined;
 
 /** From now on an administrator's requests are answered as those of this page token. */
-export function setViewAs(token?: { user?: string; claims: object }) {
-  viewAs = token && encodeURIComponent(JSON.stringify(token));
+export function setViewAs(token?: PageToken) {
+  viewAs = token;
 }
 
 export const hasAuthorization = () => authorization !== null;
 
-interface RequestOptions { body?: string | Blob; accept?: string; signal?: AbortSignal; keepalive?: boolean }
+interface RequestOptions {
+  body?: string | Blob;
+  accept?: string;
+  signal?: AbortSignal;
+  keepalive?: boolean;
+  as?: PageToken;
+}
 
 /** Paths are relative, so that the console works below a proxy's prefix. */
 export function send(method: string, path: string, options: RequestOptions = {}): Promise<Response> {
-  const { body, accept, signal, keepalive } = options;
+  const { body, accept, signal, keepalive, as = viewAs } = options;
   const type = body instanceof Blob ? "application/octet-stream" : "application/json";
   const headers = new Headers({ "Content-Type": type, Accept: accept ?? "application/json" });
   if (authorization) headers.set("Authorization", authorization);
   else if (isEmbedded && path !== "/embed.json") return Promise.reject(new Error("The host page has sent no token."));
-  if (viewAs) headers.set("Leibrix-View-As", viewAs);
+  if (as) headers.set("Leibrix-View-As", encodeURIComponent(JSON.stringify(as)));
   // Without credentials the browser shows no password dialog of its own at a 401.
   return fetch(`.${path}`, { method, body, headers, signal, keepalive, credentials: "omit" }).catch(() => {
     const hint = isEmbedded ? undefined : "Check that it is running.";

@@ -2,13 +2,43 @@ type Amount = number | null | undefined;
 
 const formatter = (format: (value: number) => string) => (value: Amount) => value == null ? "–" : format(value);
 
-export const count = formatter(new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 }).format);
-export const compact = formatter(
-  new Intl.NumberFormat("en-US", { notation: "compact", maximumSignificantDigits: 3 }).format);
+export const DEFAULT_LOCALE = "en-US";
+/** The locale of numbers and dates. The host of an embedded page may choose another before anything is shown. */
+export let locale = DEFAULT_LOCALE;
+export const setLocale = (tag: string) => void (locale = tag);
 
-const numberFormat = (options: Intl.NumberFormatOptions) => new Intl.NumberFormat("en-US", options).format;
-const short = numberFormat({ notation: "compact", minimumSignificantDigits: 3, maximumSignificantDigits: 3 });
+const formats = new Map<string, Intl.NumberFormat>();
+
+function formatOf(options: Intl.NumberFormatOptions): Intl.NumberFormat {
+  const key = locale + JSON.stringify(options);
+  return formats.get(key) ?? formats.set(key, new Intl.NumberFormat(locale, options)).get(key)!;
+}
+
+const numberFormat = (options: Intl.NumberFormatOptions) => (value: number) => formatOf(options).format(value);
+const places = (decimals: number) => ({ minimumFractionDigits: decimals, maximumFractionDigits: decimals });
+const currencyOf = (format = "") => (/^[A-Z]{3}$/.test(format) ? { style: "currency", currency: format } : {});
+
+/** German has no short form for thousands, and a rounded 123.000 would pass for the exact number. */
+function abbreviated(value: number, format?: string, minimumSignificantDigits?: number): string {
+  const currency = currencyOf(format);
+  const short = formatOf({ ...currency, notation: "compact", minimumSignificantDigits, maximumSignificantDigits: 3 });
+  const isShort = Math.abs(value) < 1_000 || short.formatToParts(value).some(({ type }) => type === "compact");
+  return (isShort ? short : formatOf({ ...currency, ...places(0) })).format(value);
+}
+
+export const count = formatter(numberFormat({ maximumFractionDigits: 0 }));
+export const compact = formatter(abbreviated);
+export const fixed = (value: number, decimals: number, format?: string) =>
+  numberFormat({ ...currencyOf(format), ...places(decimals) })(value);
+export const decimalSeparator = () => formatOf({}).formatToParts(0.5).find(({ type }) => type === "decimal")!.value;
+/** Two, or as many as the currency has. */
+export const decimalsOf = (format?: string) =>
+  "currency" in currencyOf(format) ? formatOf(currencyOf(format)).resolvedOptions().maximumFractionDigits : 2;
+
+const short = (value: number) => abbreviated(value, undefined, 3);
 const [cents, digits] = [numberFormat({ maximumFractionDigits: 2 }), numberFormat({ maximumSignificantDigits: 3 })];
+const percentage = (fraction: number, decimals = 0) =>
+  numberFormat({ style: "percent", ...places(decimals) })(fraction);
 
 /** A measure's value: in full below `compactFrom`, with fewer decimals the larger it is. */
 export function amount(value: Amount, compactFrom = 1_000_000): string {
@@ -20,27 +50,23 @@ export function amount(value: Amount, compactFrom = 1_000_000): string {
 
 export const percent = formatter((fraction) => {
   if (!Number.isFinite(fraction)) return "–";
-  if (fraction > 0 && fraction < 0.0005) return "<0.1%";
-  if (fraction < 1 && fraction >= 0.995) return ">99%";
+  if (fraction > 0 && fraction < 0.0005) return `<${percentage(0.001, 1)}`;
+  if (fraction < 1 && fraction >= 0.995) return `>${percentage(0.99)}`;
   if (fraction >= 10) return `${compact(100 * fraction)}%`;
-  return `${(100 * fraction).toFixed(fraction && fraction < 0.0995 ? 1 : 0)}%`;
+  return percentage(fraction, fraction && fraction < 0.0995 ? 1 : 0);
 });
 
 export function signedPercent(fraction: number): string {
-  if (Math.abs(fraction) < 0.0005) return fraction ? "≈0%" : "0%";
+  if (Math.abs(fraction) < 0.0005) return (fraction ? "≈" : "") + percentage(0);
   return (fraction > 0 ? "+" : "−") + percent(Math.abs(fraction));
 }
 
 /** In a model's format: integer, decimal, percent, or a currency's code. */
 export function formatted(value: number, format: string, compactFrom = 1_000_000): string {
   if (format === "percent") return numberFormat({ style: "percent", maximumFractionDigits: 1 })(value);
-  const currency = /^[A-Z]{3}$/.test(format) ? { style: "currency", currency: format } : undefined;
-  if (Math.abs(value) >= compactFrom) {
-    return numberFormat({ ...currency, notation: "compact", maximumSignificantDigits: 3 })(value);
-  }
-  if (currency && Math.abs(value) < 1_000) return numberFormat(currency)(value);
-  const decimals = format === "decimal" ? 2 : 0;
-  return numberFormat({ ...currency, minimumFractionDigits: decimals, maximumFractionDigits: decimals })(value);
+  if (Math.abs(value) >= compactFrom) return abbreviated(value, format);
+  const hasDecimals = format === "decimal" || (format !== "integer" && Math.abs(value) < 1_000);
+  return fixed(value, hasDecimals ? decimalsOf(format) : 0, format);
 }
 
 export const bytes = formatter((value) => {
@@ -55,6 +81,9 @@ export const duration = formatter((ms) => {
 });
 
 export const plural = (amount: number, noun: string) => `${count(amount)} ${noun}${amount === 1 ? "" : "s"}`;
+
+/** The server words its reasons as clauses. */
+export const sentence = (clause: string) => `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;
 
 /** A timestamp of the server's, to the second; midnight is left out. */
 export const moment = (time: string | null) => time?.slice(0, 19).replace("T", " ").replace(" 00:00:00", "") ?? "–";

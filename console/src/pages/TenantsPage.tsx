@@ -4,15 +4,14 @@ import { Table } from "../components/Table";
 import { query, select } from "../lib/api";
 import { bytes, count, duration, moment, sum } from "../lib/format";
 import { openInEditor, useAction, useLoad, useSession } from "../lib/hooks";
+import { Sender, senderText } from "./performance/statements";
 
 type Limits = Record<"memory_bytes" | "concurrency" | "connections" | "max_datasets" | "max_epochs", number | null>;
 type Use = Record<"datasets" | "epochs" | "bytes" | "sessions", number>;
 interface Tenant extends Limits, Use { name: string }
 
-interface LoggedQuery {
+interface LoggedQuery extends Sender {
   session: number;
-  tenant: string;
-  user: string;
   state: string;
   query: string;
   started_at: string;
@@ -43,7 +42,8 @@ const TENANTS = `
 
 // The console's own polling would swamp the figures.
 const QUERIES = `
-  SELECT session, tenant, q."user", state, query, started_at, elapsed_ms, rows, route, peak_memory, error
+  SELECT session, tenant, q."user", state, query, started_at, elapsed_ms, rows, route, peak_memory, error,
+         page, visitor
   FROM leibrix.queries q
   WHERE door <> 'http' OR (query NOT LIKE '%FROM leibrix.%' AND query NOT LIKE '%FROM information_schema.%')
   ORDER BY started_at DESC LIMIT 5000`;
@@ -80,7 +80,7 @@ function Queries({ queries, onChange }: { queries: LoggedQuery[]; onChange: () =
             {row.error && <p className="clip bad" title={row.error}>{row.error}</p>}
           </>
         ),
-        User: (row) => <>{row.user} <span className="muted">· {row.tenant}</span></>,
+        User: (row) => <>{senderText(row)} <span className="muted">· {row.tenant}</span></>,
         "Started (UTC)": (row) => moment(row.started_at),
         Route: (row) => <Route route={row.route} />,
         Time: (row) => duration(row.elapsed_ms),

@@ -1,5 +1,5 @@
-import { ReactNode, useContext, useState } from "react";
-import { Card, ErrorNote, Note, Tabs } from "../../components/basics";
+import { ReactNode, useContext, useEffect, useState } from "react";
+import { Card, Empty, ErrorNote, Note, Tabs } from "../../components/basics";
 import { ColumnProfiles } from "../../components/ColumnProfiles";
 import { relationTitle } from "../../lib/columns";
 import { attempt, useLoad } from "../../lib/hooks";
@@ -63,17 +63,31 @@ export function Dashboard({ state, show, origin, heading, actions, children }: P
   // Saving a page adds joins that the model already has, and must not blank the page meanwhile.
   const hasJoins = state.joins.every(({ name }) => model.data?.value.joins.some((join) => join.name === name));
   const loaded = hasJoins || model.data?.joins === joins ? model.data?.value : undefined;
-  const { scope, error } = useScope(state, loaded);
+  const isNewcomer = isEmbedded && loaded?.isEmpty;
+  const { scope, error } = useScope(state, isNewcomer ? undefined : loaded);
+  // Nothing else reloads a live page that has no rows yet.
+  useEffect(() => {
+    const timer = isNewcomer && isLive && !model.isLoading ? setTimeout(model.reload, LIVE_MS) : undefined;
+    return () => clearTimeout(timer);
+  }, [isNewcomer, isLive, model.isLoading]);
   const [showsAll, setShowsAll] = useState(false);
   const update = (change: Partial<ExploreState>) => show({ ...state, ...change });
   const views = isEmbedded ? VIEWS.slice(0, -1) : VIEWS;
   const view = views.includes(state.view) ? state.view : VIEWS[0];
 
+  if (isNewcomer) {
+    return (
+      <div className="explore">
+        {heading && <header className="controls"><h1 className="row">{heading}</h1></header>}
+        <Empty icon="explore" title="Nothing to show yet">Your figures will appear here once there is data.</Empty>
+      </div>
+    );
+  }
   return (
     <div className="explore">
       <header className={showsAll ? "controls" : "controls brief"}>
         <div className="row wrap">
-          <h1 className="row grow">{heading}</h1>
+          {heading && <h1 className="row grow">{heading}</h1>}
           <Tabs label="View" options={views} value={view} onChange={(picked) => update({ view: picked })} />
           <button className="more" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
             {showsAll ? "Less" : "More"}

@@ -1,261 +1,234 @@
-// Publishes a saved page, and shows what its tokens can read and what the host site needs.
+// Publishes a saved page on one screen: its rows, its columns, and what that changes. The server works out each draft.
 import { useState } from "react";
-import { Dialog, ErrorNote, Field as Input, Form, Note, Select } from "../../components/basics";
+import { Dialog, ErrorNote, Field as Input, Note, Select, Warnings } from "../../components/basics";
 import { Icon } from "../../components/Icon";
-import { select } from "../../lib/api";
-import { RelationName, relationSQL, relationTitle } from "../../lib/columns";
-import { useAction, useLoad, useSession } from "../../lib/hooks";
+import { relationTitle } from "../../lib/columns";
+import { sentence } from "../../lib/format";
+import { useAction, useDebounced, useLoad, useSession } from "../../lib/hooks";
 import { loadEmbedOrigins } from "./EmbeddedPage";
-import { Field } from "./fields";
+import { ColumnChoices, leftOutClause, Snippet, ViewAsForm } from "./embedParts";
+import { Model } from "./model";
 import {
   admitsVisitors,
+  Draft,
+  draftPublication,
   frameSnippet,
   Publication,
   publish,
+  PublishOptions,
   readPublication,
   tokenSnippet,
   unpublish,
 } from "./publication";
 import { ExploreState } from "./state";
-import { viewAsLink } from "./ViewAsPage";
 
 const ACCESS = {
-  locked: "those that match the locked filters in its token",
-  unfiltered: "all rows",
-  users: "those that the row policies give its token's user",
+  locked: "those of one customer, by a locked column",
+  unfiltered: "all rows, or those that a role's policies give",
+  users: "those that the policies give the token's own user",
 };
 type Access = keyof typeof ACCESS;
-
-const PROTECTION = `
-  SELECT c.relrowsecurity AS has_policy, c.relkind = 'v' AS is_view
-  FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-  WHERE n.nspname = $1 AND c.relname = $2`;
-
-/** The warning about a relation; undefined where row policies apply. */
-async function exposure(relation: RelationName): Promise<string | undefined> {
-  const [found] = await select<{ has_policy: boolean; is_view: boolean }>(PROTECTION, relation.schema, relation.name);
-  if (found?.has_policy) return undefined;
-  const title = relationTitle(relation);
-  return found?.is_view
-    ? `${title} is a view: it reads its tables as its owner, to whom their row policies may not apply. ` +
-        "Check that it shows each viewer only their rows."
-    : `${title} has no row policy: every viewer can read all its rows.`;
-}
-
-function audience(published: Publication | null): string {
-  if (!published) return "The page is not published, so no token opens it.";
-  return admitsVisitors(published)
-    ? "The page is published."
-    : "The page is published only for this server's users. Publish it below to let your site's tokens open it.";
-}
-
-interface FormProps {
-  name: string;
-  published: Publication | null;
-  /** The names of the fields that can be locked. */
-  columns: string[];
-  /** One for each relation without row policies. */
-  warnings: string[];
-  needsRole: boolean;
-  onChanged: () => void;
-}
-
-function PublishForm({ name, published, columns, warnings, needsRole, onChanged }: FormProps) {
-  const isForUsers = needsRole && !(published && admitsVisitors(published));
-  const [access, setAccess] = useState<Access>(published?.unfiltered ? "unfiltered" : isForUsers ? "users" : "locked");
-  const [chosen, setChosen] = useState(published?.locked ?? []);
-  const [role, setRole] = useState(published?.role ?? "");
-  const action = useAction();
-  const locked = access === "locked" ? chosen : [];
-  const hasRole = access !== "users" && (needsRole || !!published?.role);
-  const options = { locked, unfiltered: access === "unfiltered", role: (hasRole && role.trim()) || null };
-  return (
-    <Form onSubmit={() => action.run(() => publish(name, options).then(onChanged))}>
-      <Select
-        label="The rows that a visitor sees"
-        options={Object.keys(ACCESS)}
-        titles={Object.values(ACCESS)}
-        value={access}
-        onChange={(value) => setAccess(value as Access)}
-      />
-      {access === "locked" && (
-        <div className="row wrap">
-          <Select
-            label="Lock a column"
-            none="Choose…"
-            options={columns.filter((column) => !chosen.includes(column))}
-            value=""
-            onChange={(column) => setChosen([...chosen, column])}
-          />
-          {chosen.map((column) => (
-            <button
-              key={column}
-              type="button"
-              aria-label={`Unlock ${column}`}
-              onClick={() => setChosen(chosen.filter((other) => other !== column))}
-            >
-              {column}
-              <Icon name="close" />
-            </button>
-          ))}
-        </div>
-      )}
-      {hasRole && (
-        <Input label="Role whose row policies apply" value={role} onChange={(event) => setRole(event.target.value)} />
-      )}
-      {!locked.length &&
-        warnings.map((warning) => (
-          <p key={warning} className="warning" role="status">
-            {warning}
-          </p>
-        ))}
-      <ErrorNote error={action.error} />
-      <div className="row">
-        <button className="primary" disabled={action.isBusy || (access === "locked" && !locked.length)}>
-          Publish
-        </button>
-        {published && (
-          <button type="button" className="danger" onClick={() => action.run(() => unpublish(name).then(onChanged))}>
-            Unpublish
-          </button>
-        )}
-      </div>
-    </Form>
-  );
-}
-
-function Published({ published }: { published: Publication }) {
-  const { relations, locked, role, problem } = published;
-  const rows = (isProtected: boolean, isRoot: boolean) =>
-    [
-      locked.length ? (isRoot ? `locked by ${locked.join(", ")}` : "only through the locked rows") : "",
-      isProtected ? `row policies${role ? ` of ${role}` : ""}` : "",
-    ].filter(Boolean);
-  return (
-    <>
-      <h2>What is published</h2>
-      <ErrorNote error={problem && `The page is closed to visitors: ${problem}. Check it, and publish it again.`} />
-      <table aria-label="Published relations">
-        <thead>
-          <tr>
-            <th>Relation</th>
-            <th>Columns</th>
-            <th>Rows</th>
-          </tr>
-        </thead>
-        <tbody>
-          {relations.map((relation, index) => (
-            <tr key={relationSQL(relation)}>
-              <td>{relationTitle(relation)}</td>
-              <td>{relation.columns.join(", ")}</td>
-              <td>{rows(relation.protected, !index).join("; ") || "not protected"}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </>
-  );
-}
-
-function Snippet({ title, text }: { title: string; text: string }) {
-  const [copied, setCopied] = useState<string>();
-  const action = useAction();
-  // Browsers have no clipboard for a page under plain HTTP.
-  const copy = () => action.run(() => navigator.clipboard.writeText(text).then(() => setCopied(text)));
-  return (
-    <section className="stack" aria-label={title}>
-      <div className="row">
-        <h2 className="grow">{title}</h2>
-        {isSecureContext && <button onClick={copy}>{copied === text ? "Copied" : "Copy"}</button>}
-      </div>
-      <ErrorNote error={action.error} />
-      <pre className="card">{text}</pre>
-    </section>
-  );
-}
-
-function Usage({ name, published }: { name: string; published: Publication }) {
-  const [values, setValues] = useState<Record<string, string>>({});
-  function view({ user, claims = "{}" }: Record<string, string>) {
-    const filters = Object.fromEntries(published.locked.map((column) => [column, values[column]]));
-    const given = published.locked.length ? JSON.stringify({ leibrix_filters: filters }) : claims;
-    location.hash = viewAsLink(name, given, user);
-  }
-  return (
-    <>
-      <h2>Try it</h2>
-      <Form onSubmit={view}>
-        <div className="row wrap">
-          {published.locked.map((column) => (
-            <Input
-              key={column}
-              label={column}
-              required
-              onChange={(event) => setValues({ ...values, [column]: event.target.value })}
-            />
-          ))}
-          {!admitsVisitors(published) && (
-            <>
-              <Input label="User" name="user" required />
-              <Input label="Claims" name="claims" placeholder='{"customer": 7}' />
-            </>
-          )}
-          <button>View as</button>
-        </div>
-      </Form>
-      <Snippet title="Your server signs a token" text={tokenSnippet(name, published, values)} />
-      <Snippet title="Your page shows the frame" text={frameSnippet(new URL("embed", location.href))} />
-    </>
-  );
-}
 
 interface Props {
   name: string;
   /** As it is saved. */
   state: ExploreState;
-  fields: Field[];
+  model?: Model;
   onClose: () => void;
 }
 
-export function EmbedDialog({ name, state, fields, onClose }: Props) {
+interface Stored {
+  published: Publication | null;
+  /** The draft with the default columns, and without a lock. */
+  defaults: Draft;
+}
+
+interface Choice {
+  access: Access;
+  locked: string[];
+  role: string;
+  columns: string[];
+}
+
+/** What is published, so that a new column, or one that took another's name, is opened only by a click. */
+function initialChoice({ published, defaults }: Stored): Choice {
+  const isForUsers = published && !admitsVisitors(published) && published.relations.some((one) => one.protected);
+  return {
+    access: published?.unfiltered ? "unfiltered" : isForUsers ? "users" : "locked",
+    locked: published?.locked ?? [],
+    role: published?.role ?? "",
+    columns: published ? defaults.choices.filter((one) => one.published).map(({ name }) => name) : defaults.columns,
+  };
+}
+
+const optionsOf = ({ access, locked, role, columns }: Choice): PublishOptions => ({
+  locked: access === "locked" ? locked : [],
+  unfiltered: access === "unfiltered",
+  role: (access !== "users" && role.trim()) || null,
+  columns,
+});
+
+function status(published: Publication | null): string {
+  if (!published) return "The page is not published, so no token opens it.";
+  if (!admitsVisitors(published)) return "So far the page is published only for this server's users.";
+  return `The page is published, ${published.unfiltered ? "unfiltered" : `locked by ${published.locked.join(", ")}`}.`;
+}
+
+function exposure({ access }: Choice, { relations }: Draft): string[] {
+  const open = relations.filter((one) => !one.protected).map(relationTitle);
+  if (access === "locked" || !open.length) return [];
+  return [`no lock or row policy restricts ${open.join(", ")}, so a visitor may read other customers' rows`];
+}
+
+function RowChoice(props: Stored & { choice: Choice; change: (part: Partial<Choice>) => void }) {
+  const { published, defaults, choice, change } = props;
+  const { access, locked, role } = choice;
+  const lockable = defaults.choices.filter((one) => one.lockable && !locked.includes(one.name));
+  const hasRole = access !== "users" && (!!published?.role || defaults.relations.some((one) => one.protected));
+  return (
+    <div className="row wrap">
+      <Select
+        label="The rows that a visitor sees"
+        options={Object.keys(ACCESS)}
+        titles={Object.values(ACCESS)}
+        value={access}
+        onChange={(value) => change({ access: value as Access })}
+      />
+      {access === "locked" && (
+        <Select
+          label="Lock a column"
+          none="Choose…"
+          options={lockable.map(({ name }) => name)}
+          value=""
+          onChange={(column) => change({ locked: [...locked, column] })}
+        />
+      )}
+      {optionsOf(choice).locked.map((column) => (
+        <button
+          key={column}
+          aria-label={`Unlock ${column}`}
+          onClick={() => change({ locked: locked.filter((other) => other !== column) })}
+        >
+          Locked: {column}
+          <Icon name="close" />
+        </button>
+      ))}
+      {hasRole && (
+        <Input label="Role whose row policies apply" value={role} onChange={(e) => change({ role: e.target.value })} />
+      )}
+    </div>
+  );
+}
+
+function Changes({ changes }: { changes: string[] }) {
+  return (
+    <section aria-label="Changes">
+      <h2>Changes since it was last published</h2>
+      {changes.length ? <ul>{changes.map((one) => <li key={one}>{sentence(one)}</li>)}</ul> : <p>None.</p>}
+    </section>
+  );
+}
+
+function PublishForm({ name, state, model, stored, reload }: Props & { stored: Stored; reload: () => void }) {
+  const { published, defaults } = stored;
+  const [choice, setChoice] = useState(() => initialChoice(stored));
+  const [values, setValues] = useState<Record<string, string>>({});
+  const change = (part: Partial<Choice>) => setChoice({ ...choice, ...part });
+  const action = useAction();
+  const settled = useDebounced(choice);
+  const { data: draft = defaults, error, isLoading } = useLoad(
+    () => draftPublication(name, optionsOf(settled)),
+    [settled, published],
+  );
+  const lacksLock = choice.access === "locked" && !choice.locked.length;
+  const lacksFilter = draft.left_out.some(({ kind }) => kind === "filter");
+  const isReviewed = settled === choice && !isLoading && !error;
+  // A first save publishes for users, which is no news to someone who has come to lock the page.
+  const current = published && (admitsVisitors(published) || choice.access === "users") ? published : undefined;
+  const warnings = [
+    ...draft.left_out.map((part) => leftOutClause(part, model)),
+    ...(draft.warnings ?? []),
+    ...exposure(choice, defaults),
+    ...(draft.problem && !lacksFilter ? [`the page would be closed: ${draft.problem}`] : []),
+  ];
+  return (
+    <>
+      <div className="sides">
+        <div className="stack">
+          <RowChoice {...stored} choice={choice} change={change} />
+          <p className="muted">Visitors can read every checked column of their rows, even if no tile shows it.</p>
+          <ColumnChoices
+            state={state}
+            choices={defaults.choices}
+            checked={choice.columns}
+            onChange={(columns) => change({ columns })}
+          />
+        </div>
+        <div className="stack">
+          {!published?.problem && <p role="status">{status(published)}</p>}
+          <ErrorNote error={published?.problem && `The page is closed to visitors: ${published.problem}.`} />
+          {current && draft !== defaults && <Changes changes={draft.changes} />}
+          {draft !== defaults && <Warnings clauses={warnings} />}
+          <ErrorNote error={error ?? action.error} />
+          {lacksLock && <p className="muted">Lock the column that tells your customers apart.</p>}
+          <div className="row">
+            <button
+              className="primary"
+              disabled={action.isBusy || !isReviewed || lacksLock || lacksFilter}
+              onClick={() => action.run(() => publish(name, optionsOf(choice)).then(reload))}
+            >
+              Publish
+            </button>
+            {current && (
+              <button className="danger" onClick={() => action.run(() => unpublish(name).then(reload))}>
+                Unpublish
+              </button>
+            )}
+          </div>
+          <h2>View the published page as a customer</h2>
+          {current && <ViewAsForm name={name} published={current} values={values} onChange={setValues} />}
+          {!current && <p className="muted">Publish it first.</p>}
+        </div>
+      </div>
+      {current && (
+        <details>
+          <summary>Code for your site</summary>
+          <div className="halves">
+            <Snippet title="Your server answers /token with this" text={tokenSnippet(name, current, values)} />
+            <Snippet title="Your page shows the frame" text={frameSnippet(new URL("embed", location.href))} />
+          </div>
+        </details>
+      )}
+    </>
+  );
+}
+
+export function EmbedDialog(props: Props) {
+  const { name, onClose } = props;
   const { user } = useSession();
-  const all = [state.relation, ...state.joins.map(({ relation }) => relation)];
-  const relations = [...new Map(all.map((relation) => [relationSQL(relation), relation])).values()];
   const { data, error, reload } = useLoad(async () => {
     if (!user.is_administrator) return undefined;
-    const [origins, published, warnings] = await Promise.all([
-      loadEmbedOrigins(),
-      readPublication(name),
-      Promise.all(relations.map(exposure)),
-    ]);
-    return { origins, published, warnings: warnings.flatMap((warning) => warning ?? []) };
+    return Promise.all([loadEmbedOrigins(), readPublication(name)]);
   }, []);
-  const lockable = fields.filter(({ join, path }) => !path && (!join || state.joins.some((one) => one.name === join)));
+  const defaults = useLoad(async () => (user.is_administrator ? draftPublication(name, {}) : undefined), []);
+  const [origins, published = null] = data ?? [];
+  const action = useAction();
   return (
-    <Dialog title={`Embed ${name}`} onClose={onClose}>
+    <Dialog title={`Embed ${name}`} isWide onClose={onClose}>
       <div className="stack embed-dialog">
-        <ErrorNote error={error} />
+        <ErrorNote error={error ?? action.error ?? defaults.error} />
         {!user.is_administrator && <Note>Only an administrator can publish a page for another site.</Note>}
-        {data && (
+        {defaults.error && published && (
+          <button className="danger" onClick={() => action.run(() => unpublish(name).then(reload))}>Unpublish</button>
+        )}
+        {origins && defaults.data && (
           <>
-            <p className={data.origins.length ? undefined : "warning"}>
-              {audience(data.published)}{" "}
-              {data.origins.length
-                ? `It may be framed by ${data.origins.join(", ")}.`
-                : "No site may frame it yet. Name yours in the server's setting embed_origins."}
+            <PublishForm {...props} stored={{ published, defaults: defaults.data }} reload={reload} />
+            <p className={origins.length ? "muted" : "warning"}>
+              {origins.length
+                ? `It may be framed by ${origins.join(", ")}.`
+                : "No site may frame it yet. Start the server with --embed-origins and --embed-secret-file."}
             </p>
-            <PublishForm
-              name={name}
-              published={data.published}
-              columns={lockable.map((field) => field.name)}
-              warnings={data.warnings}
-              needsRole={
-                data.warnings.length < relations.length || !!data.published?.relations.some((one) => one.protected)
-              }
-              onChanged={reload}
-            />
-            {data.published && <Published published={data.published} />}
-            {data.published && <Usage name={name} published={data.published} />}
           </>
         )}
       </div>

@@ -2,8 +2,10 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "react";
 import { ErrorNote, Note } from "../../components/basics";
 import { Failure, request, setAuthorization } from "../../lib/api";
+import { setLocale } from "../../lib/format";
 import { attempt, useLoad, useWindowEvent } from "../../lib/hooks";
-import { FrameOptions, parseFrameOptions, parseHostFilters, viewerOf } from "./hostMessages";
+import { FrameOptions, parseFrameOptions, styleVariables } from "./frameOptions";
+import { formatHostFilters, parseHostFilters, parseToken, viewerOf } from "./hostMessages";
 import { PublishedPage, View } from "./PublishedPage";
 import { Filter } from "./state";
 import { EmbeddedContext } from "./tileParts";
@@ -18,7 +20,7 @@ export const loadEmbedOrigins = async (): Promise<string[]> =>
 const tellHost = (origins: string[], message: object) =>
   origins.forEach((origin) => parent.postMessage(message, origin));
 
-function Frame({ origins }: { origins: string[] }) {
+function Frame({ origins, options }: { origins: string[]; options: FrameOptions }) {
   const [viewer, setViewer] = useState<string>();
   const [kept, setKept] = useState<{ viewer: string; view: View }>();
   const [hostFilters, setHostFilters] = useState<{ value?: Filter[]; error?: Failure }>({ value: [] });
@@ -35,10 +37,15 @@ function Frame({ origins }: { origins: string[] }) {
     if (source !== parent || !origins.includes(origin)) return;
     host.current.origins = [origin];
     if (data?.type === "leibrix:filters") setHostFilters(attempt(() => parseHostFilters(data.filters)));
-    if (data?.type !== "leibrix:token" || typeof data.token !== "string") return;
-    setViewer(viewerOf(data.token));
+    if (data?.type !== "leibrix:token") return;
+    const token = parseToken(data.token);
+    if (!token) {
+      console.warn("Leibrix: the message leibrix:token must hold the signed token alone, and not a page or JSON.");
+      return setRefusal(new Error("Your session has ended. Reload the page to continue."));
+    }
+    setViewer(viewerOf(token));
     setRefusal(undefined);
-    setAuthorization(`Bearer ${data.token}`);
+    setAuthorization(`Bearer ${token}`);
   });
   useEffect(askForToken, []);
   // The refused requests wait for the next token. If none is accepted, the figures leave the screen.
@@ -55,6 +62,11 @@ function Frame({ origins }: { origins: string[] }) {
       hostFilters={hostFilters.value}
       view={kept?.viewer === viewer ? kept.view : undefined}
       onChange={(view) => setKept({ viewer, view })}
+      onFilter={({ filters, range = null }) =>
+        tellHost(host.current.origins, { type: "leibrix:filters-changed", filters: formatHostFilters(filters), range })
+      }
+      hasTitle={options.hasTitle}
+      zone={options.zone}
     />
   );
 }
@@ -76,6 +88,12 @@ export function EmbeddedPage() {
   const [{ value: options, error: unreadable }] = useState(() => attempt(() => parseFrameOptions(location.search)));
   const main = useRef<HTMLElement>(null);
   useTheme(options?.theme ?? "light");
+  useLayoutEffect(() => {
+    if (!options) return;
+    if (options.locale) setLocale(options.locale);
+    const { style } = document.documentElement;
+    for (const [name, value] of Object.entries(styleVariables(options))) style.setProperty(name, value);
+  }, []);
   useEffect(() => {
     if (!origins || !options?.fitsContent) return undefined;
     const observer = new ResizeObserver(([{ contentRect }]) =>
@@ -90,7 +108,7 @@ export function EmbeddedPage() {
     <EmbeddedContext.Provider value={options}>
       <main ref={main} className={options?.fitsContent ? "embedded fitted" : "embedded"}>
         <ErrorNote error={error ?? unreadable ?? misplaced} />
-        {origins && options && !misplaced && <Frame origins={origins} />}
+        {origins && options && !misplaced && <Frame origins={origins} options={options} />}
       </main>
     </EmbeddedContext.Provider>
   );

@@ -9,6 +9,7 @@ import { attempt, useLoad, useSession } from "../../lib/hooks";
 import { listSaved, SavedItem } from "../../lib/saved";
 import { Dataset, health } from "../datasets/DatasetDetails";
 import { reach } from "./keys";
+import { admitsVisitors, listPublications, Publication } from "./publication";
 import { loadTables } from "./related";
 import { exploreLink, parseState, savedPageLink } from "./state";
 
@@ -59,7 +60,17 @@ function RelationCard({ relation }: { relation: Relation }) {
   );
 }
 
-function SavedCard({ item, onDeleted }: { item: SavedItem; onDeleted: () => void }) {
+function PublishedBadge({ item, published }: { item: SavedItem; published: Publication }) {
+  if (published.problem) return <span className="badge bad" title={published.problem}>Closed</span>;
+  if (!admitsVisitors(published)) {
+    return <span className="badge" title="Published only for the tokens of this server's users">Users only</span>;
+  }
+  if (published.content === item.content) return <span className="badge good">Published</span>;
+  return <span className="badge busy" title="Visitors have an earlier version">Published earlier</span>;
+}
+
+function SavedCard(props: { item: SavedItem; published?: Publication; onDeleted: () => void }) {
+  const { item, published, onDeleted } = props;
   const { value: state } = attempt(() => parseState(item.content));
   const about = state ? relationTitle(state.relation) : "cannot be read";
   return (
@@ -71,6 +82,7 @@ function SavedCard({ item, onDeleted }: { item: SavedItem; onDeleted: () => void
           {about} · {item.owner} · {new Date(item.saved_at_ms).toLocaleDateString()}
         </small>
       </a>
+      {published && <PublishedBadge item={item} published={published} />}
       <DeleteSaved kind="pages" item={item} onDeleted={onDeleted} />
     </div>
   );
@@ -82,6 +94,7 @@ export function ExploreHome() {
   const relations = useLoad(() => loadRelations(user.tenant), [], 5_000);
   const reached = useLoad(loadReach, [relations.data?.length]);
   const saved = useLoad(() => listSaved("pages"), []);
+  const publications = useLoad(async () => (user.is_administrator ? listPublications() : []), []);
   const matches = (name: string) => name.toLowerCase().includes(search.toLowerCase());
   const found = relations.data?.filter((relation) => matches(relationTitle(relation))) ?? [];
   // Fact tables first.
@@ -103,13 +116,18 @@ export function ExploreHome() {
       state={reached.data || reached.error ? relations : { ...relations, data: undefined }}
       actions={actions}
     >
-      <ErrorNote error={saved.error} />
+      <ErrorNote error={saved.error ?? publications.error} />
       {pages.length > 0 && (
         <>
           <h2>Saved pages</h2>
           <div className="entries">
             {pages.map((item) => (
-              <SavedCard key={item.name} item={item} onDeleted={saved.reload} />
+              <SavedCard
+                key={item.name}
+                item={item}
+                published={publications.data?.find(({ name }) => name === item.name)}
+                onDeleted={saved.reload}
+              />
             ))}
           </div>
         </>

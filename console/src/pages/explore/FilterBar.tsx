@@ -126,7 +126,7 @@ function NewFilter(props: Omit<EditorProps, "field">) {
       {(one) => (
         <button key={one.name} className="option" onClick={() => setField(one)}>
           <span className="clip">{one.label}</span>
-          <small className="grow number muted clip">{one.type.toLowerCase()}</small>
+          {!props.scope.isPublished && <small className="grow number muted clip">{one.type.toLowerCase()}</small>}
         </button>
       )}
     </SearchList>
@@ -187,7 +187,7 @@ export function FilterBar(props: Props) {
           Clear all
         </button>
       )}
-      {!filters.length && <span className="muted secondary">or click a value in a leaderboard</span>}
+      {!filters.length && <span className="muted secondary">or click a value below</span>}
     </div>
   );
 }

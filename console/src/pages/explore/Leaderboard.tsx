@@ -5,7 +5,7 @@ import { percent } from "../../lib/format";
 import { useAction, useDebounced } from "../../lib/hooks";
 import { exportDimension } from "./exports";
 import { Field } from "./fields";
-import { BoundMeasure, measureText, shortTitle } from "./measures";
+import { BoundMeasure, columnText, measureText, shortTitle } from "./measures";
 import { Entry, useRanking } from "./ranking";
 import { Scope } from "./scope";
 import { ExploreState, toggled } from "./state";
@@ -78,6 +78,10 @@ function ChangeCell({ entry, measure, isAbsolute }: { entry: Entry; measure: Bou
   );
 }
 
+/** For each measure, the function that writes its column. */
+const columnTexts = ({ measures, entries }: { measures: BoundMeasure[]; entries: Entry[] }, compactFrom?: number) =>
+  measures.map((measure, index) => columnText(measure, entries.map(({ numbers }) => numbers[index]), compactFrom));
+
 export function Leaderboard(props: Props) {
   const { scope, dimension, update } = props;
   const limit = scope.dimensions.length > 2 ? BOARD_ROWS.several : BOARD_ROWS.few;
@@ -86,6 +90,7 @@ export function Leaderboard(props: Props) {
   const expand = () => update({ expanded: dimension.name });
   // Such as the visitor's own name.
   if (board?.isOneValue) return null;
+  const [text] = board ? columnTexts(board, 100_000) : [];
   return (
     <section className="board" aria-label={dimension.label} aria-busy={isLoading}>
       <table className="ranking">
@@ -115,7 +120,7 @@ export function Leaderboard(props: Props) {
               <tr key={JSON.stringify(entry.value)} {...row}>
                 {cell}
                 <td className="number" title={String(entry.numbers[0] ?? "")}>
-                  {measureText(board.measures[0], entry.numbers[0], 100_000)}
+                  {text!(entry.numbers[0])}
                 </td>
                 {board.hasShares && <td className="number muted">{percent(entry.share)}</td>}
                 {board.compares && (
@@ -152,6 +157,7 @@ export function DimensionTable(props: Props) {
   const request = { dimension, measures: scope.measures, limit: TABLE_ROWS, search: useDebounced(search) };
   const { data, error, isLoading } = useRanking(scope, request);
   const table = error ? undefined : data?.value;
+  const texts = table ? columnTexts(table) : [];
   const sorted = table?.sortsByChange ? undefined : table?.place;
   const exporting = useAction();
   const exports = useContext(EmbeddedContext)?.exports ?? true;
@@ -200,7 +206,7 @@ export function DimensionTable(props: Props) {
                     {entry.numbers.map((number, index) => (
                       <Fragment key={index}>
                         <td className="number" title={String(number ?? "")}>
-                          {measureText(table.measures[index], number)}
+                          {texts[index](number)}
                         </td>
                         {index === table.place && table.hasShares && (
                           <td className="number muted">{percent(entry.share)}</td>

@@ -8,7 +8,7 @@ import { downloadFile } from "../../lib/csv";
 import { attempt, useAction, useDebounced, useLoad } from "../../lib/hooks";
 import { isNumber } from "./fields";
 import { bindMeasure, measureText, repeatedSummand } from "./measures";
-import { checkModel, columnSettings, ModelColumn, ModelFile, ModelMeasure, writeModel } from "./modelFile";
+import { checkModel, columnKey, columnSettings, ModelColumn, ModelFile, ModelMeasure, writeModel } from "./modelFile";
 import { FieldSelect } from "./pickers";
 import { findField, Scope } from "./scope";
 import { totalSQL } from "./statements";
@@ -121,7 +121,8 @@ function Measures({ draft, onChange }: PartProps) {
 function Columns({ scope, draft, onChange }: PartProps) {
   const { fields } = scope.model;
   function change(name: string, part: ModelColumn) {
-    const columns = Object.entries({ ...draft.columns, [name]: { ...columnSettings(draft, name), ...part } });
+    const key = columnKey(draft, name) ?? name;
+    const columns = Object.entries({ ...draft.columns, [key]: { ...columnSettings(draft, name), ...part } });
     onChange({ ...draft, columns: Object.fromEntries(columns.filter(([, one]) => Object.values(one).some(Boolean))) });
   }
   return (
@@ -183,7 +184,13 @@ function Columns({ scope, draft, onChange }: PartProps) {
   );
 }
 
-export function ModelEditor({ scope, onSaved, onClose }: { scope: Scope; onSaved: () => void; onClose: () => void }) {
+interface Props {
+  scope: Scope;
+  onSaved: (notices: string[]) => void;
+  onClose: () => void;
+}
+
+export function ModelEditor({ scope, onSaved, onClose }: Props) {
   const title = relationTitle(scope.relation);
   const [tab, setTab] = useState("Measures");
   const [text, setText] = useState(fileText(scope.model.file.model));
@@ -238,7 +245,7 @@ export function ModelEditor({ scope, onSaved, onClose }: { scope: Scope; onSaved
         <div className="row">
           <p className="grow muted">
             All users of the tenant get this model; only the owner of {title} or an administrator can save it. The
-            preview is over the rows that the page shows.
+            preview is over the rows that the page shows. Hiding a column also removes it from published pages.
           </p>
           <button className="primary" disabled={!isSound || action.isBusy} onClick={save}>
             Save the model

@@ -1,7 +1,7 @@
 // The ranking measure by two dimensions. Totals come from the server, since averages and unique counts do not add up.
 import { Empty, ErrorNote, Note } from "../../components/basics";
 import { Field, isGroupable } from "./fields";
-import { measureText } from "./measures";
+import { columnText } from "./measures";
 import { FieldSelect, RankSelect } from "./pickers";
 import { toValue } from "./ranking";
 import { Scope } from "./scope";
@@ -37,10 +37,11 @@ function PivotTable({ scope, rowField, columnField }: { scope: Scope; rowField: 
   if (error || !data) return error ? <ErrorNote error={error} /> : <Note>Loading…</Note>;
   const { rank, rows, columns, cells, largest, total } = data.value;
   if (!rows.entries.length) return <Note>No rows match.</Note>;
+  const text = columnText(rank, [...cells.values(), total]);
   const cell = (key: string, number: number | null | undefined, isShaded = false) => (
     <td key={key} className={isShaded ? "number shaded" : "number total"} title={String(number ?? "")}>
       {isShaded && <i style={{ opacity: largest && (0.4 * Math.abs(number ?? 0)) / largest }} />}
-      {measureText(rank, number)}
+      {text(number)}
     </td>
   );
   return (
@@ -95,7 +96,7 @@ export function Pivot({ scope, update }: { scope: Scope; update: (change: Partia
   return (
     <section className="card pivot" aria-label="Pivot">
       <header className="row filters">
-        <RankSelect label="Measure" scope={scope} update={update} />
+        <RankSelect label={scope.isPublished ? "Figure" : "Measure"} scope={scope} update={update} />
         <FieldSelect label="Down" fields={fields} value={rows} onChange={(pivotRows) => update({ pivotRows })} />
         <FieldSelect
           label="Across"
@@ -107,7 +108,7 @@ export function Pivot({ scope, update }: { scope: Scope; update: (change: Partia
       {rows && columns && rows.name !== columns.name ? (
         <PivotTable scope={scope} rowField={rows} columnField={columns} />
       ) : (
-        <Empty icon="table" title="Choose two dimensions">
+        <Empty icon="table" title={`Choose two ${scope.isPublished ? "breakdowns" : "dimensions"}`}>
           One goes down, and another across.
         </Empty>
       )}

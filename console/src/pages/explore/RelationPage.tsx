@@ -1,5 +1,6 @@
 // A dashboard within the console: with its title, its model, and saving and embedding.
 import { useState } from "react";
+import { Warnings } from "../../components/basics";
 import { Icon } from "../../components/Icon";
 import { SaveDialog } from "../../components/Saved";
 import { relationTitle } from "../../lib/columns";
@@ -16,7 +17,8 @@ import { LIVE_MS } from "./useTile";
 
 const SAVING =
   "All users of the tenant see its name and the values of its filters. " +
-  "Each opens it with their own privileges and row policies. An administrator's save also publishes it for embedding.";
+  "Each opens it with their own privileges and row policies. " +
+  "An administrator's save also updates a published page, but opens no further columns.";
 
 interface Props {
   state: ExploreState;
@@ -31,6 +33,7 @@ export function RelationPage({ state, saved, show, onSaved }: Props) {
   const { relation, title, isLive } = state;
   const status = useLoad(() => datasetStatus(relation, user.tenant), [isLive], isLive ? LIVE_MS : undefined);
   const [dialog, setDialog] = useState<"model" | "embed" | "save">();
+  const [notices, setNotices] = useState<string[]>([]);
   const close = () => setDialog(undefined);
   const savedState = saved && attempt(() => parseState(saved.content)).value;
   const isChanged = savedState && formatState({ ...savedState, title }) !== formatState(state);
@@ -64,14 +67,16 @@ export function RelationPage({ state, saved, show, onSaved }: Props) {
         <button disabled={!scope} onClick={() => setDialog("model")}>
           Model
         </button>
-        {savedState && <button onClick={() => setDialog("embed")}>Embed</button>}
+        {savedState && <button onClick={() => (setNotices([]), setDialog("embed"))}>Embed</button>}
         <button className="primary" disabled={!scope} onClick={() => setDialog("save")}>
           <Icon name="save" />
           Save
         </button>
-        {scope && dialog === "model" && <ModelEditor scope={scope} onSaved={reloadModel} onClose={close} />}
+        {scope && dialog === "model" && (
+          <ModelEditor scope={scope} onSaved={(effects) => (setNotices(effects), reloadModel())} onClose={close} />
+        )}
         {savedState && dialog === "embed" && (
-          <EmbedDialog name={saved.name} state={savedState} fields={scope?.model.fields ?? []} onClose={close} />
+          <EmbedDialog name={saved.name} state={savedState} model={scope?.model} onClose={close} />
         )}
         {saving && (
           <SaveDialog
@@ -79,7 +84,10 @@ export function RelationPage({ state, saved, show, onSaved }: Props) {
             name={title ?? relationTitle(relation)}
             content={formatState(saving)}
             about={SAVING}
-            onSaved={(name) => onSaved({ ...saving, title: name })}
+            onSaved={(name, reason) => {
+              setNotices(reason ? [`saved, but ${reason}. Review and publish it under Embed`] : []);
+              onSaved({ ...saving, title: name });
+            }}
             onClose={close}
           />
         )}
@@ -89,6 +97,7 @@ export function RelationPage({ state, saved, show, onSaved }: Props) {
 
   return (
     <Dashboard state={state} show={show} origin={{ tenant: user.tenant }} heading={heading} actions={actions}>
+      <Warnings clauses={notices} />
       {status.data?.reason && (
         <p className="warning" role="status">
           <strong>This data may be out of date.</strong> {status.data.reason}

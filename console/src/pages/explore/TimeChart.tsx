@@ -27,7 +27,7 @@ interface Props {
 }
 
 const MARGIN = { top: 20, right: 48, bottom: 20, left: 8 };
-const LABEL_WIDTH = 100;
+const LABEL_WIDTH = { short: 80, year: 100 };
 
 /** Round values from zero, or below it, to the largest. */
 function ticks(values: number[]): number[] {
@@ -64,7 +64,9 @@ export function TimeChart({ title, series, text, isPercent, hovered, onHover, on
   const last = starts.length - 1;
   const earlier = previous?.values.slice(0, starts.length) ?? [];
   const levels = ticks([...values, ...earlier, ...parts.flat()].filter((value): value is number => value != null));
-  const [right, bottom] = [width - MARGIN.right, height - MARGIN.bottom];
+  // Some locales write 250.000 where English has 250K.
+  const axisWidth = Math.max(MARGIN.right, ...levels.map((level) => 10 + 6.5 * compact(level).length));
+  const [right, bottom] = [width - axisWidth, height - MARGIN.bottom];
   const x = (index: number) => MARGIN.left + (right - MARGIN.left) * (last ? index / last : 0.5);
   const y = (value: number) => bottom - ((bottom - MARGIN.top) * (value - levels[0])) / (levels.at(-1)! - levels[0]);
   const points = (list: Series["values"], run: number[]) =>
@@ -78,7 +80,8 @@ export function TimeChart({ title, series, text, isPercent, hovered, onHover, on
     .map((run) => `M${x(run[0])},${y(0)}L${points(values, run)}V${y(0)}z`)
     .join("");
   const axisForm = add(starts[0], 6, "month") < starts[last] ? "year" : "short";
-  const labelStep = Math.ceil(starts.length / Math.max(1, Math.floor((right - MARGIN.left) / LABEL_WIDTH)));
+  const labels = Math.max(axisForm === "year" ? 1 : 2, Math.floor((right - MARGIN.left) / LABEL_WIDTH[axisForm]));
+  const labelStep = Math.ceil(starts.length / labels);
   const at = hovered !== undefined && hovered <= last ? hovered : undefined;
 
   const clamp = (index: number) => Math.min(last, Math.max(0, Math.round(index)));

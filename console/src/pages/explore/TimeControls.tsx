@@ -141,12 +141,12 @@ export function TimeControls(props: Props) {
 
 export function TimeColumn({ state, model, update }: Omit<Props, "time"> & { model: Model }) {
   const fields = model.fields.filter(({ time, isHidden }) => time && !isHidden);
-  if (!fields.length) return null;
+  if (fields.length < (model.isPublished ? 2 : 1)) return null;
   return (
     <span className="secondary">
       <FieldSelect
-        label="Time column"
-        none="None"
+        label={model.isPublished ? "Dates by" : "Time column"}
+        none={model.isPublished ? undefined : "None"}
         fields={fields}
         value={timeField(state, model)}
         onChange={(time = "") => update({ time, range: undefined, end: undefined, grain: undefined })}

@@ -25,9 +25,10 @@ export interface Field extends Column {
   label: string;
   column: string;
   join?: string;
-  /** Within a struct or a JSON document. */
+  /** Within a struct, a map or a JSON document. */
   path?: string[];
   isInDocument?: boolean;
+  isInMap?: boolean;
   /** Text such as `$1,200.50` or `57%`. */
   isNumberText?: boolean;
   time?: TimeEncoding;
@@ -38,7 +39,7 @@ export interface Field extends Column {
 }
 
 /** A field's SQL, qualified if the statement has joins. */
-export type Reference = (field: Pick<Field, "column" | "join" | "path" | "isInDocument">) => string;
+export type Reference = (field: Pick<Field, "column" | "join" | "path" | "isInDocument" | "isInMap">) => string;
 
 export const isDocument = ({ type }: Column) => /^JSONB?$/i.test(type);
 export const isNumber = (field: Field) => kindOf(field) === "number" || !!field.isNumberText;
@@ -71,6 +72,17 @@ export function nestedField(outer: Field, key: string, type: string): Field {
     time: kindOf({ name: key, type }) === "time" ? "native" : undefined,
   };
 }
+
+/** The type of a map's values, if its keys are texts and its values can be grouped. */
+export function mapValueType({ name, type }: Column): string | undefined {
+  const value = /^MAP\(VARCHAR, (.*)\)$/is.exec(type)?.[1];
+  return value && kindOf({ name, type: value }) !== "other" ? value : undefined;
+}
+
+export const mapField = (map: Field, key: string): Field => ({
+  ...nestedField(map, key, mapValueType(map)!),
+  isInMap: true,
+});
 
 const NESTING_MAX = 3;
 
@@ -114,9 +126,11 @@ export function documentFields(outer: Field, documents: unknown[], total = docum
   return fields.slice(0, DOCUMENT_FIELDS_MAX);
 }
 
-export function valueSQL({ column, path = [], isInDocument }: Parameters<Reference>[0], alias?: string): string {
+export function valueSQL(field: Parameters<Reference>[0], alias?: string): string {
+  const { column, path = [], isInDocument, isInMap } = field;
   const name = (alias === undefined ? "" : `${identifier(alias)}.`) + identifier(column);
   if (!path.length) return name;
+  if (isInMap) return `${name}[${literal(path[0])}]`;
   if (!isInDocument) return `(${name}).${path.map(identifier).join(".")}`;
   return `(${name}${path.map((key, index) => ` ${index < path.length - 1 ? "->" : "->>"} ${literal(key)}`).join("")})`;
 }

@@ -1,4 +1,4 @@
-// What the host of an embedded page sends.
+// What the host of an embedded page sends, and is told.
 import { Filter, parseFilter } from "./state";
 
 const TRANSIENT_CLAIMS = ["exp", "iat", "nbf", "jti"];
@@ -36,24 +36,13 @@ export function parseHostFilters(filters: unknown): Filter[] {
   return parsed;
 }
 
-export interface FrameOptions {
-  theme: "light" | "dark" | "auto";
-  exports: boolean;
-  /** The page is as high as its content, and tells the host how high that is. */
-  fitsContent: boolean;
-}
+/** In the form that `parseHostFilters` reads, so that a host can keep them and send them back. */
+export const formatHostFilters = (filters: Filter[]): object[] =>
+  filters.map(({ column, excludes, values, range, text }) => {
+    if (range) return { column, between: range };
+    return text === undefined ? { column, [excludes ? "not" : "in"]: values } : { column, contains: text };
+  });
 
-/** From the frame's URL: `?theme=dark&export=off&height=auto`. Other parameters may be a proxy's. */
-export function parseFrameOptions(search: string): FrameOptions {
-  const given = new URLSearchParams(search);
-  function choice<T extends string>(name: string, ...values: T[]): T {
-    const value = values.find((one) => one === (given.get(name) ?? values[0]));
-    if (!value) throw new Error(`The frame's parameter ${name} must be one of ${values.join(", ")}.`);
-    return value;
-  }
-  return {
-    theme: choice("theme", "light", "dark", "auto"),
-    exports: choice("export", "on", "off") === "on",
-    fitsContent: choice("height", "frame", "auto") === "auto",
-  };
-}
+/** Undefined for anything but a JSON Web Token, such as the login page of a site whose session has ended. */
+export const parseToken = (text: unknown): string | undefined =>
+  typeof text === "string" ? /^[\w=-]+\.[\w=-]+\.[\w=-]+$/.exec(text.trim())?.[0] : undefined;

@@ -1,6 +1,6 @@
 // A measure's name in a page's state, bound to fields and to its SQL.
 import { isInteger } from "../../lib/columns";
-import { amount, formatted } from "../../lib/format";
+import { amount, decimalsOf, fixed, formatted } from "../../lib/format";
 import { Field, isGroupable, isNumber, numberSQL, Reference } from "./fields";
 import { ParsedModel } from "./modelFile";
 import { Aggregate, AGGREGATES, factorsOf, Measure, measureKey } from "./state";
@@ -145,3 +145,19 @@ export const shortTitle = ({ name: { aggregate }, isAdditive }: BoundMeasure) =>
 
 export const measureText = ({ format }: BoundMeasure, value: number | null | undefined, compactFrom?: number) =>
   format && value != null ? formatted(value, format, compactFrom) : amount(value, compactFrom);
+
+type Figure = number | null | undefined;
+
+/** Writes the figures of one column with the same decimals, where each by itself would have its own. */
+export function columnText(measure: BoundMeasure, figures: Figure[], compactFrom = 1_000_000) {
+  const { format } = measure;
+  const sizes = figures.flatMap((figure) => (figure ? Math.abs(figure) : []));
+  const least = Math.min(...sizes);
+  const hasOwnDecimals = ["integer", "decimal", "percent"].includes(format ?? "") || (!format && least < 0.1);
+  const isWhole = Math.max(...sizes) >= 1_000 && least >= 10;
+  const decimals = isWhole || sizes.every(Number.isInteger) ? 0 : decimalsOf(format);
+  return (figure: Figure): string =>
+    figure == null || hasOwnDecimals || Math.abs(figure) >= compactFrom
+      ? measureText(measure, figure, compactFrom)
+      : fixed(figure, decimals, format);
+}

@@ -3,13 +3,25 @@ import { Column, query, select } from "../../lib/api";
 import { readableColumns, RelationName, relationTitle } from "../../lib/columns";
 import { attempt } from "../../lib/hooks";
 import { classify } from "./classify";
+import { findConstants } from "./constants";
 import { chooseDimensions, chooseMeasures, chooseTime } from "./defaults";
-import { columnField, documentFields, Field, isDocument, isGroupable, Join, structFields } from "./fields";
+import {
+  columnField,
+  documentFields,
+  Field,
+  isDocument,
+  isGroupable,
+  isNumber,
+  Join,
+  mapField,
+  mapValueType,
+  structFields,
+} from "./fields";
 import { columnSettings, ParsedModel, readModel } from "./modelFile";
 import { findTable, followKeys, loadTables, Related, withSavedJoins } from "./related";
 import { makeSample } from "./sample";
 import { Measure, ROWS } from "./state";
-import { documentsSQL, sampleSQL, scannedRowsSQL, Source } from "./statements";
+import { documentsSQL, mapKeysSQL, sampleSQL, scannedRowsSQL, Source } from "./statements";
 import { QUERY_OPTIONS } from "./useTile";
 
 /** Of the relation itself, and again of all related ones. */
@@ -27,6 +39,10 @@ export interface Model extends Source {
   isSmall: boolean;
   /** This user sees no rows, so nothing is known of the values. */
   isEmpty: boolean;
+  /** The fields that have one value in all of a visitor's rows. */
+  constants?: string[];
+  /** How many points a chart should have by default, where it has little room. */
+  pointsMax?: number;
 }
 
 export interface DatasetStatus {
@@ -40,7 +56,13 @@ export async function datasetStatus(relation: RelationName, tenant: string): Pro
   return (await select<DatasetStatus>(sql, tenant, relationTitle(relation)))[0];
 }
 
-async function loadFields(relation: RelationName, columns: Column[], related: Related[], signal: AbortSignal) {
+async function loadFields(
+  relation: RelationName,
+  columns: Column[],
+  related: Related[],
+  visit: Visit | undefined,
+  signal: AbortSignal,
+) {
   const own = columns.map((column) => columnField(column));
   const inDocuments = own
     .filter(isDocument)
@@ -50,10 +72,21 @@ async function loadFields(relation: RelationName, columns: Column[], related: Re
       const documents = rows.map(([text]) => attempt(() => JSON.parse(String(text))).value);
       return documentFields(field, documents);
     });
+  const named = visit ? [...visit.grouped, ...visit.shown] : [];
+  const inMaps = own
+    .filter(mapValueType)
+    .slice(0, DOCUMENT_COLUMNS_MAX)
+    .map(async (map) => {
+      const prefix = `${map.name}.`;
+      const keys = visit
+        ? named.flatMap((name) => (name.startsWith(prefix) ? name.slice(prefix.length) : []))
+        : (await query(mapKeysSQL(relation, map.column), {}, signal)).rows.map(([key]) => String(key));
+      return keys.map((key) => mapField(map, key));
+    });
   const all = [
     ...own,
     ...own.flatMap(structFields),
-    ...(await Promise.all(inDocuments)).flat(),
+    ...(await Promise.all([...inDocuments, ...inMaps])).flat(),
     ...related.flatMap(({ join, columns }) =>
       columns.filter(({ name }) => !join.referenced.includes(name)).map((column) => columnField(column, join)),
     ),
@@ -99,7 +132,35 @@ function modelMeasures({ model, expressions }: ParsedModel): Measure[] {
  * hidden fields it samples only those that are `shown` as its time, in a measure or in a range; and of the related ones
  * too, unless it `needsDefaults`.
  */
-export type ModelOrigin = { tenant: string } | { file: ParsedModel; shown: string[]; needsDefaults: boolean };
+export interface Visit {
+  file: ParsedModel;
+  time?: string;
+  shown: string[];
+  needsDefaults: boolean;
+  /** The fields of its leaderboards and unique counts. */
+  grouped: string[];
+  /** The published columns, the locked ones, and those that the token locks to one value. */
+  columns?: string[];
+  locked: string[];
+  constant: string[];
+}
+
+export type ModelOrigin = { tenant: string } | Visit;
+
+const PHONE = { widthMax: 560, pointsMax: 45 };
+
+/** A relation is described with the columns of all its joins, of which each may have only some. */
+const published = (columns: Column[], visit?: Visit, join?: Join) =>
+  columns.filter((column) => !visit?.columns || visit.columns.includes(columnField(column, join).name));
+
+/** The server closes a locked page whose keys repeat, unless several locks keep the repeated keys apart. */
+const hasCheckedKeys = ({ locked, constant }: Visit) =>
+  locked.length === 1 || (locked.length > 1 && constant.length === locked.length);
+
+/** Whether the types of the page's fields leave anything to be learned from their values. */
+const needsSample = ({ needsDefaults, shown, time }: Visit, fields: Field[]) =>
+  needsDefaults ||
+  fields.some((field) => shown.includes(field.name) && !(field.name === time ? field.time : isNumber(field)));
 
 async function readCatalog(relation: RelationName, origin: ModelOrigin, signal: AbortSignal) {
   if ("file" in origin) return { file: origin.file, tables: [], dataset: undefined };
@@ -118,14 +179,23 @@ export async function loadModel(relation: RelationName, saved: Join[], origin: M
   ]);
   const table = findTable(tables, relation);
   const found = table ? await followKeys(table, columns, tables, signal) : [];
-  const related = await withSavedJoins(found, saved, columns, signal);
+  const visit = "file" in origin ? origin : undefined;
+  const related = (await withSavedJoins(found, saved, columns, signal)).map(({ join, columns }) => ({
+    join: visit && hasCheckedKeys(visit) ? { ...join, isConstrained: true } : join,
+    columns: published(columns, visit, join),
+  }));
   const joins = related.map(({ join }) => join);
-  const plain = await loadFields(relation, columns, related, signal);
+  const plain = await loadFields(relation, published(columns, visit), related, visit, signal);
+  const run = async (sql: string) => (await query(sql, QUERY_OPTIONS, signal)).rows;
+  const constants = visit && (await findConstants(run, { relation, joins }, plain, visit.constant, visit.grouped));
   const isSampled = ({ name, join }: Field) =>
     !("file" in origin) ||
     origin.shown.includes(name) ||
     (!columnSettings(file.model, name).hidden && (!join || origin.needsDefaults));
-  const { scanned, samples } = await loadSamples({ relation, joins }, plain.filter(isSampled), signal);
+  const { scanned, samples } =
+    constants && !(constants.rows && needsSample(visit, plain))
+      ? { scanned: constants.rows, samples: [] }
+      : await loadSamples({ relation, joins }, plain.filter(isSampled), signal);
 
   const joined = new Set(
     joins.flatMap(({ parent, columns }) => columns.map((name) => (parent && `${parent}.`) + name)),
@@ -152,6 +222,8 @@ export async function loadModel(relation: RelationName, saved: Join[], origin: M
     dimensions: dimensions.map(({ field }) => field.name),
     isSmall: scanned < 1_000,
     isEmpty: !scanned,
+    constants: constants?.names,
+    pointsMax: visit && innerWidth <= PHONE.widthMax ? PHONE.pointsMax : undefined,
   };
   return model;
 }

@@ -35,8 +35,17 @@ export const readModel = async (relation: RelationName, signal: AbortSignal): Pr
 export const checkModel = async (relation: RelationName, body: string, signal: AbortSignal): Promise<ParsedModel> =>
   (await request("POST", `${path(relation)}?dry_run=true`, { body, signal })).json();
 
-export const writeModel = (relation: RelationName, body: string) => request("POST", path(relation), { body });
+/** Returns what the model does to published pages. */
+export const writeModel = async (relation: RelationName, body: string): Promise<string[]> =>
+  (await (await request("POST", path(relation), { body })).json()).notices ?? [];
 
-/** A column may be called `constructor`. */
-export const columnSettings = ({ columns = {} }: ModelFile, name: string): ModelColumn =>
-  Object.hasOwn(columns, name) ? columns[name] : {};
+/** As in SQL, the case of a name counts only where two differ in nothing else. */
+export function columnKey({ columns = {} }: ModelFile, name: string): string | undefined {
+  const keys = Object.keys(columns);
+  return keys.find((key) => key === name) ?? keys.find((key) => key.toLowerCase() === name.toLowerCase());
+}
+
+export function columnSettings(model: ModelFile, name: string): ModelColumn {
+  const key = columnKey(model, name);
+  return key === undefined ? {} : model.columns![key];
+}

@@ -88,21 +88,21 @@ export function MeasurePicker({ scope: { fields, measures, model }, update }: Pr
     ),
     ...[ROWS, ...model.measures.filter(({ aggregate }) => aggregate === "product")].map((name) => titled(name)),
     ...fields.flatMap((field) => measuresOf(field).map((name) => titled(name, field.label))),
-  ];
+  ].filter(({ name }) => name.aggregate !== "unique" || !model.constants?.includes(name.column));
   return (
     <Popover
-      label="Measures"
+      label={model.isPublished ? "Figures" : "Measures"}
       className="plain"
       button={
         <>
-          {plural(measures.length, "measure")}
+          {plural(measures.length, model.isPublished ? "figure" : "measure")}
           <Icon name="down" />
         </>
       }
     >
       {() => (
         <Checklist
-          label="Search measures"
+          label={model.isPublished ? "Search figures" : "Search measures"}
           all={all()}
           chosen={measures}
           limits={[1, MEASURES_MAX]}
@@ -115,14 +115,14 @@ export function MeasurePicker({ scope: { fields, measures, model }, update }: Pr
   );
 }
 
-export function DimensionPicker({ scope: { fields, dimensions }, update }: Props) {
+export function DimensionPicker({ scope: { fields, dimensions, isPublished, model }, update }: Props) {
   return (
     <Popover
-      label="Dimensions"
+      label={isPublished ? "Breakdowns" : "Dimensions"}
       className="plain"
       button={
         <>
-          {plural(dimensions.length, "dimension")}
+          {plural(dimensions.length, isPublished ? "breakdown" : "dimension")}
           <Icon name="down" />
         </>
       }
@@ -130,7 +130,7 @@ export function DimensionPicker({ scope: { fields, dimensions }, update }: Props
       {() => (
         <Checklist
           label="Search columns"
-          all={fields.filter(isGroupable)}
+          all={fields.filter((field) => isGroupable(field) && !model.constants?.includes(field.name))}
           chosen={dimensions}
           limits={[0, DIMENSIONS_MAX]}
           id={({ name }) => name}

@@ -7,6 +7,8 @@ export interface PublishOptions {
   locked: string[];
   unfiltered: boolean;
   role: string | null;
+  /** The columns that visitors may read. */
+  columns: string[];
 }
 
 export interface Publication extends PublishOptions {
@@ -14,6 +16,27 @@ export interface Publication extends PublishOptions {
   relations: (RelationName & { columns: string[]; protected: boolean })[];
   /** Why the page no longer opens. */
   problem: string | null;
+  /** The tiles and controls that need a column which is not published. */
+  left_out: { kind: "measure" | "dimension" | "time" | "filter"; name: string; needs: string[] }[];
+  warnings?: string[];
+}
+
+export interface ColumnChoice {
+  name: string;
+  join: string | null;
+  column: string;
+  lockable: boolean;
+  /** A join needs it, so it is always published. */
+  key: boolean;
+  hidden: boolean;
+  /** Whether visitors can read it now. */
+  published: boolean;
+}
+
+/** What publishing would do. */
+export interface Draft extends Publication {
+  choices: ColumnChoice[];
+  changes: string[];
 }
 
 const path = (name: string) => `/api/v1/published-pages/${encodeURIComponent(name)}`;
@@ -27,6 +50,12 @@ export async function readPublication(name: string): Promise<Publication | null>
     throw error;
   }
 }
+
+export const listPublications = async (): Promise<(Publication & { name: string })[]> =>
+  (await request("GET", "/api/v1/published-pages")).json();
+
+export const draftPublication = async (name: string, options: Partial<PublishOptions>): Promise<Draft> =>
+  (await request("POST", `${path(name)}?dry_run=true`, { body: JSON.stringify(options) })).json();
 
 export const publish = (name: string, options: PublishOptions) =>
   request("POST", path(name), { body: JSON.stringify(options) });
@@ -56,8 +85,10 @@ export const frameSnippet = (url: URL) => `<iframe id="page" style="width: 100%;
     if (source !== frame.contentWindow || origin !== "${url.origin}") return;
     if (data.type === "leibrix:height") frame.height = data.height;
     if (data.type !== "leibrix:token-needed") return;
+    // Your site answers with the signed token as plain text.
     const token = await (await fetch("/token")).text();
     source.postMessage({ type: "leibrix:token", token }, origin);
   });
+  // Optional: &accent=0a7d55&font=Georgia,serif&locale=de-DE&timezone=Europe/Berlin&title=off
   frame.src = "${url}?height=auto";
 </script>`;

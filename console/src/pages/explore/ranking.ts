@@ -69,10 +69,10 @@ export async function loadRanking(run: Run, page: Scope, { dimension, measures, 
   const values = [...new Set([...listed, ...picked])];
   const rows = sortsByChange ? [] : top.slice(0, limit);
   const fetch = (list: Value[], wanted: BoundMeasure[], period?: Period) =>
-    fetchValues(run, { scope, period }, dimension, wanted, list);
-  const [ever, others, previous, compared] = await Promise.all([
-    // In all rows, so that a board does not come and go with the filters.
-    page.isPublished && top.length < 2 ? run(twoValuesSQL(page, dimension)) : undefined,
+    fetchValues(run, { scope, period }, dimension, wanted, isOneValue ? [] : list);
+  // In all rows, so that a board does not come and go with the filters.
+  const isOneValue = !!page.isPublished && top.length === 1 && (await run(twoValuesSQL(page, dimension))).length === 1;
+  const [others, previous, compared] = await Promise.all([
     fetch(values.slice(rows.length), measures),
     time?.previous && fetch(values, [rank], time.previous).then(numbersOf),
     time?.compared && fetch(values, [rank], time.compared).then(numbersOf),
@@ -94,7 +94,7 @@ export async function loadRanking(run: Run, page: Scope, { dimension, measures, 
     };
   });
   const hasShares = entries.some(({ share }) => share !== undefined);
-  const [hasMore, isOneValue] = [top.length > limit, ever?.length === 1];
+  const hasMore = top.length > limit;
   return { entries, measures, place, hasMore, hasShares, isOneValue, compares: !!previous, sortsByChange };
 }
 

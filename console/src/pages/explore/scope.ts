@@ -1,6 +1,16 @@
 // A page's state with every default filled in and every name checked against the fields that the user may read.
 import { Bounds, rowsSince } from "./bounds";
-import { Field, isDocument, isGroupable, isNumber, nestedField, timeResolution, timeType } from "./fields";
+import {
+  Field,
+  isDocument,
+  isGroupable,
+  isNumber,
+  mapField,
+  mapValueType,
+  nestedField,
+  timeResolution,
+  timeType,
+} from "./fields";
 import { bindMeasure, BoundMeasure, measureTitle } from "./measures";
 import { Model } from "./model";
 import { ExploreState, Filter, ROWS } from "./state";
@@ -27,6 +37,7 @@ export interface Scope extends Source {
   fields: Field[];
   /** Undefined where there is no time column, or no row with a time. */
   time?: TimeScope;
+  zone: string;
   measures: BoundMeasure[];
   rank: BoundMeasure;
   sortsByChange: boolean;
@@ -40,9 +51,11 @@ export interface Scope extends Source {
   omitted: string[];
 }
 
-/** Unquoted names in a model are in lower case. A document's key may be too rare in this user's rows to be listed. */
+/** Unquoted names in a model are in lower case. The key of a document or a map may be too rare to be listed. */
 export function findField({ fields }: Model, name: string): Field | undefined {
   const listed = fields.find((one) => one.name === name) ?? fields.find((one) => one.name.toLowerCase() === name);
+  const map = fields.find((one) => !one.join && mapValueType(one) && name.startsWith(`${one.name}.`));
+  if (map) return listed ?? mapField(map, name.slice(map.name.length + 1));
   const document = fields.find((one) => isDocument(one) && name.startsWith(`${one.name}.`));
   const path = document ? name.slice(document.name.length + 1).split(".") : [];
   return listed ?? (document && path.reduce((outer, key) => nestedField(outer, key, "VARCHAR"), document));
@@ -80,7 +93,7 @@ function resolveTime(state: ExploreState, model: Model, bounds: Bounds | undefin
   const extent = resolveExtent(state, { ...bounds, resolution }, hasClock, zone, now);
   const range = state.range ?? chooseRange(model, bounds, extent);
   const periods = resolveRange(range, extent, state.comparison);
-  const { allowed, best } = grainsFor(periods.current, extent);
+  const { allowed, best } = grainsFor(periods.current, extent, model.pointsMax);
   const grain = allowed.find((one) => one === state.grain) ?? best;
   const time: TimeScope = { ...periods, field, zone, range, bounds, extent, grain, grains: allowed };
   return time;
@@ -100,7 +113,9 @@ export function resolveScope(state: ExploreState, model: Model, bounds: Bounds |
     return { ...filter, field };
   });
   const bind = (name: typeof ROWS) => bindMeasure(name, (column) => findField(model, column), model.file) ?? [];
-  const [names, dimensionNames] = [state.measures ?? model.measures, state.dimensions ?? model.dimensions];
+  const varies = (name: string) => !model.constants?.includes(name);
+  const names = (state.measures ?? model.measures).filter((one) => one.aggregate !== "unique" || varies(one.column));
+  const dimensionNames = (state.dimensions ?? model.dimensions).filter(varies);
   const measures = [names, model.measures, [ROWS]].map((list) => list.flatMap(bind)).find((list) => list.length)!;
   const dimensions = dimensionNames.flatMap((name) => groupable(name) ?? []);
   const time = resolveTime(state, model, bounds, now);
@@ -113,6 +128,7 @@ export function resolveScope(state: ExploreState, model: Model, bounds: Bounds |
     model,
     fields: model.fields.filter(({ isHidden }) => !isHidden),
     time,
+    zone: state.zone,
     measures,
     rank: measures.find(({ key }) => key === state.rank) ?? measures[0],
     sortsByChange: state.sortsByChange && !!time?.previous,

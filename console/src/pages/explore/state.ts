@@ -88,7 +88,7 @@ function parseList(text: string, what: string): Value[] {
   return list as Value[];
 }
 
-function parseMeasure(key: string): Measure {
+export function parseMeasure(key: string): Measure {
   const [aggregate, ...rest] = key.split(":") as [Measure["aggregate"], ...string[]];
   const column = rest.join(":");
   const isKnown = [...AGGREGATES, "model", "product"].includes(aggregate);

@@ -239,6 +239,22 @@ export const documentsSQL = (relation: RelationName, column: string) =>
   `SELECT left(CAST(${identifier(column)} AS text), 10000) FROM ${relationSQL(relation)} ` +
   `WHERE ${identifier(column)} IS NOT NULL LIMIT 200`;
 
+const MAP_KEYS_MAX = 30;
+
+/** A map's commonest keys in the first rows. Embedded pages do not send this: they have the keys that they name. */
+export function mapKeysSQL(relation: RelationName, column: string): string {
+  const name = identifier(column);
+  const maps = `SELECT ${name} FROM ${relationSQL(relation)} WHERE ${name} IS NOT NULL LIMIT ${10 * SAMPLE_ROWS}`;
+  const keys = `SELECT unnest(map_keys(${name})) AS "key" FROM (${maps}) AS "maps"`;
+  return `SELECT "key" FROM (${keys}) AS "keys" GROUP BY 1 ORDER BY count(*) DESC, 1 LIMIT ${MAP_KEYS_MAX}`;
+}
+
+/** The first rows of the relation's own columns, or their first different combinations. */
+export function firstRowsSQL(relation: RelationName, columns: string[], limit: number, isDistinct: boolean): string {
+  const names = columns.map(identifier).join(", ") || "1";
+  return `SELECT ${names} FROM ${relationSQL(relation)}${isDistinct ? ` GROUP BY ${names}` : ""} LIMIT ${limit}`;
+}
+
 /** A row if a join on these columns could multiply rows. */
 export function duplicateKeySQL(relation: RelationName, columns: string[]): string {
   const names = columns.map(identifier);

@@ -1,9 +1,11 @@
 import { createContext, useContext, useState } from "react";
 import { Dialog, Route, Timing } from "../../components/basics";
-import { duration, signedPercent } from "../../lib/format";
+import { isVisiting } from "../../lib/api";
+import { DEFAULT_LOCALE, duration, locale, signedPercent } from "../../lib/format";
 import { openInEditor } from "../../lib/hooks";
 import { BoundMeasure } from "./measures";
 import { Value } from "./state";
+import { localTime } from "./time";
 import { Executed } from "./useTile";
 
 /** Set where the page is inside another site, whose visitors see no SQL, timings or links into the console. */
@@ -62,8 +64,11 @@ export function Change({ measure, value, previous }: ChangeProps) {
 }
 
 /** Quotes show the spaces at a value's ends, without which two values would look the same. */
-export const valueText = (value: Value) =>
-  value === null ? "NULL" : value === "" ? "(empty)" : value === value.trim() ? value : `"${value}"`;
+export function valueText(value: Value): string {
+  if (value === null) return isVisiting() ? "(none)" : "NULL";
+  if (locale !== DEFAULT_LOCALE && /^\d{4}-\d\d-\d\d$/.test(value)) return localTime(value, "UTC");
+  return value === "" ? "(empty)" : value === value.trim() ? value : `"${value}"`;
+}
 
 export const ValueLabel = ({ value }: { value: Value }) => (
   <span className={value ? "clip" : "clip null"} title={value ?? undefined}>

@@ -1,5 +1,6 @@
 // Calendar arithmetic. A "wall" time is a zone's clock reading, held as the milliseconds of that reading in UTC, so
 // that every day has 24 hours. Only a range's two bounds are converted to instants, for the SQL.
+import { locale } from "../../lib/format";
 
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 
@@ -216,7 +217,11 @@ export function resolveRange(range: string, extent: Extent, comparison: Comparis
 }
 
 /** The grains that give a readable chart of the period, and the best of them. */
-export function grainsFor({ start, end }: Period, { hasClock, resolution }: Extent): { allowed: Grain[]; best: Grain } {
+export function grainsFor(
+  { start, end }: Period,
+  { hasClock, resolution }: Extent,
+  pointsMax = BUCKETS_PREFERRED,
+): { allowed: Grain[]; best: Grain } {
   const count = (grain: Grain) => (end - start) / GRAINS[grain];
   const usable = (Object.keys(GRAINS) as Grain[])
     .slice(hasClock ? 0 : 2)
@@ -226,14 +231,16 @@ export function grainsFor({ start, end }: Period, { hasClock, resolution }: Exte
   const best = allowed.find(
     (grain) =>
       GRAINS[grain] >= GRAINS[resolution] &&
-      count(grain) <= (grain === "hour" ? 96 : BUCKETS_PREFERRED) &&
+      count(grain) <= Math.min(pointsMax, grain === "hour" ? 96 : Infinity) &&
       !(grain === "week" && isWholeMonths && resolution !== "week"),
   );
   return { allowed, best: best ?? allowed[allowed.length - 1] };
 }
 
+// Buckets are Gregorian months, whatever calendar the locale prefers.
+const WALL = { timeZone: "UTC", hourCycle: "h23", calendar: "gregory" } as const;
 const format = (wall: number, options: Intl.DateTimeFormatOptions) =>
-  new Date(wall).toLocaleString("en-US", { timeZone: "UTC", hourCycle: "h23", ...options });
+  new Date(wall).toLocaleString(locale, { ...WALL, ...options });
 const DATE = { month: "short", day: "numeric" } as const;
 const CLOCK = { hour: "2-digit", minute: "2-digit" } as const;
 const YEAR = { year: "numeric" } as const;
@@ -253,6 +260,14 @@ export function bucketLabel(wall: number, grain: Grain, form: "short" | "year" |
 
 export function periodLabel({ start, end }: Period): string {
   const isDays = start % DAY === 0 && end % DAY === 0;
-  const options = { timeZone: "UTC", hourCycle: "h23", ...DATE, ...YEAR, ...(isDays ? {} : CLOCK) } as const;
-  return new Intl.DateTimeFormat("en-US", options).formatRange(start, isDays ? end - DAY : end);
+  const options = { ...WALL, ...DATE, ...YEAR, ...(isDays ? {} : CLOCK) } as const;
+  return new Intl.DateTimeFormat(locale, options).formatRange(start, isDays ? end - DAY : end);
+}
+
+/** A date or timestamp of the server's in the page's locale and zone. Any other text stays as it is. */
+export function localTime(text: string, zone: string): string {
+  const time = parseTime(text);
+  if (Number.isNaN(time)) return text;
+  const day = { dateStyle: "medium" } as const;
+  return text.includes(":") ? format(toWall(time, zone), { ...day, timeStyle: "medium" }) : format(time, day);
 }

@@ -2,10 +2,12 @@ import { CSSProperties, useContext, useState } from "react";
 import { Card, Empty, ErrorNote, Note, Select } from "../../components/basics";
 import { Grid } from "../../components/Grid";
 import { Icon } from "../../components/Icon";
-import { count, plural } from "../../lib/format";
+import { Column, Result } from "../../lib/api";
+import { kindOf } from "../../lib/columns";
+import { cellText, count, decimalSeparator, plural } from "../../lib/format";
 import { useAction } from "../../lib/hooks";
 import { exportRows } from "./exports";
-import { Field } from "./fields";
+import { Field, labelOf } from "./fields";
 import { DimensionTable, Leaderboard } from "./Leaderboard";
 import { bindMeasure } from "./measures";
 import { MeasureTile } from "./MeasureTile";
@@ -15,7 +17,7 @@ import { Scope } from "./scope";
 import { ExploreState, ROWS } from "./state";
 import { rowsSQL, totalSQL } from "./statements";
 import { EmbeddedContext, Statements, ValueLabel } from "./tileParts";
-import { customRange, periodLabel } from "./time";
+import { customRange, localTime, periodLabel } from "./time";
 import { useTile } from "./useTile";
 
 const ROWS_MAX = 1_000;
@@ -97,8 +99,9 @@ function Dimensions({ scope, update }: Props) {
           <Leaderboard key={field.name} scope={scope} dimension={field} update={update} />
         ))}
       </div>
+      {scope.isPublished && <p className="note muted no-boards">Nothing matches this period and these filters.</p>}
       {!dimensions.length && (
-        <Empty icon="explore" title="No dimensions">
+        <Empty icon="explore" title={scope.isPublished ? "No breakdowns" : "No dimensions"}>
           Choose columns to rank their values.
         </Empty>
       )}
@@ -114,6 +117,18 @@ export function Overview({ expanded, ...props }: Props & { expanded?: string }) 
       {dimension ? <DimensionTable key={expanded} dimension={dimension} {...props} /> : <Dimensions {...props} />}
     </div>
   );
+}
+
+/** Visitors get their own formats. Numbers keep all their digits and are not grouped, since many are identifiers. */
+function RowGrid({ scope, result: { columns, rows } }: { scope: Scope; result: Result }) {
+  if (!scope.isPublished) return <Grid columns={columns} rows={rows} />;
+  function plainText(value: unknown, column: Column): string {
+    if (value == null) return "–";
+    if (kindOf(column) === "time") return localTime(String(value), scope.zone);
+    return kindOf(column) === "number" ? String(value).replace(".", decimalSeparator()) : cellText(value);
+  }
+  const labelled = columns.map((column) => ({ ...column, name: labelOf(column.name) }));
+  return <Grid columns={labelled} rows={rows} plainText={plainText} />;
 }
 
 export function Rows({ scope }: { scope: Scope }) {
@@ -144,8 +159,7 @@ export function Rows({ scope }: { scope: Scope }) {
       <Card title="Matching rows" actions={actions}>
         <ErrorNote error={error ?? exporting.error} />
         {!data && !error && <Note>Loading…</Note>}
-        {result &&
-          (result.rows.length ? <Grid columns={result.columns} rows={result.rows} /> : <Note>No rows match.</Note>)}
+        {result && (result.rows.length ? <RowGrid scope={scope} result={result} /> : <Note>No rows match.</Note>)}
       </Card>
     </div>
   );

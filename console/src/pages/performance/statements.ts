@@ -1,0 +1,119 @@
+// Logged statements in an operator's words: who sent one, which tile it is, and what would make it faster.
+import { select } from "../../lib/api";
+import { attempt } from "../../lib/hooks";
+
+export interface Sender {
+  tenant: string;
+  user: string;
+  page: string | null;
+  /** The claims of the page's token, as JSON. */
+  visitor: string | null;
+}
+
+/** A shape with its totals, or a single run. Columns that this user may not see are null. */
+export interface Statement extends Sender {
+  fingerprint: string;
+  query: string | null;
+  route: string;
+  obstacle: string | null;
+  error: string | null;
+  calls: number;
+  cpu_ms: number | null;
+  mean_elapsed_ms: number;
+  max_elapsed_ms: number;
+}
+
+const REDACTED = "<insufficient privilege>";
+
+/** Rows of a system table, with null for what this user may not see. */
+export async function selectVisible<Row>(sql: string): Promise<Row[]> {
+  const visible = ([name, value]: [string, unknown]) => [name, String(value).startsWith(REDACTED) ? null : value];
+  return (await select<object>(sql)).map((row) => Object.fromEntries(Object.entries(row).map(visible)));
+}
+
+/** The tokens of an embedding site all have this user. */
+export const isSiteVisitor = ({ user }: Sender): boolean => user.startsWith("visitor\t");
+
+export const claimsOf = ({ visitor }: Sender): Record<string, unknown> =>
+  attempt(() => JSON.parse(visitor ?? "{}")).value ?? {};
+
+/** A visitor is known by their locked filters, or else by their other claims. */
+export function readerText(sender: Sender): string {
+  const { leibrix_filters: filters, sub, ...others } = claimsOf(sender);
+  const claims = Object.entries(filters ?? others).filter(([name]) => name !== "iss" && name !== "aud");
+  const names = [isSiteVisitor(sender) ? sub : sender.user, ...claims.map(([name, value]) => `${name} = ${value}`)];
+  return names.filter(Boolean).join(", ") || "a visitor";
+}
+
+export const senderText = (sender: Sender): string => [sender.page, readerText(sender)].filter(Boolean).join(": ");
+
+const CHORES: [statement: RegExp, title: string][] = [
+  [/^SELECT 1 AS "repeated key"/, "Check that a join's key is unique"],
+  [/^SELECT (count\(\*\), count\(|CAST\(.* AS date\), min\().*\nFROM +["(]/, "A page's first and last dates"],
+  [/^SELECT "#row"/, "A page's sample of rows"],
+];
+
+/** The tile that a statement of Explore is for, by its form in explore/statements.ts. Undefined for any other. */
+export function tileTitle(logged: string): string | undefined {
+  // The server wraps a visitor's statement whose result has an enum.
+  const sql = / FROM \((SELECT .*)\) AS "#result" /s.exec(logged)?.[1] ?? logged;
+  const chore = CHORES.find(([pattern]) => pattern.test(sql));
+  if (chore) return chore[1];
+  const items = /^SELECT ((?:(?!\nFROM ).)*)\nFROM +["(]/s.exec(sql)?.[1].split(",\n  ") ?? [];
+  const titles = items.map((item) => /\(.* AS "((?:[^"]|"")*)"$/s.exec(item)?.[1].replaceAll('""', '"'));
+  const measures = titles.filter(Boolean).join(", ");
+  if (!measures || sql.includes('"is_current"')) return undefined;
+  if (sql.endsWith("\nORDER BY 1")) return `${measures} over time`;
+  const keys = items.filter((_, index) => !titles[index]).map((item) => item.replace(/["()]/g, ""));
+  return keys.length ? `${measures} by ${keys.join(" and ")}` : measures;
+}
+
+const CURES: [obstacle: RegExp, cure: string][] = [
+  [/volatile/, "Use now() or current_date instead of clock_timestamp(), and do not sample with random()."],
+  [/cannot be merged/, "Build the figure from sums, counts, minima and maxima, which are kept for each epoch."],
+  [/many (groups|values)/, "Group by coarser keys, such as a day instead of a timestamp."],
+  [/has fewer/, "None is needed for this relation: its scan is fast."],
+  [
+    /could fail|policy|restricted/,
+    "Compute the expression as a column at the source. Work that could fail on other customers' rows is not shared.",
+  ],
+  [
+    /stands between|derived relation|not those of one scan|subquery|computed first/,
+    "Compute that part at the source or in a materialized view. Stored subqueries lists those that are kept.",
+  ],
+  [/join|fact/, "Join by a unique key of the smaller relation, or add its columns to the larger one at the source."],
+  [/nested value/, "Group by a field of the value instead."],
+  [/no aggregate/, "Narrow the time range, or index the column that it filters by."],
+  [/differed/, "Report this statement as a bug. It runs without acceleration so that its answers stay right."],
+  [/plain plan|as fast/, "None is needed: the server has chosen the faster plan."],
+];
+
+const WAIT_MS_MIN = 100;
+const REUSING_ROUTES = ["cache", "rollup", "partials", "point"];
+
+/** The likeliest cause of its time. */
+export function diagnose(statement: Statement): { cause: string; cure?: string } {
+  const { obstacle, route, error, calls, cpu_ms, mean_elapsed_ms, query } = statement;
+  if (error) return { cause: `it failed: ${error}` };
+  if (route === "source" || route === "split") {
+    return { cause: "it read the source", cure: "Raise dataset_memory, load fewer columns, or set retain." };
+  }
+  if (obstacle) {
+    const cure = CURES.find(([pattern]) => pattern.test(obstacle))?.[1];
+    return { cause: obstacle, cure: cure ?? "Open the statement, and explain other spellings of it." };
+  }
+  if (cpu_ms !== null && mean_elapsed_ms > WAIT_MS_MIN + (4 * cpu_ms) / calls) {
+    return { cause: "it mostly waited", cure: "See under Tenants what else runs, and whether a quota is used up." };
+  }
+  if (REUSING_ROUTES.includes(route)) return { cause: "its latest run reused earlier work" };
+  if (/percentile_|median\(|count\(DISTINCT/i.test(query ?? "")) {
+    return {
+      cause: "no rollup holds a percentile or a large distinct count, so each run reads its rows",
+      cure: "Shorten the time range, or show a sum or an average instead.",
+    };
+  }
+  return {
+    cause: "it scanned its rows",
+    cure: "Rollups and indexes are built when it repeats and is costly. Open it to see why none was used.",
+  };
+}

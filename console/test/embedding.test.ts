@@ -1,0 +1,52 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { amount, DEFAULT_LOCALE, percent, setLocale } from "../src/lib/format";
+import { findConstants, PROBED_ROWS } from "../src/pages/explore/constants";
+import { columnField } from "../src/pages/explore/fields";
+import { parseFrameOptions } from "../src/pages/explore/frameOptions";
+import { formatHostFilters, parseHostFilters } from "../src/pages/explore/hostMessages";
+import { columnText } from "../src/pages/explore/measures";
+
+test("the frame takes a colour, fonts, a locale and a zone, and nothing else in their place", () => {
+  const given = "?accent=%230a5&font='Open Sans',serif&locale=de-de&timezone=europe/berlin";
+  const { accent, font, locale, zone } = parseFrameOptions(given);
+  assert.deepEqual([accent, font, locale, zone], ["#00aa55", '"Open Sans", serif', "de-DE", "Europe/Berlin"]);
+  for (const name of ["accent", "font", "locale", "timezone", "title"]) {
+    for (const value of ["", "fff;top:0", 'a"}', "url(x)", "<b>", "+01:00", "a\\", "a".repeat(201)]) {
+      assert.throws(() => parseFrameOptions(`?${new URLSearchParams({ [name]: value })}`), new RegExp(name));
+    }
+  }
+});
+
+test("a host can send back the filters that it was told", () => {
+  const filters = [
+    { column: "a", in: ["x", null] },
+    { column: "b", not: ["y"] },
+    { column: "c", between: ["1", null] },
+    { column: "d", contains: "z" },
+  ];
+  assert.deepEqual(formatHostFilters(parseHostFilters(filters)), filters);
+});
+
+test("a column has one number of decimals, and German thousands are not rounded", () => {
+  const column = (format, ...figures) => figures.map(columnText({ format }, figures));
+  assert.deepEqual(column("EUR", 1038.2, 972.93), ["€1,038", "€973"]);
+  assert.deepEqual(column("EUR", 1038.2, 0.4, null), ["€1,038.20", "€0.40", "–"]);
+  assert.deepEqual(column(undefined, 12, 3), ["12", "3"]);
+  setLocale("de-DE");
+  const texts = [amount(123_456, 1_000), amount(2_500_000), percent(0.025)];
+  assert.deepEqual(texts, ["123.456", "2,50\xa0Mio.", "2,5\xa0%"]);
+  setLocale(DEFAULT_LOCALE);
+});
+
+test("a field is constant if the lock determines it, or if all rows agree and not just the first", async () => {
+  const relation = { schema: "public", name: "t" };
+  const join = { name: "shop", relation, parent: "", columns: ["shop_id"], referenced: ["id"] };
+  const fields = [["shop_id"], ["same"], ["late"], ["city", join]].map(([name, of]) =>
+    columnField({ name, type: "VARCHAR" }, of),
+  );
+  const answers = [Array(PROBED_ROWS).fill(["a", "b"]), [["a", "b"], ["a", "c"]]];
+  const [source, grouped] = [{ relation, joins: [join] }, ["same", "late", "shop.city"]];
+  const { names } = await findConstants(async () => answers.shift(), source, fields, ["shop_id"], grouped);
+  assert.deepEqual(names, ["shop_id", "same", "shop.city"]);
+});
