@@ -1,5 +1,5 @@
 # Prometheus alert rules. Scrape /metrics of every process in a job whose name begins with "leibrix".
-# LeibrixRefreshFailing needs an administrator's basic_auth in that job.
+# Alerts that name a dataset, mirror, source, stream or sink need an administrator's basic_auth in that job.
 groups:
   - name: leibrix
     rules:
@@ -64,6 +64,34 @@ groups:
         annotations:
           summary: "Mirror {{ $labels.mirror }} of {{ $labels.tenant }} needs a statement from its source's owner"
           description: owner_action in leibrix.mirrors has it. Until then the source may refuse updates of the table.
+      # The second half of these three covers rows that were dropped before the first scrape.
+      - alert: LeibrixStreamDropsRows
+        expr: |
+          leibrix_stream_dropped_rows > min_over_time(leibrix_stream_dropped_rows[15m])
+            or (leibrix_stream_dropped_rows > 0
+              unless last_over_time(leibrix_stream_dropped_rows[1d] offset 15m))
+        labels: { severity: warning }
+        annotations:
+          summary: "Stream {{ $labels.stream }} of {{ $labels.tenant }} has dropped rows"
+          description: See late and failed in leibrix.operators. Raise the watermark's delay, or use LATE DATA TO.
+      - alert: LeibrixSinkDropsRows
+        expr: |
+          leibrix_sink_dropped_rows > min_over_time(leibrix_sink_dropped_rows[15m])
+            or (leibrix_sink_dropped_rows > 0
+              unless last_over_time(leibrix_sink_dropped_rows[1d] offset 15m))
+        labels: { severity: warning }
+        annotations:
+          summary: "The query of sink {{ $labels.sink }} of {{ $labels.tenant }} has dropped rows"
+          description: See late and failed in leibrix.operators, and error in leibrix.sinks.
+      - alert: LeibrixSourceRejectsRows
+        expr: |
+          leibrix_source_bad_records > min_over_time(leibrix_source_bad_records[15m])
+            or (leibrix_source_bad_records > 0
+              unless last_over_time(leibrix_source_bad_records[1d] offset 15m))
+        labels: { severity: warning }
+        annotations:
+          summary: "Source {{ $labels.source }} of {{ $labels.tenant }} has set records aside"
+          description: leibrix.sources has the reason, and names the dead-letter file.
       - alert: LeibrixArchiveFailing
         expr: leibrix_archive_failing > 0
         for: 5m

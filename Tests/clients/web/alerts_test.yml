@@ -32,6 +32,21 @@ tests:
         exp_samples: [{ labels: '{instance="sick"}', value: 10 }]
   - interval: 1m
     input_series:
+      - { series: 'leibrix_stream_dropped_rows{instance="sick",tenant="old"}', values: 3x25 4x5 }
+      - { series: 'leibrix_stream_dropped_rows{instance="sick",tenant="new"}', values: _x25 1x5 }
+      - { series: 'leibrix_stream_dropped_rows{instance="well"}', values: 3x5 _x15 3x10 }
+      - { series: 'leibrix_sink_dropped_rows{instance="sick",tenant="old"}', values: 3x25 4x5 }
+      - { series: 'leibrix_sink_dropped_rows{instance="sick",tenant="new"}', values: _x25 1x5 }
+      - { series: 'leibrix_sink_dropped_rows{instance="well"}', values: 3x5 _x15 3x10 }
+      - { series: 'leibrix_source_bad_records{instance="sick",tenant="old"}', values: 3x25 4x5 }
+      - { series: 'leibrix_source_bad_records{instance="sick",tenant="new"}', values: _x25 1x5 }
+      - { series: 'leibrix_source_bad_records{instance="well"}', values: 3x5 _x15 3x10 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{ labels: '{instance="sick"}', value: 6 }]
+  - interval: 1m
+    input_series:
       - { series: 'leibrix_mirror_repairs{instance="sick"}', values: 0x25 1x5 }
       - { series: 'leibrix_mirror_repairs{instance="well"}', values: 1x30 }
       - { series: 'leibrix_mirror_needs_owner{instance="sick"}', values: 0x25 1x5 }

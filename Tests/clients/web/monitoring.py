@@ -58,8 +58,9 @@ with Server(program, folder) as server, SmallCluster(program, folder) as cluster
             # Those of mirrors need a source: connectors/postgres.py checks them.
             # Those of archives need a bucket: server/recovery.py and connectors/archive.py do.
             # Those of homes need a master: cluster/cluster_hangs.py does.
+            # Those of dropped rows need streams: streams/stream_losses.py does.
             alerts = pathlib.Path(root, "monitoring/alerts.yml").read_text()
-            for name in re.findall(r"leibrix_(?!mirror_|archive_|homes?_)\w+", alerts):
+            for name in re.findall(r"leibrix_(?!mirror_|archive_|homes?_|stream_|sink_|source_)\w+", alerts):
                 eventually(lambda: has_data(name), 60)
 
 done()

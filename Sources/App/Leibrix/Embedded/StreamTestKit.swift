@@ -47,7 +47,9 @@ public final class StreamTestKit: @unchecked Sendable {
         // Only when the test says so: what is on the disk is then its own doing.
         builder.configuration.checkpointMS = 1_000_000_000
         builder.configuration.fault = { faults.reached($0) }
-        return try await builder.build()
+        let db: Leibrix = try await builder.build()
+        db.streams.interruptions.useVirtualClock()
+        return db
     }
 
     // MARK: time and chance

@@ -29,6 +29,8 @@ struct TenantMetrics: NamedMetrics {
         Series(subject: "dataset", suffix: "failed", column: "reason", help: "Whether its last refresh failed."),
         Series(subject: "source", suffix: "rows", column: "rows", help: "Rows that it has taken."),
         Series(subject: "source", suffix: "failed", column: "error", help: "Whether it has an error."),
+        Series(subject: "source", suffix: "bad_records", column: "bad_records", help: "Records that it has set aside."),
+        Series(subject: "stream", suffix: "dropped_rows", column: "dropped_rows", help: "Late and failed rows."),
         Series(subject: "stream", suffix: "lag_bytes", column: "table_lag_bytes", help: "Table log not read yet."),
         Series(subject: "stream", suffix: "failed", column: "error", help: "Whether it has an error."),
         Series(subject: "mirror", suffix: "lag_bytes", column: "lag_bytes", help: "Source log not applied yet."),
@@ -38,6 +40,7 @@ struct TenantMetrics: NamedMetrics {
         Series(subject: "mirror", suffix: "repairs", column: "repairs", help: "Unexplained differences repaired."),
         Series(subject: "mirror", suffix: "needs_owner", column: "owner_action", help: "Whether an owner must act."),
         Series(subject: "sink", suffix: "rows", column: "rows", help: "Rows that it has written."),
+        Series(subject: "sink", suffix: "dropped_rows", column: "dropped_rows", help: "Late and failed rows."),
         Series(subject: "sink", suffix: "failed", column: "error", help: "Whether it has an error."),
     ]
 

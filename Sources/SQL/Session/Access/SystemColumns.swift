@@ -131,7 +131,10 @@ struct SystemColumns: Sendable {
         "settings": .init(
             all: "name setting unit category short_desc context vartype min_val max_val enumvals boot_val"),
         "sinks": .init(
-            .role, all: "tenant sink reads target state epoch rows owner created_at query backlog_rows buffer_bytes",
+            .role,
+            all: """
+                tenant sink reads target state epoch rows owner created_at query backlog_rows buffer_bytes dropped_rows
+                """,
             owner: "error"),
         "sources": .init(
             .role,
@@ -149,7 +152,7 @@ struct SystemColumns: Sendable {
             .role,
             all: """
                 tenant stream kind columns reads changes epoch oldest_epoch watermark rows query state table_commit
-                table_lag_bytes owner created_at
+                table_lag_bytes owner created_at dropped_rows
                 """,
             owner: "error"),
         "tables": .init(

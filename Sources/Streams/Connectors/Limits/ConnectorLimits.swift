@@ -1,5 +1,7 @@
 /// What bounds connectors, in one place.
 public enum ConnectorLimits {
+    /// A poll hangs once it has taken this much more than twice as long as the one before.
+    static let pollPatienceNanos: UInt64 = 1_000_000_000
     /// Rows a source is asked for at once, unless it says otherwise.
     public static let batchRows = 1_024
     public static let batchRowsMax = 65_536

@@ -32,11 +32,14 @@ public final class SourceRunner: @unchecked Sendable {
     private var breaker: CircuitBreaker
     private var limit: RateLimit?
     private var pending: Pending?
+    private var lastPollNanos: UInt64 = 0
 
     private struct Shared {
         var statistics: SourceStatistics
         var isStopping = false
         var isStarted = false
+        /// When the running poll counts as hanging. It is nil after one that succeeded.
+        var pollDeadlineNanos: UInt64?
     }
 
     /// Rows of a poll that the engine has not taken yet.
@@ -69,6 +72,14 @@ public final class SourceRunner: @unchecked Sendable {
 
     public var schema: [DataType.Field] { connector.schema }
     public var statistics: SourceStatistics { shared.withLock { $0.statistics } }
+
+    /// Whether rows would arrive now if there were any.
+    package var isListening: Bool {
+        let now: UInt64 = clock.monotonicNanos()
+        return shared.withLock { shared in
+            [.running, .idle, .ended].contains(shared.statistics.state) && now < shared.pollDeadlineNanos ?? .max
+        }
+    }
 
     /// nil for a connector whose input cannot be shared out. Before it starts. Blocks.
     package func partitionCount() throws(LeibrixError) -> Int? {
@@ -178,8 +189,19 @@ public final class SourceRunner: @unchecked Sendable {
         try DeadLetterFile(path: path, bytesMax: settings.deadLetterBytesMax)
     }
 
+    /// A system that does not answer is noticed long before the connector's own timeout.
+    private func timedPoll(_ rowsMax: Int) throws(LeibrixError) -> SourcePoll {
+        let start: UInt64 = clock.monotonicNanos()
+        let deadline: UInt64 = start + 2 * lastPollNanos + ConnectorLimits.pollPatienceNanos
+        shared.withLock { $0.pollDeadlineNanos = deadline }
+        let found: SourcePoll = try access.restricting { () throws(LeibrixError) in try connector.poll(rowsMax) }
+        shared.withLock { $0.pollDeadlineNanos = nil }
+        lastPollNanos = clock.monotonicNanos() - start
+        return found
+    }
+
     private func poll(_ rowsMax: Int, _ target: SourceTarget) throws(LeibrixError) -> Step {
-        switch try access.restricting({ () throws(LeibrixError) in try connector.poll(rowsMax) }) {
+        switch try timedPoll(rowsMax) {
         case .idle:
             succeeded()
             note { $0.state = .idle }

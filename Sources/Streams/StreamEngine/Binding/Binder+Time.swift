@@ -15,6 +15,13 @@ extension Binder {
         guard var result = Typing.cast(operand, to: operand.type.base == .date ? .timestamp : operand.type) else { return nil }
         let sign: Int64 = call.name == "-" ? -1 : 1
         let type = result.type
+        if scope.hasOwnZone, type.base == .timestampTZ, scope.planVersion.isAtLeast(.third), interval.months == 0 {
+            let hasDays: Bool = IntervalConstant.hasDays(call.arguments[rightInterval != nil ? 1 : 0])
+            // Hours are equally long in every zone, but `asksZone` takes an addition of 24 or more for days.
+            if !hasDays, interval.micros.magnitude >= 86_400_000_000 {
+                return .call(.subtract, [result, .constant(.integer(-sign * interval.micros), type)], type)
+            }
+        }
         if interval.months != 0 { result = .call(.addMonths, [result, .constant(.integer(sign * interval.months), .bigInt)], type) }
         if interval.micros != 0 { result = .call(.add, [result, .constant(.integer(sign * interval.micros), type)], type) }
         return result
@@ -132,6 +139,23 @@ enum IntervalConstant {
             guard let unit = TimeText.unit(String(call.name.dropFirst(3))), let number = number(call.arguments[0]) else { return nil }
             return TimeText.adding(number, unit, to: (0, 0))
         default: return nil
+        }
+    }
+
+    /// Whether a constant that `read` accepts is written with days or longer units, whose length depends on the zone.
+    static func hasDays(_ expression: Expression) -> Bool {
+        func isLong(_ word: Substring) -> Bool {
+            TimeText.unit(String(word)).map { $0.months != 0 || $0.micros >= 86_400_000_000 } ?? false
+        }
+        switch expression.kind {
+        case .constant(.interval(let months, let days, _), _): return months != 0 || days != 0
+        case .constant(.string(let text), _):
+            // PostgreSQL's dialect writes '24 hours' as '0 months 0 days 86400000000 microseconds'.
+            let words: [Substring] = text.split { $0 == " " || $0 == "," }
+            return zip(words, words.dropFirst()).contains { Double($0) != 0 && isLong($1) }
+        case .cast(let inner, _, _): return hasDays(inner)
+        case .call(let call): return isLong(call.name.dropFirst("to_".count))
+        default: return true
         }
     }
 

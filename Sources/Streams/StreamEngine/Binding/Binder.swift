@@ -140,10 +140,27 @@ struct Binder {
     private func conjunction(_ function: ScalarFunction, _ parts: [Expression], _ expression: Expression) throws(LeibrixError) -> Scalar {
         let scalars = try parts.map(boolean)
         let whole = scalars.dropFirst().reduce(scalars[0]) { .call(function, [$0, $1], .boolean) }
-        guard scope.isExact, let last = scalars.lastIndex(where: \.mayFail), last > 0, whole.size <= Self.guardedSizeMax else { return whole }
+        guard let last = scalars.lastIndex(where: needsGuard), last > 0, whole.size <= Self.guardedSizeMax else {
+            return whole
+        }
         // As in a SELECT, `b = 0 OR a / b > 1` does not fail for a row that an earlier part has decided.
         let decided = Scalar.constant(.boolean(function == .or), .boolean)
         return .choose(scalars[..<last].map { .init(function == .or ? $0 : .call(.not, [$0], .boolean), decided) }, otherwise: whole, .boolean)
+    }
+
+    /// A stream over sources pays for a guard only where people write one: before divisions, casts of text and functions.
+    private func needsGuard(_ scalar: Scalar) -> Bool {
+        if scope.isExact { return scalar.mayFail }
+        return scope.planVersion.isAtLeast(.third)
+            && scalar.contains { part in
+                switch part {
+                case .cast(let inner, _, false): inner.type.laneKind == .text && inner.hasColumns
+                case .call(.foreign, _, _): true
+                case .call(let function, _, _):
+                    [.divisor, .quotient, .squareRoot, .naturalLog, .log10, .log2].contains(function)
+                default: false
+                }
+            }
     }
 
     /// Guarding repeats the earlier parts, so conjunctions inside each other would double with each level.

@@ -47,6 +47,7 @@ final class Outlet: Operator {
     }
 
     override func tick(_ now: Int64) { for reader in readers { reader.tick(now) } }
+    override func interrupt(until now: Int64) { for reader in readers { reader.interrupt(until: now) } }
     override func settle() {
         var index = 0
         while index < readers.count {

@@ -41,6 +41,7 @@ extension StreamEngine {
     private func checkpointAlone(_ store: CheckpointStore, _ quiet: (() -> Void) -> Void) throws(LeibrixError) -> Int {
         let number = max(lastCheckpoint, try store.numbers().first ?? 0) + 1
         var tokens: [(String, String)] = []
+        var dropped: [JSON.Member] = []
         var outcome: Result<[Captured], LeibrixError> = .success([])
         quiet {
             do throws(LeibrixError) {
@@ -53,13 +54,14 @@ extension StreamEngine {
                             try store.fault("pre-commit")
                             tokens.append((sink.name.lowercased(), try sink.sink.preCommit(number)))
                         }
+                        dropped = order.compactMap { name in streams[name]?.savedDrops.map { JSON.Member(name, $0) } }
                         return states()
                     })
             } catch { outcome = .failure(error) }
         }
         let captured = try outcome.get()
         let body = JSON.object([
-            "cores": .integer(Int64(cores)),
+            "cores": .integer(Int64(cores)), "dropped": .object(dropped),
             "sinks": .array(tokens.map { .object(["name": .string($0.0), "token": .string($0.1)]) }),
         ])
         // Rows go on while groups are written away. What has changed is counted from here on: if this fails the next writes everything.
@@ -180,6 +182,7 @@ extension StreamEngine {
                 made.counts.rowsIn += made.counts.buffered
             }
         }
+        if let saved = loaded.body["dropped"]?[pipeline.name.lowercased()] { pipeline.restoreDrops(saved) }
         pipeline.hasLoaded()
     }
 }

@@ -7,6 +7,10 @@ public struct StreamEngineReport: Sendable {
     /// As `sourceStatistics` and `operators`.
     public internal(set) var sources: [SourceStatistics] = []
     public internal(set) var operators: [OperatorStatistics] = []
+    /// By the stream's name in lower case.
+    package internal(set) var dropped: [String: DroppedRows] = [:]
+    /// Whether the counts of some stream may lack rows that wait in a lane.
+    package internal(set) var hasBacklog: Bool = false
     var offsets: [String: Int] = [:]
     var watermarks: [String: Int64] = [:]
     var changes: [String: RowChanges] = [:]
@@ -26,14 +30,17 @@ extension StreamEngine {
     private static let patienceMillis = 200
 
     /// The engine as it is, or as it was a moment ago. May be called under any lock.
-    public var report: StreamEngineReport {
+    public var report: StreamEngineReport { freshReport ?? reported.withLock { $0 } }
+
+    /// The engine as it is, or nil if it stays busy.
+    package var freshReport: StreamEngineReport? {
         for turn in 0..<Self.patienceMillis {
             if turn > 0 { Pause.milliseconds(1) }
             guard let made = tryGate({ makeReport() }) else { continue }
             reported.withLock { $0 = made }
             return made
         }
-        return reported.withLock { $0 }
+        return nil
     }
 
     private func makeReport() -> StreamEngineReport {
@@ -48,6 +55,8 @@ extension StreamEngine {
         }
         for (name, stream) in streams {
             if let reached = snapshots[name]?.watermark, reached != .min { report.watermarks[name] = reached }
+            report.dropped[name] = stream.droppedRows(snapshots[name]?.operators ?? [])
+            if stream.task?.lane != nil { report.hasBacklog = true }
             report.changes[name] = stream.asInput.changes
             report.inputs[name] = Set(stream.heads.map(\.input)).sorted()
         }

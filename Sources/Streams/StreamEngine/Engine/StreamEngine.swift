@@ -277,6 +277,12 @@ public final class StreamEngine: @unchecked Sendable {
         enter { for source in sources.values.sorted(by: { $0.definition.name < $1.definition.name }) { source.tick(now) } }
     }
 
+    /// Says that these sources could not deliver rows since their last row or tick. That time is no idleness.
+    package func interrupt(_ names: [String]) {
+        let now: Int64 = clock.wallMicros()
+        enter { for name in names.sorted() { sources[name.lowercased()]?.interrupt(until: now) } }
+    }
+
     /// The input has ended: all that waits comes out, what is pending before it.
     public func finish() {
         feed()

@@ -11,6 +11,9 @@ final class StreamPipeline {
     let relation: PlannedRelation
     let outlet: Outlet
     let account: StateAccount
+    /// Whether LATE DATA TO receives its late rows.
+    let hasLateOutput: Bool
+    var restoredDrops: DroppedRows = DroppedRows()
     /// Whether it took the place of a stopped pipeline, and gets no rows.
     private(set) var isUnloaded = false
     private var closesAccount = true
@@ -34,6 +37,7 @@ final class StreamPipeline {
         let inputs = StreamEngine.inputs(relation.node)
         let account = existing ?? budget.open(name.lowercased(), inputs: inputs, late: lateName?.lowercased())
         self.account = account
+        hasLateOutput = late != nil
         self.name = name
         self.query = query
         self.options = options

@@ -224,11 +224,17 @@ final class StreamSource: @unchecked Sendable {
     }
 
     func tick(_ now: Int64) {
-        tracker.tick(now)
+        let isSilent: Bool = tracker.tick(now)
         advance()
-        if tracker.isIdle(now) != isIdle { become(idle: !isIdle) }
+        if isSilent != isIdle { become(idle: isSilent) }
         settle()
         for head in heads { head.tick(now) }
+    }
+
+    func interrupt(until now: Int64) {
+        if tracker.interrupt(until: now), isIdle { become(idle: false) }
+        if keyColumn != nil { for head in heads { head.interrupt(until: now) } }
+        settle()
     }
 
     private func become(idle: Bool) {
@@ -247,6 +253,7 @@ final class StreamSource: @unchecked Sendable {
         writer.add(position)
         writer.add(tracker.lastRow)
         writer.add(isIdle ? 1 : 0)
+        tracker.saveSilence(&writer)
     }
 
     func load(_ state: inout StateReader) throws(LeibrixError) {
@@ -257,5 +264,6 @@ final class StreamSource: @unchecked Sendable {
         if state.isAtEnd { return }
         tracker.lastRow = try state.word()
         isIdle = try state.integer() == 1
+        try tracker.loadSilence(&state)
     }
 }

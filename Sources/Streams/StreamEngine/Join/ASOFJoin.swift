@@ -3,12 +3,23 @@
 // A left row waits until the watermark has passed the last time a partner may have: then every one is there. Left rows leave
 // in the order of their times. A key's right rows are a chain, newest first; those behind the newest that lies before every left row
 // that may still come can be nobody's partner any more and go, so a key that is silent keeps one.
+//
+// The partner is chosen among the rows that meet the whole condition. A right row that fails its own part of it is not
+// kept, since it would displace one that passes. If a part compares both sides, all rows within the bounds are kept.
 
 final class ASOFJoin: JoinOperator {
     private let timers = TimerHeap()
     private let waiting = SerialMap()
     /// How long after its time a left row waits.
     private lazy var wait = max(plan.upper, 0)
+    private let rightFilter: Program?
+
+    override init(
+        _ name: String, _ plan: JoinPlan, left: PlanNode, right: PlanNode, needed: Set<Int>, limit: Int, next: Operator
+    ) {
+        rightFilter = plan.rightFilter.map { ProgramCompiler.compile([$0], inputTypes: left.types + right.types) }
+        super.init(name, plan, left: left, right: right, needed: needed, limit: limit, next: next)
+    }
 
     override func take(_ chunk: Chunk, _ row: Int, _ time: Int64, isLeft: Bool, mark: Int64) {
         serial += 1
@@ -31,8 +42,15 @@ final class ASOFJoin: JoinOperator {
             counts.filtered += 1
             return
         }
-        guard let key = right.key(right.keys, row) else { return counts.fail(1, HotPathError.stateFull.rawValue) }
         let record = right.rows.add(chunk, row, time: time, serial: serial)
+        if let rightFilter, !holds(rightFilter, ofRight: record) {
+            counts.filtered += 1
+            return right.rows.remove(record)
+        }
+        guard let key = right.key(right.keys, row) else {
+            counts.fail(1, HotPathError.stateFull.rawValue)
+            return right.rows.remove(record)
+        }
         counts.buffered += 1
         var link = right.chain(key)
         if link == 0 || Memory(address: link).time <= time {
@@ -55,7 +73,9 @@ final class ASOFJoin: JoinOperator {
     private func trim(_ key: Memory, _ watermark: Int64) {
         // Left rows that wait or may come are not before `first`.
         let first = watermark < .min + wait ? .min : watermark - wait
-        let edge = plan.upper < 0 ? first.addingReportingOverflow(plan.upper + 1).partialValue : first
+        // Only a stored stream compares both sides without a lower bound. It cannot keep every row.
+        let reach: Int64 = plan.comparesSides && plan.lower > .min ? plan.lower : plan.upper.clampedSum(1)
+        let edge: Int64 = first.clampedSum(min(reach, 0))
         var link = right.chain(key)
         while link != 0 && Memory(address: link).time >= edge { link = Memory(address: link).next }
         if link == 0 { return }
@@ -100,7 +120,7 @@ final class ASOFJoin: JoinOperator {
             let (distance, overflow) = candidate.time.subtractingReportingOverflow(record.time)
             if overflow ? candidate.time > 0 : distance > plan.upper { continue }
             if overflow ? plan.lower > .min : distance < plan.lower { break }
-            guard isPair(record, candidate) else { if plan.asof == .last { return nil } else { continue } }
+            guard isPair(record, candidate) else { if plan.isTemporal { return nil } else { continue } }
             if plan.asof == .last { return candidate }
             // Newest first: a later one seen is earlier, and so nearer until it lies before.
             if let old = best, plan.asof == .nearest, (old.time &- record.time).magnitude < distance.magnitude { break }

@@ -197,7 +197,7 @@ final class ChangesJoin: Operator {
         let (first, second) = isLeft ? (0, left.columnCount) : (left.columnCount, 0)
         let pairs = tests.pairs
         tests.reset()
-        defer { tests.evaluate() }
+        defer { tests.evaluate(counts) }
         for row in rows {
             if tests.count >= StreamLimits.chunkRowsMax { return row }
             firstPairs[row] = tests.count
@@ -209,7 +209,7 @@ final class ChangesJoin: Operator {
                         pairs.kinds[column], side.staged[column - first], row, pairs.columns[column], tests.staged)
                 }
                 other.tree.store.read(node, other.columnCount, into: pairs.columns, first: second, row: tests.staged)
-                tests.addStaged()
+                tests.addStaged(counts)
             }
         }
         return rows.upperBound

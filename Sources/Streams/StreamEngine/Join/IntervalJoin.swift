@@ -13,29 +13,15 @@ final class IntervalJoin: JoinOperator {
     override func take(_ chunk: Chunk, _ row: Int, _ time: Int64, isLeft: Bool, mark: Int64) {
         let side = isLeft ? left : right
         serial += 1
-        guard side.rows.count < limit, let key = side.hasKeys(row) ? side.key(side.keys, row) : nil else {
-            return withoutPartner(chunk, row, time, isLeft, mark)
+        guard side.hasKeys(row) else { return passUnmatched(chunk, row, isLeft: isLeft, mark: mark) }
+        guard side.rows.count < limit, let key = side.key(side.keys, row) else {
+            return counts.fail(1, HotPathError.stateFull.rawValue)
         }
         let record = side.rows.add(chunk, row, time: time, serial: serial)
         side.link(record, key)
         counts.buffered += 1
         wait(record, key, isLeft: isLeft)
         meet(record, side, row, isLeft, mark)
-    }
-
-    /// A row whose key is NULL meets nobody; a row for which there is no room is refused.
-    private func withoutPartner(_ chunk: Chunk, _ row: Int, _ time: Int64, _ isLeft: Bool, _ mark: Int64) {
-        let side = isLeft ? left : right
-        if side.hasKeys(row) { return counts.fail(1, HotPathError.stateFull.rawValue) }
-        let leaves = isLeft ? plan.kind == .left || plan.kind == .full || plan.kind == .anti : plan.kind == .right || plan.kind == .full
-        guard leaves else {
-            counts.filtered += 1
-            return
-        }
-        let record = side.rows.add(chunk, row, time: time, serial: serial)
-        emit(isLeft ? record : nil, isLeft ? nil : record, mark: mark)
-        counts.emitted += 1
-        side.rows.remove(record)
     }
 
     private func wait(_ record: Memory, _ key: Memory, isLeft: Bool) {
@@ -81,7 +67,7 @@ final class IntervalJoin: JoinOperator {
     private func expireLeft() {
         let (time, serial) = leftTimers.removeFirst()
         let (record, key) = leftBySerial.take(serial)
-        let leaves = !record.isMatched && (plan.kind == .left || plan.kind == .full || plan.kind == .anti)
+        let leaves = !record.isMatched && plan.keepsUnmatched(isLeft: true)
         if leaves { emit(record, nil, mark: time) }
         account(leaves || record.isMatched && plan.kind != .anti)
         left.unlink(record, key)
@@ -90,7 +76,7 @@ final class IntervalJoin: JoinOperator {
     private func expireRight() {
         let (time, serial) = rightTimers.removeFirst()
         let (record, key) = rightBySerial.take(serial)
-        let leaves = !record.isMatched && (plan.kind == .right || plan.kind == .full)
+        let leaves = !record.isMatched && plan.keepsUnmatched(isLeft: false)
         if leaves { emit(nil, record, mark: time) }
         account(leaves || record.isMatched)
         right.unlink(record, key)

@@ -82,7 +82,7 @@ class JoinOperator: Operator {
             if side.program.failed && side.program.errors[row] != 0 {
                 counts.fail(1, 9_000 + UInt16(side.program.errors[row]))
             } else if times.isNull(row) {
-                counts.fail(1, HotPathError.nullEventTime.rawValue)
+                passUnmatched(chunk, row, isLeft: isLeft, mark: watermark)
             } else if times.ints[row] < watermark {
                 counts.late += 1
             } else {
@@ -114,7 +114,7 @@ class JoinOperator: Operator {
     final func idle(_ isIdle: Bool, isLeft: Bool) {
         let wasAll = isLeftIdle && isRightIdle
         if isLeft { isLeftIdle = isIdle } else { isRightIdle = isIdle }
-        goOn()
+        if isIdle { goOn() }
         if (isLeftIdle && isRightIdle) != wasAll { next!.idle(!wasAll) }
     }
 
@@ -131,8 +131,32 @@ class JoinOperator: Operator {
         guard let residual else { return true }
         left.rows.read(leftRow, into: candidate.columns, first: 0, row: 0)
         right.rows.read(rightRow, into: candidate.columns, first: leftCount, row: 0)
-        residual.run(candidate.chunk(1, mark: .min))
-        return !residual.failed && !residual.result(0).isNull(0) && residual.result(0).bools[0] != 0
+        return holds(residual)
+    }
+
+    /// Whether a part of the condition that reads only the right's columns is true of a row.
+    final func holds(_ condition: Program, ofRight row: Memory) -> Bool {
+        right.rows.read(row, into: candidate.columns, first: leftCount, row: 0)
+        return holds(condition)
+    }
+
+    private func holds(_ condition: Program) -> Bool {
+        condition.run(candidate.chunk(1, mark: .min))
+        if condition.failed { counts.failPair(9_000 + UInt16(condition.errors[0])) }
+        return !condition.failed && !condition.result(0).isNull(0) && condition.result(0).bools[0] != 0
+    }
+
+    /// A row whose key or time is NULL has no partner, so an outer or anti join emits it at once.
+    final func passUnmatched(_ chunk: Chunk, _ row: Int, isLeft: Bool, mark: Int64) {
+        guard plan.keepsUnmatched(isLeft: isLeft) else {
+            counts.filtered += 1
+            return
+        }
+        let side: JoinSide = isLeft ? left : right
+        let record: Memory = side.rows.add(chunk, row, time: 0, serial: serial)
+        emit(isLeft ? record : nil, isLeft ? nil : record, mark: mark)
+        counts.emitted += 1
+        side.rows.remove(record)
     }
 
     /// Writes a joined row; a side that is nil is NULL. `mark` is the watermark it leaves with.
@@ -150,7 +174,8 @@ class JoinOperator: Operator {
                 for column in leftCount..<leftCount + rightCount { out.columns[column].nulls[outRows] = 1 }
             }
         }
-        out.marks[outRows] = mark
+        // A side that was idle may be behind what downstream has been told, and must not reopen a closed window.
+        out.marks[outRows] = max(mark, self.mark)
         outRows += 1
     }
 

@@ -25,4 +25,15 @@ struct JoinPlan: Sendable {
     var isOfChanges = false
     /// Which of the keys decide the core.
     var partition: [Int] = []
+    /// A temporal join tests `residual` on the one version that was valid. An ASOF join looks on for a row that passes.
+    var isTemporal: Bool = false
+    /// The parts of an ASOF join's `residual` that read only the right's columns.
+    var rightFilter: Scalar?
+    /// Whether a part of an ASOF join's `residual` reads both sides, so that any row within the bounds may be needed.
+    var comparesSides: Bool = false
+
+    /// Whether a row without a partner is in the result.
+    func keepsUnmatched(isLeft: Bool) -> Bool {
+        kind == .full || (isLeft ? kind == .left || kind == .anti : kind == .right)
+    }
 }

@@ -18,17 +18,18 @@ final class PairTests {
 
     func reset() { matches.removeAll(keepingCapacity: true) }
 
-    func addStaged() {
+    func addStaged(_ counts: OperatorCounts) {
         staged += 1
-        if staged == StreamLimits.chunkRowsMax { evaluate() }
+        if staged == StreamLimits.chunkRowsMax { evaluate(counts) }
     }
 
-    func evaluate() {
+    func evaluate(_ counts: OperatorCounts) {
         if staged == 0 { return }
         program.run(pairs.chunk(staged, mark: .min))
         let result = program.result(0)
         for row in 0..<staged {
             let hasFailed = program.failed && program.errors[row] != 0
+            if hasFailed { counts.failPair(9_000 + UInt16(program.errors[row])) }
             matches.append(!hasFailed && !result.isNull(row) && result.bools[row] != 0)
         }
         staged = 0

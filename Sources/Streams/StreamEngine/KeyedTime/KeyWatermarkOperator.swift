@@ -1,3 +1,5 @@
+internal import Base
+
 /// Marks each row with its key's watermark. It stands before the filters and projections of a keyed window, which
 /// saves the watermarks with its own state.
 final class KeyWatermarkOperator: Operator {
@@ -33,5 +35,18 @@ final class KeyWatermarkOperator: Operator {
         if count > 0 { next!.push(marked) }
         // The window closes what is due, even if no row has reached it.
         next!.advance(watermarks.floor)
+    }
+
+    override func interrupt(until now: Int64) {
+        guard let idleMicros = watermarks.plan.time.idleMicros else { return }
+        watermarks.listening.interrupt(until: now, graceMicrosMax: idleMicros)
+    }
+
+    override func save(_ writer: inout StateWriter) {
+        if watermarks.plan.time.idleMicros != nil { watermarks.listening.save(&writer) }
+    }
+
+    override func load(_ reader: inout StateReader) throws(LeibrixError) {
+        if !reader.isAtEnd { try watermarks.listening.load(&reader) }
     }
 }

@@ -13,7 +13,7 @@ final class KeyWatermarks {
     private struct Key: BitwiseCopyable {
         var greatest = Int64.min
         var watermark = Int64.min
-        /// By the clock.
+        /// By the listening clock, as are `wakeup` and `lastTick`.
         var lastRow = Int64.min
         /// The root of its timers.
         var timers = 0
@@ -26,6 +26,8 @@ final class KeyWatermarks {
     /// How long after its end a window stays open.
     private let lateness: Int64
     private let clock: Clock
+    /// `KeyWatermarkOperator` saves it, so that the window's state has the layout of earlier releases.
+    var listening: ListeningClock = ListeningClock()
     private let table: KeyTable
     private var timers = TimerForest()
     /// Their owners are numbers of the table's records.
@@ -83,7 +85,7 @@ final class KeyWatermarks {
         keyColumn[0] = chunk.columns[plan.time.keys[0]]
         _ = table.locate(keyColumn, allRows, chunk.count, into: found)
         let times = chunk.columns[plan.time.times[0]]
-        let now = plan.time.idleMicros == nil ? 0 : clock.wallMicros()
+        let now = plan.time.idleMicros == nil ? 0 : listening.read(clock.wallMicros())
         var count = 0
         for row in 0..<chunk.count where found[row].address != table.trash.address {
             var key = self[found[row]]
@@ -111,7 +113,9 @@ final class KeyWatermarks {
 
     /// Processing time has come to `now`.
     func tick(_ now: Int64) {
-        lastTick = max(lastTick, now)
+        let listened: Int64 = listening.read(now)
+        if listening.isInGracePeriod { return }
+        lastTick = max(lastTick, listened)
         var due: [Int] = []
         while wakeups.count > 0, wakeups.earliest <= lastTick {
             let (time, number) = wakeups.removeFirst()
@@ -185,6 +189,8 @@ final class KeyWatermarks {
             }
             self[record] = Key(greatest: try reader.word(), watermark: try reader.word(), lastRow: try reader.word())
         }
+        // A checkpoint of a release before 0.6 has no listening clock. Otherwise it is loaded after this.
+        _ = listening.read(lastTick)
         try loadWindows(&reader)
         for number in 0..<table.used { scheduleWakeup(table.record(number)) }
     }

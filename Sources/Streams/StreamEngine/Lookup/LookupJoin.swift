@@ -68,6 +68,8 @@ final class LookupJoin: Operator {
     }
 
     override func tick(_ now: Int64) {
+        // Keys are not silent while their rows wait here.
+        if waiting != nil { interrupt(until: now) }
         if let waiting, now >= retryMicros {
             retryMicros = now + Self.retryPauseMicros
             if resume(waiting) { (self.waiting, retryMicros) = (nil, .min) }
@@ -192,6 +194,7 @@ final class LookupJoin: Operator {
         guard let residual else { return true }
         fill(candidate, chunk, row, other, 0)
         residual.run(candidate.chunk(1, mark: .min))
+        if residual.failed { counts.failPair(9_000 + UInt16(residual.errors[0])) }
         return !residual.failed && !residual.result(0).isNull(0) && residual.result(0).bools[0] != 0
     }
 

@@ -31,6 +31,10 @@ class Operator {
     /// The input has become idle, or is so no longer: while it is, no event time of others waits for its own.
     func idle(_ isIdle: Bool) { next?.idle(isIdle) }
 
+    /// No row could arrive since the last row or tick. Only watermarks per key need to know, so this call does not
+    /// pass joins and unions.
+    func interrupt(until now: Int64) { next?.interrupt(until: now) }
+
     /// The input has ended: everything that waits comes out.
     func finish() { next?.finish() }
 
@@ -106,6 +110,12 @@ struct OperatorCounts: Sendable {
 
     /// Nanoseconds it worked.
     var nanos: Int { get { Int(lane[8]) } nonmutating set { lane[8] = Int64(newValue) } }
+
+    /// A join's condition has failed for a pair of rows. Both stay, since they may have other partners.
+    func failPair(_ error: UInt16) {
+        failed += 1
+        lastError = Int(error)
+    }
 
     func fail(_ rows: Int, _ error: UInt16) {
         failed += rows

@@ -65,7 +65,7 @@ final class UnionOperator: Operator {
     fileprivate func idle(_ isIdle: Bool, _ input: Int) {
         let wasAll = isAllIdle
         idles[input] = isIdle ? 1 : 0
-        goOn()
+        if isIdle { goOn() }
         if isAllIdle != wasAll { next!.idle(!wasAll) }
     }
 

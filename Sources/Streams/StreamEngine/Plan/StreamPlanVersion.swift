@@ -5,6 +5,10 @@ public enum StreamPlanVersion: Int, Sendable {
     case first = 1
     /// Joins ordered by their predicates, exact sums under retracting statistics, the case mapping of a SELECT.
     case second
+    /// Hours added to a TIMESTAMPTZ bound a join in every zone. An ASOF join that would need every row is refused.
+    case third
 
-    public static let current = second
+    public static let current = third
+
+    func isAtLeast(_ other: StreamPlanVersion) -> Bool { rawValue >= other.rawValue }
 }

@@ -127,6 +127,14 @@ extension StreamPlanner {
             rightLag: right.times[rightTime] ?? 0)
         if isASOF {
             plan.asof = try direction(conditions, kind, position)
+            (plan.rightFilter, plan.comparesSides) = (conditions.rightFilter, conditions.comparesSides)
+            if plan.comparesSides, conditions.lower == nil, left.scope.planVersion.isAtLeast(.third) {
+                throw LeibrixError(
+                    .streamUnboundedJoin,
+                    "an ASOF join with a further condition on both sides would keep every row for ever",
+                    hint: "Bound the search with AND b.ts >= a.ts - INTERVAL '…', or move the condition to WHERE "
+                        + "to test only the newest row.", position: position)
+            }
         } else if conditions.lower == nil || conditions.upper == nil {
             throw unbounded(position)
         }
@@ -162,6 +170,8 @@ extension StreamPlanner {
     private func unbounded(_ position: Int?) -> LeibrixError {
         LeibrixError(
             .streamUnboundedJoin, "a join of streams without a bound in time would keep every row for ever",
+            detail: library?.hasOwnZone == true
+                ? "Days of a timestamptz have no fixed length in this time zone: write '24 hours' for '1 day'." : nil,
             hint: "Add b.ts BETWEEN a.ts - INTERVAL '…' AND a.ts + INTERVAL '…' to ON; both columns must be their sides' event time.", position: position)
     }
 }
@@ -179,6 +189,10 @@ struct JoinConditions {
     private(set) var lower: Int64?
     private(set) var upper: Int64?
     private(set) var residual: Scalar?
+    /// The parts of `residual` that read only the right's columns.
+    private(set) var rightFilter: Scalar?
+    /// Whether a part of `residual` reads both sides.
+    private(set) var comparesSides: Bool = false
     private let findsTimes: Bool
 
     /// `isSubquery`: the right is a subquery's, whose names hide the left's.
@@ -220,7 +234,19 @@ struct JoinConditions {
         if case .call(let function, let sides, _) = scalar, sides.count == 2 {
             if findsTimes && addBound(function, sides[0], sides[1]) || function == .equal && addKey(sides[0], sides[1]) { return }
         }
-        residual = residual.map { .call(.and, [$0, scalar], .boolean) } ?? scalar
+        residual = Self.both(residual, scalar)
+        switch side(scalar) {
+        case .right: rightFilter = Self.both(rightFilter, scalar)
+        case .both: comparesSides = true
+        case .left, .none: break
+        }
+    }
+
+    /// A pair that `b <> 0` has ruled out must not count as a failure of `a / b > 1`.
+    private static func both(_ first: Scalar?, _ second: Scalar) -> Scalar {
+        guard let first else { return second }
+        guard second.mayFail else { return .call(.and, [first, second], .boolean) }
+        return .choose([.init(first, second)], otherwise: .constant(.boolean(false), .boolean), .boolean)
     }
 
     enum Side { case left, right, both, none }

@@ -93,7 +93,8 @@ extension StreamPlanner {
         }
         let plan = JoinPlan(
             kind: kind, leftKeys: parts.leftKeys, rightKeys: parts.rightKeys, leftTime: leftTime, rightTime: rightTime, lower: .min, upper: 0, asof: .last,
-            residual: parts.residual, leftLag: left.times[leftTime] ?? 0, rightLag: right.times[rightTime] ?? 0)
+            residual: parts.residual, leftLag: left.times[leftTime] ?? 0, rightLag: right.times[rightTime] ?? 0,
+            isTemporal: true)
         return result(left, right, plan)
     }
 }

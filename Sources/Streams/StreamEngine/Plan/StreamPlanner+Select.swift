@@ -12,6 +12,7 @@ extension StreamPlanner {
         let reader = keepsRows(select) ? inner : self
         var relation = try reader.from(select.from, tables, &filters)
         if select.sample != nil { throw refusal("USING SAMPLE", nil) }
+        try checkWindowsClose(select, relation)
         if relation.changes == .retract, relation.times.isEmpty, let plain = select.withPlainWindow { return try plan(plain, query, tables) }
         try expandWindows(&select, &relation)
         relation = try valid(relation, &filters)

@@ -5,6 +5,21 @@ internal import Columnar
 internal import SQLPlanning
 
 extension StreamPlanner {
+    /// Refuses the clauses that wait for a window to close, if the SELECT's window never does.
+    func checkWindowsClose(_ select: Select, _ relation: PlannedRelation) throws(LeibrixError) {
+        let waits: Bool = [.onWindowClose, .onWatermark].contains(mode(window: false))
+        guard waits || options.latenessMicros != 0, relation.changes == .retract, relation.times.isEmpty,
+            case .keys(let keys) = select.grouping,
+            let window = keys.first(where: { Self.isWindow($0) || WindowFunctions.isBoundary($0) })
+        else { return }
+        throw LeibrixError(
+            waits ? .streamEmitMode : .streamWindow,
+            "this window never closes: a change of a table, or of a running aggregate, can alter its rows at any time",
+            hint: "JOIN table FOR SYSTEM_TIME AS OF PROCTIME() keeps a source's event time. "
+                + "Otherwise leave out \(waits ? "EMIT" : "ALLOW LATENESS").",
+            position: window.location.map { $0 + 1 })
+    }
+
     /// Replaces hop, slide or cumulate in GROUP BY with `window_start, window_end`. Does nothing without such a key.
     func expandWindows(_ select: inout Select, _ relation: inout PlannedRelation) throws(LeibrixError) {
         guard relation.changes == .retract, relation.times.isEmpty, case .keys(var keys) = select.grouping,

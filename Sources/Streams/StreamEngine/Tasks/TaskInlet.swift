@@ -6,6 +6,7 @@ enum OperatorCall {
     case advance(Int64)
     case tick(Int64)
     case idle(Bool)
+    case interrupt(Int64)
     case rest, settle, finish
 
     var rows: Int { if case .push(let chunk) = self { chunk.count } else { 0 } }
@@ -14,7 +15,7 @@ enum OperatorCall {
     fileprivate var beginsWork: Bool {
         switch self {
         case .push, .advance, .tick: true
-        case .idle, .rest, .settle, .finish: false
+        case .idle, .interrupt, .rest, .settle, .finish: false
         }
     }
 }
@@ -67,6 +68,7 @@ final class TaskInlet: Operator {
     override func settle() { if isTimed { take(.settle) } else { next!.settle() } }
     override func tick(_ now: Int64) { take(.tick(now)) }
     override func idle(_ isIdle: Bool) { take(.idle(isIdle)) }
+    override func interrupt(until now: Int64) { take(.interrupt(now)) }
     override func finish() { take(.finish) }
 
     @inline(never)
@@ -105,6 +107,7 @@ final class TaskInlet: Operator {
         case .advance(let watermark): next!.advance(watermark)
         case .tick(let now): next!.tick(now)
         case .idle(let isIdle): next!.idle(isIdle)
+        case .interrupt(let now): next!.interrupt(until: now)
         case .rest: next!.rest()
         case .settle: next!.settle()
         case .finish: next!.finish()

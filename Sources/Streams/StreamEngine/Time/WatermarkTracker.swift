@@ -5,6 +5,7 @@ internal import Base
 //
 // While every input is silent for longer than the idle timeout, event time is taken to go on with the clock, so that
 // windows whose rows are all there do not wait for the next row. A row that comes late after that is counted as late.
+// Silence is measured by a `ListeningClock`.
 
 struct WatermarkTracker {
     /// Units of event time.
@@ -22,6 +23,7 @@ struct WatermarkTracker {
     private var partitions: [Int64: Partition] = [:]
     /// How far the slowest partition has come.
     private var slowest: Int64?
+    private var clock: ListeningClock = ListeningClock()
 
     private struct Partition {
         var greatest: Int64
@@ -37,7 +39,7 @@ struct WatermarkTracker {
     /// Has another's state, and keeps its own delay and timeout.
     mutating func goOn(from other: WatermarkTracker) {
         (watermark, greatest, lastRow) = (other.watermark, other.greatest, other.lastRow)
-        (partitions, slowest) = (other.partitions, other.slowest)
+        (partitions, slowest, clock) = (other.partitions, other.slowest, other.clock)
     }
 
     /// Takes the times of a chunk and writes the watermark that each row met. Returns whether rows met different ones.
@@ -66,12 +68,13 @@ struct WatermarkTracker {
         }
         greatest = most
         watermark = mark
-        lastRow = now
+        lastRow = clock.read(now)
         return before != mark
     }
 
     /// The same where rows belong to partitions: the watermark follows the slowest that is not silent.
     mutating func observe(_ times: Vector, _ keys: Vector, isText: Bool = false, _ count: Int, marks: Lane<Int64>, now: Int64) -> Bool {
+        let now: Int64 = clock.read(now)
         let before = watermark
         for row in 0..<count {
             marks[row] = watermark
@@ -112,11 +115,18 @@ struct WatermarkTracker {
     /// A watermark the producer says itself. It never goes back.
     mutating func set(_ value: Int64) { watermark = max(watermark, value) }
 
-    /// Processing time has come to `now`: partitions that are silent no longer hold the others up.
-    mutating func tick(_ now: Int64) {
-        guard let idleMicros else { return }
+    /// Processing time has advanced: partitions that are silent no longer hold the others up.
+    /// Returns whether the whole source is idle.
+    mutating func tick(_ wallMicros: Int64) -> Bool {
+        guard let idleMicros else { return false }
+        let now: Int64 = clock.read(wallMicros)
         if lastRow == .min { lastRow = now }
-        if greatest == .min { return }
+        if clock.isInGracePeriod { return false }
+        if greatest > .min { passSilence(until: now, idleMicros: idleMicros) }
+        return now - lastRow >= idleMicros
+    }
+
+    private mutating func passSilence(until now: Int64, idleMicros: Int64) {
         if !partitions.isEmpty {
             let silent = partitions.filter { now - $0.value.lastRow >= idleMicros }.map(\.key)
             if silent.count < partitions.count {
@@ -130,8 +140,28 @@ struct WatermarkTracker {
         watermark = max(watermark, delayed(greatest) &+ silence / microsPerUnit)
     }
 
-    /// Whether no row has come for as long as the source may be silent.
-    func isIdle(_ now: Int64) -> Bool { idleMicros.map { lastRow != .min && now - lastRow >= $0 } ?? false }
+    /// No row could arrive since the last row or tick. Returns whether that suspends idleness.
+    mutating func interrupt(until wallMicros: Int64) -> Bool {
+        if let idleMicros { clock.interrupt(until: wallMicros, graceMicrosMax: idleMicros) }
+        return clock.isInGracePeriod
+    }
+
+    /// Writes the end of a source's state, which releases before 0.6 neither write nor read.
+    func saveSilence(_ writer: inout StateWriter) {
+        clock.save(&writer)
+        for (_, partition) in partitions.sorted(by: { $0.key < $1.key }) { writer.add(partition.lastRow) }
+    }
+
+    mutating func loadSilence(_ reader: inout StateReader) throws(LeibrixError) {
+        guard reader.isAtEnd else {
+            try clock.load(&reader)
+            for key in partitions.keys.sorted() { partitions[key]?.lastRow = try reader.word() }
+            return
+        }
+        guard lastRow > .min else { return }
+        _ = clock.read(lastRow)
+        for key in Array(partitions.keys) { partitions[key]?.lastRow = lastRow }
+    }
 
     func save(_ writer: inout StateWriter) {
         writer.add(watermark)

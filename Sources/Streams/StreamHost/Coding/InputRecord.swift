@@ -2,7 +2,7 @@
 // that every row it makes carries.
 //
 //   rows  (kind 1): i64 micros · u64 object · text position · batches to the end
-//   tick  (kind 2): i64 micros
+//   tick  (kind 2): i64 micros. If u64 objects follow, it is no tick: these sources were interrupted until then
 //   end   (kind 3): i64 micros · u64 object: the source has given all it had
 //   kinds 4 and 5, of tables that streams follow: ChangeRecord; kind 6, with what lookups answered: AnsweredRecord
 //   time  (kind 7): i64 micros · u64 object · i64 event time, in the source's unit: no row before it will come
@@ -37,6 +37,21 @@ enum InputRecord {
         var bytes: [UInt8] = []
         bytes.append(integer: UInt64(bitPattern: micros))
         return bytes
+    }
+
+    static func interruption(micros: Int64, objects: [Int64]) -> [UInt8] {
+        var bytes: [UInt8] = tick(micros: micros)
+        for object in objects { bytes.append(integer: UInt64(bitPattern: object)) }
+        return bytes
+    }
+
+    static func interrupted(_ payload: [UInt8]) throws(LeibrixError) -> [Int64] {
+        var offset: Int = 8
+        var objects: [Int64] = []
+        while offset < payload.count {
+            objects.append(Int64(bitPattern: try payload.integer(UInt64.self, at: &offset)))
+        }
+        return objects
     }
 
     static func end(micros: Int64, object: Int64) -> [UInt8] {

@@ -70,8 +70,9 @@ extension StreamHost {
         let result = order.withLock { _ -> Result<(Int64, LSN?, TouchedOutputs), LeibrixError> in
             do throws(LeibrixError) {
                 try check?()
-                let number = state.withLock { $0.position } + 1
                 let micros = moment.next(by: configuration.clock)
+                try recordInterruptions(until: micros, isTick: kind == InputRecord.tickKind)
+                let number = state.withLock { $0.position } + 1
                 if log != nil { for index in 0..<8 { payload[index] = UInt8(truncatingIfNeeded: micros >> (Int64(index) * 8)) } }
                 if state.withLock({ $0.asksLookups }) {
                     let end = try toldFirst(number, micros, payload, kind, urgency, body)
@@ -90,6 +91,18 @@ extension StreamHost {
             }
         }
         return try result.get()
+    }
+
+    /// Under the order. The record makes no rows, and becomes durable with the next one.
+    private func recordInterruptions(until micros: Int64, isTick: Bool) throws(LeibrixError) {
+        let sources: [StreamObject] = interruptions.sources(of: self, before: micros, isTick: isTick)
+        if sources.isEmpty { return }
+        let payload: [UInt8] = InputRecord.interruption(micros: micros, objects: sources.map(\.number))
+        let number: Int64 = state.withLock { $0.position } + 1
+        _ = try toldFirst(number, micros, payload, InputRecord.tickKind, .later) { () throws(LeibrixError) in
+            engine.interrupt(sources.map(\.name))
+        }
+        _ = touched.take(number, tasks.scheduler?.end(waiting: .never))
     }
 
     private func enter(_ number: Int64, _ micros: Int64, _ end: LSN?) {
@@ -227,25 +240,6 @@ extension StreamHost {
             if state.withLock({ $0.isClosed }) { throw LeibrixError(.shuttingDown, "the server is shutting down") }
             if mayReject { try SinkProgress(self).rejectIfStoppedSinkIsFull() }
             Pause.milliseconds(2)
-        }
-    }
-
-    /// Tells the time to streams that wait for it. Called by the clock; does nothing where no stream does.
-    func tick(expiringState: Bool = false) {
-        let isWanted = state.withLock { state in
-            !state.isClosed && (!state.timed.isEmpty || state.objects.values.contains { object in
-                if case .every? = object.emit { return true }
-                        return object.eventTime?.idleMicros != nil && !object.runsInTasks
-                    })
-        }
-        let expires = expiringState && state.withLock { ($0.hasStateTTL || lookups.backlog.rows > 0) && !$0.isClosed }
-        guard isWanted || expires, !isTicking.exchange(true, ordering: .acquiringAndReleasing) else { return }
-        background.start { [weak self] in
-            guard let self else { return }
-            defer { isTicking.store(false, ordering: .releasing) }
-            guard let told = try? told(InputRecord.tick(micros: 0), InputRecord.tickKind, urgency: .later, { () throws(LeibrixError) in self.engine.tick() })
-            else { return }
-            try? settle(told.number, told.end)
         }
     }
 

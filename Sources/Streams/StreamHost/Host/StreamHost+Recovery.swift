@@ -135,6 +135,7 @@ extension StreamHost {
         fresh.budget.bytesMax = engine.budget.bytesMax
         fresh.schedule(by: tasks.scheduler)
         engine = fresh
+        interruptions.noteRestart()
         state.withLock { state in
             var fresh = State()
             (fresh.nextNumber, fresh.checkpoints, fresh.damaged) = (state.nextNumber, state.checkpoints, state.damaged)
@@ -217,7 +218,7 @@ extension StreamHost {
 
     private func tell(_ kind: LogKind, _ payload: [UInt8]) throws(LeibrixError) {
         switch kind {
-        case InputRecord.tickKind: engine.tick()
+        case InputRecord.tickKind: try SourceInterruptions.replay(payload, self)
         case InputRecord.rowsKind:
             var offset = 0
             let head = try InputRecord.head(payload, &offset)

@@ -60,6 +60,7 @@ extension StreamHost {
             .init("changes", .varchar), .init("epoch", .bigInt), .init("oldest_epoch", .bigInt), .init("watermark", .bigInt), .init("rows", .bigInt),
             .init("query", .varchar), .init("state", .varchar), .init("error", .varchar), .init("table_commit", .bigInt),
             .init("table_lag_bytes", .bigInt), .init("owner", .varchar), .init("created_at", .timestampTZ),
+            .init("dropped_rows", .bigInt),
         ]
         return table("streams", columns) { host throws(LeibrixError) in
             let (position, buffers, views) = host.state.withLock { ($0.durable, $0.buffers, $0.views) }
@@ -78,7 +79,7 @@ extension StreamHost {
                     .optional(report.watermark(of: object.name)), .optional(views[object.name].map { Int64($0.rowCount) }),
                     .optional(object.query),
                 ] + host.progress(of: object, failures[object.name]) + [
-                    .string(label.owner), .timestampTZ(object.createdMicros),
+                    .string(label.owner), .timestampTZ(object.createdMicros), .integer(report.droppedCount(of: object)),
                 ]
             }
         }
@@ -131,7 +132,7 @@ extension StreamHost {
         let columns: [DataType.Field] = [
             .init("tenant", .varchar), .init("sink", .varchar), .init("reads", .varchar), .init("target", .varchar), .init("state", .varchar),
             .init("epoch", .bigInt), .init("rows", .bigInt), .init("error", .varchar), .init("owner", .varchar), .init("created_at", .timestampTZ), .init("query", .varchar),
-            .init("backlog_rows", .bigInt), .init("buffer_bytes", .bigInt),
+            .init("backlog_rows", .bigInt), .init("buffer_bytes", .bigInt), .init("dropped_rows", .bigInt),
         ]
         return table("sinks", columns) { host throws(LeibrixError) in
             let report = host.engine.report
@@ -151,7 +152,7 @@ extension StreamHost {
                     .string(status.state), .integer(status.position), .integer(Int64(status.rows)), .optional(status.error), .string(object.owner),
                     .timestampTZ(object.createdMicros), .optional(object.query),
                     .optional(host.state.withLock { $0.sinks[object.name] }.map { Int64($0.backlogRows) }),
-                    host.bufferBytes(of: object),
+                    host.bufferBytes(of: object), .integer(report.droppedCount(of: object)),
                 ]
             }
         }

@@ -170,7 +170,8 @@ public final class StreamHost: @unchecked Sendable {
     private let libraries = Lock<[String: EngineFunctions]>([:])
     let database: Database
     let background = BlockingPool(name: "stream-tasks", threads: 1)
-    let isTicking = Atomic<Bool>(false)
+    let ticks: StreamTicks = StreamTicks()
+    package let interruptions: SourceInterruptions = SourceInterruptions()
     let memoryWork = StreamMemory.Work()
     let tasks: StreamTasks.Shared
 
@@ -241,14 +242,14 @@ public final class StreamHost: @unchecked Sendable {
 
     /// Starts what runs by the clock, ticks and checkpoints, and the sources that read by themselves.
     public func start() {
+        interruptions.noteStart()
         startRunners()
         background.start { [weak self] in self?.followMissing() }
         let clock = configuration.clock
         let last = Lock(clock.monotonicNanos())
-        let ticks = Atomic<Int>(0)
         ticker = Ticker(name: "stream-clock", milliseconds: StreamHostLimits.tickMS) { [weak self] in
             guard let self else { return }
-            tick(expiringState: ticks.add(1, ordering: .relaxed).newValue % StreamHostLimits.expiryTicks == 0)
+            ticks.tick(self)
             wakeSinks()
             StreamMemory(self).tick()
             let now = clock.monotonicNanos()
@@ -272,6 +273,7 @@ public final class StreamHost: @unchecked Sendable {
         guard isFirst else { return }
         closeFollower()
         StreamTasks(self).catchUp()
+        ticks.dropLog.check(self)
         try? SinkProgress(self).requireCaughtUp()
         _ = try? defining(checkpointAlone)
         closeSinks()

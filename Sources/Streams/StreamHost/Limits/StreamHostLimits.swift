@@ -29,6 +29,10 @@ public enum StreamHostLimits {
     static let tickMS = 50
     /// Streams with a state TTL get one tick in so many, since each is a record of the log.
     static let expiryTicks = 20
+    /// Dropped rows are looked for once in so many ticks.
+    static let dropCheckTicks: Int = 40
+    /// A host that ticks, and has written no record for this long, has not been accepting rows either.
+    static let stallMicros: Int64 = 1_000_000
     /// Between two checkpoints, when something has changed.
     public static let checkpointMS = 10_000
     /// How long a periodic checkpoint waits for a moment at which no stream has a backlog.

@@ -109,6 +109,8 @@ final class FunctionRefusals: Sendable {
             """)
         var found: [String: String] = [:]
         for row in rows { if case .string(let name) = row[0], case .string(let reason) = row[1] { found[name.lowercased()] = reason } }
+        // A table function shares the name of the text function, and cannot be called in an expression.
+        found["repeat"] = nil
         let made = found
         known.withLock { $0 = made }
         return found

@@ -117,5 +117,6 @@ extension ViewMaintenance {
                 ("rounds numerics to 10 digits behind the point", "Declare the source's column as numeric(p, s)."))
         }
         return notices.map { LeibrixError(.streamNotSupported, "\"\(name)\" \($0)", hint: $1, sqlState: "00000") }
+            + host.engine.warnings(of: host.object(name)?.queryStream ?? name)
     }
 }

@@ -23,7 +23,9 @@ struct TaskStatuses {
         var statuses: [String: Status] = [:]
         for object in host.objects {
             guard var status = status(of: object, report) else { continue }
-            status.error = status.error ?? failures[object.kind == .sink ? object.hiddenStream : object.name]
+            status.error = status.error ?? failures[object.queryStream]
+            // What a query drops travels in the same field as what a source does.
+            status.badRecords += report.droppedCount(of: object)
             statuses[object.origin] = statuses[object.origin].map { Self.worst([$0, status]) } ?? status
         }
         for (origin, refusal) in refusals {
@@ -147,6 +149,9 @@ struct TaskStatuses {
         if let state = place("state"), let error = place("error") {
             if row[state].isNull || row[state] == "RUNNING" { row[state] = .string(status.state) }
             if row[error].isNull { row[error] = .optional(status.error) }
+        }
+        if let place = place("dropped_rows"), case .integer(let atHome) = row[place] {
+            row[place] = .integer(atHome + status.badRecords)
         }
         guard object.runsInTasks, object.kind != .stream else { return row }
         set("rows", .integer(status.rows))
