@@ -1,3 +1,8 @@
+{{- /* The masters' etcd keeps the members that it began with. Without a cluster, as in `helm template`, lookup finds nothing. */ -}}
+{{- $masters := lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-master" (include "leibrix.name" .)) | dig "spec" "replicas" 0 | int }}
+{{- if and $masters (ne $masters (int .Values.master.replicas)) }}
+{{- fail (printf "master.replicas cannot change from %d: save the definitions, and load them into a new release" $masters) }}
+{{- end }}
 {{- /* A worker waits for its successors, then for its homes, then for statements: up to 2.5 times drain_timeout. */ -}}
 {{- range $role, $grace := dict "master" 30 "worker" (add 15 (mul 3 .Values.drainSeconds)) }}
 {{- $own := get $.Values $role }}
