@@ -7,6 +7,13 @@ import Testing
 
 /// What goes in comes out: rows by DuckDB's threads into builders, a file, a mapping, and back by the scan.
 @Suite struct RoundTripTests {
+    @Test func theFirstNullMayComeLateInARowGroup() throws {
+        let bench = try Bench(threads: 1)
+        let query = "SELECT nullif(i, 50000) AS n, [nullif(i, 50001)] AS list FROM range(60000) r(i)"
+        _ = try bench.publish(query)
+        #expect(try bench.difference(query, "FROM lbx.public.t") == 0)
+    }
+
     @Test(arguments: [1, 63, 64, 2_047, 5_000, 130_000])
     func everyType(rows: Int) throws {
         let bench = try Bench()

@@ -148,7 +148,8 @@ final class ColumnBuilder {
     }
 
     private func reserveValidity(_ bits: Int) {
-        validity.reserve(validityWords(bits) &* 8, keeping: validityWords(rows) &* 8)
+        // Before the first NULL the buffer holds nothing, and may be smaller than the rows so far would need.
+        validity.reserve(validityWords(bits) &* 8, keeping: hasValidity ? validityWords(rows) &* 8 : 0)
     }
 
     private func materialiseValidity(upTo bits: Int) {

@@ -21,6 +21,7 @@ struct AlignedBuffer: ~Copyable {
 
     @inline(never)
     private mutating func grow(to bytes: Int, keeping used: Int) {
+        precondition(used <= capacity, "a buffer cannot keep more than it holds")
         let wanted = Swift.max(aligned(bytes) + ColumnStoreLimits.bufferAlignment, capacity * 2)
         let larger = UnsafeMutableRawPointer.allocate(
             byteCount: wanted, alignment: ColumnStoreLimits.bufferAlignment)
