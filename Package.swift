@@ -246,7 +246,10 @@ let rooms: [Room] = [
         "Caching",
     ]),
     Room(4, "Cluster/ClusterStore", uses: ["Backoff", "Base", "Platform", "Reactor", "Catalog", "EtcdClient", "Coordination", "ControlStore"]),
-    Room(4, "Cluster/Shards", uses: ["Acceleration", "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "DuckDBKit", "Catalog", "Coordination", "DatasetEngine", "ClusterStore"]),
+    Room(4, "Cluster/Shards", uses: [
+        "Acceleration", "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "DuckDBKit", "Catalog",
+        "Coordination", "DatasetEngine", "ClusterStore", "QueryExecution",
+    ]),
     Room(4, "Cluster/Replicas", uses: [
         "Base", "Platform", "Reactor", "DuckDBKit", "Catalog", "ControlStore", "Coordination", "Acceleration",
         "DatasetEngine", "TableEngine", "StreamHost", "Session", "ClusterStore",
@@ -333,7 +336,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Query/SchedulingTests", ["Scheduling", "DuckDBKit", "Base", "Platform"]),
     ("Query/QueryChecksTests", ["QueryChecks", "DuckDBKit", "Columnar"]),
     ("Query/QueryRouterTests", ["QueryRouter", "Acceleration", "Doorway", "DuckDBKit", "Columnar", "Base", "Platform"]),
-    ("Query/QueryExecutionTests", ["QueryExecution", "DuckDBKit", "Columnar", "Base"]),
+    ("Query/QueryExecutionTests", ["QueryExecution", "DuckDBKit", "Columnar", "Base", "Platform"]),
     ("SQL/AnalyzerTests", ["Analyzer", "SQLSyntax", "PostgresInput", "Catalog", "Columnar", "Base", "Platform"]),
     ("SQL/SQLPlanningTests", ["SQLPlanning", "Analyzer", "Catalog", "Columnar", "Base", "Platform"]),
     ("SQL/SQLPlanningOracleTests", ["SQLPlanning", "Analyzer", "DuckDBKit", "Columnar", "Base", "Platform"]),

@@ -1,6 +1,7 @@
 #include "live.hpp"
 
 #include <cstdlib>
+#include <utility>
 
 namespace lbx {
 
@@ -30,8 +31,19 @@ shared_ptr<Snapshot> LiveRows::Scan(uint64_t token) const {
 	return Taken(made, error);
 }
 
+static thread_local const std::atomic<bool> *scan_interrupt = nullptr;
+
+// A stream's view waits until it has the statement's rows, and polls lbx_scan_is_interrupted meanwhile.
+static shared_ptr<Snapshot> ScanInterruptibly(const LiveRows &rows, uint64_t token, const std::atomic<bool> &flag) {
+	struct Restore {
+		const std::atomic<bool> *outer;
+		~Restore() { scan_interrupt = outer; }
+	} restore{std::exchange(scan_interrupt, &flag)};
+	return rows.Scan(token);
+}
+
 shared_ptr<ScanContext> ScanContext::Of(ClientContext &context) {
-	return context.registered_state->GetOrCreate<ScanContext>("lbx_scan");
+	return context.registered_state->GetOrCreate<ScanContext>("lbx_scan", context.interrupted);
 }
 
 shared_ptr<Snapshot> ScanContext::Scan(const shared_ptr<LiveRows> &rows) {
@@ -41,13 +53,13 @@ shared_ptr<Snapshot> ScanContext::Scan(const shared_ptr<LiveRows> &rows) {
 		throw InvalidInputException("a relation is not among those that were pinned");
 	}
 	if (!slot) {
-		slot = rows->Scan(token);
+		slot = ScanInterruptibly(*rows, token, interrupted);
 	}
 	return slot;
 }
 
 shared_ptr<Snapshot> ScanContext::Peek(const shared_ptr<LiveRows> &rows) {
-	return is_pinned ? Scan(rows) : rows->Scan(token);
+	return is_pinned ? Scan(rows) : ScanInterruptibly(*rows, token, interrupted);
 }
 
 void ScanContext::Pin(Snapshots rows) {
@@ -78,3 +90,7 @@ void ScanContext::QueryEnd() {
 }
 
 } // namespace lbx
+
+extern "C" bool lbx_scan_is_interrupted(void) {
+	return lbx::scan_interrupt && *lbx::scan_interrupt;
+}

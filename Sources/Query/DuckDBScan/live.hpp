@@ -41,6 +41,7 @@ private:
 class ScanContext final : public duckdb::ClientContextState {
 public:
 	using Snapshots = std::map<shared_ptr<LiveRows>, shared_ptr<Snapshot>>;
+	explicit ScanContext(const std::atomic<bool> &interrupted) : interrupted(interrupted) {}
 	static shared_ptr<ScanContext> Of(ClientContext &context);
 
 	// All later statements read these, and no other live relation.
@@ -58,6 +59,7 @@ public:
 	std::atomic<uint64_t> token {0};
 
 private:
+	const std::atomic<bool> &interrupted;
 	std::mutex lock;
 	bool holds = false;
 	std::map<const void *, shared_ptr<const CatalogState>> held;

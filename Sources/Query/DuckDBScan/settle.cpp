@@ -1,7 +1,9 @@
-// A kept plan without the memory of its last run. DuckDB leaves what an operator gathered (hash tables, sorted rows, tables of WITH) in the plan until the
-// plan runs again or goes, and a plan that is kept for its text may do neither for hours.
+// A kept plan without the memory of its last run. DuckDB leaves what an operator gathered (hash tables, sorted rows,
+// tables of WITH) in the plan until the plan runs again or goes, and a plan that is kept for its text may do neither
+// for hours.
 //
-// A result that was not read to its end leaves its query active, with tasks that use that memory, until the connection begins another one.
+// A result that was not read to its end leaves its query active, with tasks that use that memory, so that query is
+// ended first.
 #include "scan.hpp"
 
 #include "duckdb/execution/operator/set/physical_cte.hpp"
@@ -11,6 +13,7 @@
 #include "duckdb/main/capi/capi_internal.hpp"
 #include "duckdb/main/prepared_statement.hpp"
 #include "duckdb/main/prepared_statement_data.hpp"
+#include "duckdb/storage/buffer_manager.hpp"
 
 namespace lbx {
 
@@ -49,19 +52,39 @@ using namespace lbx;
 
 extern "C" {
 
-bool lbx_prepared_settle(duckdb_prepared_statement statement, bool is_over) {
+void lbx_database_memory(duckdb_database database, uint64_t *used, uint64_t *limit) {
+	auto &instance = *reinterpret_cast<DatabaseWrapper *>(database)->database->instance;
+	auto &buffers = BufferManager::GetBufferManager(instance);
+	*used = buffers.GetUsedMemory();
+	*limit = buffers.GetMaxMemory();
+}
+
+void lbx_connection_end_query(duckdb_connection connection) {
+	auto &context = *reinterpret_cast<Connection *>(connection)->context;
+	if (!(context.*MemberOf(ActiveQuery())).get()) {
+		return;
+	}
+	// The cleanup waits for running tasks, which would otherwise go on to their end. It clears the interrupt.
+	context.Interrupt();
+	try {
+		context.CancelTransaction();
+	} catch (...) {
+		// The connection's next statement tries again, and reports the error.
+	}
+}
+
+void lbx_prepared_settle(duckdb_prepared_statement statement) {
 	auto &wrapper = *reinterpret_cast<PreparedStatementWrapper *>(statement);
 	if (!wrapper.statement || wrapper.statement->HasError() || !wrapper.statement->data || !wrapper.statement->data->physical_plan) {
-		return true;
+		return;
 	}
-	if (!is_over && ((*wrapper.statement->context).*MemberOf(ActiveQuery())).get()) {
-		return false;
+	if (((*wrapper.statement->context).*MemberOf(ActiveQuery())).get()) {
+		return;
 	}
 	try {
 		Settle(wrapper.statement->data->physical_plan->Root());
 	} catch (...) {
 		// The memory is given back when the plan runs again.
 	}
-	return true;
 }
 }

@@ -44,7 +44,7 @@ package final class CachedPlan: QueryPlan {
         Dictionary(zip(numbers, query.parameterTypes)) { first, _ in first }
     }
 
-    package func settle(isOver: Bool) -> Bool { query.settle(isOver: isOver) }
+    package func settle() { query.settle() }
 
     var hasParameters: Bool { !numbers.isEmpty }
 

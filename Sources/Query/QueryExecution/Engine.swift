@@ -8,7 +8,7 @@ package import Caching
 package import Columnar
 internal import Doorway
 package import DuckDBKit
-package import Platform
+internal import Platform
 internal import QueryChecks
 package import QueryRouter
 internal import Scheduling
@@ -17,7 +17,7 @@ package import StoredSubqueries
 package final class Engine: Sendable {
     package let executors: ExecutorPool
     package let admission: Admission
-    package let pool: BlockingPool
+    package let memoryQueue: MemoryQueue
     package let planHits: Counter
     package let planMisses: Counter
     package let replans: Counter
@@ -37,9 +37,13 @@ package final class Engine: Sendable {
         background: BackgroundAccount, _ metrics: MetricsRegistry
     ) {
         self.results = results
-        pool = BlockingPool(name: "engine", threads: limits.running, priority: .queries)
         let binds = metrics.counter("leibrix_binds_total", "Statements that DuckDB has bound on executors.")
-        let admission = Admission(runningMax: limits.running, queueMax: limits.queued, pool: pool)
+        let queueFull: LeibrixError = LeibrixError(
+            .queueFull, "\(limits.queued) statements are waiting already",
+            hint: "Try again later, or raise max_queued_statements.")
+        let admission: Admission = Admission(
+            name: "engine", priority: .queries, runningMax: limits.running, queueMax: limits.queued,
+            queueFull: queueFull)
         self.admission = admission
         (self.background, ledger) = (background, MemoryLedger(tenant: background.tenant))
         let runner: BackgroundRunner = BackgroundRunner(
@@ -58,8 +62,14 @@ package final class Engine: Sendable {
             Learner(reruns: reruns, accelerator: $0, aggregates: aggregates, subqueries: subqueries, metrics)
         }
         executors = ExecutorPool(
-            database: database, executorsMax: limits.executors, admission: aggregates,
+            database: database, executorsMax: limits.executors, keptMax: limits.running, admission: aggregates,
             defersJoinIndexes: learner != nil, binds: binds)
+        memoryQueue = MemoryQueue(metrics) { [executors] in
+            let (counts, memory) = (executors.counts, database.memoryUse)
+            return MemoryQueue.Load(
+                isIdle: admission.counts.running == 0 && counts.idle == counts.made, usedBytes: memory.usedBytes,
+                limitBytes: memory.limitBytes)
+        }
         planHits = metrics.counter("leibrix_plan_cache_hits_total", "Statements whose plan an executor had.")
         replans = metrics.counter(
             "leibrix_replans_total", "Statements planned again because a relation was published while they began.")
@@ -170,7 +180,7 @@ package final class Engine: Sendable {
         if let held {
             executor = try held.begin(self, request.profile)
         } else {
-            executor = try executors.checkOut(preferring: number, request.profile)
+            executor = try executors.checkOut(preferring: number, request.profile, lane: control.lane)
         }
         do throws(LeibrixError) {
             try control.enter(executor.connection)
@@ -179,6 +189,7 @@ package final class Engine: Sendable {
             defer { control.sampleMemory(executor.connection) }
             return try execute(request, executor, giveBack)
         } catch {
+            executor.settle()
             giveBack(executor)
             throw control.translated(error)
         }
@@ -205,7 +216,6 @@ package final class Engine: Sendable {
         if let expected = request.expected {
             try Self.check(expected, result?.columns ?? request.routed?.cached?.fields ?? expected)
         }
-        if result != nil { executor.settleEarlier() }
         if executor.connection.takeCalls() { plan.prepared.callsSession = true }
         let stream = EngineStream(
             result, isPlanHit: isHit, callsSession: plan.prepared.callsSession, on: executor,
@@ -305,7 +315,7 @@ package final class Engine: Sendable {
         _ control: StatementControl,
         _ body: (Executor) throws(LeibrixError) -> T
     ) throws(LeibrixError) -> T {
-        let executor = try executors.checkOut(preferring: nil, profile)
+        let executor = try executors.checkOut(preferring: nil, profile, lane: control.lane)
         defer { executors.giveBack(executor) }
         do throws(LeibrixError) {
             try control.enter(executor.connection)

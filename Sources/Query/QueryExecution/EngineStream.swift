@@ -91,12 +91,14 @@ package final class EngineStream: @unchecked Sendable {
         return (batches, false)
     }
 
+    package var isReleased: Bool { executor == nil }
+
     /// Ends the query and gives the executor back. Idempotent.
     package func release() {
         guard let executor else { return }
         result = nil
         self.executor = nil
-        // A transaction keeps its executor.
+        // The query must end before its aggregates are finished, and also where a transaction keeps the executor.
         executor.settle()
         giveBack(executor)
     }

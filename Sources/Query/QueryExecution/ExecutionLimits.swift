@@ -24,6 +24,11 @@ package enum ExecutionLimits {
     static let templateRunNanosMax: Int = 15_000_000
     /// Stale results that wait to be computed again. Others expire, and the next reader computes them.
     static let waitingRefreshesMax: Int = 64
+    /// What an administrator has beyond the limits, to list sessions and to cancel.
+    static let reservedThreads: Int = 2
+    static let reservedExecutors: Int = 4
+    /// How long an executor stays unused before it is closed, unless it is among those that are always kept.
+    package static let executorIdleMS: Int = 10_000
     /// Batches fetched in one hop, and the bytes after which a hop ends earlier.
     package static let groupBatchesMax = 16
     package static let groupBytesMax = 2 << 20

@@ -18,7 +18,7 @@ package final class Executor: @unchecked Sendable {
 
     private var macroVersion = 0
 
-    /// Plans that may hold the memory of their last run: the newest's query may still be the connection's.
+    /// Plans that may hold the memory of their last run.
     private var ran: [CachedPlan] = []
 
     struct PlanKey: Hashable {
@@ -246,21 +246,10 @@ package final class Executor: @unchecked Sendable {
 
     private func note(_ plan: CachedPlan) { if ran.last !== plan { ran.append(plan) } }
 
-    /// Gives back the memory of what ran, when its result is closed.
-    package func settle() { if let latest = ran.last, latest.settle(isOver: false) { settleEarlier(all: true) } }
-
-    /// Another statement has begun on the connection: those before are over.
-    package func settleEarlier(all: Bool = false) {
-        guard ran.count > (all ? 0 : 1), let latest = ran.popLast() else { return }
-        for plan in ran where plan !== latest { _ = plan.settle(isOver: true) }
+    /// Ends the connection's query, and gives back the memory of what ran.
+    package func settle() {
+        connection.endQuery()
+        for plan in ran { plan.settle() }
         ran.removeAll(keepingCapacity: true)
-        if !all { ran.append(latest) }
-    }
-
-    /// Gives up all that is kept of statements, of an executor that nobody uses.
-    package func forget() {
-        try? connection.execute("SELECT 1")
-        ran.removeAll()
-        forgetPlans()
     }
 }

@@ -6,11 +6,22 @@ internal import Platform
 /// The engine's connections, shared by all sessions. Blocking: call it on the pool's threads.
 package final class ExecutorPool: Sendable {
     private struct State {
+        /// The one that was used last is at the end.
         var idle: [Executor] = []
         var made = 0
+        var lastNumber: Int = 0
+        var overlaps: Int = 0
+        /// While a sweep is due: the numbers of the executors that nobody has used since it was scheduled.
+        var unused: Set<Int>?
+
+        var busy: Int { made - idle.count }
     }
 
+    private static let timer: Deadlines = Deadlines()
+
     package let executorsMax: Int
+    private let keptMax: Int
+    private let idleMS: Int
     private let database: Database
     private let admission: AggregateAdmission
     private let defersJoinIndexes: Bool
@@ -18,9 +29,12 @@ package final class ExecutorPool: Sendable {
     let planBudget: SharedBudget = SharedBudget()
     private let state = Lock(State())
 
+    /// Idle executors beyond `keptMax` are closed after one to two times `idleMS`.
     package init(
-        database: Database, executorsMax: Int, admission: AggregateAdmission, defersJoinIndexes: Bool, binds: Counter
+        database: Database, executorsMax: Int, keptMax: Int, idleMS: Int = ExecutionLimits.executorIdleMS,
+        admission: AggregateAdmission, defersJoinIndexes: Bool, binds: Counter
     ) {
+        (self.keptMax, self.idleMS) = (keptMax, idleMS)
         (self.admission, self.defersJoinIndexes, self.binds) = (admission, defersJoinIndexes, binds)
         self.database = database
         self.executorsMax = executorsMax
@@ -33,17 +47,25 @@ package final class ExecutorPool: Sendable {
     /// Executors there are, and how many of them nobody uses.
     package var counts: (made: Int, idle: Int) { state.withLock { ($0.made, $0.idle.count) } }
 
+    /// Changes during every statement that shares the engine with another.
+    package var overlaps: Int { state.withLock { $0.overlaps } }
+
     /// The preferred executor if it is idle, or one that has the profile applied, or any, or a new one.
-    package func checkOut(preferring number: Int?, _ profile: ExecutionProfile) throws(LeibrixError) -> Executor {
+    package func checkOut(preferring number: Int?, _ profile: ExecutionProfile, lane: Admission.Lane = .statements)
+        throws(LeibrixError) -> Executor
+    {
+        let busyMax: Int = executorsMax + (lane == .reserve ? ExecutionLimits.reservedExecutors : 0)
         enum Found { case idle(Executor), make(Int), none }
         let found = state.withLock { state -> Found in
+            guard state.busy < busyMax else { return .none }
+            if state.busy > 0 { state.overlaps &+= 1 }
             let index =
                 state.idle.lastIndex { $0.number == number && $0.profile == profile }
                 ?? state.idle.lastIndex { $0.profile == profile } ?? state.idle.indices.last
             if let index { return .idle(state.idle.remove(at: index)) }
-            guard state.made < executorsMax else { return .none }
             state.made += 1
-            return .make(state.made)
+            state.lastNumber += 1
+            return .make(state.lastNumber)
         }
         switch found {
         case .idle(let executor): return executor
@@ -61,7 +83,7 @@ package final class ExecutorPool: Sendable {
         case .none:
             throw LeibrixError(
                 .queueFull, "all \(executorsMax) executors are held by open cursors, portals and transactions",
-                hint: "Read results to their end, or close cursors and transactions.")
+                hint: "Read results to their end, close cursors and transactions, or raise max_executors.")
         }
     }
 
@@ -87,7 +109,7 @@ package final class ExecutorPool: Sendable {
         }
         guard let first = idle.first else { return false }
         let before = first.connection.instanceMemoryBytes
-        for executor in idle { executor.forget() }
+        for executor in idle { executor.forgetPlans() }
         let freed = before - min(before, first.connection.instanceMemoryBytes)
         state.withLock { $0.idle += idle }
         return freed >= ExecutionLimits.memoryWorthGivingUp
@@ -97,6 +119,33 @@ package final class ExecutorPool: Sendable {
         executor.settle()
         executor.connection.deferJoinIndexes(defersJoinIndexes)
         binds.add(executor.connection.takeBinds())
-        state.withLock { $0.idle.append(executor) }
+        let hasSurplus: Bool = state.withLock { state in
+            state.idle.append(executor)
+            state.unused?.remove(executor.number)
+            return state.idle.count > keptMax
+        }
+        if hasSurplus { scheduleSweep() }
+    }
+
+    private func scheduleSweep() {
+        let isNeeded: Bool = state.withLock { state in
+            guard state.unused == nil, state.idle.count > keptMax else { return false }
+            state.unused = Set(state.idle.map(\.number))
+            return true
+        }
+        if isNeeded { _ = Self.timer.arm(milliseconds: idleMS) { [weak self] in self?.closeUnused() } }
+    }
+
+    private func closeUnused() {
+        // The connections close after the lock is released.
+        let closed: [Executor] = state.withLock { state in
+            let surplus: Set<Int> = Set(state.idle.dropLast(keptMax).map(\.number))
+            let numbers: Set<Int> = surplus.intersection(state.unused.take() ?? [])
+            defer { state.idle.removeAll { numbers.contains($0.number) } }
+            state.made -= numbers.count
+            return state.idle.filter { numbers.contains($0.number) }
+        }
+        extendLifetime(closed)
+        scheduleSweep()
     }
 }

@@ -48,9 +48,10 @@ package final class StatementControl: Sendable {
 
     /// It waits behind short statements.
     package let isLong: Bool
+    package let lane: Admission.Lane
 
-    package init(isLong: Bool = false, measuresCPU: Bool = false) {
-        self.isLong = isLong
+    package init(isLong: Bool = false, measuresCPU: Bool = false, lane: Admission.Lane = .statements) {
+        (self.isLong, self.lane) = (isLong, lane)
         if measuresCPU { state.withLock { $0.cpu.usedNanos = 0 } }
     }
 

@@ -238,6 +238,9 @@ package final class RoutedQuery: @unchecked Sendable {
         }
     }
 
+    /// The query runs here once more, after it has waited for memory.
+    package func clearRefusal() { (facts.refusal, hasSoughtFallback) = (nil, false) }
+
     /// nil if the sources may not answer.
     package func found(fallback: Fallback?) { (facts.fallback, hasSoughtFallback) = (fallback, true) }
 

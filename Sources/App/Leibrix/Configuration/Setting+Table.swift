@@ -142,6 +142,16 @@ extension Setting {
         Setting(
             "max_connections", \.maxConnections, .count(1...100_000), "PostgreSQL and MySQL connections at a time."),
         Setting(
+            "max_queued_statements", \.features.queuedStatementsMax, .count(0...100_000),
+            "Statements of a database that may wait for a thread. Further ones are refused."),
+        Setting(
+            "max_executors", \.features.executorsMax, .count(1...100_000),
+            "Running queries, open cursors and REPEATABLE READ or SERIALIZABLE blocks of a database at a time."),
+        Setting(
+            "memory_wait", \.features.memoryWaitMS, .duration,
+            "How long a read waits for memory that other statements hold, before it runs once more. 0 fails it at once."
+        ),
+        Setting(
             "isolation", \.isolation, .isolation, "Whether each tenant but the first has a process of its own: process or none. CREATE TENANT may say otherwise for one."),
         Setting(
             "cgroups", \.features.usesCgroups, .boolean,

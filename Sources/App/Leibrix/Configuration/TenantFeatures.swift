@@ -19,4 +19,9 @@ public struct TenantFeatures: Sendable {
     /// For streams that a standby mirrors. Others always write incremental checkpoints.
     public var replicatesIncrementalCheckpoints: Bool = false
     public var packsSegments: Bool = true
+    /// These two are limits of each database.
+    public var queuedStatementsMax: Int = 1_024
+    public var executorsMax: Int = 256
+    /// How long a read waits for memory that other statements hold.
+    public var memoryWaitMS: Int = 30_000
 }

@@ -326,6 +326,9 @@ final class TenantParts: Sendable {
         sql.follower = configuration.integrations.archive.running?.followerControl(tenant, name)
         if let archiving = configuration.integrations.archive.running { sql.fence = { archiving.fence } }
         sql.connectionsMax = configuration.maxConnections
+        sql.queueMax = configuration.features.queuedStatementsMax
+        sql.executorsMax = configuration.features.executorsMax
+        sql.memoryWaitMS = configuration.features.memoryWaitMS
         sql.concurrency = max(2, (tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads) * 2)
         sql.productVersion = Version.current
         let memory = tenant.share(

@@ -8,6 +8,7 @@ internal import DatasetEngine
 internal import DuckDBKit
 internal import Platform
 internal import ProcessLink
+internal import QueryExecution
 
 final class ShardService: Sendable {
     private let configuration: ShardConfiguration
@@ -67,12 +68,14 @@ final class ShardService: Sendable {
         running.withLock { $0 += 1 }
         defer { running.withLock { $0 -= 1 } }
         let engine = try engine(tenant)
-        guard engine.pool.queued < ShardLimits.queuedStagesMax else { throw LeibrixError(.queueFull, "too many stages wait at a worker", hint: "Try again later.") }
         // Ending a query waits for its threads, which a loop must not.
-        defer { if slot.run.withLock({ $0 != nil }) { engine.pool.start { _ = slot.run.withLock { $0.take() } } } }
+        defer {
+            if slot.run.withLock({ $0 != nil }) { engine.admission.startEnding { _ = slot.run.withLock { $0.take() } } }
+        }
         let next = { @Sendable [accelerator = datasets.accelerator] () throws(LeibrixError) -> ([UInt8], Bool) in
             let run = if let run = slot.run.withLock({ $0 }) { run } else { try engine.makeRun(plan, over: rows()) }
             slot.run.withLock { $0 = run }
+            try slot.control.check()
             // An aggregate has read all its input before it gives its first piece.
             let plans = try run.plan(admitting: accelerator.makeAdmission()).map(accelerator.plan)
             for plan in plans { accelerator.start(plan) }
@@ -81,8 +84,10 @@ final class ShardService: Sendable {
             if run.isFinished { slot.run.withLock { $0 = nil } }
             return (piece, run.isFinished)
         }
+        var isUnderWay: Bool = false
         while true {
-            let (piece, isLast) = try await engine.pool.run(next)
+            let (piece, isLast) = try await engine.admission.run(slot.control, isUnderWay: isUnderWay, next)
+            isUnderWay = true
             try await emit(piece, isLast)
             if isLast { return }
         }
@@ -115,6 +120,11 @@ final class ShardService: Sendable {
 
 final class RunSlot: Sendable {
     let run = Lock<StageRun?>(nil)
+    let control: StatementControl = StatementControl()
 
-    @Sendable func interrupt() { run.withLock { $0?.interrupt() } }
+    /// Stops the stage, whether it runs or waits for its turn.
+    @Sendable func interrupt() {
+        control.stop(.closed)
+        run.withLock { $0?.interrupt() }
+    }
 }

@@ -191,9 +191,14 @@ typedef void (*lbx_idle)(int64_t micros);
 // As duckdb_execute_prepared and its streaming form, which spin where this calls `idle`.
 duckdb_state lbx_prepared_execute(duckdb_prepared_statement statement, bool streaming, lbx_idle idle,
                                   duckdb_result *result);
-// Gives back what the statement's last run gathered, when its result is closed. False while the connection's query may still use it: that is over
-// when the connection has begun another one, which the caller then says.
-bool lbx_prepared_settle(duckdb_prepared_statement statement, bool is_over);
+// Stops the query of a result that was not read to its end, and waits for its tasks. Does nothing if there is none.
+void lbx_connection_end_query(duckdb_connection connection);
+// Gives back what the statement's last run gathered. The connection's query must have ended.
+void lbx_prepared_settle(duckdb_prepared_statement statement);
+// The working memory that an instance holds, and its limit, in bytes.
+void lbx_database_memory(duckdb_database database, uint64_t *used, uint64_t *limit);
+// While this thread makes the rows of a live relation: whether the statement that asks for them was interrupted.
+bool lbx_scan_is_interrupted(void);
 // After an internal error DuckDB refuses everything on the instance for good, to keep its files from harm. Ours have no files:
 // the statement that met the error has ended, and the next ones may run. True when the instance had been given up.
 bool lbx_connection_revive(duckdb_connection connection);

@@ -70,6 +70,7 @@ struct HTTPHead {
     init(_ status: Int, contentType: String, close: Bool) {
         text = "HTTP/1.1 \(status) \(HTTPResponse.phrase(status))\r\nContent-Type: \(contentType)\r\nCache-Control: no-store\r\n"
         text += "X-Content-Type-Options: nosniff\r\n"
+        if status == 503 { text += "Retry-After: 1\r\n" }
         if close { text += "Connection: close\r\n" }
     }
 

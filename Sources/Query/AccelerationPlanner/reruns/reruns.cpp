@@ -222,7 +222,7 @@ lbx_table_rows *lbx_table_rows_pin(duckdb_connection connection, const lbx_facts
 		auto rows = std::make_unique<lbx_table_rows>();
 		for (auto &relation : facts->facts->relations) {
 			if (auto table = relation.live.lock()) {
-				rows->snapshots[table] = table->Scan(ScanContext::Of(ContextOf(connection))->token);
+				rows->snapshots[table] = ScanContext::Of(ContextOf(connection))->Peek(table);
 			} else if (relation.numbers.kind == LBX_LIVE) {
 				return nullptr;
 			}

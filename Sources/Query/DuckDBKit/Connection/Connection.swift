@@ -85,6 +85,13 @@ public final class Connection: @unchecked Sendable {
     /// Ends the running statement with an error. Any thread.
     public func interrupt() { unsafe duckdb_interrupt(handle) }
 
+    /// Stops the query of a result that was not read to its end, and frees its snapshot and working memory.
+    package func endQuery() {
+        watch.willTake()
+        defer { watch.didGive() }
+        unsafe lbx_connection_end_query(handle)
+    }
+
     /// How far the running statement is, 0 to 1, or nil when it cannot tell. Any thread.
     public var progress: (fraction: Double, rowsDone: UInt64, rowsTotal: UInt64)? {
         let progress = unsafe duckdb_query_progress(handle)

@@ -66,6 +66,13 @@ public final class Database: @unchecked Sendable {
         return unsafe Connection(taking: connection, of: self)
     }
 
+    /// The working memory that the instance holds now, and its limit. Never blocks.
+    package var memoryUse: (usedBytes: Int, limitBytes: Int) {
+        var (used, limit): (UInt64, UInt64) = (0, 0)
+        unsafe lbx_database_memory(handle, &used, &limit)
+        return (Int(clamping: used), Int(clamping: limit))
+    }
+
     /// DuckDB's own version, "v1.5.5".
     public static var version: String { unsafe String(cString: duckdb_library_version()) }
 }

@@ -77,9 +77,8 @@ public struct PreparedQuery: ~Copyable {
     /// where the statement is better planned for its values.
     public func planOpen(rowsMax: Int, _ version: inout UInt64) -> Bool { unsafe lbx_prepared_plan(handle, UInt64(rowsMax), &version) }
 
-    /// Gives back the memory of the last run, whose result is closed; the plan stays. False where the result was not read to its end, until the
-    /// connection has begun another statement (`isOver`).
-    public func settle(isOver: Bool) -> Bool { unsafe lbx_prepared_settle(handle, isOver) }
+    /// Gives back the memory of the last run, after `Connection.endQuery`. The plan stays.
+    package func settle() { unsafe lbx_prepared_settle(handle) }
 
     /// Does now the bind that `execute` would do, and returns whether that needs none any more. The plan survives changes
     /// of the catalog that leave `kept` alone.

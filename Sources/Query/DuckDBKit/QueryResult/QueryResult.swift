@@ -3,7 +3,8 @@ internal import CDuckDB
 public import Columnar
 internal import Platform
 
-/// The rows of a statement, a batch at a time. Dropping it ends a streaming statement.
+/// The rows of a statement, a batch at a time. If it is dropped early, a streaming statement goes on until
+/// `Connection.endQuery`, or the connection's next statement or end.
 @safe
 public struct QueryResult: ~Copyable, @unchecked Sendable {
     private var result: duckdb_result

@@ -27,6 +27,7 @@ public final class StageRun: @unchecked Sendable {
 
     deinit {
         let isClean = isFinished && !wasInterrupted.load(ordering: .acquiring)
+        connection.endQuery()
         unsafe lbx_stage_release(handle)
         if isClean { reuse(connection) }
     }

@@ -91,7 +91,7 @@ extension AdministrationHandler {
 
     /// The password is hashed here, which takes milliseconds: not on an event loop, nor while others wait for the directory.
     private func change(by attributes: UserAttributes) async throws(LeibrixError) -> @Sendable (inout UserRecord) -> Void {
-        let verifier = try await context.server.engine.pool.run { () throws(LeibrixError) in try attributes.verifier() }
+        let verifier = try await context.takeTurn { () throws(LeibrixError) in try attributes.verifier() }
         return { user in
             attributes.applyPlain(to: &user)
             if attributes.password != nil { user.password = verifier }

@@ -170,7 +170,7 @@ struct AdministrationHandler: StatementWork {
             // What the transaction has dropped is still there for others.
             let gone = object == nil ? context.server.tables?.catalog.object(of: name.name) : nil
             if object == nil, let keeper = context.server.tenantKeeper {
-                object = try await context.server.engine.pool.run { () throws(LeibrixError) in try keeper.object(naming: record) }
+                object = try await context.takeTurn { () throws(LeibrixError) in try keeper.object(naming: record) }
             }
             if let object, object != gone {
                 throw LeibrixError(
@@ -218,6 +218,6 @@ struct AdministrationHandler: StatementWork {
 
     /// The control store writes to disk, and hashing a password takes milliseconds: not on an event loop.
     func blocking(_ body: @escaping @Sendable () throws(LeibrixError) -> Void) async throws(LeibrixError) {
-        try await context.server.engine.pool.run(body)
+        try await context.takeTurn(body)
     }
 }

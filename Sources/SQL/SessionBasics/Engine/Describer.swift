@@ -59,6 +59,8 @@ package struct Describer {
         // A plan that was put together from known parts has asked for nothing.
         names.formUnion(description.named)
         description.named = names
+        description.isVolatile = hasEffects || facts.map { $0.volatility == .volatile } ?? mayBeVolatile(names)
+        description.isMonitoring = MonitoringQuery.matches(parsed.text, names, rewritten.references)
         if let facts, facts.readsDatasets {
             whole.add(facts, to: &description, executor)
             return description
@@ -306,6 +308,12 @@ package struct Describer {
             if wanted?.isDecimal == true, let bound, bound.isDecimal { return bound }
             return (bound?.isJSONB == true ? bound : wanted) ?? bound ?? (flags.contains(number) ? .boolean : .varchar)
         }
+    }
+
+    /// Without a bound plan only the names can tell, and a view or a user's function may hide anything.
+    private func mayBeVolatile(_ names: AskedNames) -> Bool {
+        !names.functions.isEmpty || !names.relations.isEmpty
+            || parsed.text.tokens.contains { $0.isName && parsed.text.name($0).map(volatileNames.contains) == true }
     }
 
     private func readsTables(_ relations: [String]) -> Bool {

@@ -27,4 +27,8 @@ package struct Description: Sendable {
     package var tableFacts: QueryFacts?
     /// The number of the executor that described it.
     package var executor: Int?
+    /// Whether a second run could have effects, or give another answer over the same rows.
+    package var isVolatile: Bool = true
+    /// See `MonitoringQuery`.
+    package var isMonitoring: Bool = false
 }

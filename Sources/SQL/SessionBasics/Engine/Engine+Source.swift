@@ -17,7 +17,7 @@ extension Engine {
                 throw request.text.located(error)
             }
         }
-        return try await admission.run(control) { () throws(LeibrixError) -> Started in
+        return try await admission.run(control, isUnderWay: true) { () throws(LeibrixError) -> Started in
             do throws(LeibrixError) {
                 let stream = try self.open(rows, request, lease, control)
                 let group = try stream.fetchGroup(control)

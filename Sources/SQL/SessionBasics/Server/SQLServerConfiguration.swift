@@ -17,6 +17,8 @@ public struct SQLServerConfiguration: Sendable {
     public var queueMax = 1_024
     /// Connections to the engine, those held by cursors, portals and transactions included.
     public var executorsMax = 256
+    /// How long a read waits for memory that other statements hold.
+    package var memoryWaitMS: Int = 30_000
     public var resultCacheBytesMax = 64 << 20
     public var resultCacheEntryBytesMax = 2 << 20
     /// Bytes of rows that a session may keep in memory for WITH HOLD and SCROLL cursors.

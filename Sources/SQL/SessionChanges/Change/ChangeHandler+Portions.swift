@@ -27,7 +27,7 @@ extension ChangeHandler {
             (portions) async throws(LeibrixError) -> Attempt<ChangeResult> in
             var whole = ChangeResult()
             while let batches = try await portions.next() {
-                let part = try await context.placed(rows: batches.reduce(0) { $0 + $1.rowCount }) {
+                let part = try await context.placed(rows: batches.reduce(0) { $0 + $1.rowCount }, control) {
                     () throws(LeibrixError) -> Attempt<ChangeResult> in
                     var (result, skipped) = (ChangeResult(), [PlacedRow]())
                     let outcome = try run.insert(step, batches, conflicts, &result, skipped: &skipped)

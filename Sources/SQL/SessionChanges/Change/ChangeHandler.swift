@@ -80,7 +80,7 @@ package struct ChangeHandler: StatementWork {
             for portion in firing.portions(step, batches, plan.table) {
                 let left = try await firing.firingBefore(step, portion, plan, parameters, tables, control)
                 tables.noteCalls(since: command)
-                let outcome = try await apply(left.step, left.batches, plan, run, &result, &skipped)
+                let outcome = try await apply(left.step, left.batches, plan, run, &result, &skipped, control)
                 guard outcome == .done else { return outcome }
             }
             return .done
@@ -112,12 +112,13 @@ package struct ChangeHandler: StatementWork {
 
     /// A few rows where it is called, many on a thread.
     private func apply(
-        _ step: ChangeStep, _ batches: [Batch], _ plan: ChangePlan, _ run: ChangeRun, _ result: inout ChangeResult, _ skipped: inout [PlacedRow]
+        _ step: ChangeStep, _ batches: [Batch], _ plan: ChangePlan, _ run: ChangeRun, _ result: inout ChangeResult,
+        _ skipped: inout [PlacedRow], _ control: StatementControl
     ) async throws(LeibrixError) -> WriteOutcome {
         let conflicts = plan.conflict.map { ConflictRule.skip($0.indexes) } ?? .fail
         guard batches.reduce(0, { $0 + $1.rowCount }) > SessionLimits.rowsInPlaceMax else { return try run.apply(step, batches, conflicts, &result, &skipped) }
         let outcome: WriteOutcome
-        (outcome, result, skipped) = try await context.server.engine.pool.run { [result, skipped] () throws(LeibrixError) in
+        (outcome, result, skipped) = try await context.takeTurn(control) { [result, skipped] () throws(LeibrixError) in
             var (result, skipped) = (result, skipped)
             return (try run.apply(step, batches, conflicts, &result, &skipped), result, skipped)
         }

@@ -3,21 +3,20 @@
 package import Base
 package import Catalog
 package import Columnar
-internal import Platform
 package import SessionCore
 internal import TableEngine
 
 package final class RowPortions {
     private let stream: EngineStream
-    private let pool: BlockingPool
+    private let admission: Admission
     private let control: StatementControl
     private var fetched: [Batch]?
     private var isFinished: Bool
     private var count = 0
 
-    private init(_ started: Engine.Started, _ pool: BlockingPool, _ control: StatementControl) {
+    private init(_ started: Engine.Started, _ admission: Admission, _ control: StatementControl) {
         (stream, fetched, isFinished) = (started.stream, started.batches, started.isFinished)
-        (self.pool, self.control) = (pool, control)
+        (self.admission, self.control) = (admission, control)
     }
 
     /// Runs `store` over the query's rows. It must run no other query meanwhile, and may be called again from the start.
@@ -29,7 +28,7 @@ package final class RowPortions {
         var restarts = 0
         while true {
             let started = try await context.startRows(of: plan, parameters, control, exempt: exempt)
-            let (portions, mark) = (RowPortions(started, context.server.engine.pool, control), tables.mark())
+            let (portions, mark) = (RowPortions(started, context.server.engine.admission, control), tables.mark())
             do throws(LeibrixError) {
                 let attempt = try await store(portions)
                 if case .done = attempt { return attempt }
@@ -51,7 +50,8 @@ package final class RowPortions {
         guard !isFinished else { return first }
         try control.check()
         count += 1
-        let portion = try await pool.run { [stream, control] () throws(LeibrixError) -> ([Batch], Bool) in
+        let portion = try await admission.run(control, isUnderWay: true) {
+            [stream, control] () throws(LeibrixError) -> ([Batch], Bool) in
             var (batches, bytes) = (first ?? [], 0)
             while bytes < SessionLimits.portionBytes {
                 let group = try stream.fetchGroup(control)
@@ -68,7 +68,7 @@ package final class RowPortions {
     /// Ends the query, and undoes what was stored. For many rows that takes too long for the event loop.
     private func abandon(_ tables: TableTransaction, to mark: TableTransaction.Mark) async {
         guard !isFinished || count > 0 else { return tables.rollBack(to: mark) }
-        try? await pool.run { [stream] in
+        await admission.complete { [stream] in
             stream.release()
             tables.rollBack(to: mark)
         }

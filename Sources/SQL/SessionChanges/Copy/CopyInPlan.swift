@@ -154,7 +154,9 @@ final class CopyIn: CopyTarget, @unchecked Sendable {
     private func store(_ batch: Batch) async throws(LeibrixError) {
         let (table, tables) = (plan.table.id, tables)
         try await again { (_) async throws(LeibrixError) in
-            try await self.session.context.placed(rows: batch.rowCount) { () throws(LeibrixError) in try tables.insert(table, batch) }
+            try await self.session.context.placed(rows: batch.rowCount, self.control) { () throws(LeibrixError) in
+                try tables.insert(table, batch)
+            }
         }
         rows += batch.rowCount
     }
@@ -174,7 +176,9 @@ final class CopyIn: CopyTarget, @unchecked Sendable {
             let fitted = try fitted(values)
             if !table.lateKeys.isEmpty { for row in fitted { keys.note(row: row, table) } }
             try await again { (_) throws(LeibrixError) in
-                try await self.session.context.placed(rows: fitted.count) { () throws(LeibrixError) in try tables.insert(table.id, rows: fitted) }
+                try await self.session.context.placed(rows: fitted.count, self.control) { () throws(LeibrixError) in
+                    try tables.insert(table.id, rows: fitted)
+                }
             }
         } else {
             rows += try await storeComputed(values)

@@ -94,7 +94,8 @@ package struct WrittenHandler: StatementWork {
     private func insert(
         _ written: [[WrittenValue]], _ table: TableDefinition, _ writing: WritingContext, _ control: StatementControl
     ) async throws(LeibrixError) -> Attempt<[[Value]]?> {
-        let (outcome, rows, keys) = try await context.placed(rows: written.count) { () throws(LeibrixError) -> (InsertOutcome, [[Value]], ForeignKeyWork) in
+        let (outcome, rows, keys) = try await context.placed(rows: written.count, control) {
+            () throws(LeibrixError) -> (InsertOutcome, [[Value]], ForeignKeyWork) in
             var keys = ForeignKeyWork()
             var rows: [[Value]] = []
             rows.reserveCapacity(written.count)

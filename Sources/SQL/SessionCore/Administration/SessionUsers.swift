@@ -4,7 +4,6 @@
 package import Base
 package import Catalog
 package import ControlStore
-internal import Platform
 
 package struct SessionUsers: Sendable {
     package let server: SQLServer
@@ -27,7 +26,9 @@ package struct SessionUsers: Sendable {
     /// At once, unless it is in a block or behind other changes that wait.
     package func make(_ change: UserChange, isInBlock: Bool) async throws(LeibrixError) {
         guard isInBlock || !work.userChanges.isEmpty else {
-            return try await server.engine.pool.run { () throws(LeibrixError) in _ = try server.principals.apply(change) }
+            return try await server.engine.admission.complete { () throws(LeibrixError) in
+                _ = try server.principals.apply(change)
+            }
         }
         try server.principals.check(change, after: work.userChanges)
         work.userChanges.append(change)
@@ -36,16 +37,20 @@ package struct SessionUsers: Sendable {
     /// Commits the changes that wait, together with the tables.
     func commit(with tables: () async throws(LeibrixError) -> Void) async throws(LeibrixError) {
         guard !work.userChanges.isEmpty else { return try await tables() }
-        let (changes, principals, pool) = (work.userChanges, server.principals, server.engine.pool)
+        let (changes, principals, admission) = (work.userChanges, server.principals, server.engine.admission)
         work.userChanges = []
         let drops = changes.lastIndex { if case .drop = $0 { false } else { true } }.map { $0 + 1 } ?? 0
-        let undoing = try await pool.run { () throws(LeibrixError) in try principals.apply(all: Array(changes[..<drops])) }
+        let undoing = try await admission.complete { () throws(LeibrixError) in
+            try principals.apply(all: Array(changes[..<drops]))
+        }
         do throws(LeibrixError) { try await tables() } catch {
-            try? await pool.run { () throws(LeibrixError) in principals.undo(undoing) }
+            try? await admission.complete { () throws(LeibrixError) in principals.undo(undoing) }
             throw error
         }
         // Whoever has dropped one meanwhile has done the same.
-        for drop in changes[drops...] { _ = try? await pool.run { () throws(LeibrixError) in try principals.apply(drop) } }
+        for drop in changes[drops...] {
+            _ = try? await admission.complete { () throws(LeibrixError) in try principals.apply(drop) }
+        }
     }
 
     /// Members may take a role, and administrators any of their own tenant.

@@ -28,11 +28,11 @@ extension StatementContext {
     }
 
     /// Long work off the event loop, short work in place.
-    package func placed<T: Sendable>(rows: Int, _ body: @escaping @Sendable () throws(LeibrixError) -> T)
-        async throws(LeibrixError) -> T
-    {
+    package func placed<T: Sendable>(
+        rows: Int, _ control: StatementControl, _ body: @escaping @Sendable () throws(LeibrixError) -> T
+    ) async throws(LeibrixError) -> T {
         if rows <= SessionLimits.rowsInPlaceMax { return try body() }
-        return try await server.engine.pool.run(body)
+        return try await takeTurn(control, body)
     }
 
     package func requireBlock(_ command: String) throws(LeibrixError) {

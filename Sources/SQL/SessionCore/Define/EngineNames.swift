@@ -29,21 +29,26 @@ package struct EngineNames: StatementWork {
     package func forget(_ earlier: [TypeDefinition]) async throws(LeibrixError) {
         guard earlier != context.tableCatalog.types else { return }
         let names = [earlier, context.tableCatalog.types].map { Set($0.flatMap(\.engineNames).map { $0.lowercased() }) }
-        try await draft(names[0].subtracting(names[1]).map { "DROP TYPE \(sqlIdentifier($0))" }, StatementControl())
+        try await draft(
+            names[0].subtracting(names[1]).map { "DROP TYPE \(sqlIdentifier($0))" }, StatementControl(lane: .endings))
     }
 
     /// Tells all that is no longer as in the definitions that were undone.
     func follow(from undone: TableCatalog) async throws(LeibrixError) {
         let now = context.tableCatalog
         try await forget(undone.types)
-        for type in now.types where undone.type(type.id).map(undone.withInherited) != now.withInherited(type) { try await announce(type, StatementControl()) }
+        for type in now.types where undone.type(type.id).map(undone.withInherited) != now.withInherited(type) {
+            try await announce(type, StatementControl(lane: .endings))
+        }
         let changed = (undone.functions + now.functions).filter { undone.function($0.id) != now.function($0.id) }
-        for name in Set(changed.map(\.name)) { try await announce(function: name, StatementControl()) }
+        for name in Set(changed.map(\.name)) { try await announce(function: name, StatementControl(lane: .endings)) }
     }
 
     func publish() async throws(LeibrixError) {
         guard let drafts = context.work.drafts.take() else { return }
-        try await context.server.engine.withExecutor(context.profile, StatementControl()) { (executor) throws(LeibrixError) in try executor.connection.publish(drafts) }
+        try await context.server.engine.withExecutor(context.profile, StatementControl(lane: .endings)) {
+            (executor) throws(LeibrixError) in try executor.connection.publish(drafts)
+        }
     }
 
     /// After a commit that has failed with its drafts published.

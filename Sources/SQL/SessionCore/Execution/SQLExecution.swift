@@ -41,6 +41,11 @@ public final class SQLExecution: DoorExecution {
         var onEnd: (@Sendable (End) -> Void)?
         var replanned: PreparedStatement?
 
+        /// True if the caller is to fetch the next group.
+        mutating func claimFetch() -> Bool {
+            !isFinished && !isClosed && failure == nil && !exchange(&isFetching, with: true)
+        }
+
         mutating func pop() -> Batch? {
             guard head < ready.count else { return nil }
             let batch = ready[head]
@@ -158,11 +163,14 @@ public final class SQLExecution: DoorExecution {
         feed = nil
         self.rowsMax = rowsMax
         state = Lock(State(ready: started.batches, isFinished: started.isFinished, notices: notices, onEnd: onEnd))
+        guard !started.isFinished else { return }
+        watchForStop()
+        endQueryIfStopped()
     }
 
     deinit {
         // A door that forgets to close must not keep an executor.
-        stream.map { stream in engine?.pool.start { stream.release() } }
+        if let stream, !stream.isReleased { engine?.admission.startEnding { stream.release() } }
     }
 
     public func next() async throws(LeibrixError) -> Batch? {
@@ -171,9 +179,7 @@ public final class SQLExecution: DoorExecution {
             enum Step { case batch(Batch, fetch: Bool), wait, end, failed(LeibrixError) }
             let step = state.withLock { state -> Step in
                 if let batch = state.pop() {
-                    let fetch = state.ready.isEmpty && !state.isFinished && !state.isFetching && !state.isClosed
-                    if fetch { state.isFetching = true }
-                    return .batch(batch, fetch: fetch)
+                    return .batch(batch, fetch: state.ready.isEmpty && state.claimFetch())
                 }
                 if let failure = state.failure { return .failed(failure) }
                 return state.isFinished || state.isClosed ? .end : .wait
@@ -230,7 +236,7 @@ public final class SQLExecution: DoorExecution {
 
     private func startFetch() {
         guard let engine, let stream else { return }
-        engine.admission.start { [self] in
+        engine.admission.startFetch(control) { [self] in
             var batches: [Batch] = []
             var isFinished = false
             var failure: LeibrixError?
@@ -239,17 +245,26 @@ public final class SQLExecution: DoorExecution {
             } catch {
                 failure = error
             }
-            let (waiters, isClosed) = state.withLock { state in
+            watchForStop()
+            let waiters: [CheckedContinuation<Void, Never>] = state.withLock { state in
                 state.isFetching = false
-                state.ready.append(contentsOf: batches)
+                if !state.isClosed { state.ready.append(contentsOf: batches) }
                 state.isFinished = isFinished
                 state.failure = failure
                 defer { state.waiters = [] }
-                return (state.waiters, state.isClosed)
+                return state.waiters
             }
-            if isClosed { stream.release() }
             for waiter in waiters { waiter.resume() }
+            endQueryIfStopped()
         }
+    }
+
+    /// A cancel or timeout must also end the query of a client that has stopped reading.
+    private func watchForStop() { _ = control.wait { [weak self] in self?.endQueryIfStopped() } }
+
+    /// The fetch fails at once, frees the executor, and leaves the error for the client's next read.
+    private func endQueryIfStopped() {
+        if (try? control.check()) == nil, state.withLock({ $0.claimFetch() }) { startFetch() }
     }
 
     public func commandTag(rows: Int) -> String {
@@ -295,6 +310,7 @@ public final class SQLExecution: DoorExecution {
         case .stop:
             control.stop(.closed)
             await fetchEnded()
+            await releaseStream()
         case .none: break
         }
         end(error: nil, isPartial: action != .none)
@@ -311,13 +327,8 @@ public final class SQLExecution: DoorExecution {
     }
 
     private func releaseStream() async {
-        guard let engine, let stream else { return }
-        await withCheckedContinuation { continuation in
-            engine.pool.start {
-                stream.release()
-                continuation.resume()
-            }
-        }
+        guard let engine, let stream, !stream.isReleased else { return }
+        await engine.admission.complete { stream.release() }
     }
 
     private func end(error: LeibrixError?, isPartial: Bool) {

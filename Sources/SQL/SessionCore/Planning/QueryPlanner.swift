@@ -98,7 +98,8 @@ package struct QueryPlanner: StatementWork {
         let chosen = StatementShapes(context: context).describing(describer.parsed, with: profile)
         // The engine may compute now() when it plans.
         let moment = context.transaction.isBlock ? context.moment() : 0
-        return try await context.tracked { (control) async throws(LeibrixError) in
+        let lane: Admission.Lane = context.lane(isMonitoring: MonitoringQuery.mayBe(describer.parsed.text))
+        return try await context.session.tracked(lane: lane) { (control) async throws(LeibrixError) in
             try await context.server.engine.withExecutor(
                 chosen, scanToken: token, momentMicros: moment, session: context.sessionNumber, control
             ) { (executor) throws(LeibrixError) in try describer.describe(executor) }

@@ -151,7 +151,8 @@ extension SQLSession {
         }
         findShape(of: routed, plan, parameters)
         let request = request(plan, text, parameters, token, routed)
-        let control = StatementControl(isLong: plan.isLong, measuresCPU: request.routed != nil)
+        let lane: Admission.Lane = context.lane(isMonitoring: plan.description.isMonitoring && !isCursor)
+        let control = StatementControl(isLong: plan.isLong, measuresCPU: request.routed != nil, lane: lane)
         let deadline = arm(control)
         let finish: @Sendable (SQLExecution.End) -> Void = { [end = ending(record, deadline, control)] in
             if !$0.isPartial { record?.note(routed) }
@@ -242,9 +243,13 @@ extension SQLSession {
         return (try? NumericInput.text(text)).map { (.string($0), .numeric) } ?? (value, type)
     }
 
+    func limitCPU(of control: StatementControl) {
+        if let limit = tenant?.maxCPUTimeMS, limit > 0 { control.limitCPU(milliseconds: Int(limit)) }
+    }
+
     /// Arms statement_timeout.
     package func arm(_ control: StatementControl, waitsForLoad: Bool = false) -> UInt64? {
-        if let limit = tenant?.maxCPUTimeMS, limit > 0 { control.limitCPU(milliseconds: Int(limit)) }
+        limitCPU(of: control)
         // The tenant's limit is meant for queries: a load may take much longer.
         let milliseconds = waitsForLoad ? derived.statementTimeoutMS : timeoutMS
         guard milliseconds > 0 else { return nil }
@@ -260,7 +265,7 @@ extension SQLSession {
 
     /// Waits for a place among the tenant's statements, where CREATE TENANT bounds them. True if one was taken.
     func enterTenant(_ control: StatementControl) async throws(LeibrixError) -> Bool {
-        guard let tenant, let concurrency = tenant.concurrency else { return false }
+        guard let tenant, let concurrency = tenant.concurrency, control.lane != .reserve else { return false }
         expose(control)
         try await server.tenants.enter(
             tenant.name, runningMax: Int(concurrency), queueMax: tenant.queue.map { Int($0) } ?? server.configuration.queueMax, control)
@@ -269,9 +274,10 @@ extension SQLSession {
 
     /// Runs `body` with a control that cancel requests and statement_timeout reach.
     package func tracked<T: Sendable>(
-        waitsForLoad: Bool = false, _ body: (StatementControl) async throws(LeibrixError) -> T
+        waitsForLoad: Bool = false, lane: Admission.Lane = .statements,
+        _ body: (StatementControl) async throws(LeibrixError) -> T
     ) async throws(LeibrixError) -> T {
-        let control = StatementControl(measuresCPU: planning != nil)
+        let control = StatementControl(measuresCPU: planning != nil, lane: lane)
         planning?.pause()
         defer { planning?.resume(addingNanos: control.cpuNanos ?? 0) }
         let deadline = arm(control, waitsForLoad: waitsForLoad)

@@ -125,7 +125,7 @@ extension SQLSession {
         guard !started.isFinished else { return started.batches }
         let stream = started.stream
         let first = started.batches
-        return try await server.engine.pool.run { () throws(LeibrixError) -> [Batch] in
+        let fetchAll: @Sendable () throws(LeibrixError) -> [Batch] = { () throws(LeibrixError) in
             var batches = first
             var bytes = batches.reduce(0) { $0 + $1.compactBytes }
             while true {
@@ -133,12 +133,15 @@ extension SQLSession {
                 batches += group.batches
                 bytes += group.batches.reduce(0) { $0 + $1.compactBytes }
                 guard bytes <= SessionLimits.changeBytesMax else {
-                    stream.release()
                     throw LeibrixError(
                         .limitExceeded, "a statement changes more than \(SessionLimits.changeBytesMax) bytes", hint: "Change the rows in several statements.")
                 }
                 if group.isFinished { return batches }
             }
+        }
+        do throws(LeibrixError) { return try await context.takeTurn(control, fetchAll) } catch {
+            await server.engine.admission.complete { stream.release() }
+            throw error
         }
     }
 }

@@ -15,8 +15,11 @@ extension SQLSession {
         defer { if routed.facts.fallback != nil || routed.scannedRows != 0 { _ = places(routed, heats: true) } }
         // A run with first rows, which is given up if the sources answer.
         var streaming: Engine.Started?
-        defer { if let stream = streaming?.stream { server.engine.admission.start { stream.release() } } }
+        defer { if let stream = streaming?.stream { server.engine.admission.startEnding { stream.release() } } }
         var reads: SourceReads?
+        let overlaps: Int = server.engine.executors.overlaps
+        var hasWaited: Bool = false
+        defer { if hasWaited { server.engine.memoryQueue.leave(control) } }
         while true {
             switch routed.nextStep {
             // The engine serves a result that it finds by the bound plan.
@@ -40,6 +43,15 @@ extension SQLSession {
                 var request = request
                 request.isRepeatable = plan.description.isCacheable
                 return try await start(request, over: reads, datasets, splits: splits, routed, control)
+            // A query that had the engine to itself would only fail again.
+            case .fail(let refusal)
+            where refusal.error.code == .memoryBudget && !hasWaited && server.engine.executors.overlaps != overlaps
+                && context.mayWaitForMemory(plan):
+                hasWaited = true
+                try await server.engine.memoryQueue.wait(control, milliseconds: server.configuration.memoryWaitMS)
+                // The search for a fallback may have lifted the limit.
+                limitCPU(of: control)
+                routed.clearRefusal()
             case .fail(let refusal):
                 // It may end without meeting an evicted epoch.
                 guard let started = streaming.take() else { throw advised(refusal.error, routed) }

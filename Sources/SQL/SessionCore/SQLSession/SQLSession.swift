@@ -362,11 +362,6 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         self.held = nil
         let engine = server.engine
         guard held.isBegun else { return }
-        await withCheckedContinuation { continuation in
-            engine.pool.start {
-                held.end(engine)
-                continuation.resume()
-            }
-        }
+        await engine.admission.complete { held.end(engine) }
     }
 }

@@ -51,7 +51,7 @@ struct ExpressionChecks: StatementWork {
             let plan = try await context.planner.enginePlan(parsed, [], composed: composed, tag: "SELECT")
             // A text that is no value of the type would fail every INSERT.
             if case let tokens = parsed.text.tokens(in: range), tokens.count == 1, tokens.allSatisfy(\.isString), column.type.base != .varchar {
-                _ = try await context.rows(of: plan, [], StatementControl())
+                _ = try await context.rows(of: plan)
             }
         } catch {
             throw error.inAssignment()

@@ -120,7 +120,7 @@ struct MaintenanceHandler: StatementWork {
         if command.command == .checkpoint || !command.isFull && command.command == .vacuum {
             let engine = try context.requireTables()
             let isCheckpoint = command.command == .checkpoint
-            try await context.server.engine.pool.run { () throws(LeibrixError) in
+            try await context.takeTurn(control) { () throws(LeibrixError) in
                 if isCheckpoint { try engine.checkpoint() } else { engine.maintain() }
             }
             if isCheckpoint, let streams = context.server.streams {
@@ -135,7 +135,9 @@ struct MaintenanceHandler: StatementWork {
                 var smaller = current
                 smaller.dropUnwanted()
                 let copied = smaller
-                return try await IndexHandler(context).rewriting { () throws(LeibrixError) in try tables.rewriteTable(copied, columns: current.sources(for: copied)) }
+                return try await IndexHandler(context).rewriting(control) { () throws(LeibrixError) in
+                    try tables.rewriteTable(copied, columns: current.sources(for: copied))
+                }
             }
         }
         return Defined()

@@ -1,6 +1,7 @@
 // Waiting for streams that are behind the log (see `TaskScheduler`). The engine drains a lane whenever it needs its
 // streams, but does so in the log's order, and every push waits meanwhile. So callers catch up here first.
 internal import Base
+internal import DuckDBKit
 internal import Platform
 internal import SQLPlanning
 internal import StreamEngine
@@ -83,7 +84,7 @@ struct StreamTasks {
 
 extension OutputBuffer {
     /// Waits until the stream has made the rows of all durable records, or of those up to `position`. False if it has
-    /// not within the time, or never will.
+    /// not within the time, or never will, or if the statement that waits is stopped.
     func waitForBacklog(through position: Int64 = .max, milliseconds: Int) -> Bool {
         let wanted = state.withLock { min(position, $0.offered, $0.expected) }
         let start = Clock.system.monotonicNanos()
@@ -91,6 +92,7 @@ extension OutputBuffer {
             let (isComplete, isAbandoned) = state.withLock { ($0.complete >= wanted, $0.isAbandoned) }
             if isComplete { break }
             if isAbandoned || (Clock.system.monotonicNanos() - start) / 1_000_000 >= milliseconds { return false }
+            if ScanningSession.isInterrupted { return false }
             Pause.milliseconds(1)
         }
         advance(wanted)
@@ -100,6 +102,7 @@ extension OutputBuffer {
     /// The same for a reader that must have those rows. Throws `streamBehind`.
     func requireBacklog(through position: Int64 = .max, milliseconds: Int) throws(LeibrixError) {
         if waitForBacklog(through: position, milliseconds: milliseconds) { return }
+        try ScanningSession.checkInterrupt()
         throw LeibrixError(
             .streamBehind, "the stream has not worked off its backlog",
             hint: "leibrix.operators shows its backlog and overruns; try again later.")

@@ -14,6 +14,8 @@ public enum StreamHostLimits {
     static let viewHistoryRowsMax = 500_000
     /// How long a statement waits for a view to come to its snapshot.
     public static let viewWaitMS = 60_000
+    /// How often it looks meanwhile whether it was cancelled.
+    static let interruptPollMS: Int = 20
     /// Commits and rows of tables that are told before they are waited for together.
     static let followedRowsMax = 32_768
     /// Bytes of the tables' log without a change that anybody wants, after which the host's log is told so.

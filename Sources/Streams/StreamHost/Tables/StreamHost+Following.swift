@@ -1,6 +1,7 @@
 public import Base
 internal import Catalog
 internal import Columnar
+internal import DuckDBKit
 internal import Platform
 internal import StreamEngine
 internal import Synchronization
@@ -169,11 +170,14 @@ extension StreamHost {
         case .failed(let error): throw Self.stopped(error)
         case .wait: break
         }
-        if bell.wait(milliseconds: configuration.viewWaitMS) {
+        let stepMS: Int = StreamHostLimits.interruptPollMS
+        for _ in stride(from: 0, to: configuration.viewWaitMS, by: stepMS) where !ScanningSession.isInterrupted {
+            guard bell.wait(milliseconds: stepMS) else { continue }
             if let error = stopReason(roots) { throw Self.stopped(error) }
             return
         }
         follower.state.withLock { $0.waiting.removeAll { $0.bell === bell } }
+        try ScanningSession.checkInterrupt()
         throw LeibrixError(
             .streamBehind, "the materialized view has not come to the statement's snapshot within \(configuration.viewWaitMS / 1_000) seconds",
             hint: "leibrix.streams shows how far behind the tables it is; try again later.")

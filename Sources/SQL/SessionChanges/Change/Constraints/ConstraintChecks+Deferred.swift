@@ -41,8 +41,7 @@ extension ConstraintChecks {
     func checkDeferred(_ wanted: Set<TableID>? = nil) async throws(LeibrixError) {
         let open = context.work.deferred.values.filter { wanted?.contains($0.key) ?? true }
         guard !open.isEmpty else { return }
-        let control = StatementControl()
-        try await context.defining(control) { (tables) async throws(LeibrixError) in
+        func check(_ tables: TableTransaction, _ control: StatementControl) async throws(LeibrixError) -> WriteOutcome {
             tables.beginStatement()
             for child in tables.catalog.tables {
                 for key in child.foreignKeys {
@@ -58,6 +57,11 @@ extension ConstraintChecks {
                 }
             }
             return .done
+        }
+        try await context.tracked { (control) async throws(LeibrixError) in
+            try await context.defining(control) { (tables) async throws(LeibrixError) in
+                try await check(tables, control)
+            }
         }
         for id in open.keys { context.work.deferred.values[id] = nil }
     }

@@ -106,7 +106,7 @@ extension IndexHandler {
         let names = functions.keys.sorted().map(sqlString).joined(separator: ", ")
         let sql = "SELECT function_name FROM duckdb_functions() WHERE function_name IN (\(names)) AND stability IN ('VOLATILE', 'CONSISTENT_WITHIN_QUERY')"
         let plan = try await context.planner.enginePlan(try context.server.parsed.parse(sql), [], tag: "SELECT")
-        for batch in try await context.rows(of: plan, [], StatementControl()) where batch.rowCount > 0 {
+        for batch in try await context.rows(of: plan) where batch.rowCount > 0 {
             if case .string(let name) = batch.value(row: 0, column: 0), let token = functions[name] { throw mutable(token) }
         }
     }

@@ -50,7 +50,7 @@ struct IndexHandler: StatementWork {
             return Defined()
         }
         try await context.defining(control) { (tables) async throws(LeibrixError) in
-            try await rewriting { () throws(LeibrixError) in try tables.createIndex(index, on: table.id) }
+            try await rewriting(control) { () throws(LeibrixError) in try tables.createIndex(index, on: table.id) }
         }
         return Defined()
     }
@@ -76,9 +76,11 @@ struct IndexHandler: StatementWork {
     }
 
     /// Work in proportion to a table's rows, on a thread of its own.
-    func rewriting(_ body: @escaping @Sendable () throws(LeibrixError) -> WriteOutcome) async throws(LeibrixError) -> WriteOutcome {
+    func rewriting(_ control: StatementControl, _ body: @escaping @Sendable () throws(LeibrixError) -> WriteOutcome)
+        async throws(LeibrixError) -> WriteOutcome
+    {
         do throws(LeibrixError) {
-            return try await context.server.engine.pool.run(body)
+            return try await context.takeTurn(control, body)
         } catch {
             guard error.sqlState == "23505" else { throw error }
             var failed = error

@@ -247,12 +247,14 @@ struct AlterTableHandler: StatementWork {
                 throw failed
             }
         } else if alteration.onlyAddsKeys {
-            outcome = try await IndexHandler(context).rewriting { () throws(LeibrixError) in
+            outcome = try await IndexHandler(context).rewriting(control) { () throws(LeibrixError) in
                 try tables.alterTable(table)
             }
         } else if alteration.needsCopy {
             let sources = original.sources(for: table)
-            outcome = try await IndexHandler(context).rewriting { () throws(LeibrixError) in try tables.rewriteTable(table, columns: sources) }
+            outcome = try await IndexHandler(context).rewriting(control) { () throws(LeibrixError) in
+                try tables.rewriteTable(table, columns: sources)
+            }
         } else {
             outcome = try tables.alterTable(table)
         }
@@ -291,7 +293,7 @@ struct AlterTableHandler: StatementWork {
             throw error.inAssignment()
         }
         let attempt = try await RowPortions.read(plan, [], context, control) { (portions) async throws(LeibrixError) in
-            Attempt(try await replaceRows(of: original.id, with: portions, as: table, tables), true)
+            Attempt(try await replaceRows(of: original.id, with: portions, as: table, tables, control), true)
         }
         return switch attempt {
         case .done: .done
@@ -302,20 +304,21 @@ struct AlterTableHandler: StatementWork {
 
     /// The query has started, so it goes on reading the old rows.
     private func replaceRows(
-        of id: TableID, with portions: RowPortions, as table: TableDefinition, _ tables: TableTransaction
+        of id: TableID, with portions: RowPortions, as table: TableDefinition, _ tables: TableTransaction,
+        _ control: StatementControl
     ) async throws(LeibrixError) -> WriteOutcome {
         func next() async throws(LeibrixError) -> [Batch]? {
             do throws(LeibrixError) { return try await portions.next() } catch { throw error.inAssignment() }
         }
         var portion = try await next()
-        var outcome = try await IndexHandler(context).rewriting { () throws(LeibrixError) in
+        var outcome = try await IndexHandler(context).rewriting(control) { () throws(LeibrixError) in
             let outcome = try tables.truncate(id)
             guard outcome == .done else { return outcome }
             // Over no rows: the shape alone.
             return try tables.rewriteTable(table, columns: table.storedTypes.map { _ in .value(.null) })
         }
         while outcome == .done, let batches = portion {
-            outcome = try await IndexHandler(context).rewriting { () throws(LeibrixError) in
+            outcome = try await IndexHandler(context).rewriting(control) { () throws(LeibrixError) in
                 for batch in batches where batch.rowCount > 0 {
                     switch try tables.insert(table.id, batch) {
                     case .done: continue

@@ -76,7 +76,7 @@ extension CreateTableHandler {
                 guard outcome == .done else { return Attempt(outcome, 0) }
                 var (count, next) = (0, first)
                 while let batches = next {
-                    let attempt = try await context.placed(rows: batches.reduce(0) { $0 + $1.rowCount }) {
+                    let attempt = try await context.placed(rows: batches.reduce(0) { $0 + $1.rowCount }, control) {
                         () throws(LeibrixError) in
                         try Self.insert(batches, into: table.id, tables)
                     }
