@@ -20,6 +20,8 @@ from runner.manifest import CHOSEN_BY_TIMING, CLIENTS, ROOT, TOOLS, Row
 
 TIMEOUT_SECONDS, SOAK_TIMEOUT_SECONDS, SERVER_SECONDS_MAX = 900, 10_800, 600
 PROGRAMS = {"bash": ["/bin/bash"], "java": ["/usr/bin/java", "-cp", "/usr/share/java/postgresql.jar"]}
+# scripts/sanitize names a build of its own.
+BUILD = os.environ.get("TEST_BUILD", ".build/debug")
 SUPERVISOR = [sys.executable, "-IS", str(ROOT / "Tests/runner/supervisor.py")]
 SUMMARY = re.compile(r"(\d+) passed, 0 failed")
 SKIPPED = re.compile(r"^ *skipped: (.*)", re.MULTILINE)
@@ -44,7 +46,7 @@ def executable() -> Path:
     """A build of one test target makes `leibrix-cli` beside an older `leibrix`, so the newer is taken."""
     if named := os.environ.get("LEIBRIX_EXECUTABLE"):
         return Path(named).absolute()
-    paths = [ROOT / ".build/debug" / name for name in ("leibrix", "leibrix-cli")]
+    paths = [ROOT / BUILD / name for name in ("leibrix", "leibrix-cli")]
     return max((path for path in paths if path.exists()), key=lambda path: path.stat().st_mtime, default=paths[0])
 
 
@@ -57,6 +59,8 @@ def server_environment(row: Row | None) -> dict[str, str]:
     settings = {"SWIFT_BACKTRACE": "enable=yes,threads=all,color=no"}
     if row is not None and "routes" in row.options:
         settings |= dict.fromkeys(CHOSEN_BY_TIMING, "false")
+    if row is not None and "defaults" in row.options:
+        settings["TEST_DEFAULTS"] = "1"
     return settings | dict(os.environ)
 
 

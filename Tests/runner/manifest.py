@@ -22,7 +22,8 @@ TOOLS = {
     "compose": ROOT / ".deps/compose/bin/docker-compose",
 }
 OPTIONS = {
-    "routes": "", "library": "", "timeout": r"\d+", "server": "own|fixture", "serial": r"\w+", "soak": ".+",
+    "routes": "", "defaults": "", "library": "",
+    "timeout": r"\d+", "server": "own|fixture", "serial": r"\w+", "soak": ".+",
     "needs": "|".join(TOOLS),
 }
 PLACEHOLDERS = {"leibrix", "folder", "port", "http_port", "library", "root"}

@@ -10,7 +10,7 @@ import sys
 
 import tiles
 import visits
-from check import check, done, equal, sized
+from check import check, check_routes, done, equal, sized
 from own_server import Server
 from tiles import DAYS, day_rows, dice
 
@@ -158,15 +158,17 @@ with Server(program, f"{folder}/server") as running:
         for column in "account", "org", "person":
             running.execute(f"CREATE INDEX ON events ({column})")
     else:
-        check("a selective filter gets an index", lambda: learn_index(running))
+        check_routes("a selective filter gets an index", lambda: learn_index(running))
 with Server(program, f"{folder}/server") as running:
-    check("the index is there after a restart", lambda: keep_index(running))
-    check("quantiles between two decimals agree", lambda: interpolate_decimals(running))
+    check_routes("the index is there after a restart", lambda: keep_index(running))
+    check_routes("quantiles between two decimals agree", lambda: interpolate_decimals(running))
     # With fewer rows its aggregate has too many groups to be accelerated.
     if thinning == 1:
-        check("conditions reach an aggregate through joins and from a CTE's readers", lambda: push_conditions(running))
-    check("measures of one expression agree", lambda: share_expressions(running))
-    check("unique keys need no merge, and large dimensions are looked up", lambda: finish_many_groups(running))
-    check("characters are counted at every alignment", lambda: count_characters(running))
+        check_routes(
+            "conditions reach an aggregate through joins and from a CTE's readers", lambda: push_conditions(running)
+        )
+    check_routes("measures of one expression agree", lambda: share_expressions(running))
+    check_routes("unique keys need no merge, and large dimensions are looked up", lambda: finish_many_groups(running))
+    check_routes("characters are counted at every alignment", lambda: count_characters(running))
     check(f"{count} tiles agree", lambda: run(running))
 done()

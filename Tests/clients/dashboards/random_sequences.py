@@ -10,7 +10,7 @@ import random
 import sys
 
 import visits
-from check import check, done, equal, sized
+from check import check, check_routes, done, equal, sized
 from own_server import Server
 
 program, folder = sys.argv[1:3]
@@ -271,7 +271,7 @@ for start in range(0, count, per_start):
             set_up_evictions(running)
         check(f"queries from {start}", lambda: run(running, min(per_start, count - start), recent))
 print(dict(routes))
-check(
+check_routes(
     "each route was taken", lambda: equal(set(routes) - {"source"}, {"cache", "rollup", "partials", "local", "split"})
 )
 done()

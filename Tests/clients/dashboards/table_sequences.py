@@ -7,7 +7,7 @@ import sys
 
 import tiles
 import visits
-from check import check, done, equal, sized
+from check import check, check_routes, done, equal, sized
 from lakes import psycopg
 from own_server import Server
 from tiles import dice
@@ -179,13 +179,13 @@ with Server(program, f"{folder}/server", "--auto-rollups=false") as running:
     tiles.create_lake(running.connect(), f"{folder}/lake")
     running.execute("CREATE TABLE live AS SELECT * FROM events ORDER BY tz")
     columns = ", ".join(column.name for column in running.execute("SELECT * FROM live LIMIT 0").description)
-    check("results and partials serve a table, also under UNION ALL", lambda: reuse(running))
+    check_routes("results and partials serve a table, also under UNION ALL", lambda: reuse(running))
 with Server(program, f"{folder}/server") as running:
-    check("a rollup serves a table", lambda: rollups(running))
-    check("a selective filter gets an index, which skips deleted rows", lambda: indexes(running))
-    check("LATERAL with LIMIT 1 finds each key's first row by an aggregate", lambda: first_rows(running))
-    check("a table is accelerated once it has grown", lambda: growth(running))
-    check("SERIALIZABLE sees the reads of cached answers", lambda: write_skew(running))
+    check_routes("a rollup serves a table", lambda: rollups(running))
+    check_routes("a selective filter gets an index, which skips deleted rows", lambda: indexes(running))
+    check_routes("LATERAL with LIMIT 1 finds each key's first row by an aggregate", lambda: first_rows(running))
+    check_routes("a table is accelerated once it has grown", lambda: growth(running))
+    check_routes("SERIALIZABLE sees the reads of cached answers", lambda: write_skew(running))
     check(f"{count // 2} tiles agree", lambda: run(running, count // 2))
 with Server(program, f"{folder}/server") as running:
     check(f"{count // 2} tiles agree after a restart", lambda: run(running, count // 2))

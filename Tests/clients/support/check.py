@@ -10,8 +10,11 @@ from runner import manifest  # noqa: E402
 # The threads of the Swift tests block signals. Servers started here would inherit that, and never see SIGTERM.
 signal.pthread_sigmask(signal.SIG_SETMASK, [])
 
+# A row with +defaults runs a script that otherwise has +routes.
+has_defaults = bool(os.environ.get("TEST_DEFAULTS"))
+
 # As scripts/test does, for a script that is started in another way.
-if manifest.asserts_routes(sys.argv[0]):
+if manifest.asserts_routes(sys.argv[0]) and not has_defaults:
     for variable in manifest.CHOSEN_BY_TIMING:
         os.environ.setdefault(variable, "false")
 
@@ -44,6 +47,12 @@ def check(name, function):
         print(f"FAIL {name}: {type(error).__name__}: {error}")
         last = traceback.extract_tb(error.__traceback__)[-1]
         print(f"     at {last.filename}:{last.lineno}: {last.line}")
+
+
+def check_routes(name, function):
+    """A check that relies on +routes, and so is left out of the script's row with +defaults."""
+    if not has_defaults:
+        check(name, function)
 
 
 def checked(function):
