@@ -6,7 +6,7 @@ WIDTH ?= 8
 BUILD = SWIFT="$(SWIFT)" scripts/build-debug
 BUILD_TESTS = $(BUILD) --build-tests
 
-.PHONY: setup server debug-server build library run path test test-all check lint bench docs fmt fuzz soak examples install package clean
+.PHONY: setup server debug-server build library run path test test-all check lint bench docs fmt fuzz soak sanitize examples install package clean
 
 setup:
 	@scripts/setup
@@ -88,6 +88,11 @@ soak: build
 	$(BUILD_TESTS)
 	LEIBRIX_SOAK=1 LEIBRIX_SOAK_SECONDS=$(or $(SECONDS),3600) LEIBRIX_QUERIES=$(or $(QUERIES),5000) \
 	  scripts/test --width $(WIDTH) --silence 10800
+
+# The stress and the engine's tests under AddressSanitizer and ThreadSanitizer, each with a build of its own. MINUTES limits each run.
+sanitize: setup
+	@scripts/setup --tests
+	status=0; for kind in address thread; do SWIFT="$(SWIFT)" scripts/sanitize $$kind $(MINUTES) || status=1; done; exit $$status
 
 # The programs of Examples/, from a package of their own that has this one as a dependency. They share the debug build.
 examples:
