@@ -102,7 +102,12 @@ let rooms: [Room] = [
     // Floor 2: what the engines are made of.
     Room(2, "Query/DuckDBScan", .plugin),
     Room(2, "SQL/DuckDBPostgres", .plugin, uses: ["DuckDBScan"], links: ["pcre2-8", "stemmer", "crypto"]),
-    Room(2, "Query/AccelerationPlanner", .plugin, uses: ["DuckDBScan", "DuckDBPostgres"], links: ["roaring", "crypto"]),
+    Room(2, "Query/AccelerationBasics", .plugin, uses: ["DuckDBScan", "DuckDBPostgres"], links: ["roaring", "crypto"]),
+    Room(2, "Query/AccelerationRuntime", .plugin, uses: ["DuckDBScan", "DuckDBPostgres", "AccelerationBasics"]),
+    Room(2, "Query/AccelerationPlanner", .plugin, uses: [
+        "DuckDBScan", "DuckDBPostgres", "AccelerationBasics", "AccelerationRuntime",
+    ]),
+    Room(2, "Query/DuckDBSources", .plugin, uses: ["DuckDBScan", "DuckDBPostgres", "AccelerationBasics"]),
     Room(2, "Query/DuckDBKit", uses: ["CDuckDB", "Base", "Platform", "Columnar"]),
     Room(2, "Query/ScanKernels", uses: ["CPacking", "CScanKernels", "Platform"]),
     Room(2, "Tables/LearnedIndex", uses: ["CLinux", "Base", "Columnar"]),

@@ -17,8 +17,6 @@ int lbx_btree_find(const lbx_btree *tree, uint64_t key, uint64_t *value) {
     return 1;
 }
 
-int lbx_btree_erase(lbx_btree *tree, uint64_t key) { return (int)tree->map.erase(key); }
-
 uint64_t lbx_btree_sum(const lbx_btree *tree, uint64_t key, int64_t limit) {
     uint64_t sum = 0;
     for (auto entry = tree->map.lower_bound(key); limit > 0 && entry != tree->map.end(); ++entry, --limit) sum += entry->second;

@@ -160,8 +160,6 @@ SSL *lbx_tls_connect(int descriptor, const char *host, int verify, const char *r
     return ssl;
 }
 
-void lbx_tls_set_alpn(SSL *ssl, const uint8_t *alpn, unsigned alpn_bytes) { SSL_set_alpn_protos(ssl, alpn, alpn_bytes); }
-
 unsigned lbx_tls_end_point(SSL_CTX *context, uint8_t *hash) {
     X509 *certificate = SSL_CTX_get0_certificate(context);
     int digest = 0;

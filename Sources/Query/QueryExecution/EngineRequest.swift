@@ -28,6 +28,9 @@ package struct ExecutionProfile: Hashable, Sendable {
     package var oldestAccepted: UInt64?
     /// Those of the session's user. They are part of `key`.
     package var rowPolicies: [RowPolicy] = []
+    /// The setting `disabled_rewrites`, and whether this is EXPLAIN (REWRITES). Both are part of `key`.
+    private(set) var disabledRewrites: [String] = []
+    private(set) var tracesRewrites: Bool = false
     /// One spelling of everything that changes answers.
     @Bytewise package var key: String
 
@@ -51,12 +54,23 @@ package struct ExecutionProfile: Hashable, Sendable {
         (self.accelerates, self.isReference) = (accelerates && !isReference, isReference)
     }
 
+    package mutating func disable(rewrites names: [String]) {
+        disabledRewrites = names
+        key += names.map { "\u{2}" + $0 }.joined()
+    }
+
+    package mutating func traceRewrites() {
+        tracesRewrites = true
+        key += "\u{3}"
+    }
+
     /// A template holds no condition of a row policy, so it serves all who have policies on the same relations.
     var forTemplates: ExecutionProfile {
         guard !rowPolicies.isEmpty else { return self }
         var profile = ExecutionProfile(
             searchPath: searchPath, timeZone: timeZone, dialect: dialect, dayOrder: dayOrder, likeness: likeness)
         (profile.scanRowsMax, profile.drafts, profile.accelerates) = (scanRowsMax, drafts, accelerates)
+        profile.disable(rewrites: disabledRewrites)
         profile.key += rowPolicies.map { "\u{1}\($0.schema)\u{0}\($0.name)" }.sorted().joined()
         return profile
     }

@@ -81,6 +81,10 @@ package final class Executor: @unchecked Sendable {
         connection.setDrafts(profile.drafts)
         connection.setRowPolicies(profile.rowPolicies)
         if let admission { connection.setAdmission(profile.accelerates ? admission : nil) }
+        if var options = admission?.options, profile.tracesRewrites || !profile.disabledRewrites.isEmpty {
+            (options.disabledRules, options.traces) = (profile.disabledRewrites, profile.tracesRewrites)
+            connection.setPlannerOptions(options)
+        }
         applied = profile
     }
 

@@ -100,9 +100,8 @@ final class ObservedRun: @unchecked Sendable {
             subqueries.observe(use, of: statement)
         }
         // The same plan twice would only use up the budget.
-        let hasFastPath = routed.query?.rewrites.contains { $0.obstacle == nil } == true
         let usedIndex = (routed.scannedRows ?? 0) < (routed.estimatedRows ?? 0) / 2
-        let differs = hasFastPath || usedIndex || planningNanos > taskNanos
+        let differs = routed.query?.isRewritten == true || usedIndex || planningNanos > taskNanos
         reruns.ranAccelerated(
             run, route: Self.checkedRoute(route, routed.query), nanos: nanos, kept.take(), isCold: input != nil,
             differsFromPlain: differs)

@@ -15,10 +15,26 @@ import Testing
         try await CaseFile(name, try Instance()).run()
     }
 
-    @Test func everyRuleHasACaseThatUsesIt() throws {
+    @Test func everyRewriteHasACaseThatUsesIt() throws {
         let lines = try Self.files.flatMap { try CaseFile.text(of: $0).components(separatedBy: "\n") }
-        let used = lines.filter { $0.hasPrefix("uses: ") }.flatMap { $0.dropFirst(6).components(separatedBy: ", ") }
-        #expect(PlannerOptions.ruleNames.count > 5 && Set(PlannerOptions.ruleNames).subtracting(used).isEmpty)
+        let lists = lines.filter { $0.hasPrefix("uses: ") || $0.hasPrefix("changes: ") }
+        let used = lists.flatMap { $0.components(separatedBy: ": ")[1].components(separatedBy: ", ") }
+        #expect(PlanRewrite.all.count > 5)
+        #expect(Set(PlanRewrite.all.map(\.name)).subtracting(used) == [])
+    }
+
+    @Test func theManualHasTheTableOfRewrites() throws {
+        let path = Self.folder + "/../../../../docs/dashboards-reference.md"
+        let head = "| rewrite | kind | what it does |\n| --- | --- | --- |\n"
+        let table =
+            head
+            + PlanRewrite.all.map { "| `\($0.name)` | \($0.kind.rawValue) | \($0.summary) |" }.joined(separator: "\n")
+        let page = try String(contentsOfFile: path, encoding: .utf8)
+        let shown = try #require(page.components(separatedBy: "\n\n").first { $0.hasPrefix(head) })
+        if ProcessInfo.processInfo.environment["LEIBRIX_UPDATE"] != nil {
+            return try page.replacing(shown, with: table).write(toFile: path, atomically: true, encoding: .utf8)
+        }
+        #expect(shown == table, "LEIBRIX_UPDATE=1 make check T=PlannerTests F=CaseTests writes it")
     }
 }
 
@@ -57,6 +73,9 @@ struct CaseFile {
             let epochRows = words.count > 3 ? try #require(Int(words[3])) : 1_000
             let time = words.count > 2 ? words[2] : nil
             try instance.publish(dataset: words[1], timeColumn: time, epochRows: epochRows, body)
+        case "epochs":
+            try instance.publish(
+                dataset: words[1], timeColumn: nil, epochs: lines, groupRows: 100_000, isPostgres: true)
         case "view": try instance.publish(view: words[1], body)
         case "policy": instance.settings.policies[words[1]] = lines.isEmpty ? nil : body
         case "zone": instance.settings.timeZone = words[1]
@@ -76,7 +95,8 @@ struct CaseFile {
             head.filter { $0.hasPrefix(label) }.map { String($0.dropFirst(label.count)) }
         }
         func names(_ label: String) -> [String] { listed(label).flatMap { $0.components(separatedBy: ", ") } }
-        let labels = ["uses: ", "lacks: ", "declines: ", "spares: "]
+        let labels = ["uses: ", "lacks: ", "declines: ", "spares: ", "changes: "]
+        instance.options.traces = true
         let sql = head.filter { line in !labels.contains(where: line.hasPrefix) }.joined(separator: "\n")
         let (answer, reference) = (try instance.run(sql), try instance.referenceRows(sql))
         let reasons = instance.store.rows.compactMap(\.last).filter { $0 != .null }
@@ -88,7 +108,10 @@ struct CaseFile {
         #expect(Set(names("lacks: ")).isDisjoint(with: answer.taken), note)
         #expect(Set(names("spares: ")).isDisjoint(with: answer.scanned), note)
         for obstacle in listed("declines: ") { #expect(answer.declined.contains { $0.hasPrefix(obstacle) }, note) }
-        for rule in names("uses: ") where PlannerOptions.ruleNames.contains(rule) {
+        #expect(Set(names("changes: ")).isSubset(of: answer.facts?.steps.map(\.name) ?? []), note)
+        // Its switch decides how the next index is built, and the first run has built this one.
+        let cachedRewrites = ["index of a dimension's changes"]
+        for rule in names("uses: ") where !cachedRewrites.contains(rule) {
             instance.options.disabledRules = [rule]
             defer { instance.options.disabledRules = [] }
             let without = try instance.run(sql)

@@ -13,7 +13,6 @@ void lbx_btree_free(lbx_btree *tree);
 int lbx_btree_insert(lbx_btree *tree, uint64_t key, uint64_t value);
 // 1 when the key is there; its value goes to `value`.
 int lbx_btree_find(const lbx_btree *tree, uint64_t key, uint64_t *value);
-int lbx_btree_erase(lbx_btree *tree, uint64_t key);
 // Adds up the values of at most `limit` entries from `key` on.
 uint64_t lbx_btree_sum(const lbx_btree *tree, uint64_t key, int64_t limit);
 // Appends keys in ascending order, with the hint that makes it linear.

@@ -12,12 +12,26 @@ typedef struct lbx_planner_options {
 	uint64_t derived_rows_min, merged_groups_max, lookup_rows_min, stored_rows_min;
 	const char *const *disabled_rules;
 	size_t disabled_rule_count;
+	bool verifies, traces;
 } lbx_planner_options;
 
 // For what is planned from now on.
 void lbx_connection_set_planner_options(duckdb_connection connection, const lbx_planner_options *options);
-// In the order in which the rules run. NULL past the last.
-const char *lbx_rule_name(size_t index);
+
+typedef struct lbx_rewrite {
+	const char *name, *summary;
+	uint32_t kind; // a rule, a fast path, or a step without a switch
+} lbx_rewrite;
+// In the order in which they run. The name is NULL past the last.
+lbx_rewrite lbx_rewrite_at(size_t index);
+
+typedef struct lbx_traced_step {
+	const char *name, *plan;
+} lbx_traced_step;
+// With the option `traces`: the plan after each step that has changed it. The name is NULL past the last.
+lbx_traced_step lbx_facts_step(const lbx_facts *facts, size_t index);
+// Whether the plan differs from the one without acceleration.
+bool lbx_facts_is_rewritten(const lbx_facts *facts);
 
 // Equal digests mean equal rows, values or conditions. Those of columns and conditions hold for one subquery's key.
 typedef struct lbx_digest {
@@ -46,6 +60,8 @@ typedef struct lbx_subquery {
 	// What the statement reads of it.
 	const lbx_digest *columns;
 	size_t column_count, condition_count, input_count;
+	// It must not be built from this statement, which only asks for the columns that its row policies read.
+	bool only_adds_columns;
 } lbx_subquery;
 
 size_t lbx_facts_subquery_count(const lbx_facts *facts);

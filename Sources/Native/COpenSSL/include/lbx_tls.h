@@ -25,7 +25,6 @@ SSL *lbx_tls_client_session(SSL_CTX *context, int descriptor, const char *host, 
 
 // A client's context for tests: no verification.
 SSL_CTX *lbx_tls_client(void);
-void lbx_tls_set_alpn(SSL *ssl, const uint8_t *alpn, unsigned alpn_bytes);
 
 // RFC 5929 tls-server-end-point: the hash of the server's certificate, at most 64 bytes. Returns its length, 0 for none.
 unsigned lbx_tls_end_point(SSL_CTX *context, uint8_t *hash);

@@ -1,5 +1,5 @@
 #include "plain_partials.hpp"
-#include "paths.hpp"
+#include "Query/AccelerationBasics/plan/paths.hpp"
 
 #include "duckdb/catalog/catalog_entry/aggregate_function_catalog_entry.hpp"
 #include "duckdb/function/function_binder.hpp"

@@ -6,7 +6,7 @@
 //   SELECT page, lbx_merge(total, n) FROM (SELECT page, sum(ms) AS total, count(ms) AS n FROM history GROUP BY 1
 //                                          UNION ALL SELECT page, sum(ms), count(ms) FROM tail GROUP BY 1) GROUP BY 1
 #pragma once
-#include "aggregate.hpp"
+#include "Query/AccelerationBasics/terms/aggregate.hpp"
 
 namespace lbx {
 

@@ -1,10 +1,10 @@
 #include "rewrite.hpp"
 #include "SQL/DuckDBPostgres/functions/numeric/summands.hpp"
 #include "SQL/DuckDBPostgres/passes/row_policies.hpp"
-#include "../derived/calendars.hpp"
-#include "obstacles.hpp"
+#include "calendars.hpp"
+#include "../joins/scan_obstacles.hpp"
 #include "plain_partials.hpp"
-#include "splitter.hpp"
+#include "Query/AccelerationBasics/terms/splitter.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -19,8 +19,6 @@ constexpr idx_t UNFILTERED_GROUPS_MAX = 1'000'000;
 // The kernels number each key by itself and then combine them. For many keys and groups DuckDB's one hash is faster.
 constexpr idx_t FINAL_KEYS_MAX = 8;
 
-constexpr const char *NOT_AT_HOLDERS = "an expression is computed where the session is";
-
 lbx_estimate EstimateOf(const EpochAggregate &aggregate, const Snapshot &dataset, GroupEstimate groups) {
 	idx_t rows = dataset.RowCount(), epochs = MaxValue<idx_t>(EpochCount(dataset), 1);
 	auto slice_rows = MinValue<idx_t>(rows / epochs, LBX_ROW_GROUP_ROWS);
@@ -33,9 +31,24 @@ lbx_estimate EstimateOf(const EpochAggregate &aggregate, const Snapshot &dataset
 	        aggregate.has_joins};
 }
 
-string Ask(FactsState &state, const lbx_estimate &estimate) {
+string Refusal(FactsState &state, const lbx_estimate &estimate) {
 	std::unique_ptr<char, decltype(&free)> reason(state.admit(state.admit_context, &estimate), free);
 	return reason ? reason.get() : "";
+}
+
+// The admission gives a clause. Asking again without the groups, and then without the joins, finds what caused it.
+Obstacle Ask(FactsState &state, lbx_estimate estimate) {
+	auto reason = Refusal(state, estimate);
+	if (reason.empty()) {
+		return {};
+	}
+	estimate.slice_groups = estimate.kernel_groups = 1;
+	if (Refusal(state, estimate).empty()) {
+		return {estimate.has_joins ? Obstacle::MANY_JOIN_KEYS : Obstacle::MANY_GROUPS, reason};
+	}
+	estimate.has_joins = false;
+	auto alone = Refusal(state, estimate);
+	return alone.empty() ? Obstacle(Obstacle::FEW_ROWS_BELOW_JOIN, reason) : Obstacle(Obstacle::FEW_ROWS, alone);
 }
 
 class AggregateRewrite {
@@ -64,18 +77,17 @@ public:
 	// Whether Run took the groups as they are, see RewriteOptions.
 	bool is_split_exactly = false;
 	vector<LogicalOperator *> branches;
-	DeclineCause cause = DeclineCause::OTHER;
 
 	// Of the filter part of a statement: its conditions, if none is left for the plan above. Returns why not.
-	string TakeFilter() {
+	Obstacle TakeFilter() {
 		if (aggregate->is_computed_elsewhere || filling_join < path.size()) {
-			return "its rows are not those of one scan";
+			return Obstacle::NOT_ONE_SCAN;
 		}
 		auto reason = CollectSimplified();
-		if (reason.empty() && !ReachesHolders(filters.expressions)) {
-			return NOT_AT_HOLDERS;
+		if (!reason && !ReachesHolders(filters.expressions)) {
+			return Obstacle::NOT_AT_HOLDERS;
 		}
-		if (reason.empty() && !has_left_condition) {
+		if (!reason && !has_left_condition) {
 			aggregate->conditions = std::move(filters.expressions);
 			aggregate->lacks_filter = true;
 			state.facts->aggregates.push_back(aggregate);
@@ -84,21 +96,21 @@ public:
 	}
 
 	// Returns why nothing was changed.
-	string Run(const Limit &limit) {
+	Obstacle Run(const Limit &limit) {
 		splitter.is_null_filled = filling_join < path.size();
 		bool wants_lookups = options.lookups != RewriteOptions::Lookups::NONE;
 		aggregate->has_joins &= !wants_lookups;
-		if (auto reason = Admit({}); !reason.empty()) {
+		if (auto reason = Admit({}); reason) {
 			return reason;
 		}
 		if (wants_lookups && !FindLookups()) {
-			return "it has no to-one join";
+			return Obstacle::NO_LOOKUP;
 		}
-		if (auto reason = CollectSimplified(); !reason.empty()) {
+		if (auto reason = CollectSimplified(); reason) {
 			return reason;
 		}
 		if (!ReachesHolders(filters.expressions)) {
-			return NOT_AT_HOLDERS;
+			return Obstacle::NOT_AT_HOLDERS;
 		}
 		auto needs_set = [&](auto &copy) { return IsCall(*copy) && splitter.NeedsSet(*copy); };
 		bool filters_dimension = std::any_of(filters.expressions.begin(), filters.expressions.end(), ReadsDimension);
@@ -107,32 +119,31 @@ public:
 		is_split_exactly = options.may_split_exactly && IsPlainAggregate() &&
 		                   (derived || std::any_of(copies.expressions.begin(), copies.expressions.end(), needs_set));
 		if (derived && !is_split_exactly) {
-			return "it has grouping sets, or a join that is not to-one";
+			return Obstacle::INEXACT_GROUPS;
 		}
 		if (options.lookups == RewriteOptions::Lookups::WHERE_NEEDED && !is_split_exactly && !filters_dimension &&
 		    tree.DimensionRows() <= state.options.merged_groups_max) {
-			cause = DeclineCause::SMALL_DIMENSIONS;
-			return "grouping by the keys of small dimensions is as fast";
+			return Obstacle::SMALL_DIMENSIONS;
 		}
 		is_split_exactly |= aggregate->is_final = HasManyGroups();
 		auto ranked = SplitAll(limit);
 		splitter.Finish();
-		if (auto reason = splitter.declined.empty() ? CheckTerms() : splitter.declined; !reason.empty()) {
+		if (auto reason = !splitter.declined ? CheckTerms() : splitter.declined; reason) {
 			return reason;
 		}
 		auto groups = splitter.EstimateGroups();
 		if (groups.in_all > options.groups_max) {
-			return "it has too many groups";
+			return {Obstacle::MANY_GROUPS, "it has too many groups"};
 		}
 		PlanKernel(limit, ranked);
 		if (is_split_exactly && !aggregate->kernel) {
-			return "the scan kernels cannot compute it";
+			return Obstacle::NO_KERNEL;
 		}
 		auto reason = Admit(groups);
-		if (reason.empty() && IsRemote() && !(reason = ObstacleToSendingDimensions(context, *aggregate)).empty()) {
-			NoteRewrite(context, "join index", reason);
+		if (!reason && IsRemote() && (reason = ObstacleToSendingDimensions(context, *aggregate))) {
+			NoteRewrite(context, parts::JOIN_INDEX, reason);
 		}
-		if (reason.empty()) {
+		if (!reason) {
 			aggregate->slice_groups = MinValue<double>(groups.in_slice, dataset->RowCount());
 			aggregate->estimated_rows = EstimateRows(groups);
 			if (IsRemote() && !aggregate->NeedsKernel()) {
@@ -159,7 +170,7 @@ private:
 		bool may_look_up = !aggregate->is_computed_elsewhere && !state.declares && !splitter.is_null_filled;
 		bool has_lookups = may_look_up && tree.FindLookups();
 		if (has_lookups || !may_look_up) {
-			NoteRewrite(context, "join index", has_lookups ? "" : "the fact is not one scan in this process");
+			NoteRewrite(context, parts::JOIN_INDEX, has_lookups ? Obstacle::NONE : Obstacle::FACT_ELSEWHERE);
 		}
 		aggregate->has_joins = tree.JoinsLeft() > 0;
 		return has_lookups;
@@ -170,7 +181,7 @@ private:
 			auto found = std::find(places.begin(), places.end(), &place);
 			return found == places.end() ? nullptr : &copies.expressions[found - places.begin()];
 		};
-		if (scan && aggregate->has_joins) {
+		if (scan && aggregate->has_joins && state.IsEnabled(parts::CALENDAR)) {
 			calendar = Calendar::Find(search, path, tree, splitter, copy_of, filters.expressions);
 		}
 	}
@@ -194,7 +205,7 @@ private:
 			}
 		}
 		auto is_exact = [](const Expression *key) { return GroupsByBytes(key->return_type); };
-		if (!options.may_split_exactly || !IsPlainAggregate() || IsRemote() || !splitter.declined.empty() ||
+		if (!options.may_split_exactly || !IsPlainAggregate() || IsRemote() || splitter.declined ||
 		    keys.size() > FINAL_KEYS_MAX || !std::all_of(keys.begin(), keys.end(), is_exact)) {
 			return false;
 		}
@@ -202,16 +213,16 @@ private:
 			return !keys.empty();
 		}
 		auto groups = splitter.EstimateGroups(keys);
-		return groups.in_all > state.options.merged_groups_max && !Admit(groups).empty();
+		return groups.in_all > state.options.merged_groups_max && Admit(groups);
 	}
 
 	// Once the terms are there. Returns why they cannot stand in the place of the scan.
-	string CheckTerms() {
+	Obstacle CheckTerms() {
 		if (splitter.is_null_filled && (aggregate->is_computed_elsewhere || !SuitsFillingJoin())) {
-			return "an outer join fills its columns with NULLs, and an expression would see them";
+			return Obstacle::FILLED_COLUMNS;
 		}
 		if (ComputesCorrelatedColumn()) {
-			return "a correlated subquery reads an expression";
+			return Obstacle::CORRELATED_EXPRESSION;
 		}
 		// Variance and regression have states, which a stage of DuckDB's own operators sends.
 		auto stays = [&](const Term &term) {
@@ -219,23 +230,23 @@ private:
 			       (term.role != LBX_FILTER && !CanBeSent(context, *term.expression));
 		};
 		if (IsRemote() && std::any_of(aggregate->terms.begin(), aggregate->terms.end(), stays)) {
-			return NOT_AT_HOLDERS;
+			return Obstacle::NOT_AT_HOLDERS;
 		}
 		aggregate->Finish();
 		if (aggregate->is_computed_elsewhere && aggregate->key_count == 0 && (!IsTotal() || splitter.reads_groups)) {
-			return "a branch without rows would give a group";
+			return Obstacle::EMPTY_BRANCH;
 		}
 		auto reads_merged = [&](const Bound &copy) { return ReadsInexactKey(*copy, true); };
 		if (aggregate->is_computed_elsewhere &&
 		    std::any_of(copies.expressions.begin(), copies.expressions.end(), reads_merged)) {
-			return "an expression would read one of several values that are equal but not identical";
+			return Obstacle::MERGED_EQUALS;
 		}
 		auto needs_merge = [](const Bound &copy) {
 			return IsCall(*copy) && !FinishCall(copy->Cast<BoundAggregateExpression>());
 		};
 		bool is_finished =
 			!aggregate->is_final || std::none_of(copies.expressions.begin(), copies.expressions.end(), needs_merge);
-		return is_finished ? "" : "a measure needs its groups merged";
+		return is_finished ? Obstacle::NONE : Obstacle::UNFINISHED_MEASURE;
 	}
 
 	// `is_compared`: only the expression's equality or order counts, as a group's or a join condition's does.
@@ -393,9 +404,9 @@ private:
 		return false;
 	}
 
-	string Admit(GroupEstimate groups) {
+	Obstacle Admit(GroupEstimate groups) {
 		if (derived) {
-			return "";
+			return {};
 		}
 		auto estimate = EstimateOf(*aggregate, *dataset, groups);
 		if (aggregate->kernel) {
@@ -411,23 +422,24 @@ private:
 		auto name = !scan                            ? "the UNION ALL"
 		            : ShownName(*scan) != scan->name ? ShownName(*scan)
 		                                             : (scan->facts ? "table " : "dataset ") + scan->name;
-		return StringUtil::Replace(Ask(state, estimate), "the dataset", name);
+		auto [kind, reason] = Ask(state, estimate);
+		return {kind == Obstacle::MANY_GROUPS && splitter.reads_groups ? Obstacle::MANY_VALUES : kind,
+		        StringUtil::Replace(reason, "the dataset", name)};
 	}
 
-	string CollectSimplified() {
+	Obstacle CollectSimplified() {
 		Collect();
-		if (!tree.declined.empty()) {
-			cause = tree.reads_partners ? DeclineCause::READS_PARTNERS : cause;
+		if (tree.declined) {
 			return tree.declined;
 		}
 		// Terms are compared, and run, in the form that the optimizer would give them.
 		optimizer.rewriter.VisitOperator(filters);
 		optimizer.rewriter.VisitOperator(copies);
 		if (MayFailOnHiddenRows()) {
-			return "an expression could fail on rows that a policy hides";
+			return Obstacle::FAILS_ON_HIDDEN_ROWS;
 		}
 		Normalize(filters.expressions);
-		return "";
+		return {};
 	}
 
 	// The conditions that hold for the input without standing in a filter of the path.
@@ -596,29 +608,32 @@ shared_ptr<Snapshot> PlanningRows(ClientContext &context, LogicalPlan &input) {
 	}
 }
 
-string AdmitRows(FactsState &state, const EpochAggregate &aggregate, const Snapshot &rows) {
+Obstacle AdmitRows(FactsState &state, const EpochAggregate &aggregate, const Snapshot &rows) {
 	return Ask(state, EstimateOf(aggregate, rows, {}));
 }
 
 RewriteResult RewriteAggregate(Optimizer &optimizer, FactsState &state, JoinSearch &search, LogicalOperator &top,
                                const Path &path, const Limit &limit, RewriteOptions options) {
+	auto name = options.is_derived ? parts::DERIVED_AGGREGATE : parts::EPOCH_AGGREGATE;
+	if (!state.IsEnabled(name)) {
+		return {Obstacle::TURNED_OFF};
+	}
 	auto derived = options.is_derived ? Derive(search, *path[0]) : std::nullopt;
 	auto rows = derived ? derived->columns : options.is_derived ? nullptr : PlanningRows(optimizer.context, *path[0]);
 	if (!rows) {
-		return {options.is_derived ? "its input cannot be computed first"
-		                           : "its table could not be read while it was planned"};
+		return {options.is_derived ? Obstacle::UNDERIVABLE : Obstacle::UNREADABLE_TABLE};
 	}
 	search.Restart();
 	AggregateRewrite rewrite(optimizer, state, search, top, path, std::move(rows), std::move(derived), options);
 	auto noted = state.facts->rewrites.size();
 	auto declined = state.part == LBX_PLAN_FILTER ? rewrite.TakeFilter() : rewrite.Run(limit);
-	if (declined.empty()) {
-		NoteRewrite(optimizer.context, options.is_derived ? "aggregate of a derived relation" : "per-epoch aggregate");
+	if (!declined) {
+		NoteRewrite(optimizer.context, name);
 	} else {
 		state.facts->ForgetAppliedRewrites(noted);
 	}
-	bool is_final = declined.empty() && rewrite.IsFinal();
-	return {std::move(declined), rewrite.is_split_exactly, is_final, std::move(rewrite.branches), rewrite.cause};
+	bool is_final = !declined && rewrite.IsFinal();
+	return {std::move(declined), rewrite.is_split_exactly, is_final, std::move(rewrite.branches)};
 }
 
 } // namespace lbx

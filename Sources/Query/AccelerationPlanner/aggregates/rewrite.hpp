@@ -11,6 +11,7 @@
 // are read at the statement's snapshot however old a cached partial is.
 #pragma once
 #include "../joins/join_tree.hpp"
+#include "Query/AccelerationRuntime/operators/operators.hpp"
 
 namespace lbx {
 
@@ -31,24 +32,20 @@ struct RewriteOptions {
 	idx_t groups_max = SIZE_MAX;
 };
 
-// Those after which another attempt is made, or another note.
-enum class DeclineCause { OTHER, READS_PARTNERS, SMALL_DIMENSIONS };
-
 struct RewriteResult {
 	// Why nothing was changed.
-	string declined;
+	Obstacle declined;
 	bool was_split_exactly = false;
 	// Each row below `top` is one of its groups already.
 	bool is_final = false;
 	// The aggregates that it has put into the branches of a UNION ALL.
 	vector<duckdb::LogicalOperator *> branches;
-	DeclineCause cause = DeclineCause::OTHER;
 };
 
 // A table's rows of now serve for estimates alone: the plan relies on its facts. Null if they cannot be read.
 shared_ptr<Snapshot> PlanningRows(ClientContext &context, LogicalPlan &input);
 // Why the relation is not accelerated, whatever is computed from it.
-string AdmitRows(FactsState &state, const EpochAggregate &aggregate, const Snapshot &rows);
+Obstacle AdmitRows(FactsState &state, const EpochAggregate &aggregate, const Snapshot &rows);
 
 RewriteResult RewriteAggregate(duckdb::Optimizer &optimizer, FactsState &state, JoinSearch &search,
                                duckdb::LogicalOperator &top, const Path &path, const Limit &limit,

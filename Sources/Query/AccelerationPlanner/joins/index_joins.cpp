@@ -1,5 +1,5 @@
 #include "index_joins.hpp"
-#include "../aggregates/obstacles.hpp"
+#include "scan_obstacles.hpp"
 #include "join_tree.hpp"
 
 namespace lbx {
@@ -42,10 +42,10 @@ public:
 				column = make_uniq<BoundCaseExpression>(has_partner->Copy(), std::move(column), std::move(none));
 			}
 		}
-		if (is_readable && tree.declined.empty()) {
+		if (is_readable && !tree.declined) {
 			Replace(std::move(columns), std::move(has_partner));
 		}
-		return is_readable && tree.declined.empty();
+		return is_readable && !tree.declined;
 	}
 
 private:
@@ -60,7 +60,7 @@ private:
 		for (auto &condition : join.conditions) {
 			if (condition.comparison == ExpressionType::COMPARE_EQUAL && HasFewKeys(condition)) {
 				auto own = tree.Inline(*(side == 0 ? condition.left : condition.right));
-				if (tree.declined.empty() && (dimension = DimensionByKey(search.context, scan, *own))) {
+				if (!tree.declined && (dimension = DimensionByKey(search.context, scan, *own))) {
 					return key = &condition;
 				}
 			}
@@ -101,7 +101,6 @@ private:
 			PutAbove(above->children[0], make_uniq<LogicalFilter>(std::move(has_partner)));
 		}
 		search.removed.push_back(std::exchange(plan, std::move(above)));
-		NoteRewrite(search.context, "partners fetched by key");
 	}
 
 	JoinSearch &search;
@@ -122,10 +121,7 @@ bool IsJoinByComparison(LogicalOperator &op) {
 	       (JoinTypeOf(op) == JoinType::INNER || JoinTypeOf(op) == JoinType::LEFT);
 }
 
-void PlanIndexJoinsBelow(JoinSearch &search, LogicalPlan &plan) {
-	for (auto &child : plan->children) {
-		PlanIndexJoinsBelow(search, child);
-	}
+void PlanIndexJoin(JoinSearch &search, LogicalPlan &plan) {
 	for (idx_t side = 2; IsJoinByComparison(*plan) && side-- > (JoinTypeOf(*plan) == JoinType::LEFT);) {
 		auto path = FindPath(plan->children[side]);
 		auto rows = path.empty() ? nullptr : ReadableRows(search.context, **path[0]);
@@ -140,14 +136,19 @@ void PlanIndexJoinsBelow(JoinSearch &search, LogicalPlan &plan) {
 
 } // namespace
 
-void PlanIndexJoins(Optimizer &optimizer, FactsState &state, LogicalPlan &plan) {
-	if (!state.facts->HasRowsElsewhere() && AnyOperator(*plan, IsJoinByComparison)) {
-		JoinSearch search(optimizer, state, plan);
-		search.NoteItems(*plan);
-		if (search.is_whole) {
-			PlanIndexJoinsBelow(search, plan);
-			ForgetObstaclesOfUnscanned(*plan, *state.facts);
-		}
+void PlanIndexJoins(RuleContext &context) {
+	auto &plan = context.root;
+	if (context.state.facts->HasRowsElsewhere() || !AnyOperator(*plan, IsJoinByComparison)) {
+		return;
+	}
+	JoinSearch search(*context.optimizer, context.state, plan);
+	search.NoteItems(*plan);
+	if (search.is_whole) {
+		EachPlace(plan, [&](LogicalPlan &place) { PlanIndexJoin(search, place); });
+		ForgetObstaclesOfUnscanned(*plan, *context.state.facts);
+	}
+	if (!search.removed.empty()) {
+		context.Applied();
 	}
 }
 

@@ -30,17 +30,9 @@ Bound Truth(bool value) {
 
 } // namespace
 
-bool HasPolicies(ClientContext &context, FactsState &state) {
-	vector<std::pair<string, string>> names;
-	for (idx_t i = 0; state.looked_up && i < state.looked_up->lookups.size(); i++) {
-		names.emplace_back(state.looked_up->lookups[i].schema, state.looked_up->lookups[i].name);
-	}
-	return CountRestricted(context, names) > 0;
-}
-
 JoinSearch::JoinSearch(Optimizer &optimizer, FactsState &state, LogicalPlan &root)
-	: PlanKnowledge(optimizer.context), optimizer(optimizer), options(state.options),
-	  settings(ExpressionSettings::Of(context)), has_policies(HasPolicies(context, state)),
+	: KeyProver(optimizer.context), optimizer(optimizer), options(state.options),
+	  settings(ExpressionSettings::Of(context)), has_policies(state.facts->is_restricted),
 	  tables([&context = context](auto &table) { return ScanContext::Of(context)->Peek(table); }), root(root),
 	  is_whole(state.part == LBX_PLAN_WHOLE && !state.declares &&
                !context.registered_state->Get<StageShards>(StageShards::KEY)) {
@@ -107,14 +99,14 @@ Bound JoinTree::Inline(const Expression &expression) {
 Bound JoinTree::InlineColumn(const BoundColumnRefExpression &column) {
 	auto [source, index] = column.binding;
 	if (search.columns_left == 0) {
-		declined = "its expressions are too large";
+		declined = Obstacle::LARGE_EXPRESSIONS;
 		return make_uniq<BoundConstantExpression>(Value(column.return_type));
 	}
 	search.columns_left--;
 	if (auto found = std::find(derived_columns.begin(), derived_columns.end(), column.binding);
 	    found != derived_columns.end()) {
 		idx_t own = found - derived_columns.begin();
-		declined = rows->types[own].IsNested() ? "it reads a nested column of a subquery" : declined;
+		declined = rows->types[own].IsNested() ? Obstacle::NESTED_OF_SUBQUERY : declined;
 		return make_uniq<BoundColumnRefExpression>(rows->names[own], rows->types[own], ColumnBinding(table, own));
 	}
 	if (source == table && derived_columns.empty()) {
@@ -122,7 +114,7 @@ Bound JoinTree::InlineColumn(const BoundColumnRefExpression &column) {
 		if (auto own = id.GetPrimaryIndex(); own < rows->ColumnCount() && !id.HasChildren()) {
 			return make_uniq<BoundColumnRefExpression>(rows->names[own], rows->types[own], ColumnBinding(table, own));
 		}
-		declined = "it reads rowid";
+		declined = Obstacle::ROW_ID;
 		return make_uniq<BoundConstantExpression>(Value(column.return_type));
 	}
 	for (auto &input : inputs) {
@@ -147,21 +139,21 @@ Bound JoinTree::InlineColumn(const BoundColumnRefExpression &column) {
 
 Bound JoinTree::ColumnOfInput(Input &input, const BoundColumnRefExpression &column) {
 	auto value = input.tree->Inline(column);
-	bool is_readable = input.tree->declined.empty() && input.tree->IsOfScan(*value);
+	bool is_readable = !input.tree->declined && input.tree->IsOfScan(*value);
 	// A table's version is a hash of flat columns, and only those are collected or sent to other workers.
 	bool reads_arrays = !input.dimension->is_table && !input.derived && search.may_derive;
 	EachColumn(*value, [&](auto &own) {
 		is_readable &= !own.return_type.IsNested() || (reads_arrays && own.return_type.id() == LogicalTypeId::LIST);
 	});
 	if (!is_readable) {
-		declined = "it reads a nested column of a dimension";
+		declined = Obstacle::NESTED_OF_DIMENSION;
 		return make_uniq<BoundConstantExpression>(Value(column.return_type));
 	}
 	EachColumn(*value, [&](auto &own) {
 		auto is_own = [&](auto &key) { return ColumnOf(*key) && ColumnOf(*key)->binding == own.binding; };
 		auto &keys = input.dimension->keys;
 		if (input.dimension->allows_duplicates && std::none_of(keys.begin(), keys.end(), is_own)) {
-			std::tie(declined, reads_partners) = std::tuple("it reads a join that is not to-one", true);
+			declined = Obstacle::READS_PARTNERS;
 		}
 	});
 	bool needs_test = input.kind == Input::LEFT && !(input.residual.empty() && IsNullWithoutRow(*value));

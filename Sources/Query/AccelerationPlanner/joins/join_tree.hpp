@@ -11,19 +11,17 @@
 // The other input of such a join is a tree of its own, so it may be a view with joins, filters and a row policy. A LEFT
 // JOIN whose columns nobody reads leaves nothing behind.
 #pragma once
-#include "../derived/derived.hpp"
-#include "join_conditions.hpp"
-#include "lookups.hpp"
+#include "derived.hpp"
+#include "Query/AccelerationBasics/lookups/join_conditions.hpp"
+#include "Query/AccelerationBasics/lookups/lookups.hpp"
 
 #include "duckdb/optimizer/optimizer.hpp"
+#include "Query/AccelerationBasics/lookups/unique_columns.hpp"
 
 namespace lbx {
 
-// Whether some relation of the statement has a row policy, which looks like any other filter by now.
-bool HasPolicies(ClientContext &context, FactsState &state);
-
 // What the trees of one statement share.
-struct JoinSearch : PlanKnowledge {
+struct JoinSearch : KeyProver {
 	JoinSearch(duckdb::Optimizer &optimizer, FactsState &state, LogicalPlan &root);
 	// Before each rewrite.
 	void Restart() { std::tie(columns_left, attempts_left) = std::tuple(4000, 256); }
@@ -82,12 +80,11 @@ public:
 	double DimensionRows() const;
 
 	// Why an expression could not be inlined.
-	string declined;
+	Obstacle declined;
 	// Whether a joined subquery may become a derived relation. The tree of a dimension has none.
 	bool may_derive = true;
 	// Repeated rows would not change the result, so an inner join need not be to-one. Unless its columns are read.
 	bool ignores_duplicates = false;
-	bool reads_partners = false;
 
 private:
 	struct Condition;

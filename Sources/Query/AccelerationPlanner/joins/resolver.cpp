@@ -1,7 +1,7 @@
 // Finds the index by which one input of a join is looked up. Indexes that more statements can share are tried first:
 // those without conditions, and with one key. What an index leaves out of the join's condition is tested afterwards, on
 // the looked-up columns.
-#include "join_index.hpp"
+#include "Query/AccelerationBasics/lookups/join_index.hpp"
 #include "join_inputs.hpp"
 
 namespace lbx {
@@ -54,7 +54,7 @@ public:
 		CollectPaths(*input.plan, paths);
 		auto resolves = [&](Path &path) { return Open(std::move(path)) && (TryIndexes() || DeclineKeys()); };
 		return std::any_of(paths.begin(), paths.end(), resolves) || (OpenDerived() && TryIndexes()) ||
-		       (paths.empty() && Decline("a joined subquery is not grouped by the join's key"));
+		       (paths.empty() && Decline(Obstacle::UNGROUPED_SUBQUERY));
 	}
 
 private:
@@ -76,15 +76,15 @@ private:
 		const Expression *Point() const { return from || until ? (from ? from : until)->comparison->fact : nullptr; }
 	};
 
-	bool Decline(const string &obstacle) const { return NoteRewrite(search.context, "join index", obstacle), false; }
+	bool Decline(const Obstacle &obstacle) const {
+		return NoteRewrite(search.context, parts::JOIN_INDEX, obstacle), false;
+	}
 
 	bool DeclineKeys() {
 		if (is_deferred) {
-			return Decline("the index of " + scan->name + " is left to the background");
+			return Decline({Obstacle::DEFERRED_INDEX, scan->name});
 		}
-		return Decline(KeyChoices().empty()
-		                   ? "the join to " + scan->name + " has no equality or validity range"
-		                   : "the join's key repeats in " + scan->name + ", or has no index that fits");
+		return Decline({KeyChoices().empty() ? Obstacle::NO_JOIN_KEY : Obstacle::JOIN_KEY_REPEATS, scan->name});
 	}
 
 	// A lookup by a key that simplifies to a constant would be folded, and keep the value of its first snapshot.
@@ -124,13 +124,13 @@ private:
 			return false;
 		}
 		if (rows->sharding || rows->is_partial || rows->IsOfTable() != (scan->facts != nullptr)) {
-			return Decline("not all rows of " + scan->name + " are in this process");
+			return Decline({Obstacle::DIMENSION_ELSEWHERE, scan->name});
 		}
 		tree = make_uniq<JoinTree>(search, std::move(path), rows);
 		tree->may_derive = false;
 		tree->FindLookups();
 		inside = tree->JoinsLeft() == 0 ? tree->AllConditions() : vector<Bound>();
-		return tree->JoinsLeft() == 0 && tree->declined.empty();
+		return tree->JoinsLeft() == 0 && !tree->declined;
 	}
 
 	// Takes the whole input for the dimension. Its rows are computed for each statement, as a hash join's would be.
@@ -258,7 +258,7 @@ private:
 			}
 			auto index = JoinIndex::Of(search.context, dimension);
 			if (index && index->HasBase()) {
-				NoteRewrite(search.context, "index of a dimension's changes");
+				NoteRewrite(search.context, parts::INDEX_OF_CHANGES);
 			}
 			return index != nullptr;
 		}
@@ -320,7 +320,7 @@ private:
 
 	bool Try(const Choice &choice) {
 		auto dimension = Define(choice);
-		bool is_readable = tree->declined.empty();
+		bool is_readable = !tree->declined;
 		dimension->EachExpression([&](Bound &expression) { is_readable &= tree->IsOfScan(*expression); });
 		for (auto &condition : inside) {
 			EachColumn(*condition, [&](auto &column) { is_readable &= !column.return_type.IsNested(); });
@@ -366,7 +366,7 @@ private:
 };
 
 bool JoinTree::Resolve(Input &input) {
-	return Resolver(*this, input).Run();
+	return IsEnabled(search.context, parts::JOIN_INDEX) && Resolver(*this, input).Run();
 }
 
 } // namespace lbx

@@ -7,9 +7,9 @@
 //
 // The comparisons may stand under AND and OR, where false and NULL have the same effect.
 #include "class_joins.hpp"
-#include "../joins/dimension.hpp"
-#include "../kernels/kernel_plan.hpp"
-#include "outer_classes.hpp"
+#include "Query/AccelerationBasics/lookups/dimension.hpp"
+#include "Query/AccelerationBasics/terms/kernel_plan.hpp"
+#include "Query/AccelerationBasics/lookups/outer_classes.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -24,20 +24,20 @@ public:
 	ClassJoin(RuleContext &context, LogicalOperator &filter, LogicalOperator &outer_rows, const TableSet &inner)
 		: context(context), filter(filter), outer_rows(outer_rows), outer(OutputTables(outer_rows)), inner(inner) {}
 
-	std::optional<RuleObstacle> Run() {
+	std::optional<Obstacle> Run() {
 		auto fits = [&](Bound &condition) { return AddCondition(*condition, true); };
 		bool compares = std::all_of(filter.expressions.begin(), filter.expressions.end(), fits);
 		auto rows = compares && scan ? ReadableRows(context.context, *scan) : nullptr;
 		// Stages and sources do not know the function.
 		if (!rows || context.state.facts->HasRowsElsewhere()) {
-			return RuleObstacle::NOT_A_COMPARISON;
+			return Obstacle::NOT_A_COMPARISON;
 		}
 		auto pairs_max = MinValue(CLASS_PAIRS_MAX, RowsAtMost(context, outer_rows) / OUTER_ROWS_PER_PAIR_MIN);
 		auto classes =
 			rows->RowCount() <= MinValue<double>(OuterClasses::ROWS_MAX, pairs_max) ? ReadClasses(rows) : nullptr;
 		// Any other relation of the subquery would be joined for each class too.
 		if (!classes || classes->Pairs() > pairs_max || RowsAtMost(context, filter) > pairs_max) {
-			return RuleObstacle::MANY_CLASSES;
+			return Obstacle::MANY_CLASSES;
 		}
 		Rewrite(std::move(classes));
 		return {};
@@ -183,8 +183,8 @@ private:
 
 } // namespace
 
-std::optional<RuleObstacle> CorrelateByClass(RuleContext &context, LogicalOperator &filter, LogicalOperator &outer_rows,
-                                             const TableSet &inner) {
+std::optional<Obstacle> CorrelateByClass(RuleContext &context, LogicalOperator &filter, LogicalOperator &outer_rows,
+                                         const TableSet &inner) {
 	return ClassJoin(context, filter, outer_rows, inner).Run();
 }
 

@@ -17,8 +17,8 @@
 //
 //   … WHERE channel = ANY (ARRAY['web', 'shop'])
 //   … WHERE channel IN ('web', 'shop')
-#include "../aggregates/properties.hpp"
-#include "../kernels/kernel_plan.hpp"
+#include "Query/AccelerationBasics/plan/properties.hpp"
+#include "Query/AccelerationBasics/terms/kernel_plan.hpp"
 #include "rules.hpp"
 
 namespace lbx {
@@ -233,7 +233,7 @@ std::optional<ValuesKey> KeyOfValues(RuleContext &context, const Expression &con
 			return {};
 		}
 		if (std::count(found.values.begin(), found.values.end(), *value)) {
-			context.Decline(RuleObstacle::KEY_REPEATS);
+			context.Decline(Obstacle::KEY_REPEATS);
 			return {};
 		}
 		found.values.push_back(std::move(*value));

@@ -6,8 +6,8 @@
 //
 // Below a filter or a join a condition meets rows that it did not before, perhaps those that a policy hides. It goes
 // there only if it compares columns with constants, which cannot fail. It never repeats a costly expression.
-#include "../aggregates/properties.hpp"
-#include "../kernels/kernel_plan.hpp"
+#include "Query/AccelerationBasics/plan/properties.hpp"
+#include "Query/AccelerationBasics/terms/kernel_plan.hpp"
 #include "rules.hpp"
 
 namespace lbx {

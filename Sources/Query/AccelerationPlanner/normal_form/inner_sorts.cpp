@@ -4,7 +4,7 @@
 //   SELECT month, sum(total) FROM (SELECT * FROM bills) b GROUP BY month
 //
 // The client, a LIMIT, DISTINCT ON, an aggregate such as array_agg and a window without its own order do observe it.
-#include "../aggregates/properties.hpp"
+#include "Query/AccelerationBasics/plan/properties.hpp"
 #include "rules.hpp"
 
 namespace lbx {

@@ -5,8 +5,8 @@
 //   SELECT … FROM orders o LEFT JOIN (SELECT … FROM lines WHERE order_id BETWEEN 81200 AND 90000 GROUP BY 1) l …
 //
 // This serves the joins in which the header cannot be a lookup. For those, see joins/passing_keys.cpp.
-#include "../joins/dimension.hpp"
-#include "../kernels/kernel_plan.hpp"
+#include "Query/AccelerationBasics/lookups/dimension.hpp"
+#include "Query/AccelerationBasics/terms/kernel_plan.hpp"
 #include "rules.hpp"
 
 namespace lbx {

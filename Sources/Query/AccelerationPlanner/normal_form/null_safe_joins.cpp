@@ -2,7 +2,7 @@
 //
 //   SELECT … FROM lines l JOIN orders o ON o.id IS NOT DISTINCT FROM l.order_id
 //   SELECT … FROM lines l JOIN orders o ON o.id = l.order_id
-#include "../joins/dimension.hpp"
+#include "Query/AccelerationBasics/lookups/dimension.hpp"
 #include "rules.hpp"
 
 namespace lbx {

@@ -8,8 +8,8 @@
 //   SELECT day, count(j.id), median(wait) FROM generate_series(…) day LEFT JOIN jobs j ON j.at::date = day GROUP BY 1
 //   SELECT day, coalesce(n, 0), m FROM generate_series(…) day
 //   LEFT JOIN (SELECT at::date AS k, count(id) AS n, median(wait) AS m FROM jobs GROUP BY 1) j ON k = day
-#include "../aggregates/properties.hpp"
-#include "../kernels/kernel_plan.hpp"
+#include "Query/AccelerationBasics/plan/properties.hpp"
+#include "Query/AccelerationBasics/terms/kernel_plan.hpp"
 #include "rules.hpp"
 
 namespace lbx {
@@ -110,13 +110,13 @@ public:
 		}
 		if (RowsOf(FindPath(join.children[0])) > context.state.options.merged_groups_max &&
 		    Contains(*join.children[0], Op::LOGICAL_FILTER)) {
-			return context.Decline(RuleObstacle::FEW_OUTER_ROWS);
+			return context.Decline(Obstacle::FEW_OUTER_ROWS);
 		}
 		auto fits_group = [&](const Bound &group) { return ReadsOnly(*group, left) || IsNullIfFilled(*group); };
 		auto fits_call = [&](const Bound &call) { return IgnoresFilledRow(call->Cast<BoundAggregateExpression>()); };
 		if (!std::all_of(aggregate.groups.begin(), aggregate.groups.end(), fits_group) ||
 		    !std::all_of(aggregate.expressions.begin(), aggregate.expressions.end(), fits_call)) {
-			return context.Decline(RuleObstacle::SEES_FILLED_ROWS);
+			return context.Decline(Obstacle::SEES_FILLED_ROWS);
 		}
 		Rewrite();
 	}

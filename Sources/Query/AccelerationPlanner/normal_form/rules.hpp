@@ -1,61 +1,44 @@
 // The rules that bring equal questions to one form before the fast paths are matched (docs/adr/0043). Each rule's file
 // shows its SQL before and after. A rule changes nothing where it declines.
 #pragma once
-#include "../derived/derived.hpp"
-#include "liveness.hpp"
-#include "plan_walks.hpp"
+#include "Query/AccelerationBasics/plan/liveness.hpp"
+#include "Query/AccelerationBasics/plan/plan_walks.hpp"
+#include "Query/AccelerationBasics/lookups/unique_columns.hpp"
 
 namespace lbx {
 
-enum class RulePhase {
-	// Right after binding, before stored subqueries are looked for. These rules leave a subquery the same whichever of
-	// its columns are read.
-	WRITTEN,
-	// Correlated subqueries are still whole, and expressions do not have their dialect's final meaning yet, so these
-	// rules move operators and compute no expression of the statement.
-	BOUND,
-	// After the dialect's passes, before DuckDB's optimizer.
-	TRANSLATED
-};
-
-// Why a rule has left a place that it otherwise fits.
-enum class RuleObstacle {
-	COSTLY_ITEM,
-	READS_OUTER_ROW,
-	UNKNOWN_EMPTY_VALUE,
-	FEW_OUTER_ROWS,
-	NOT_A_COMPARISON,
-	MANY_CLASSES,
-	KEY_REPEATS,
-	SEES_FILLED_ROWS
-};
-
-class RuleContext : public PlanKnowledge {
+// What a step of the pipeline works on. The driver (pipeline/driver.cpp) makes one, and runs the steps.
+class RuleContext : public KeyProver {
 public:
-	RuleContext(duckdb::Binder &binder, FactsState &state, LogicalPlan &root);
+	RuleContext(duckdb::Binder &binder, FactsState &state, LogicalPlan &root)
+		: KeyProver(binder.context), binder(binder), state(state), root(root) {}
 
-	// The running rule has changed the plan, or has declined a place.
-	void Applied();
-	void Decline(RuleObstacle obstacle);
+	// The running step has changed the plan, and EXPLAIN names it.
+	void Applied() {
+		NoteRewrite(context, running);
+		Changed();
+	}
+	// For a change that is not worth a mention in EXPLAIN.
+	void Changed() { state.has_changed = true; }
+	void Decline(const Obstacle &obstacle) { NoteRewrite(context, running, obstacle); }
 	// Anew, with the WITH items.
-	void FindLiveness();
+	void FindLiveness() {
+		NoteItems(*root);
+		liveness.emplace(*this, *root);
+	}
 
 	duckdb::Binder &binder;
 	FactsState &state;
 	LogicalPlan &root;
-	// In the last phase.
+	// The first is set before the dialect's passes, and the second after them.
+	optional_ptr<duckdb::BoundStatement> statement;
 	optional_ptr<duckdb::Optimizer> optimizer;
 	// As FindLiveness has left it.
 	std::optional<Liveness> liveness;
-
-private:
-	friend void ApplyRules(RuleContext &, RulePhase);
-	const struct Rule *running = nullptr;
+	const char *running = "";
 };
 
-void ApplyRules(RuleContext &context, RulePhase phase);
-
-// In the order of rules.cpp.
+// In the order of pipeline/rewrites.cpp.
 void InlineSingleItems(RuleContext &context);
 void DropInnerSorts(RuleContext &context);
 void SimplifyNullSafeJoins(RuleContext &context);

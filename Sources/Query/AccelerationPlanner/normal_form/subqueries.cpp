@@ -12,8 +12,8 @@
 //
 // DuckDB computes only the groups that outer rows ask for, so a subquery with many groups stays as it is unless nearly
 // all of them are needed. Other comparisons may first become an equality (class_joins.cpp).
-#include "../aggregates/properties.hpp"
-#include "../kernels/kernel_plan.hpp"
+#include "Query/AccelerationBasics/plan/properties.hpp"
+#include "Query/AccelerationBasics/terms/kernel_plan.hpp"
 #include "class_joins.hpp"
 
 namespace lbx {
@@ -56,7 +56,7 @@ private:
 	};
 
 	// The rule for classes comes second, and has nothing to add to these.
-	bool Decline(RuleObstacle obstacle) const {
+	bool Decline(Obstacle obstacle) const {
 		if (!is_by_class) {
 			context.Decline(obstacle);
 		}
@@ -98,14 +98,14 @@ private:
 			return reads && &op != &input;
 		});
 		if (reads_outer || input.type != Op::LOGICAL_FILTER) {
-			return Decline(RuleObstacle::READS_OUTER_ROW);
+			return Decline(Obstacle::READS_OUTER_ROW);
 		}
 		for (auto &condition : input.expressions) {
 			if (!is_inner(*condition) && !AddEquality(*condition, inner)) {
 				return is_by_class && FindClass(input, inner);
 			}
 		}
-		return !is_by_class && !equalities.empty() && (NeedsMostGroups(input) || Decline(RuleObstacle::FEW_OUTER_ROWS));
+		return !is_by_class && !equalities.empty() && (NeedsMostGroups(input) || Decline(Obstacle::FEW_OUTER_ROWS));
 	}
 
 	bool NeedsMostGroups(LogicalOperator &input) {
@@ -169,7 +169,9 @@ private:
 		auto inner = OutputTables(*filter);
 		auto is_inner = [&](const Bound &own) { return own->IsScalar() || ReadsOnly(*own, inner); };
 		// The select list will be computed for rows that no outer row wants.
-		auto is_plain = [&](const Bound &own) { return is_inner(own) && !own->CanThrow() && IsCheap(*own); };
+		auto is_plain = [&](const Bound &own) {
+			return is_inner(own) && !MayFail(*own, Trust::DECLARATIONS) && IsCheap(*own);
+		};
 		if (ReadsOuterColumns(*filter->children[0]) ||
 		    !std::all_of(list.expressions.begin(), list.expressions.end(), is_plain)) {
 			return false;
@@ -216,10 +218,10 @@ private:
 		auto is_known = [&](const Bound &value) { return value->IsScalar() || ReadsOnly(*value, known); };
 		auto has_empty_value = [](const Bound &call) { return PropertiesOf(*call).HasEmptyValue(); };
 		if (!std::all_of(projection.expressions.begin(), projection.expressions.end(), is_known)) {
-			return void(Decline(RuleObstacle::READS_OUTER_ROW));
+			return void(Decline(Obstacle::READS_OUTER_ROW));
 		}
 		if (!std::all_of(aggregate.expressions.begin(), aggregate.expressions.end(), has_empty_value)) {
-			return void(Decline(RuleObstacle::UNKNOWN_EMPTY_VALUE));
+			return void(Decline(Obstacle::UNKNOWN_EMPTY_VALUE));
 		}
 		if (!FindEqualities(aggregate, *aggregate.children[0])) {
 			return;

@@ -16,7 +16,7 @@ using namespace duckdb;
 static void ClearColumn(Binder &binder, Bound &expression) {
 	if (expression->GetExpressionClass() == ExpressionClass::BOUND_AGGREGATE) {
 		expression = FunctionBinder(binder).BindAggregateFunction(CountStarFun::GetFunction(), {});
-	} else if (!ConstantOf(*expression)) {
+	} else {
 		expression = make_uniq<BoundConstantExpression>(Value(expression->return_type));
 	}
 }
@@ -27,6 +27,7 @@ static void DropUnreadBelow(RuleContext &context, const Liveness &liveness, Logi
 			context.Applied();
 		}
 		plan = LogicalPlan(std::move(*input));
+		context.Changed();
 	}
 	for (auto &child : plan->children) {
 		DropUnreadBelow(context, liveness, child);
@@ -36,7 +37,10 @@ static void DropUnreadBelow(RuleContext &context, const Liveness &liveness, Logi
 void DropUnread(RuleContext &context) {
 	context.FindLiveness();
 	for (auto expression : context.liveness->unread) {
-		ClearColumn(context.binder, *expression);
+		if (!ConstantOf(**expression)) {
+			ClearColumn(context.binder, *expression);
+			context.Changed();
+		}
 	}
 	DropUnreadBelow(context, *context.liveness, context.root);
 }

@@ -4,7 +4,7 @@
 //
 //   WITH span AS (SELECT DATE '2026-01-01' AS first) SELECT (SELECT count(*) FROM orders, span WHERE day >= first), …
 //   SELECT (SELECT count(*) FROM orders, (SELECT DATE '2026-01-01' AS first) span WHERE day >= first), …
-#include "../rows/ordered_rows.hpp"
+#include "Query/AccelerationBasics/terms/ordering.hpp"
 #include "rules.hpp"
 
 #include "duckdb/optimizer/cte_inlining.hpp"
@@ -65,7 +65,7 @@ bool FindGuarded(LogicalOperator &op, column_binding_set_t &guarded) {
 	}
 	bool is_filtered = FindGuarded(*op.children[0], guarded);
 	for (idx_t i = 0; is_filtered && op.type == Op::LOGICAL_PROJECTION && i < op.expressions.size(); i++) {
-		bool may_fail = op.expressions[i]->CanThrow();
+		bool may_fail = MayFail(*op.expressions[i], Trust::DECLARATIONS);
 		EachColumn(*op.expressions[i], [&](auto &column) { may_fail |= guarded.count(column.binding) > 0; });
 		if (may_fail) {
 			guarded.emplace(op.Cast<LogicalProjection>().table_index, i);
@@ -183,7 +183,7 @@ bool InlineItem(RuleContext &context, LogicalMaterializedCTE &item, const std::s
 		return moves;
 	}
 	if (readers.size() > 1 && RepeatsCostly(item, readers)) {
-		context.Decline(RuleObstacle::COSTLY_ITEM);
+		context.Decline(Obstacle::COSTLY_ITEM);
 		return false;
 	}
 	bool must_stay = readers.size() > 1 && streamed.count(item.table_index) && ComputesDecimals(definition);
@@ -261,7 +261,12 @@ void InlinePlainItems(RuleContext &context) {
 	FindStreamed(*plan, streamed);
 	InlineItems(context, plan, streamed);
 	// Those that say NOT MATERIALIZED.
+	context.NoteItems(*plan);
+	auto count = context.items.size();
 	plan = CTEInlining(*context.optimizer).Optimize(std::move(plan));
+	if (context.NoteItems(*plan); context.items.size() != count) {
+		context.Changed();
+	}
 }
 
 } // namespace lbx

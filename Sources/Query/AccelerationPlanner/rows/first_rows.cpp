@@ -14,7 +14,7 @@
 // them share their fate on the way up, so only the best of them can be first.
 #include "../aggregates/plain_partials.hpp"
 #include "../aggregates/rewrite.hpp"
-#include "ordered_rows.hpp"
+#include "Query/AccelerationBasics/terms/ordering.hpp"
 #include "rows.hpp"
 
 namespace lbx {
@@ -30,10 +30,10 @@ public:
 		: binder(search.optimizer.binder), search(search), state(state), path(path),
 		  get((*path[0])->Cast<LogicalGet>()), known(ScanOf(get)->Known()), tree(search, path, known) {}
 
-	string Scan(const Ranking &ranking) {
+	Obstacle Scan(const Ranking &ranking) {
 		auto rows = Collect(ranking) ? PlanningRows(search.context, *path[0]) : nullptr;
 		if (!rows) {
-			return UNFIT;
+			return Obstacle::UNFIT_ORDER;
 		}
 		OrderedPlan ordered(search, state, *path[0], rows, get.table_index);
 		auto &ordering = *ordered.aggregate->ordering;
@@ -47,18 +47,17 @@ public:
 		}
 		vector<Bound> partition;
 		std::transform(keys.begin(), keys.end(), std::back_inserter(partition), column_of);
-		auto reason =
-			tree.declined.empty() ? ordered.Finish(std::move(partition), std::move(conditions)) : tree.declined;
-		if (reason.empty()) {
+		auto reason = !tree.declined ? ordered.Finish(std::move(partition), std::move(conditions)) : tree.declined;
+		if (!reason) {
 			*path[0] = ordered.Source(get.table_index);
 		}
 		return reason;
 	}
 
-	string JoinBestValues(const Ranking &ranking, idx_t keys_max) {
+	Obstacle JoinBestValues(const Ranking &ranking, idx_t keys_max) {
 		if (!Collect(ranking) || KindOf(known->types[order_column]) != LBX_VALUE_INTEGER ||
 		    !EqualsByBytes(known->types[order_column])) {
-			return UNFIT;
+			return Obstacle::UNFIT_ORDER;
 		}
 		// A key with a NULL among its times has that first or last. Where it is first, the key's best value is NULL.
 		bool has_nulls = known->ColumnStatistics(order_column)->CanHaveNull();
@@ -66,9 +65,9 @@ public:
 		auto best = MakeAggregate(ranking.orders[0]->type == OrderType::DESCENDING ? "max" : "min", counts_nulls);
 		RewriteOptions options;
 		options.groups_max = keys_max;
-		if (!RewriteAggregate(search.optimizer, state, search, *best, FindPath(best->children[0]), {}, options)
-		         .declined.empty()) {
-			return "the best value of each key is not worth computing per epoch";
+		if (RewriteAggregate(search.optimizer, state, search, *best, FindPath(best->children[0]), {}, options)
+		        .declined) {
+			return Obstacle::COSTLY_BEST_VALUES;
 		}
 		auto values = ColumnsOfPlan(*best);
 		auto join = make_uniq<LogicalComparisonJoin>(JoinType::SEMI);
@@ -94,11 +93,10 @@ public:
 		join->AddChild(std::move(*path[0]));
 		join->AddChild(std::move(best));
 		*path[0] = std::move(join);
-		return "";
+		return {};
 	}
 
 private:
-	static constexpr const char *UNFIT = "it needs an order by a time, integer or decimal column, and exact keys";
 
 	void AddKeys(const Expression &inlined) {
 		EachColumn(inlined, [&](auto &column) {
@@ -125,7 +123,7 @@ private:
 				for (auto &part : parts) {
 					// Under a policy a condition that can fail stays above it.
 					if (op.type == Op::LOGICAL_FILTER && tree.IsOfScan(*part) &&
-					    !(search.has_policies && part->CanThrow())) {
+					    !(search.has_policies && MayFail(*part, Trust::DECLARATIONS))) {
 						conditions.push_back(std::move(part));
 					} else {
 						AddKeys(*part);
@@ -134,7 +132,7 @@ private:
 			});
 		}
 		auto is_exact = [&](column_t key) { return EqualsByBytes(known->types[key]); };
-		return tree.declined.empty() && !keys.empty() && !keys.count(order_column) &&
+		return !tree.declined && !keys.empty() && !keys.count(order_column) &&
 		       std::all_of(keys.begin(), keys.end(), is_exact);
 	}
 
@@ -184,12 +182,13 @@ private:
 
 } // namespace
 
-string JoinBestValues(JoinSearch &search, FactsState &state, const Path &path, const Ranking &ranking, idx_t keys_max) {
+Obstacle JoinBestValues(JoinSearch &search, FactsState &state, const Path &path, const Ranking &ranking,
+                        idx_t keys_max) {
 	search.Restart();
 	return FirstRows(search, state, path).JoinBestValues(ranking, keys_max);
 }
 
-string ScanFirstRows(JoinSearch &search, FactsState &state, const Path &path, const Ranking &ranking) {
+Obstacle ScanFirstRows(JoinSearch &search, FactsState &state, const Path &path, const Ranking &ranking) {
 	search.Restart();
 	return FirstRows(search, state, path).Scan(ranking);
 }

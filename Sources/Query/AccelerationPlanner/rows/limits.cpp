@@ -45,7 +45,7 @@ public:
 			fits &= !(may_fail && op->type == Op::LOGICAL_FILTER);
 			for (idx_t i = 0; op->type == Op::LOGICAL_FILTER && i < op->expressions.size(); i++) {
 				filter->expressions.push_back(OverInput(*op->expressions[i]));
-				may_fail |= filter->expressions.back()->CanThrow();
+				may_fail |= MayFail(*filter->expressions.back(), Trust::DECLARATIONS);
 			}
 		}
 		vector<BoundOrderByNode> orders;
@@ -83,7 +83,7 @@ private:
 			fits &= tables.count(column.binding.table_index) > 0;
 			return nullptr;
 		});
-		fits &= !(has_policies && copy->CanThrow());
+		fits &= !(has_policies && MayFail(*copy, Trust::DECLARATIONS));
 		return copy;
 	}
 
@@ -99,15 +99,18 @@ private:
 
 } // namespace
 
-bool LimitBeforeOuterJoins(ClientContext &context, FactsState &state, LogicalOperator &plan) {
-	bool has_changed = false;
-	for (auto &child : plan.children) {
-		has_changed |= LimitBeforeOuterJoins(context, state, *child);
+void LimitBeforeOuterJoins(RuleContext &context) {
+	auto &facts = *context.state.facts;
+	if (facts.volatility == LBX_VOLATILE || context.state.part != LBX_PLAN_WHOLE) {
+		return;
 	}
-	bool is_top = plan.type == Op::LOGICAL_LIMIT && plan.children[0]->type == Op::LOGICAL_ORDER_BY;
-	auto count = is_top ? LimitBelow(plan, {}).count : 0;
-	return (count > 0 && LimitMover(HasPolicies(context, state), plan.children[0]->Cast<LogicalOrder>()).Run(count)) ||
-	       has_changed;
+	EachPlace(context.root, [&](LogicalPlan &plan) {
+		bool is_top = plan->type == Op::LOGICAL_LIMIT && plan->children[0]->type == Op::LOGICAL_ORDER_BY;
+		auto count = is_top ? LimitBelow(*plan, {}).count : 0;
+		if (count > 0 && LimitMover(facts.is_restricted, plan->children[0]->Cast<LogicalOrder>()).Run(count)) {
+			context.Applied();
+		}
+	});
 }
 
 } // namespace lbx

@@ -1,8 +1,8 @@
 // Puts ordered rows in the place of a window operator, DISTINCT ON or ORDER BY, and of the scan below it.
-#include "ordered_rows.hpp"
+#include "Query/AccelerationBasics/terms/ordering.hpp"
 #include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 #include "../aggregates/rewrite.hpp"
-#include "../aggregates/splitter.hpp"
+#include "Query/AccelerationBasics/terms/splitter.hpp"
 #include "rows.hpp"
 
 namespace lbx {
@@ -120,7 +120,8 @@ const BoundWindowExpression &LeadingCall(ClientContext &context, const LogicalOp
 
 bool FollowsOrderOf(ClientContext &context, const BoundWindowExpression &call, const BoundWindowExpression &leader) {
 	auto output = OutputOf(context, call);
-	if (!output || !call.PartitionsAreEquivalent(leader)) {
+	// DuckDB only tests that each key of one is among those of the other, which holds for `a, a` and `a, b`.
+	if (!output || !call.PartitionsAreEquivalent(leader) || !leader.PartitionsAreEquivalent(call)) {
 		return false;
 	}
 	auto is_same = [](auto &own, auto &other) { return own.Equals(other); };
@@ -136,7 +137,7 @@ OrderedPlan::OrderedPlan(JoinSearch &search, FactsState &state, LogicalPlan &inp
 	aggregate->ordering = make_shared_ptr<Ordering>();
 }
 
-string OrderedPlan::Finish(vector<Bound> keys, vector<Bound> conditions) {
+Obstacle OrderedPlan::Finish(vector<Bound> keys, vector<Bound> conditions) {
 	auto &ordering = *aggregate->ordering;
 	LogicalFilter filters;
 	filters.expressions = std::move(conditions);
@@ -154,16 +155,16 @@ string OrderedPlan::Finish(vector<Bound> keys, vector<Bound> conditions) {
 		EachColumn(*value, [&](auto &column) { is_readable &= !column.return_type.IsNested(); });
 	}
 	if (!is_readable) {
-		return "it needs exact keys, and no nested column";
+		return Obstacle::INEXACT_KEYS;
 	}
 	// Texts often begin alike, so that no row could be dropped before all are sorted.
 	if (ordering.rank_max > 0 && !ordering.orders.empty() &&
 	    values.expressions[key_count]->return_type.InternalType() == PhysicalType::VARCHAR) {
-		return "DuckDB finds the first rows by a text without a sort";
+		return Obstacle::TEXT_ORDER;
 	}
 	if (!aggregate->derived_input.IsValid() && HasRowPolicy(search.context, *scan) &&
 	    MayFailOnRows(filters.expressions, *rows, table)) {
-		return "an expression could fail on rows that a policy hides";
+		return Obstacle::FAILS_ON_HIDDEN_ROWS;
 	}
 	idx_t next = key_count;
 	for (auto &order : ordering.orders) {
@@ -182,11 +183,11 @@ string OrderedPlan::Finish(vector<Bound> keys, vector<Bound> conditions) {
 	return AddTerms(std::move(filters.expressions), std::move(values.expressions), key_count);
 }
 
-string OrderedPlan::AddTerms(vector<Bound> filters, vector<Bound> values, idx_t key_count) {
+Obstacle OrderedPlan::AddTerms(vector<Bound> filters, vector<Bound> values, idx_t key_count) {
 	auto &ordering = *aggregate->ordering;
 	if (!aggregate->derived_input.IsValid()) {
 		aggregate->Reads(*scan);
-		if (auto reason = AdmitRows(state, *aggregate, *rows); !reason.empty()) {
+		if (auto reason = AdmitRows(state, *aggregate, *rows); reason) {
 			return reason;
 		}
 	}
@@ -203,7 +204,7 @@ string OrderedPlan::AddTerms(vector<Bound> filters, vector<Bound> values, idx_t 
 	                                                      ? make_uniq<BoundConstantExpression>(Value::INTEGER(0))
 	                                                      : std::move(values.back()));
 	splitter.NoteInputs();
-	if (!splitter.declined.empty()) {
+	if (splitter.declined) {
 		return splitter.declined;
 	}
 	aggregate->Finish();
@@ -211,7 +212,7 @@ string OrderedPlan::AddTerms(vector<Bound> filters, vector<Bound> values, idx_t 
 	aggregate->kernel = KernelPlan::Of(search.context, *aggregate);
 	auto first_rows = ordering.rank_max > 0 ? splitter.EstimateGroups().in_all * ordering.rank_max : INFINITY;
 	aggregate->estimated_rows = std::clamp<double>(first_rows, 1, MaxValue<idx_t>(rows->RowCount(), 1));
-	return aggregate->kernel ? "" : "the scan kernels cannot compute it";
+	return aggregate->kernel ? Obstacle::NONE : Obstacle::NO_KERNEL;
 }
 
 LogicalPlan OrderedPlan::Source(idx_t source_table) {
@@ -223,14 +224,14 @@ LogicalPlan OrderedPlan::Source(idx_t source_table) {
 	return MakeSource(search.context, OrderedSourceFunction(), aggregate, std::move(types), source_table);
 }
 
-string PlanOrderedRows(JoinSearch &search, FactsState &state, LogicalPlan &plan, const Ranking &ranking,
-                       bool is_derived) {
+Obstacle PlanOrderedRows(JoinSearch &search, FactsState &state, LogicalPlan &plan, const Ranking &ranking,
+                         bool is_derived) {
 	auto &input = plan->children[0];
 	auto derived = is_derived ? Derive(search, input) : std::nullopt;
 	auto path = is_derived ? Path{&input} : FindPath(input);
 	auto rows = derived ? derived->columns : is_derived ? nullptr : PlanningRows(search.context, *path[0]);
 	if (!rows) {
-		return "its rows cannot be read ahead";
+		return Obstacle::NO_READ_AHEAD;
 	}
 	search.Restart();
 	JoinTree tree(search, path, rows, is_derived);
@@ -238,7 +239,7 @@ string PlanOrderedRows(JoinSearch &search, FactsState &state, LogicalPlan &plan,
 	tree.may_derive = plan->type != LogicalOperatorType::LOGICAL_ORDER_BY;
 	tree.FindLookups();
 	if (tree.JoinsLeft() > 0) {
-		return "a join below it is not to-one";
+		return Obstacle::JOIN_BELOW;
 	}
 	OrderedPlan ordered(search, state, *path[0], rows, tree.Table());
 	auto &aggregate = *ordered.aggregate;
@@ -252,7 +253,7 @@ string PlanOrderedRows(JoinSearch &search, FactsState &state, LogicalPlan &plan,
 	}
 	ordering.picks_one = plan->type == LogicalOperatorType::LOGICAL_DISTINCT;
 	if (plan->type == LogicalOperatorType::LOGICAL_WINDOW && !ReadWindow(search.context, *plan, ordering)) {
-		return "a window function needs another frame or aggregate";
+		return Obstacle::UNFIT_WINDOW;
 	}
 	ordering.rank_max = ranking.rank_max;
 	for (auto order : ranking.orders) {
@@ -263,8 +264,8 @@ string PlanOrderedRows(JoinSearch &search, FactsState &state, LogicalPlan &plan,
 	for (auto key : ranking.partition) {
 		keys.push_back(tree.Inline(*key));
 	}
-	auto reason = tree.declined.empty() ? ordered.Finish(std::move(keys), std::move(conditions)) : tree.declined;
-	if (!reason.empty()) {
+	auto reason = !tree.declined ? ordered.Finish(std::move(keys), std::move(conditions)) : tree.declined;
+	if (reason) {
 		return reason;
 	}
 	auto before = plan->GetColumnBindings();
@@ -276,7 +277,7 @@ string PlanOrderedRows(JoinSearch &search, FactsState &state, LogicalPlan &plan,
 	search.removed.push_back(std::exchange(plan, std::move(source)));
 	RenameColumns(*search.root, before, plan->GetColumnBindings());
 	inputs.Attach(search, aggregate, *plan);
-	return "";
+	return {};
 }
 
 } // namespace lbx

@@ -11,9 +11,6 @@ using namespace duckdb;
 
 namespace {
 
-constexpr const char *ORDERED_ROWS = "ordered rows of each key", *FIRST_ROWS = "first row of each key";
-constexpr const char *TIME_ORDER = "rows in time order";
-
 Ranking RankingOfDistinct(LogicalDistinct &distinct) {
 	Ranking ranking{{}, {}, 1};
 	for (auto &target : distinct.distinct_targets) {
@@ -117,14 +114,17 @@ bool IsMinor(JoinSearch &search, FactsState &state, LogicalOperator &plan) {
 	       RowsAtMost(search, plan) < search.options.derived_rows_min;
 }
 
-bool Attempt(JoinSearch &search, FactsState &state, const char *name, const std::function<string()> &rewrite) {
+bool Attempt(JoinSearch &search, FactsState &state, const char *name, const std::function<Obstacle()> &rewrite) {
+	if (!state.IsEnabled(name)) {
+		return false;
+	}
 	auto noted = state.facts->rewrites.size();
 	auto obstacle = rewrite();
-	if (!obstacle.empty()) {
+	if (obstacle) {
 		state.facts->ForgetAppliedRewrites(noted);
 	}
 	NoteRewrite(search.context, name, obstacle);
-	return obstacle.empty();
+	return !obstacle;
 }
 
 bool OrdersByTime(JoinSearch &search, const Path &path, const Ranking &ranking) {
@@ -137,16 +137,12 @@ bool OrdersByTime(JoinSearch &search, const Path &path, const Ranking &ranking) 
 
 } // namespace
 
-bool HasRanking(LogicalOperator &op) {
-	return op.type == LogicalOperatorType::LOGICAL_WINDOW || op.type == LogicalOperatorType::LOGICAL_DISTINCT ||
-	       std::any_of(op.children.begin(), op.children.end(), [](auto &child) { return HasRanking(*child); });
-}
-
 void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan) {
 	Ranking ranking;
 	if (plan->type == LogicalOperatorType::LOGICAL_WINDOW) {
 		bool may_order = HasScan(search, FindPath(plan->children[0])) || IsWorthDeriving(search, state, *plan);
 		if (search.may_derive && may_order && SplitWindow(search, plan->Cast<LogicalWindow>())) {
+			state.has_changed = true;
 			PlanRanking(search, state, plan->children[0]);
 			return PlanRanking(search, state, plan);
 		}
@@ -167,15 +163,15 @@ void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan) {
 	bool has_first = has_scan && ranking.rank_max > 0 && !ranking.partition.empty() && !ranking.orders.empty();
 	auto join_best = [&](idx_t keys_max) {
 		return has_first && ranking.rank_max == 1 &&
-		       attempt(FIRST_ROWS, [&] { return JoinBestValues(search, state, path, ranking, keys_max); });
+		       attempt(parts::FIRST_ROWS, [&] { return JoinBestValues(search, state, path, ranking, keys_max); });
 	};
 	auto order = [&](bool is_derived) {
 		return search.may_derive &&
-		       attempt(ORDERED_ROWS, [&] { return PlanOrderedRows(search, state, plan, ranking, is_derived); });
+		       attempt(parts::ORDERED_ROWS, [&] { return PlanOrderedRows(search, state, plan, ranking, is_derived); });
 	};
 	if (join_best(search.options.merged_groups_max) || (has_scan && order(false)) ||
 	    (has_first && search.may_derive &&
-	     attempt(ORDERED_ROWS, [&] { return ScanFirstRows(search, state, path, ranking); })) ||
+	     attempt(parts::ORDERED_ROWS, [&] { return ScanFirstRows(search, state, path, ranking); })) ||
 	    join_best(SIZE_MAX)) {
 		return;
 	}
@@ -197,7 +193,7 @@ void PlanTimeOrder(JoinSearch &search, FactsState &state, LogicalPlan &plan) {
 		ranking.orders.push_back(&order);
 	}
 	if (auto path = FindPath(plan->children[0]); HasScan(search, path) && OrdersByTime(search, path, ranking)) {
-		Attempt(search, state, TIME_ORDER, [&] { return PlanOrderedRows(search, state, plan, ranking, false); });
+		Attempt(search, state, parts::TIME_ORDER, [&] { return PlanOrderedRows(search, state, plan, ranking, false); });
 	}
 }
 

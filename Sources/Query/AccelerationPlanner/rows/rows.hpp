@@ -14,7 +14,6 @@ struct Ranking {
 };
 
 // rankings.cpp
-bool HasRanking(duckdb::LogicalOperator &plan);
 void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan);
 // For the whole plan of a query that gives all its rows in the order of time.
 void PlanTimeOrder(JoinSearch &search, FactsState &state, LogicalPlan &plan);
@@ -27,12 +26,13 @@ bool FollowsOrderOf(ClientContext &context, const duckdb::BoundWindowExpression 
 // These return why they have changed nothing.
 
 // first_rows.cpp
-string JoinBestValues(JoinSearch &search, FactsState &state, const Path &path, const Ranking &ranking, idx_t keys_max);
-string ScanFirstRows(JoinSearch &search, FactsState &state, const Path &path, const Ranking &ranking);
+Obstacle JoinBestValues(JoinSearch &search, FactsState &state, const Path &path, const Ranking &ranking,
+                        idx_t keys_max);
+Obstacle ScanFirstRows(JoinSearch &search, FactsState &state, const Path &path, const Ranking &ranking);
 
 // ordered_rows.cpp. `is_derived`: the operator's whole input becomes a derived relation.
-string PlanOrderedRows(JoinSearch &search, FactsState &state, LogicalPlan &plan, const Ranking &ranking,
-                       bool is_derived);
+Obstacle PlanOrderedRows(JoinSearch &search, FactsState &state, LogicalPlan &plan, const Ranking &ranking,
+                         bool is_derived);
 
 // Ordered rows while they are planned. The caller fills in the aggregate's ordering.
 class OrderedPlan {
@@ -42,20 +42,20 @@ class OrderedPlan {
 	const shared_ptr<Snapshot> rows;
 	const idx_t table;
 
-	string AddTerms(vector<Bound> filters, vector<Bound> values, idx_t key_count);
+	Obstacle AddTerms(vector<Bound> filters, vector<Bound> values, idx_t key_count);
 
 public:
 	// The columns of `rows` are bound to `table`.
 	OrderedPlan(JoinSearch &search, FactsState &state, LogicalPlan &input, shared_ptr<Snapshot> rows, idx_t table);
 	// Returns why the kernels cannot give these rows.
-	string Finish(vector<Bound> keys, vector<Bound> conditions);
+	Obstacle Finish(vector<Bound> keys, vector<Bound> conditions);
 	LogicalPlan Source(idx_t source_table);
 
 	const shared_ptr<EpochAggregate> aggregate;
 };
 
-// limits.cpp. Returns whether it has changed the plan.
-bool LimitBeforeOuterJoins(ClientContext &context, FactsState &state, duckdb::LogicalOperator &plan);
+// limits.cpp
+void LimitBeforeOuterJoins(RuleContext &context);
 
 // join_sides.cpp, after the optimizer. Returns whether it has changed the plan.
 bool BuildOnSmallerSides(duckdb::Optimizer &optimizer, duckdb::LogicalOperator &plan);

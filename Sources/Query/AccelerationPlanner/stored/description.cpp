@@ -1,7 +1,7 @@
 #include "description.hpp"
 #include "SQL/DuckDBPostgres/functions/types/long_lists.hpp"
-#include "../aggregates/properties.hpp"
-#include "../kernels/kernel_plan.hpp"
+#include "Query/AccelerationBasics/plan/properties.hpp"
+#include "Query/AccelerationBasics/terms/kernel_plan.hpp"
 
 namespace lbx {
 using namespace duckdb;

@@ -11,8 +11,8 @@
 // Operators are numbered in the order of the walk. A column's digest has the number of the operator whose rows it is
 // computed from, since below an outer join the same expression has other values than above it.
 #pragma once
-#include "../derived/derived.hpp"
-#include "digest.hpp"
+#include "Query/AccelerationBasics/plan/digest.hpp"
+#include "Query/AccelerationBasics/facts/facts.hpp"
 
 namespace lbx {
 

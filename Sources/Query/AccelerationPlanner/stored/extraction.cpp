@@ -1,7 +1,7 @@
 // A subquery is built by binding a statement that has it, and keeping that part of the plan alone. So it means exactly
 // what it meant in the statement, and nothing needs to be serialized. Conditions that are not to be applied are taken
 // out, and the wanted columns are passed up through the projections that would have dropped them.
-#include "../aggregates/properties.hpp"
+#include "Query/AccelerationBasics/plan/properties.hpp"
 #include "../normal_form/rules.hpp"
 #include "stored.hpp"
 
@@ -222,6 +222,7 @@ void ExtractSubquery(RuleContext &context, Extraction &extraction, BoundStatemen
 	statement.names.resize(statement.types.size(), "part");
 	Sort(context.root, rows->parted_input.has_value(), extraction.is_sorted);
 	extraction.was_found = true;
+	context.Changed();
 	context.state.facts->extracted = std::move(rows);
 	context.state.facts->volatility = VolatilityOf(*context.root);
 }

@@ -35,8 +35,8 @@ using namespace lbx;
 void lbx_connection_set_planner_options(duckdb_connection connection, const lbx_planner_options *options) {
 	auto &state = StateOf(connection);
 	state.options = PlannerOptions{options->derived_rows_min, options->merged_groups_max, options->lookup_rows_min,
-	                               options->stored_rows_min};
-	state.disabled_rules = {options->disabled_rules, options->disabled_rules + options->disabled_rule_count};
+	                               options->stored_rows_min,  options->verifies,          options->traces};
+	state.disabled_rewrites = {options->disabled_rules, options->disabled_rules + options->disabled_rule_count};
 }
 
 size_t lbx_facts_subquery_count(const lbx_facts *handle) {

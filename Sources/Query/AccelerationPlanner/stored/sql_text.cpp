@@ -1,7 +1,7 @@
 // A bound plan as SQL, for leibrix.stored_subqueries. Views and functions are expanded, and the expressions are the
 // engine's. Operators are gathered into one SELECT for as long as the order of its clauses allows.
 #include "stored.hpp"
-#include "../normal_form/plan_walks.hpp"
+#include "Query/AccelerationBasics/plan/plan_walks.hpp"
 
 #include "duckdb/parser/keyword_helper.hpp"
 

@@ -224,8 +224,7 @@ void UseStoredSubqueries(RuleContext &context, const StoredSet &set) {
 			own->is_served = true;
 			removed.push_back(substitution.Replace(*stored));
 			context.FindLiveness();
-			NoteRewrite(context.context, "stored subquery");
-			facts.has_moved_conditions = true;
+			context.Applied();
 		}
 		places.push_back(&place);
 		return !found.emplace_back(std::move(*own)).is_served;

@@ -1,14 +1,6 @@
-// One translation unit for to-one joins.
-#include "../aggregates/long_lists.cpp"
-#include "../joins/deferred_indexes.cpp"
-#include "../joins/dimension.cpp"
-#include "../joins/index_changes.cpp"
+// These files are compiled as one translation unit.
 #include "../joins/index_joins.cpp"
-#include "../joins/join_conditions.cpp"
-#include "../joins/join_index.cpp"
 #include "../joins/join_tree.cpp"
-#include "../joins/lookups.cpp"
-#include "../joins/passing_keys.cpp"
 #include "../joins/resolver.cpp"
-#include "../joins/sent_dimensions.cpp"
-#include "../joins/unique_columns.cpp"
+#include "../joins/scan_obstacles.cpp"
+#include "../joins/subplans.cpp"

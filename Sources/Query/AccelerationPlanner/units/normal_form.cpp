@@ -1,16 +1,12 @@
-// One translation unit for the rules of the normal form.
+// These files are compiled as one translation unit.
 #include "../normal_form/class_joins.cpp"
 #include "../normal_form/constant_relations.cpp"
 #include "../normal_form/determined_keys.cpp"
 #include "../normal_form/filters.cpp"
 #include "../normal_form/inner_sorts.cpp"
 #include "../normal_form/key_ranges.cpp"
-#include "../normal_form/liveness.cpp"
 #include "../normal_form/null_safe_joins.cpp"
-#include "../normal_form/outer_classes.cpp"
 #include "../normal_form/outer_joins.cpp"
-#include "../normal_form/plan_walks.cpp"
-#include "../normal_form/rules.cpp"
 #include "../normal_form/subqueries.cpp"
 #include "../normal_form/unread.cpp"
 #include "../normal_form/with_items.cpp"

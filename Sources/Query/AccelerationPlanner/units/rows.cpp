@@ -1,4 +1,4 @@
-// One translation unit for the rewrites that spare rows.
+// These files are compiled as one translation unit.
 #include "../rows/first_rows.cpp"
 #include "../rows/join_sides.cpp"
 #include "../rows/limits.cpp"

@@ -1,7 +1,6 @@
-// One translation unit for stored subqueries.
+// These files are compiled as one translation unit.
 #include "../stored/candidates.cpp"
 #include "../stored/description.cpp"
-#include "../stored/digest.cpp"
 #include "../stored/extraction.cpp"
 #include "../stored/freshness.cpp"
 #include "../stored/interface.cpp"

@@ -23,7 +23,7 @@ package final class AggregateAdmission: Sendable {
 
     fileprivate let kernels: (any AggregateKernels)?
 
-    fileprivate let options: PlannerOptions
+    package let options: PlannerOptions
     fileprivate let stored: StoredSet?
 
     /// `refusal` returns why not, or nil. It is called from inside DuckDB.

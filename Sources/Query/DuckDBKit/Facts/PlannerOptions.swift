@@ -1,7 +1,6 @@
 internal import CDuckDB
 
-/// The sizes at which the planner's fast paths begin to pay, and the rules of its normal form that are turned off.
-/// Only tests change them.
+/// The sizes at which the planner's fast paths begin to pay, which only tests change, and its switches.
 package struct PlannerOptions: Sendable {
     /// A smaller dataset is scanned in less time than matching takes.
     package var datasetRowsMin: Int = 50_000
@@ -15,26 +14,25 @@ package struct PlannerOptions: Sendable {
     package var lookupRowsMin: Int = 100_000
     /// A subquery that reads no relation of this size is not worth storing.
     package var storedRowsMin: Int = 50_000
-    /// Some of `ruleNames`.
+    /// Names of `PlanRewrite.all`.
     package var disabledRules: [String] = []
+    /// Checks bindings and types after each step, and fails the statement with the name of one that breaks them.
+    package var verifies: Bool = false
+    /// Keeps the plan after each step, for `QueryFacts.steps`.
+    package var traces: Bool = false
 
     package init() {}
 
-    /// In the order in which the rules run.
-    package static var ruleNames: [String] {
-        var names: [String] = []
-        while let name = unsafe lbx_rule_name(names.count) { unsafe names.append(String(cString: name)) }
-        return names
-    }
 }
 
 extension Connection {
-    func setPlannerOptions(_ options: PlannerOptions) {
+    package func setPlannerOptions(_ options: PlannerOptions) {
         unsafe withCStrings(options.disabledRules) { rules in
             var coded = unsafe lbx_planner_options(
                 derived_rows_min: UInt64(options.derivedRowsMin), merged_groups_max: UInt64(options.mergedGroupsMax),
                 lookup_rows_min: UInt64(options.lookupRowsMin), stored_rows_min: UInt64(options.storedRowsMin),
-                disabled_rules: rules, disabled_rule_count: options.disabledRules.count)
+                disabled_rules: rules, disabled_rule_count: options.disabledRules.count,
+                verifies: options.verifies, traces: options.traces)
             unsafe lbx_connection_set_planner_options(handle, &coded)
         }
     }

@@ -59,6 +59,10 @@ package struct QueryFacts: Sendable {
     /// Why an aggregate is not among them.
     package let declined: String?
     package let rewrites: [Rewrite]
+    /// The plan differs from the one without acceleration, whether or not `rewrites` says how.
+    package let isRewritten: Bool
+    /// Empty without `PlannerOptions.traces`.
+    package let steps: [TracedStep]
     /// It reads tables alone, and has an aggregate.
     package let aggregatesTables: Bool
     /// A row policy of its user is on something that it reads.
@@ -89,6 +93,7 @@ package struct QueryFacts: Sendable {
         (aggregatesTables, isReusable) = unsafe (view.aggregates_tables, view.is_reusable)
         hasTemplates = unsafe view.has_templates
         isRestricted = unsafe lbx_facts_is_restricted(handle)
+        (isRewritten, steps) = unsafe (lbx_facts_is_rewritten(handle), TracedStep.all(of: handle))
         relations = unsafe (0..<view.relation_count).map { unsafe Relation(lbx_facts_relation(handle, $0)) }
         dependencies = unsafe Dependencies(
             taking: lbx_facts_dependencies(handle), connection.database, macroVersion: macroVersion)

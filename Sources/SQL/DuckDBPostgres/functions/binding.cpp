@@ -81,10 +81,4 @@ bool IsCallOf(const Expression &expression, const char *name) {
 	return expression.GetExpressionClass() == ExpressionClass::BOUND_FUNCTION && expression.Cast<BoundFunctionExpression>().function.name == name;
 }
 
-LogicalType PostgresType(const Expression &expression) {
-	auto &type = expression.return_type;
-	bool is_small = type.id() == LogicalTypeId::TINYINT || type.id() == LogicalTypeId::SMALLINT;
-	return is_small && expression.GetExpressionClass() == ExpressionClass::BOUND_CONSTANT ? LogicalType(LogicalType::INTEGER) : type;
-}
-
 } // namespace lbx

@@ -53,7 +53,4 @@ vector<Bound> Arguments(T... expressions) {
 	return all;
 }
 
-// An argument's type as PostgreSQL has it: constants of few digits are integers, as are those that the engine would fit beside a smallint.
-LogicalType PostgresType(const duckdb::Expression &expression);
-
 } // namespace lbx

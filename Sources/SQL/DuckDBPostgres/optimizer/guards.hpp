@@ -5,6 +5,7 @@
 #include "duckdb/planner/column_binding_map.hpp"
 #include "duckdb/planner/expression/list.hpp"
 #include "duckdb/planner/operator/list.hpp"
+#include "Query/DuckDBScan/walks.hpp"
 
 namespace lbx::optimizer {
 using namespace duckdb;
@@ -49,12 +50,6 @@ void ForEachOperator(LogicalOperator &plan, const Visit &visit) {
 	for (auto &child : plan.children) {
 		ForEachOperator(*child, visit);
 	}
-}
-
-template <class Test>
-bool AnyOperator(LogicalOperator &plan, const Test &test) {
-	return test(plan) || std::any_of(plan.children.begin(), plan.children.end(),
-	                                 [&](auto &child) { return AnyOperator(*child, test); });
 }
 
 inline bool Contains(LogicalOperator &plan, std::initializer_list<Op> types) {

@@ -58,6 +58,11 @@ public:
 
 private:
 	void Find(Bound &expression) {
+		// An earlier run has guarded it.
+		if (expression->GetExpressionClass() == ExpressionClass::BOUND_CASE &&
+		    dynamic_cast<UnfoldedTrue *>(expression->Cast<BoundCaseExpression>().case_checks[0].when_expr.get())) {
+			return;
+		}
 		if (HasFallibleFallback(*expression)) {
 			places.push_back(&expression);
 		}

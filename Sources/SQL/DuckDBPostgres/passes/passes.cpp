@@ -1,6 +1,7 @@
 // Every plan pass, in the order in which it runs. A pass is named after the file that defines it.
 #include "passes.hpp"
 #include "../optimizer/optimizer.hpp"
+#include "duckdb/optimizer/optimizer.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -20,6 +21,7 @@ constexpr bool FOR_SPEED = true;
 
 void GuardRewriter(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
 	GuardExpressionRewriter(input.optimizer, *plan);
+	GuardTruncations(input.optimizer);
 }
 
 const Pass PASSES[] = {
@@ -69,6 +71,12 @@ void RunPhase(Input &input, Subject &subject) {
 }
 
 } // namespace
+
+void RepeatGuards(Optimizer &optimizer, unique_ptr<LogicalOperator> &plan) {
+	OptimizerExtensionInput input{optimizer.context, optimizer, nullptr};
+	DistinguishEqualConstants(input, plan);
+	GuardCoalesce(input, plan);
+}
 
 void RegisterPasses(ClientContext &context) {
 	InstallOptimizer(context);

@@ -43,5 +43,10 @@ bool ReadsShards(duckdb::LogicalOperator &plan);
 class Functions;
 void AddCopyBarrier(Functions &functions);
 void RegisterPasses(ClientContext &context);
+// For a plan whose expressions were moved or folded after the passes. It runs the guards that look at several
+// expressions together. Those that look at one are rules of the expression rewriter, and see whatever reaches that.
+void RepeatGuards(duckdb::Optimizer &optimizer, unique_ptr<duckdb::LogicalOperator> &plan);
+// Makes RewriteTruncatedComparisons the rewriter's first rule, unless it is.
+void GuardTruncations(duckdb::Optimizer &optimizer);
 
 } // namespace lbx

@@ -20,6 +20,11 @@ extension Parser {
             for option in try options() { try set(option, of: &explain) }
         }
         guard !isAtEnd else { throw unexpected(wanted: "a query") }
+        guard !explain.rewrites || (!explain.analyze && explain.format == .text) else {
+            throw LeibrixError(
+                .invalidOption, "EXPLAIN (REWRITES) runs nothing, and has only the format text",
+                hint: "Leave out ANALYZE and FORMAT.")
+        }
         explain.query = rest()
         return .explain(explain)
     }
@@ -34,6 +39,7 @@ extension Parser {
         case "timing": explain.timing = try flag(option)
         case "summary": explain.summary = try flag(option)
         case "buffers": explain.buffers = try flag(option)
+        case "rewrites": explain.rewrites = try flag(option)
         case "settings", "generic_plan", "wal":
             // Switched off there is nothing to show.
             guard try flag(option) else { return }

@@ -120,6 +120,8 @@ public struct ExplainStatement: Sendable, Hashable {
     public var summary: Bool?
     /// Memory and temporary files; with ANALYZE.
     public var buffers = false
+    /// Shows the plan after each step of the planner, in the place of the final one.
+    public var rewrites: Bool = false
     /// Bytes of the explained query in the statement.
     public var query = 0..<0
 

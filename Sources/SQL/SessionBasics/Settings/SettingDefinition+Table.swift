@@ -75,6 +75,9 @@ extension SettingDefinition {
             "max_staleness", .integer(0...longest, unit: "ms"), "0", "Statements",
             "How long ago a cached result or stored subquery may have been current; 0: answers are current."),
         .init(
+            "disabled_rewrites", .rewrites, "", "Statements",
+            "The rules and fast paths that the planner leaves out, by the names that EXPLAIN shows."),
+        .init(
             "reference_mode", .boolean, "off", "Statements",
             "Whether statements run without acceleration and without optional optimizer rules, to check an answer."),
         .init(

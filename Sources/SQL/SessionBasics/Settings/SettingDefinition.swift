@@ -1,4 +1,5 @@
 package import Base
+internal import DuckDBKit
 
 /// A setting of PostgreSQL's that this server knows: what it takes, what it starts as, and whether clients are told.
 package struct SettingDefinition: Sendable {
@@ -13,6 +14,8 @@ package struct SettingDefinition: Sendable {
         case choice([String])
         case text
         case list
+        /// Names of the planner's rewrites, between commas.
+        case rewrites
         case timeZone
         case dateStyle
         /// Known and shown, never set.
@@ -81,11 +84,23 @@ extension SettingDefinition {
                 throw invalid(value, hint: zones.suggestion(value) ?? "Use a name like UTC or Europe/Paris.")
             }
             return zone
+        case .rewrites: return try rewrites(value)
         case .dateStyle: return try dateStyle(value, current: current ?? initial)
         case .fixed:
             throw LeibrixError(.invalidOption, "parameter \"\(name)\" cannot be changed", sqlState: "55P02")
         case .text, .list: return value
         }
+    }
+
+    private func rewrites(_ value: String) throws(LeibrixError) -> String {
+        let known: [String] = PlanRewrite.switches
+        let given: [String] = value.lowercased().split(separator: ",").map {
+            $0.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        }
+        for name in given where !name.isEmpty && !known.contains(where: { $0.lowercased() == name }) {
+            throw invalid(name, hint: "Available values: \(known.joined(separator: ", ")).")
+        }
+        return known.filter { given.contains($0.lowercased()) }.joined(separator: ", ")
     }
 
     private func invalid(_ value: String, hint: String) -> LeibrixError {

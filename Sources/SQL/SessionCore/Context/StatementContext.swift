@@ -144,10 +144,11 @@ package struct StatementContext: Sendable {
         try await session.run(plan, parameters)
     }
 
-    package func dryRun(_ plan: EnginePlan, _ parameters: [Value], isPoint: Bool) async throws(LeibrixError)
+    package func dryRun(_ plan: EnginePlan, _ parameters: [Value], isPoint: Bool, tracesRewrites: Bool = false)
+        async throws(LeibrixError)
         -> RoutedQuery
     {
-        try await session.dryRun(plan, parameters, isPoint: isPoint)
+        try await session.dryRun(plan, parameters, isPoint: isPoint, tracesRewrites: tracesRewrites)
     }
 
     package func query(_ plan: EnginePlan, _ parameters: [Value], tag: SQLExecution.Tag, isInner: Bool)

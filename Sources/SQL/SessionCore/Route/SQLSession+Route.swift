@@ -86,7 +86,9 @@ extension SQLSession {
     }
 
     /// All that `query` does up to the decision, and nothing after it.
-    func dryRun(_ plan: EnginePlan, _ parameters: [Value], isPoint: Bool) async throws(LeibrixError) -> RoutedQuery {
+    func dryRun(_ plan: EnginePlan, _ parameters: [Value], isPoint: Bool, tracesRewrites: Bool = false)
+        async throws(LeibrixError) -> RoutedQuery
+    {
         let (staleness, token) = (staleness(of: plan.parsed, plan), try beginReading(plan))
         let resolved = (try? context.resolveWithoutEffect(plan.rewritten.references, parameters)) ?? [:]
         let text = plan.text { resolved[$0] ?? "NULL" }
@@ -94,7 +96,8 @@ extension SQLSession {
             ($0.isDryRun, $0.isPoint, $0.staleness) = (true, isPoint, staleness)
         }
         routed.findByText()
-        let request = request(plan, text, parameters, token, routed)
+        var request = request(plan, text, parameters, token, routed)
+        if tracesRewrites { request.profile.traceRewrites() }
         // Also a cached result is bound, for what the report says of its relations.
         if request.routed != nil {
             _ = try await tracked { (control) async throws(LeibrixError) in try await start(request, control) }

@@ -32,6 +32,7 @@ package final class DerivedSettings: Sendable {
         (accessVersion, hasVolatilePolicy) = (access.version, access.profile.isVolatile)
         tablePolicies = access.profile.tables
         profile.setMode(accelerates: settings.isOn("acceleration"), isReference: settings.isOn("reference_mode"))
+        profile.disable(rewrites: (settings.value("disabled_rewrites") ?? "").split(separator: ", ").map(String.init))
         profile.maxStalenessMS = settings.integer("max_staleness")
         self.profile = profile
         searchSchemas = (temporary.map { [$0] } ?? []) + settings.schemas(user: user, tableSchemas)

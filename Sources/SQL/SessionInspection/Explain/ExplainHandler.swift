@@ -12,6 +12,7 @@ struct ExplainHandler: StatementWork {
     func explain(_ plan: EnginePlan, _ parameters: [Value], _ options: ExplainStatement) async throws(LeibrixError)
         -> SQLExecution
     {
+        if options.rewrites { return try await rewrites(plan, parameters) }
         var route: RouteReport?
         if plan.description.datasetFacts != nil || plan.description.tableFacts != nil {
             // The EXPLAIN that follows reuses this plan.

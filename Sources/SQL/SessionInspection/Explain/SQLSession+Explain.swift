@@ -7,19 +7,22 @@ extension SQLSession {
     func explainPlan(
         _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?], _ explain: ExplainStatement
     ) async throws(LeibrixError) -> PreparedStatement {
-        if let stream = try await StreamExplainHandler(context).explainedStream(
-            parsed, text, explain.query, explain.analyze ? .analyze : .plan, explain.format)
+        if !explain.rewrites,
+            let stream = try await StreamExplainHandler(context).explainedStream(
+                parsed, text, explain.query, explain.analyze ? .analyze : .plan, explain.format)
         {
             return stream
         }
-        if let change = try await ExplainHandler(context).explainedChange(parsed, text, types, explain) {
+        if !explain.rewrites,
+            let change = try await ExplainHandler(context).explainedChange(parsed, text, types, explain)
+        {
             return change
         }
         let query = try explainedQuery(parsed, explain)
         let plan = try await context.planner.enginePlan(
             parsed, types, range: query, prefix: "EXPLAIN (\(explain.analyze ? "ANALYZE, " : "")FORMAT json) ",
             tag: "EXPLAIN")
-        let point = try await PointPlanning(context).explainedPoint(parsed, text, types, query)
+        let point = explain.rewrites ? nil : try await PointPlanning(context).explainedPoint(parsed, text, types, query)
         return prepared(text, plan, [ResultColumn("QUERY PLAN", .varchar)], .explain(plan, point, explain))
     }
 

@@ -34,7 +34,7 @@ final class Instance: @unchecked Sendable {
 
         var taken: [String] { facts?.rewrites.filter { $0.obstacle == nil }.map(\.name) ?? [] }
         /// What was taken, but for the rules of the normal form.
-        var fastPaths: Set<String> { Set(taken).subtracting(PlannerOptions.ruleNames) }
+        var fastPaths: Set<String> { Set(taken).subtracting(PlanRewrite.all.filter { $0.kind == .rule }.map(\.name)) }
         var declined: [String] { facts?.rewrites.compactMap { own in own.obstacle.map { "\(own.name): \($0)" } } ?? [] }
         /// The datasets that DuckDB's own operators read.
         var scanned: [String] { facts?.relations.filter { $0.scanRows.upperBound > 0 }.map(\.name) ?? [] }
@@ -156,6 +156,8 @@ final class Instance: @unchecked Sendable {
         let statement = TestStatement(sql: try Self.engineText(sql), settings: settings)
         var (rows, facts, plans): ([String], QueryFacts?, [AggregatePlan]) = ([], nil, [])
         defer { for plan in plans { accelerator.finish(plan) } }
+        var options = options
+        options.verifies = true
         let admission = accelerator.makeAdmission(options: options, stored: store.stored)
         let columns = try statement.run(on: accelerated, admission: admission) { bound in
             (facts, plans) = (bound, bound.aggregates.map(accelerator.plan))

@@ -13,6 +13,7 @@
 #include "duckdb/optimizer/optimizer_extension.hpp"
 #include "duckdb/planner/expression/list.hpp"
 #include "duckdb/planner/logical_operator_visitor.hpp"
+#include "duckdb/optimizer/optimizer.hpp"
 
 namespace lbx {
 
@@ -84,10 +85,12 @@ public:
 
 	void VisitExpression(Bound *expression) override {
 		VisitExpressionChildren(**expression);
-		if ((*expression)->GetExpressionClass() != ExpressionClass::BOUND_COMPARISON) {
-			return;
+		if ((*expression)->GetExpressionClass() == ExpressionClass::BOUND_COMPARISON) {
+			Hide((*expression)->Cast<BoundComparisonExpression>());
 		}
-		auto &comparison = (*expression)->Cast<BoundComparisonExpression>();
+	}
+
+	void Hide(BoundComparisonExpression &comparison) {
 		auto kind = comparison.GetExpressionType();
 		bool is_equality = kind == ExpressionType::COMPARE_EQUAL || kind == ExpressionType::COMPARE_NOTEQUAL;
 		for (auto [side, other] : {std::pair(&comparison.left, &comparison.right), std::pair(&comparison.right, &comparison.left)}) {
@@ -146,7 +149,26 @@ private:
 	ClientContext &context;
 };
 
+// Rules of the planner, and the rewriter's own, bring truncations and constants together after the pass has run.
+struct TruncationGuard final : Rule {
+	explicit TruncationGuard(ExpressionRewriter &rewriter) : Rule(rewriter) {
+		root = make_uniq<ExpressionMatcher>(ExpressionClass::BOUND_COMPARISON);
+	}
+
+	Bound Apply(LogicalOperator &, vector<reference<Expression>> &matched, bool &, bool) override {
+		TruncatedComparisons(GetContext()).Hide(matched[0].get().Cast<BoundComparisonExpression>());
+		return nullptr;
+	}
+};
+
 } // namespace
+
+void GuardTruncations(Optimizer &optimizer) {
+	auto &rules = optimizer.rewriter.rules;
+	if (!dynamic_cast<TruncationGuard *>(rules[0].get())) {
+		rules.insert(rules.begin(), make_uniq<TruncationGuard>(optimizer.rewriter));
+	}
+}
 
 void RewriteTruncatedComparisons(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
 	TruncatedComparisons(input.context).VisitOperator(*plan);

@@ -1,0 +1,235 @@
+#include "lookups.hpp"
+#include "join_index.hpp"
+#include "calendar_steps.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+struct LookupState final : FunctionLocalState {
+	shared_ptr<JoinIndex> index;
+	// The strings of a result point into it.
+	shared_ptr<Snapshot> rows;
+	optional_idx column;
+	bool numbers_key;
+};
+
+void LookUp(DataChunk &arguments, ExpressionState &state, Vector &result) {
+	auto &own = ExecuteFunctionState::GetFunctionState(state)->Cast<LookupState>();
+	uint32_t places[STANDARD_VECTOR_SIZE];
+	own.numbers_key ? own.index->FindKeys(arguments, places) : own.index->Find(arguments, places);
+	result.SetVectorType(VectorType::FLAT_VECTOR);
+	FlatVector::Validity(result).Reset();
+	if (own.numbers_key) {
+		for (idx_t row = 0; row < arguments.size(); row++) {
+			FlatVector::GetData<int32_t>(result)[row] = places[row];
+			FlatVector::Validity(result).Set(row, places[row] != JoinIndex::NO_PLACE);
+		}
+	} else if (own.column.IsValid()) {
+		FetchRows(*own.rows, own.column.GetIndex(), places, arguments.size(), result);
+	} else {
+		std::transform(places, places + arguments.size(), FlatVector::GetData<bool>(result),
+		               [](uint32_t place) { return place != JoinIndex::NO_PLACE; });
+	}
+	if (arguments.AllConstant()) {
+		result.SetVectorType(VectorType::CONSTANT_VECTOR);
+	}
+}
+
+unique_ptr<FunctionLocalState> StartLookup(ExpressionState &state, const BoundFunctionExpression &,
+                                           FunctionData *data) {
+	auto &lookup = data->Cast<Lookup>();
+	auto local = make_uniq<LookupState>();
+	local->rows = lookup.dimension->Rows();
+	std::tie(local->column, local->numbers_key) = std::tie(lookup.column, lookup.numbers_key);
+	// It was usable when the plan was made, but the memory limit may have been lowered since.
+	if (!(local->index = JoinIndex::Of(state.GetContext(), *lookup.dimension))) {
+		throw BinderException("lbx:replan the join with \"%s\" has no index", lookup.dimension->relation);
+	}
+	return std::move(local);
+}
+
+template <class T>
+void Scatter(Vector &values, const sel_t *targets, idx_t count, Vector &result) {
+	auto from = reinterpret_cast<const T *>(FlatVector::GetData(values));
+	auto to = reinterpret_cast<T *>(FlatVector::GetData(result));
+	for (idx_t i = 0; i < count; i++) {
+		to[targets[i]] = from[i];
+	}
+}
+
+// The rows are sorted by their row groups, which begin at `starts`. Those behind the last group have no partner.
+void FetchNested(const Snapshot &rows, column_t column, const std::vector<uint32_t> &starts, const sel_t *sources,
+                 const sel_t *targets, idx_t count, Vector &result) {
+	Vector sorted(result.GetType(), count);
+	for (idx_t group = 0; group < rows.GroupCount(); group++) {
+		if (idx_t first = starts[group], found = starts[group + 1] - first; found > 0) {
+			Vector values(result.GetType(), found);
+			rows.Verify(group, {column});
+			DecodeCopy(result.GetType(), rows.Group(group).columns[column], {0, sources + first, found}, values);
+			VectorOperations::Copy(values, sorted, found, 0, first);
+			rows.CheckMemory(group);
+		}
+	}
+	SelectionVector order(count);
+	for (idx_t place = 0; place < count; place++) {
+		order.set_index(targets[place], place);
+		if (place >= starts[rows.GroupCount()]) {
+			FlatVector::SetNull(sorted, place, true);
+		}
+	}
+	VectorOperations::Copy(sorted, result, order, count, 0, 0);
+}
+
+bool AnyLookup(const Expression &expression, bool (*test)(const Lookup &)) {
+	bool is_found = LookupOf(expression) && test(*LookupOf(expression));
+	ExpressionIterator::EnumerateChildren(expression,
+	                                      [&](const Expression &child) { is_found |= AnyLookup(child, test); });
+	return is_found;
+}
+
+} // namespace
+
+void FetchRows(const Snapshot &rows, column_t column, const uint32_t *places, idx_t count, Vector &result) {
+	std::vector<uint32_t> starts(rows.GroupCount() + 2);
+	auto group_of = [&](uint32_t place) { return MinValue<idx_t>(place / Dimension::GROUP_PLACES, rows.GroupCount()); };
+	for (idx_t row = 0; row < count; row++) {
+		starts[group_of(places[row]) + 1]++;
+	}
+	std::partial_sum(starts.begin(), starts.end(), starts.begin());
+	sel_t targets[STANDARD_VECTOR_SIZE], sources[STANDARD_VECTOR_SIZE];
+	auto ends = starts;
+	for (idx_t row = 0; row < count; row++) {
+		auto next = ends[group_of(places[row])]++;
+		std::tie(targets[next], sources[next]) = std::tuple(row, places[row] % Dimension::GROUP_PLACES);
+	}
+	auto &type = result.GetType();
+	if (type.IsNested()) {
+		return FetchNested(rows, column, starts, sources, targets, count, result);
+	}
+	auto width = GetTypeIdSize(type.InternalType());
+	auto scatter = width == 16  ? Scatter<hugeint_t>
+	               : width == 8 ? Scatter<int64_t>
+	               : width == 4 ? Scatter<int32_t>
+	               : width == 2 ? Scatter<int16_t>
+	                            : Scatter<int8_t>;
+	auto set_null = [&](sel_t target) {
+		memset(FlatVector::GetData(result) + target * width, 0, width);
+		FlatVector::Validity(result).SetInvalid(target);
+	};
+	for (idx_t group = 0; group < rows.GroupCount(); group++) {
+		idx_t first = starts[group], found = starts[group + 1] - first;
+		if (found == 0) {
+			continue;
+		}
+		Vector values(type, found);
+		rows.Verify(group, {column});
+		DecodeCopy(type, rows.Group(group).columns[column], {0, sources + first, found}, values);
+		rows.CheckMemory(group);
+		if (type.InternalType() == PhysicalType::VARCHAR) {
+			StringVector::AddHeapReference(result, values);
+		}
+		scatter(values, targets + first, found, result);
+		for (idx_t i = 0; !FlatVector::Validity(values).AllValid() && i < found; i++) {
+			if (FlatVector::IsNull(values, i)) {
+				set_null(targets[first + i]);
+			}
+		}
+	}
+	std::for_each(targets + starts[rows.GroupCount()], targets + count, set_null);
+}
+
+Lookup::Lookup(shared_ptr<const Dimension> given, optional_idx column, bool numbers_key)
+	: dimension(std::move(given)), column(column), numbers_key(numbers_key),
+	  name(dimension->definition + " at " + dimension->version + (numbers_key ? " key" : "")) {
+	if (column.IsValid()) {
+		auto rows = dimension->Rows();
+		name += " " + VersionOf(*rows, {column.GetIndex()}) + " " + rows->names[column.GetIndex()];
+	}
+}
+
+// The last argument is not read. It puts the name into the call's signature.
+Bound Lookup::Call(vector<Bound> arguments) const {
+	auto type = column.IsValid() ? dimension->Rows()->types[column.GetIndex()]
+	                             : LogicalType(numbers_key ? LogicalTypeId::INTEGER : LogicalTypeId::BOOLEAN);
+	arguments.push_back(BoundText(name));
+	vector<LogicalType> types;
+	for (auto &argument : arguments) {
+		types.push_back(argument->return_type);
+	}
+	ScalarFunction function(LOOKUP_FUNCTION, std::move(types), type, LookUp);
+	function.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
+	function.init_local_state = StartLookup;
+	return make_uniq<BoundFunctionExpression>(type, std::move(function), std::move(arguments), Copy());
+}
+
+idx_t Lookup::ValueCount() const {
+	return column.IsValid() ? dimension->distinct[column.GetIndex()] : 2;
+}
+
+const Lookup *LookupOf(const Expression &expression) {
+	bool is_lookup = FunctionName(expression) == LOOKUP_FUNCTION;
+	return is_lookup ? dynamic_cast<const Lookup *>(expression.Cast<BoundFunctionExpression>().bind_info.get())
+	                 : nullptr;
+}
+
+bool HasLookup(const Expression &expression) {
+	return AnyLookup(expression, [](const Lookup &) { return true; });
+}
+
+bool LooksUpTable(const Expression &expression) {
+	return AnyLookup(expression, [](const Lookup &lookup) { return lookup.dimension->ReadsTable(); });
+}
+
+const Expression &KeyOfLookup(const Expression &call) {
+	return *call.Cast<BoundFunctionExpression>().children[0];
+}
+
+shared_ptr<const Dimension> LookupRebinder::Rebound(const Dimension &planned) {
+	if (auto known = dimensions.find(planned.definition); known != dimensions.end()) {
+		return known->second;
+	}
+	auto table = planned.table.lock();
+	if (planned.is_table && !table) {
+		return nullptr;
+	}
+	auto copy = planned.Copy();
+	bool fits = true;
+	copy->EachExpression([&](Bound &expression) { fits &= Rebind(expression); });
+	auto rows = table                       ? tables.RowsOf(table)
+	            : planned.derived.IsValid() ? tables.derived.at(planned.derived.GetIndex())
+	                                        : planned.Rows();
+	auto index = fits && copy->Seal(rows, settings) ? JoinIndex::Of(context, *copy) : nullptr;
+	copy->index = planned.derived.IsValid() ? index : nullptr;
+	return dimensions[planned.definition] = index ? shared_ptr<const Dimension>(copy.release()) : nullptr;
+}
+
+bool LookupRebinder::Rebind(Bound &expression) {
+	bool fits = true;
+	ExpressionIterator::EnumerateChildren(*expression, [&](Bound &child) { fits &= Rebind(child); });
+	if (IsOfCalendar(*expression)) {
+		BindCalendar(expression, tables.derived);
+	}
+	auto lookup = LookupOf(*expression);
+	if (!fits || !lookup ||
+	    !(lookup->dimension->ReadsTable() || (lookup->dimension->derived.IsValid() && !tables.derived.empty()))) {
+		return fits;
+	}
+	auto dimension = Rebound(*lookup->dimension);
+	if (dimension) {
+		auto arguments = std::move(expression->Cast<BoundFunctionExpression>().children);
+		arguments.pop_back();
+		expression = Lookup(dimension, lookup->column, lookup->numbers_key).Call(std::move(arguments));
+	}
+	return dimension != nullptr;
+}
+
+bool ReadsDerived(const Expression &expression) {
+	bool reads =
+		IsOfCalendar(expression) || (LookupOf(expression) && LookupOf(expression)->dimension->derived.IsValid());
+	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) { reads |= ReadsDerived(child); });
+	return reads;
+}
+
+} // namespace lbx

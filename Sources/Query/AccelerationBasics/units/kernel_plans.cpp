@@ -1,0 +1,13 @@
+// These files are compiled as one translation unit.
+#include "../terms/conditions.cpp"
+#include "../terms/distinct_lists.cpp"
+#include "../terms/documents.cpp"
+#include "../terms/kernel_plan.cpp"
+#include "../terms/monotone.cpp"
+#include "../terms/quantiles.cpp"
+#include "../terms/results.cpp"
+#include "../terms/sets.cpp"
+#include "../terms/statistics.cpp"
+#include "../terms/time_steps.cpp"
+#include "../terms/value_lists.cpp"
+#include "../terms/virtual_columns.cpp"

@@ -1,0 +1,12 @@
+// These files are compiled as one translation unit.
+#include "../lookups/calendar_steps.cpp"
+#include "../lookups/collector.cpp"
+#include "../lookups/deferred_indexes.cpp"
+#include "../lookups/dimension.cpp"
+#include "../lookups/index_changes.cpp"
+#include "../lookups/join_conditions.cpp"
+#include "../lookups/join_index.cpp"
+#include "../lookups/lookups.cpp"
+#include "../lookups/outer_classes.cpp"
+#include "../lookups/passing_keys.cpp"
+#include "../lookups/unique_columns.cpp"

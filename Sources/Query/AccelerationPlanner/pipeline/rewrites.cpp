@@ -1,0 +1,175 @@
+#include "rewrites.hpp"
+#include "../joins/index_joins.hpp"
+#include "../rows/rows.hpp"
+#include "../stored/stored.hpp"
+#include "Query/AccelerationRuntime/small_results/small_results.hpp"
+#include "SQL/DuckDBPostgres/dialect.hpp"
+#include "SQL/DuckDBPostgres/passes/passes.hpp"
+#include "SQL/DuckDBPostgres/passes/row_policies.hpp"
+#include "Query/AccelerationRuntime/operators/operators.hpp"
+
+namespace lbx {
+using namespace duckdb;
+
+namespace {
+
+void PlanStoredSubqueries(RuleContext &context) {
+	auto &state = context.state;
+	auto dialect = DialectState::Of(context.context);
+	if (state.part != LBX_PLAN_WHOLE || dialect->likeness != DialectState(nullptr).likeness ||
+	    dialect->connection->drafts) {
+		return;
+	}
+	if (state.extraction) {
+		ExtractSubquery(context, *state.extraction, *context.statement);
+	} else if (state.stored && (state.facts->reads_datasets || state.facts->aggregates_tables) &&
+	           !HasLockedFilters(context.context)) {
+		UseStoredSubqueries(context, *state.stored);
+	}
+}
+
+void ReadLatestRowsFirst(RuleContext &context) {
+	if (PlanLatestRows(*context.root)) {
+		context.Applied();
+	}
+}
+
+void FoldTime(RuleContext &context) {
+	if (context.state.facts->volatility != LBX_IMMUTABLE && FoldClock(context.context, *context.root)) {
+		context.Changed();
+	}
+}
+
+void RepeatDialectGuards(RuleContext &context) {
+	if (context.state.facts->is_rewritten) {
+		RepeatGuards(*context.optimizer, context.root);
+		context.Changed();
+	}
+}
+
+void ChooseJoinSides(RuleContext &context) {
+	if (BuildOnSmallerSides(*context.optimizer, *context.root)) {
+		context.Applied();
+	}
+}
+
+void PlanSmallOperators(RuleContext &context) {
+	if (small::UseSmallOperators(context.context, context.root)) {
+		context.Changed();
+	}
+}
+
+void OrderDerivedInputs(RuleContext &context) {
+	EachPlace(context.root, [&](LogicalPlan &place) {
+		if (RunDerivedInputsFirst(context.binder, place)) {
+			context.Changed();
+		}
+	});
+}
+
+constexpr auto RULE = Rewrite::RULE, FAST_PATH = Rewrite::FAST_PATH, STEP = Rewrite::STEP;
+constexpr auto KEEPS = Rewrite::KEEPS_CONDITIONS, MOVES = Rewrite::MOVES_CONDITIONS;
+
+constexpr Rewrite REWRITES[] = {
+	{Phase::WRITTEN, RULE, "WITH item in place", InlineSingleItems, KEEPS,
+     "A `WITH` item with one reader, or one that only selects and filters, is planned where it is read."},
+	{Phase::WRITTEN, RULE, "no inner sort", DropInnerSorts, KEEPS,
+     "An `ORDER BY` below an aggregate that ignores the order is dropped."},
+	{Phase::WRITTEN, FAST_PATH, "stored subquery", PlanStoredSubqueries, MOVES,
+     "Stored rows are read in the place of a view, a subquery or a block of joins."},
+
+	{Phase::BOUND, RULE, "null-safe join as equality", SimplifyNullSafeJoins, KEEPS,
+     "`IS NOT DISTINCT FROM` becomes `=` where one side has no NULL."},
+	// Before the next, which would spend their work on subqueries that nobody reads.
+	{Phase::BOUND, RULE, "no unread join", DropUnread, KEEPS,
+     "Unread columns are not computed, and an unread join that gives each row once is dropped."},
+	// Its other readers may have gone by now.
+	{Phase::BOUND, RULE, "WITH item in place", InlineSingleItems, KEEPS},
+	{Phase::BOUND, RULE, "subquery as a join", JoinSubqueries, MOVES,
+     "A subquery that is tied to the outer row by equalities becomes a join with all its groups."},
+	{Phase::BOUND, RULE, "no determined key", DropDeterminedKeys, KEEPS,
+     "An unread key of `GROUP BY` that the other keys determine is dropped."},
+	{Phase::BOUND, RULE, "subquery as a lookup", LookUpLaterals, MOVES,
+     "A subquery that only compares outer values with a small dataset runs once for each class of them."},
+
+	{Phase::TRANSLATED, FAST_PATH, "latest rows first", ReadLatestRowsFirst, KEEPS,
+     "`ORDER BY` the time with a `LIMIT` reads the best row groups first, and skips the others."},
+	{Phase::TRANSLATED, FAST_PATH, "limit before joins", LimitBeforeOuterJoins, MOVES,
+     "A sort and a `LIMIT` are applied before the left joins that they do not read."},
+	{Phase::TRANSLATED, FAST_PATH, "latest rows first", ReadLatestRowsFirst, KEEPS},
+
+	{Phase::MATCHED, STEP, "time as constants", FoldTime, KEEPS,
+     "`now()` and its like are replaced by their values, for this execution."},
+	{Phase::MATCHED, RULE, "WITH item in place", InlinePlainItems, KEEPS},
+	{Phase::MATCHED, RULE, "one-row join as constants", FoldOneRowJoins, KEEPS,
+     "The columns of a joined row of constants become literals."},
+	{Phase::MATCHED, RULE, "VALUES as an expression", FoldValuesJoins, MOVES,
+     "A join with a list of constant rows becomes `IN` and `CASE`."},
+	{Phase::MATCHED, STEP, "the dialect's guards", RepeatDialectGuards, KEEPS,
+     "The guards against DuckDB's wrong simplifications see what the steps before have made."},
+	// Those that were joined to constants.
+	{Phase::MATCHED, RULE, "WITH item in place", InlinePlainItems, KEEPS},
+	{Phase::MATCHED, RULE, "outer join as inner", SimplifyOuterJoins, KEEPS,
+     "An outer join whose added rows a filter rejects becomes an inner join."},
+	{Phase::MATCHED, RULE, "aggregate before outer join", AggregateBeforeOuterJoins, MOVES,
+     "The many side of an outer join is aggregated before it is joined."},
+	// So that filters reach the blocks that the rules above have made.
+	{Phase::MATCHED, RULE, "filter below subquery", MoveFiltersDown, MOVES,
+     "A filter moves into the view or subquery whose keys it tests."},
+	{Phase::MATCHED, RULE, "range of a header's keys", AddKeyRanges, MOVES,
+     "A filter on a header limits the keys of its lines to a range."},
+	{Phase::MATCHED, RULE, "filter below subquery", MoveFiltersDown, MOVES},
+	// Those that only the filters above had read.
+	{Phase::MATCHED, RULE, "no determined key", DropDeterminedKeys, KEEPS},
+	// One walk from the scans upwards chooses them, since each may read the result of another.
+	{Phase::MATCHED, STEP, "aggregates and rankings", MatchFastPaths, KEEPS,
+     "Chooses among the ten fast paths that follow."},
+	{Phase::MATCHED, FAST_PATH, parts::EPOCH_AGGREGATE, nullptr, KEEPS,
+     "An aggregate is computed for each epoch and merged, so that partials and rollups can serve it."},
+	{Phase::MATCHED, FAST_PATH, parts::JOIN_INDEX, nullptr, KEEPS, "A to-one join becomes a lookup by the fact's key."},
+	{Phase::MATCHED, FAST_PATH, parts::INDEX_OF_CHANGES, nullptr, KEEPS,
+     "A join index is built only for the row groups that have changed."},
+	{Phase::MATCHED, FAST_PATH, parts::KEY_FILTER, nullptr, KEEPS,
+     "A filter on a dimension becomes a range or a set of the fact's keys."},
+	{Phase::MATCHED, FAST_PATH, parts::CALENDAR, nullptr, KEEPS,
+     "A join with a series of periods becomes a grouping by steps of time."},
+	{Phase::MATCHED, FAST_PATH, parts::KERNELS, nullptr, KEEPS,
+     "Filters, keys and measures run on the encoded columns and their indexes."},
+	{Phase::MATCHED, FAST_PATH, parts::DERIVED_AGGREGATE, nullptr, KEEPS,
+     "The kernels aggregate the result of a subquery again."},
+	{Phase::MATCHED, FAST_PATH, parts::FIRST_ROWS, nullptr, KEEPS,
+     "Each key's first row is found by a join with its best value."},
+	{Phase::MATCHED, FAST_PATH, parts::ORDERED_ROWS, nullptr, KEEPS,
+     "The kernels sort the rows for window functions and `DISTINCT ON`."},
+	{Phase::MATCHED, FAST_PATH, parts::TIME_ORDER, nullptr, KEEPS,
+     "`ORDER BY` the time uses the order in which the rows are stored."},
+
+	{Phase::KEYED, FAST_PATH, "partners fetched by key", PlanIndexJoins, KEEPS,
+     "A few rows fetch their partners in a large dataset through its join index."},
+	// No rewrite that makes expressions may follow it.
+	{Phase::KEYED, STEP, "the dialect's guards", RepeatDialectGuards, KEEPS},
+
+	{Phase::OPTIMIZED, FAST_PATH, "join built on its smaller side", ChooseJoinSides, KEEPS,
+     "A hash join holds the input that has fewer rows."},
+
+	{Phase::FINAL, FAST_PATH, "small operators", PlanSmallOperators, KEEPS,
+     "The few rows of partials are merged and sorted without DuckDB's start-up costs."},
+	{Phase::FINAL, STEP, "derived relations first", OrderDerivedInputs, KEEPS,
+     "A subquery whose result the kernels read runs before them."},
+};
+
+} // namespace
+
+const std::vector<Rewrite> &Rewrites() {
+	// It is never destroyed, since statements read it while the process exits.
+	static const auto all = new std::vector<Rewrite>(std::begin(REWRITES), std::end(REWRITES));
+	return *all;
+}
+
+} // namespace lbx
+
+lbx_rewrite lbx_rewrite_at(size_t index) {
+	auto &all = lbx::Rewrites();
+	return index < all.size() ? lbx_rewrite{all[index].name, all[index].summary, uint32_t(all[index].kind)}
+	                          : lbx_rewrite{};
+}

@@ -1,0 +1,13 @@
+// These files are compiled as one translation unit.
+#include "../operators/estimate.cpp"
+#include "../operators/holder_results.cpp"
+#include "../operators/index_lookup.cpp"
+#include "../operators/interface.cpp"
+#include "../operators/latest_rows.cpp"
+#include "../operators/measures.cpp"
+#include "../operators/remote.cpp"
+#include "../operators/run_stage.cpp"
+#include "../operators/sent_dimensions.cpp"
+#include "../operators/source.cpp"
+#include "../operators/step_runner.cpp"
+#include "../operators/totals.cpp"

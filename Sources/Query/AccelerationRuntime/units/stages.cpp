@@ -1,0 +1,7 @@
+// These files are compiled as one translation unit.
+#include "../stages/gather.cpp"
+#include "../stages/partials.cpp"
+#include "../stages/periods.cpp"
+#include "../stages/pruning.cpp"
+#include "../stages/split.cpp"
+#include "../stages/wire.cpp"

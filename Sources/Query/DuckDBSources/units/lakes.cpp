@@ -1,0 +1,3 @@
+// These files are compiled as one translation unit.
+#include "../lakes/address_guard.cpp"
+#include "../lakes/file_pruning.cpp"
