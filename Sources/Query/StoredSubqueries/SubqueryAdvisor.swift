@@ -106,6 +106,11 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         _ index: Int, _ use: SubqueryUse, nanos: Int, _ statement: Statement, at now: Double
     ) {
         let subquery = use.subqueries[index]
+        if subquery.onlyAddsColumns {
+            records[subquery.key]?.demand.add(columns: subquery.columns)
+            records[subquery.key]?.addCredit(nanos, tables: subquery.tables, isExact: false)
+            return
+        }
         if records[subquery.key] == nil {
             guard makeRoom() else { return }
             recordCount += 1

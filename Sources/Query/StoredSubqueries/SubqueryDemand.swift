@@ -14,6 +14,8 @@ struct SubqueryDemand: Sendable {
     var hasConstantComparison: Bool { constant?.values.contains(where: \.isComparison) == true }
     var isTooWide: Bool { columns.count > StoredLimits.columnsMax }
 
+    mutating func add(columns added: [Subquery.Digest]) { columns.formUnion(added) }
+
     mutating func add(_ subquery: Subquery) {
         columns.formUnion(subquery.columns)
         var shared: [Subquery.Digest: Subquery.Condition] = [:]

@@ -47,6 +47,14 @@ struct QueryFacts {
 	bool has_moved_conditions = false;
 	// See lbx_facts_is_restricted.
 	bool is_restricted = false;
+	// It is restricted, and its user may have written it: see terms/private_terms.hpp.
+	bool is_untrusted = false;
+	// Of such a statement: the table indexes inside the views that administrators have defined.
+	TableSet trusted_tables;
+	bool IsOfTrustedView(const duckdb::LogicalOperator &op) const {
+		auto tables = op.GetTableIndex();
+		return !tables.empty() && trusted_tables.count(tables[0]);
+	}
 	vector<RelationFacts> relations;
 	shared_ptr<Dependencies> dependencies;
 	// The plan around the aggregates, without their terms. Empty if it cannot be compared.
@@ -89,6 +97,8 @@ struct FactsState final : BindLog {
 	lbx_admit admit = nullptr;
 	void *admit_context = nullptr;
 	bool declares = false;
+	// At a shard or a holder: the running stage is part of an untrusted statement.
+	bool is_untrusted_stage = false;
 	PlannerOptions options;
 	// Null where no subqueries are looked for.
 	shared_ptr<StoredSet> stored;

@@ -187,6 +187,7 @@ private:
 		                                                        column.Copy(), Constant(first))});
 		filters.push_back({make_uniq<BoundComparisonExpression>(ExpressionType::COMPARE_LESSTHANOREQUALTO,
 		                                                        column.Copy(), Constant(last))});
+		filters.end()[-2].is_bound = filters.back().is_bound = true;
 	}
 
 	// Returns whether the range says all.

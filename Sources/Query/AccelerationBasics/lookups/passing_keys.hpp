@@ -14,6 +14,8 @@ struct FactFilter {
 	// If set, it passes exactly where its only column is one of these integers, and they are this share of all keys.
 	shared_ptr<const std::vector<int64_t>> keys;
 	double share = 1;
+	// It was found from a dimension's rows, and is one end of a range of keys.
+	bool is_bound = false;
 };
 
 // The same filter as the conditions, whose columns are those of `fact`.

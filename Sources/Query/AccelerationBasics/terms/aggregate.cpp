@@ -28,8 +28,11 @@ shared_ptr<StringIds> StringIds::Of(const string &dataset, const string &column)
 }
 
 Term Term::Copy() const {
-	return {role,  expression->Copy(), signature, {},        is_bucket ? grain : 0,
-	        false, is_bucket,          ids,       statistic, second ? second->Copy() : nullptr};
+	Term copy{role, expression->Copy(), signature};
+	std::tie(copy.is_bucket, copy.ids, copy.statistic, copy.is_private) = std::tie(is_bucket, ids, statistic, is_private);
+	copy.grain = is_bucket ? grain : 0;
+	copy.second = second ? second->Copy() : nullptr;
+	return copy;
 }
 
 LogicalType Term::Type() const {
@@ -136,6 +139,7 @@ bool EpochAggregate::AddRebound(const Term &term, LookupRebinder &rebinder) {
 	}
 	copy = copy.statistic ? MakeStatistic(*term.statistic, std::move(copy.expression), std::move(copy.second))
 	                      : MakeTerm(copy.role, std::move(copy.expression));
+	copy.is_private = term.is_private;
 	return true;
 }
 

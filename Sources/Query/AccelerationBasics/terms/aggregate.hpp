@@ -38,6 +38,10 @@ struct Term {
 	// Of a filter: see FactFilter.
 	shared_ptr<const std::vector<int64_t>> keys;
 	double share = 1;
+	// Of a filter: its constants are one customer's, so a rollup takes its columns in its place.
+	bool is_of_customer = false;
+	// See private_terms.hpp.
+	bool is_private = false;
 
 	// Without what was noted of its inputs.
 	Term Copy() const;
@@ -135,6 +139,8 @@ struct EpochAggregate {
 	bool is_sent = false;
 	// The query of CREATE ROLLUP, whose terms must also serve rows that are not loaded yet.
 	bool is_declaration = false;
+	// A policy hides some of its rows from the user, who may have written its expressions.
+	bool is_untrusted = false;
 	vector<lbx_slice> slices;
 	// For each row group: its epoch, and its place in that.
 	vector<std::pair<uint64_t, uint32_t>> group_keys;

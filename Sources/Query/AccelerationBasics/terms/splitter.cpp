@@ -6,6 +6,7 @@
 #include "../plan/properties.hpp"
 
 #include "duckdb/function/aggregate/distributive_function_utils.hpp"
+#include "private_terms.hpp"
 
 #include <cmath>
 #include <numeric>
@@ -87,7 +88,7 @@ void TermSplitter::AddFilters(vector<Bound> conditions, const vector<Bound> &oth
 		aggregate.time_term = aggregate.Add(LBX_COLUMN, Column(aggregate.time_column.GetIndex()));
 	}
 	auto calendar = ALL_TIMES;
-	for (auto &[condition, keys, share] : MoveFiltersToKeys(context, std::move(conditions), *dataset)) {
+	for (auto &[condition, keys, share, is_bound] : MoveFiltersToKeys(context, std::move(conditions), *dataset)) {
 		lbx_time_range range;
 		auto column = RangeOf(*condition, aggregate.settings.IsUTC(), range);
 		auto constant = ConstantOf(*condition);
@@ -96,7 +97,9 @@ void TermSplitter::AddFilters(vector<Bound> conditions, const vector<Bound> &oth
 		} else if (!constant) {
 			if (!IsCalendarRange(*condition, calendar)) {
 				auto index = aggregate.Add(LBX_FILTER, std::move(condition));
-				std::tie(aggregate.terms[index].keys, aggregate.terms[index].share) = std::tie(keys, share);
+				auto &term = aggregate.terms[index];
+				std::tie(term.keys, term.share, term.is_private) = std::tuple(keys, share, IsPrivate(*term.expression));
+				term.is_of_customer = is_bound || term.is_private;
 			}
 		} else if (constant->IsNull() || !BooleanValue::Get(*constant)) {
 			declined = Obstacle::NO_ROWS;
@@ -138,13 +141,12 @@ void TermSplitter::FindInputs(const Expression &expression, std::set<column_t> &
 	}
 }
 
-bool TermSplitter::IsOpaque(const Expression &expression, bool is_filter) const {
+bool TermSplitter::IsOpaque(const Expression &expression, bool is_filter, bool picks_values) const {
 	// A rollup by the fact's key serves every lookup by it.
 	auto values_max = HasLookup(expression) ? LOOKUP_KEY_VALUES_MAX : FEW_VALUES;
 	auto kind = expression.GetExpressionType();
 	// A filter that picks values has other constants next time, so only its column is of use to a rollup.
-	bool picks_values = false;
-	if (is_filter &&
+	if (is_filter && !picks_values &&
 	    (kind == ExpressionType::COMPARE_EQUAL || kind == ExpressionType::COMPARE_IN || LongListOf(expression))) {
 		picks_values = true;
 		ExpressionIterator::EnumerateChildren(
@@ -189,6 +191,21 @@ void TermSplitter::Split(Bound &expression) {
 	} else {
 		SplitColumns(expression);
 	}
+}
+
+bool TermSplitter::IsPrivate(const Expression &expression) const {
+	return aggregate.is_untrusted && lbx::IsPrivate(expression, defined);
+}
+
+void TermSplitter::SplitWhole(Bound &expression, bool is_exact) {
+	auto &terms = aggregate.terms;
+	auto first = terms.size();
+	splits_private = IsPrivate(*expression);
+	is_exact ? SplitExactly(expression) : Split(expression);
+	for (auto i = first; splits_private && i < terms.size(); i++) {
+		terms[i].is_private = IsPrivate(*terms[i].expression);
+	}
+	splits_private = false;
 }
 
 static Bound OnlyWhere(const Bound &condition, Bound value) {
@@ -490,7 +507,7 @@ GroupEstimate TermSplitter::EstimateGroups(const vector<const Expression *> &exp
 static constexpr idx_t SAMPLE_ROWS = 128;
 
 bool TermSplitter::HasSample() const {
-	return dataset->GroupCount() > 0 && !dataset->IsAbsent(sample);
+	return dataset->GroupCount() > 0 && !dataset->IsAbsent(sample) && !splits_private;
 }
 
 idx_t TermSplitter::EvaluateSample(Bound expression, Vector &values) const {
@@ -545,6 +562,9 @@ double TermSplitter::EstimateValues(const Term &key) const {
 			return MinValue<double>(buckets, group.rows);
 		}
 	}
+	if (IsPrivate(*key.expression)) {
+		return SAMPLE_ROWS;
+	}
 	// An expression is tried on a few rows. If nearly all differ, it does not reduce.
 	Vector values(key.Type());
 	auto count = EvaluateSample(key.expression->Copy(), values);
@@ -583,7 +603,7 @@ void TermSplitter::NoteInputs() {
 		if ((terms[i].role == LBX_KEY || terms[i].role == LBX_FILTER) && !terms[i].is_bucket) {
 			std::set<column_t> columns;
 			FindInputs(*terms[i].expression, columns, terms[i].grain);
-			terms[i].is_opaque = IsOpaque(*terms[i].expression, terms[i].role == LBX_FILTER);
+			terms[i].is_opaque = IsOpaque(*terms[i].expression, terms[i].role == LBX_FILTER, terms[i].is_of_customer);
 			for (auto column : columns) {
 				auto term = aggregate.Add(LBX_COLUMN, Column(column));
 				terms[i].columns.push_back(term);

@@ -29,6 +29,8 @@ public:
 	void AddFilters(vector<Bound> conditions, const vector<Bound> &others);
 	// Rewrites an expression or an aggregate call over rows into one over partials.
 	void Split(Bound &expression);
+	// Calls Split or SplitExactly for a whole group or call, and marks the private terms that it adds.
+	void SplitWhole(Bound &expression, bool is_exact);
 	// Last.
 	void Finish();
 	// The part of Finish that an instance needs: from which columns its keys and filters can be computed.
@@ -39,6 +41,8 @@ public:
 	// If these expressions became the keys as they are. After AddFilters.
 	GroupEstimate EstimateGroups(const vector<const Expression *> &keys);
 
+	// In an untrusted aggregate: the expressions of administrators' views.
+	vector<Bound> defined;
 	// An outer join above the partials adds rows in which all terms are NULL.
 	bool is_null_filled = false;
 	// Some call runs over the groups of its arguments, so a group must have rows.
@@ -71,13 +75,14 @@ private:
 	std::pair<vector<Statistic>, std::optional<Surrogate>>
 	StatisticsOf(const duckdb::BoundAggregateExpression &call) const;
 	bool SplitStatistics(Bound &expression);
+	bool IsPrivate(const Expression &expression) const;
 	bool HasSample() const;
 	Bound SplitCount(Bound argument);
 	Bound Reference(idx_t term) const;
 	Bound Count(Bound argument);
 	int64_t Grain(const Expression &expression) const;
 	void FindInputs(const Expression &expression, std::set<column_t> &columns, int64_t &grain) const;
-	bool IsOpaque(const Expression &expression, bool is_filter) const;
+	bool IsOpaque(const Expression &expression, bool is_filter, bool picks_values = false) const;
 	bool StaysWhole(const Expression &expression) const;
 	bool FitsBitmap(const Expression &argument) const;
 	idx_t Distinct(column_t column) const;
@@ -94,7 +99,7 @@ private:
 	const idx_t dataset_table, partial_table;
 	// The largest row group, which estimates look at.
 	idx_t sample = 0;
-	bool splits_exactly = false;
+	bool splits_exactly = false, splits_private = false;
 	// By signature, since they take a look at the rows.
 	std::map<string, GroupEstimate> estimates;
 };

@@ -27,6 +27,7 @@ shared_ptr<EpochAggregate> Instantiate(ClientContext &context, const shared_ptr<
 	auto instance = make_shared_ptr<EpochAggregate>(rows, origin->settings);
 	instance->origin = origin;
 	instance->relation = origin->relation;
+	instance->is_untrusted = origin->is_untrusted || (filter && filter->is_untrusted);
 	std::tie(instance->has_joins, instance->has_exact_keys, instance->is_final, instance->slice_groups, instance->top) =
 		std::tie(origin->has_joins, origin->has_exact_keys, origin->is_final, origin->slice_groups, origin->top);
 	instance->held_dimensions = origin->table_lookups.empty() && origin->derived.empty() ? nullptr : tables;

@@ -3,6 +3,7 @@
 #include "../terms/merge.cpp"
 #include "../terms/numeric_sums.cpp"
 #include "../terms/ordering.cpp"
+#include "../terms/private_terms.cpp"
 #include "../terms/splitter.cpp"
 #include "../terms/surrogates.cpp"
 #include "../terms/templates.cpp"

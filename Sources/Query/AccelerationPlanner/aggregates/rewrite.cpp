@@ -5,6 +5,7 @@
 #include "../joins/scan_obstacles.hpp"
 #include "plain_partials.hpp"
 #include "Query/AccelerationBasics/terms/splitter.hpp"
+#include "Query/DuckDBScan/named.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -69,6 +70,7 @@ public:
 		tree.ignores_duplicates = options.ignores_duplicates;
 		if (scan) {
 			aggregate->Reads(*scan);
+			aggregate->is_untrusted = IsUntrusted(context, state, **path[0]);
 		} else if (options.is_derived) {
 			aggregate->Reads(*this->derived);
 		}
@@ -306,7 +308,7 @@ private:
 		                 limit.column->table_index == top.Cast<LogicalAggregate>().aggregate_index;
 		optional_idx ranked;
 		for (idx_t i = 0; i < places.size(); i++) {
-			is_split_exactly ? splitter.SplitExactly(copies.expressions[i]) : splitter.Split(copies.expressions[i]);
+			splitter.SplitWhole(copies.expressions[i], is_split_exactly);
 			if (is_ranked && places[i] == &top.expressions[limit.column->column_index]) {
 				ranked = splitter.ranked_term;
 			}
@@ -439,7 +441,28 @@ private:
 			return Obstacle::FAILS_ON_HIDDEN_ROWS;
 		}
 		Normalize(filters.expressions);
+		if (aggregate->is_untrusted && !state.facts->trusted_tables.empty()) {
+			CollectDefined();
+		}
 		return {};
+	}
+
+	// What administrators' views compute, in the same form as the copies. Rules move conditions into a view's filters, so
+	// those do not count.
+	void CollectDefined() {
+		LogicalAggregate defined{0, 0, {}};
+		for (idx_t i = 1; i <= path.size(); i++) {
+			if (auto &op = i < path.size() ? **path[i] : top; state.facts->IsOfTrustedView(op)) {
+				LogicalOperatorVisitor::EnumerateExpressions(op, [&](Bound *own) {
+					if (auto copy = (*own)->IsScalar() ? nullptr : tree.Inline(**own); !std::exchange(tree.declined, {}) && copy) {
+						defined.expressions.push_back(std::move(copy));
+					}
+				});
+			}
+		}
+		optimizer.rewriter.VisitOperator(defined);
+		MayFailOnRows(defined.expressions, *dataset, input_table);
+		splitter.defined = std::move(defined.expressions);
 	}
 
 	// The conditions that hold for the input without standing in a filter of the path.
@@ -606,6 +629,11 @@ shared_ptr<Snapshot> PlanningRows(ClientContext &context, LogicalPlan &input) {
 	} catch (const InvalidInputException &) {
 		return nullptr;
 	}
+}
+
+// A policy may also be on a materialized view around the scan.
+bool IsUntrusted(ClientContext &context, FactsState &state, LogicalOperator &scan) {
+	return state.is_untrusted_stage || (state.facts->is_untrusted && (HasRowPolicy(context, *ScanOf(scan)) || IsBehindView(scan.Cast<LogicalGet>().function)));
 }
 
 Obstacle AdmitRows(FactsState &state, const EpochAggregate &aggregate, const Snapshot &rows) {

@@ -44,6 +44,8 @@ struct RewriteResult {
 
 // A table's rows of now serve for estimates alone: the plan relies on its facts. Null if they cannot be read.
 shared_ptr<Snapshot> PlanningRows(ClientContext &context, LogicalPlan &input);
+// See EpochAggregate::is_untrusted.
+bool IsUntrusted(ClientContext &context, FactsState &state, duckdb::LogicalOperator &scan);
 // Why the relation is not accelerated, whatever is computed from it.
 Obstacle AdmitRows(FactsState &state, const EpochAggregate &aggregate, const Snapshot &rows);
 

@@ -47,6 +47,9 @@ static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement
 	facts.is_postgres = !facts.reads_datasets || DialectState::Of(input.context)->IsPostgres(input.context);
 	facts.volatility = VolatilityOf(*plan);
 	facts.is_restricted = HasAnyRowPolicy(input.context) && state->RestrictedCount(input.context) > 0;
+	if ((facts.is_untrusted = facts.is_restricted && !HasTrustedSQL(input.context))) {
+		facts.trusted_tables = TakeTrustedTables(input.context);
+	}
 	if (input.binder.GetStatementProperties().always_require_rebind &&
 	    (facts.volatility == LBX_IMMUTABLE || AnyOperator(*plan, HasFoldedArguments))) {
 		facts.volatility = MaxValue(facts.volatility, LBX_PER_TRANSACTION);

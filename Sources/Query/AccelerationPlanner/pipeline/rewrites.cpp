@@ -5,7 +5,6 @@
 #include "Query/AccelerationRuntime/small_results/small_results.hpp"
 #include "SQL/DuckDBPostgres/dialect.hpp"
 #include "SQL/DuckDBPostgres/passes/passes.hpp"
-#include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 #include "Query/AccelerationRuntime/operators/operators.hpp"
 
 namespace lbx {
@@ -22,8 +21,7 @@ void PlanStoredSubqueries(RuleContext &context) {
 	}
 	if (state.extraction) {
 		ExtractSubquery(context, *state.extraction, *context.statement);
-	} else if (state.stored && (state.facts->reads_datasets || state.facts->aggregates_tables) &&
-	           !HasLockedFilters(context.context)) {
+	} else if (state.stored && (state.facts->reads_datasets || state.facts->aggregates_tables) ) {
 		UseStoredSubqueries(context, *state.stored);
 	}
 }

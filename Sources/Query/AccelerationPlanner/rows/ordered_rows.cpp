@@ -135,6 +135,7 @@ OrderedPlan::OrderedPlan(JoinSearch &search, FactsState &state, LogicalPlan &inp
 	: search(search), state(state), scan(ScanOf(*input)), rows(std::move(rows)), table(table),
 	  aggregate(make_shared_ptr<EpochAggregate>(this->rows, search.settings)) {
 	aggregate->ordering = make_shared_ptr<Ordering>();
+	aggregate->is_untrusted = scan && IsUntrusted(search.context, state, *input);
 }
 
 Obstacle OrderedPlan::Finish(vector<Bound> keys, vector<Bound> conditions) {

@@ -2,6 +2,7 @@
 // statement's own select list or aggregate: those change from tile to tile, and rollups serve them.
 #include "../normal_form/rules.hpp"
 #include "stored.hpp"
+#include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -108,13 +109,17 @@ private:
 		if (keys.size() >= CANDIDATES_MAX || descriptions >= DESCRIPTIONS_MAX) {
 			return;
 		}
+		// A page's locked filter would be lifted like any other, to where the visitor's conditions stand.
+		may_store = may_store && (!is_visit || IsInTrustedView(*plan));
 		if (may_store && plan->type != Op::LOGICAL_MATERIALIZED_CTE && DoesWork(*context.liveness, *plan) &&
 		    !GivesOrder(context, *plan) && HasLargeScan(*plan) && !IsSubqueryWithLookups(context, *plan)) {
 			descriptions++;
 			Description description(context, *plan, settings);
 			if (description.key && (parent < 0 || !(keys[parent] == *description.key))) {
-				keys.push_back(*description.key);
-				if (!visit(plan, description, std::exchange(parent, keys.size() - 1))) {
+				bool may_build = !context.state.facts->is_untrusted || !description.HasPolicy() || IsInTrustedView(*plan);
+				// A view below the user's filter has the same key, and may be built.
+				keys.push_back(may_build ? *description.key : Digest());
+				if (!visit(plan, description, std::exchange(parent, keys.size() - 1), may_build)) {
 					return;
 				}
 			}
@@ -125,9 +130,16 @@ private:
 		}
 		for (idx_t side = 0; side < (context.liveness->NeededInput(*plan) ? 1 : plan->children.size()); side++) {
 			// Below a projection the key is the same, and a filter's conditions may all be lifted.
-			bool is_same = plan->type == Op::LOGICAL_PROJECTION && plan->children[0]->type != Op::LOGICAL_FILTER;
+			bool is_same = plan->type == Op::LOGICAL_PROJECTION && plan->children[0]->type != Op::LOGICAL_FILTER && IsInTrustedView(*plan) == IsInTrustedView(*plan->children[0]);
 			Visit(plan->children[side], !is_same && StartsCandidate(*plan, side), parent);
 		}
+	}
+
+	bool IsInTrustedView(LogicalOperator &place) const {
+		auto &facts = *context.state.facts;
+		return !facts.trusted_tables.empty() && AnyOperator(*context.root, [&](LogicalOperator &op) {
+			return facts.IsOfTrustedView(op) && AnyOperator(op, [&](LogicalOperator &below) { return &below == &place; });
+		});
 	}
 
 	bool HasLargeScan(LogicalOperator &plan) {
@@ -140,6 +152,7 @@ private:
 	RuleContext &context;
 	const CandidateVisitor &visit;
 	const string settings;
+	const bool is_visit = HasLockedFilters(context.context);
 	vector<Digest> keys;
 	idx_t descriptions = 0;
 };

@@ -42,6 +42,10 @@ public:
 	// Also of one that the plan does not read.
 	Digest OfScanColumn(const duckdb::LogicalGet &scan, column_t column) const;
 
+	bool HasPolicy() const {
+		return std::any_of(conditions.begin(), conditions.end(), [](auto &own) { return own.is_policy; });
+	}
+
 	// Nothing if the subquery cannot be stored.
 	std::optional<Digest> key;
 	// The inner ones first.

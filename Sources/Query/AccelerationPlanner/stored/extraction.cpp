@@ -175,8 +175,8 @@ void ExtractSubquery(RuleContext &context, Extraction &extraction, BoundStatemen
 	Extractor::Columns columns;
 	vector<LogicalPlan *> path;
 	vector<ScanBindData *> inputs;
-	EachCandidate(context, [&](LogicalPlan &place, Description &description, int32_t) {
-		if (path.empty() && *description.key == extraction.key) {
+	EachCandidate(context, [&](LogicalPlan &place, Description &description, int32_t, bool may_build) {
+		if (path.empty() && may_build && *description.key == extraction.key) {
 			FindPlace(context.root, place.get(), path);
 			inputs = description.inputs;
 			columns = Extractor(extraction, description).Run(place, *rows);

@@ -89,16 +89,23 @@ public:
 		return has_columns && missing.empty();
 	}
 
-	bool HasPolicy() const {
-		auto &conditions = description.conditions;
-		return std::any_of(conditions.begin(), conditions.end(), [](auto &own) { return own.is_policy; });
+	// The facts of a statement that asks for nothing but the columns of its policies. Nothing if those are stored.
+	std::optional<SubqueryFacts> MissingPolicyColumns(const StoredSubquery &stored, const SubqueryFacts &whole) const {
+		SubqueryFacts facts{*description.key};
+		auto &known = stored.source.columns;
+		for (auto &condition : description.conditions) {
+			std::copy_if(condition.columns.begin(), condition.columns.end(), std::back_inserter(facts.columns), [&](auto &column) { return condition.is_policy && !std::count(known.begin(), known.end(), column); });
+		}
+		facts.only_adds_columns = true;
+		facts.inputs = whole.inputs;
+		return facts.columns.empty() ? std::nullopt : std::optional(facts);
 	}
 
 	// Returns what has left the plan.
 	LogicalPlan Replace(const StoredSubquery &stored) {
 		auto &binder = context.binder;
 		auto &conditions = description.conditions;
-		bool has_policy = HasPolicy();
+		bool has_policy = description.HasPolicy();
 		LogicalPlan plan = Scan(stored, has_policy);
 		auto &scan = plan->Cast<LogicalGet>();
 		auto policies = make_uniq<LogicalFilter>(), others = make_uniq<LogicalFilter>();
@@ -202,19 +209,29 @@ void UseStoredSubqueries(RuleContext &context, const StoredSet &set) {
 	// By the index of each candidate: its own in `found`, or that of the nearest one around it.
 	vector<int32_t> indexes;
 	vector<LogicalPlan> removed;
-	EachCandidate(context, [&](LogicalPlan &place, Description &description, int32_t parent) {
+	auto obstacle = Obstacle::NONE;
+	bool has_served = false;
+	EachCandidate(context, [&](LogicalPlan &place, Description &description, int32_t parent, bool may_build) {
 		Substitution substitution(context, place, description);
 		auto own = IsBelowPolicy(*context.root, *place) ? std::nullopt : substitution.Facts();
 		auto around = parent < 0 ? -1 : indexes[parent];
 		auto stored = own ? set.Find(own->key) : nullptr;
+		bool fits = stored && substitution.Fits(*stored, *own);
 		if (own) {
-			choices.emplace_back(context.context, description, stored.get(),
-			                     stored && substitution.Fits(*stored, *own));
+			choices.emplace_back(context.context, description, stored.get(), fits);
 		}
 		bool is_served = own && choices.back().use != StoredChoice::Use::NONE;
-		// A build runs the statement's expressions and joins on all rows, and its size and statistics would tell of
-		// those that a policy hides. So such a statement only reads what others have taught.
-		bool is_noted = own && (is_served || !substitution.HasPolicy());
+		has_served |= is_served;
+		// The state of stored rows depends on those that a policy hides.
+		if (own && facts.is_restricted) {
+			obstacle = MaxValue(obstacle, may_build ? Obstacle::NOT_STORED_YET : Obstacle::NOT_TAUGHT);
+		} else if (stored) {
+			obstacle = fits ? Obstacle::STORED_OUTDATED : Obstacle::STORED_MISFIT;
+		}
+		if (!is_served && !may_build) {
+			own = stored ? substitution.MissingPolicyColumns(*stored, *own) : std::nullopt;
+		}
+		bool is_noted = own.has_value();
 		indexes.push_back(is_noted ? found.size() : around);
 		if (!is_noted) {
 			return true;
@@ -229,6 +246,9 @@ void UseStoredSubqueries(RuleContext &context, const StoredSet &set) {
 		places.push_back(&place);
 		return !found.emplace_back(std::move(*own)).is_served;
 	});
+	if (obstacle != Obstacle::NONE && !has_served) {
+		context.Decline(obstacle);
+	}
 	facts.stored_choices = make_shared_ptr<const vector<StoredChoice>>(std::move(choices));
 	if (found.empty()) {
 		return;

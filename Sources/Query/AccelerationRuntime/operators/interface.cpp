@@ -99,7 +99,7 @@ char *lbx_aggregate_store(const lbx_aggregate *handle, size_t index) {
 		stream.Write<uint8_t>(term.IsMeasure() ? term.role : LBX_KEY);
 		WriteObject(stream, *term.expression);
 		string_t bytes(const_char_ptr_cast(stream.GetData()), stream.GetPosition());
-		return IsPortable(*term.expression) ? CopyMessage(Blob::ToBase64(bytes)) : nullptr;
+		return IsPortable(*term.expression) && !term.is_private ? CopyMessage(Blob::ToBase64(bytes)) : nullptr;
 	} catch (const std::exception &) {
 		return nullptr;
 	}

@@ -12,6 +12,7 @@
 #include "operators.hpp"
 
 #include "duckdb/storage/buffer_manager.hpp"
+#include "Query/AccelerationBasics/terms/private_terms.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -232,8 +233,10 @@ shared_ptr<EpochAggregate> ReadAggregate(ClientContext &context, MemoryStream &s
 	if (has_dimensions && !dimensions.Read(context, stream, aggregate->settings)) {
 		return nullptr;
 	}
+	auto state = FactsState::Of(context);
 	for (auto &term : aggregate->terms) {
 		dimensions.Decode(term.expression);
+		term.is_private = state && state->is_untrusted_stage && IsPrivate(*term.expression, {});
 	}
 	aggregate->range = {range[0] != 0, range[1], range[2]};
 	if (aggregate->time_term >= 0) {

@@ -7,6 +7,7 @@
 
 #include "duckdb/main/client_config.hpp"
 #include "duckdb/planner/expression_iterator.hpp"
+#include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 
 namespace lbx {
 
@@ -33,9 +34,16 @@ bool ReadChunk(MemoryStream &stream, DataChunk &chunk) {
 	return true;
 }
 
+// The name of the zone's type in an untrusted statement. Workers of earlier releases would refuse a new property.
+static constexpr const char *UNTRUSTED = "untrusted";
+
 void WriteSettings(MemoryStream &stream, ClientContext &context, RequestKind kind, bool is_postgres) {
 	Value zone, rows_max;
 	context.TryGetCurrentSetting("TimeZone", zone);
+	if (auto type = zone.type(); HasAnyRowPolicy(context) && !HasTrustedSQL(context)) {
+		type.SetAlias(UNTRUSTED);
+		zone.Reinterpret(type);
+	}
 	ClientConfig::GetConfig(context).GetUserVariable(ScanBudget::VARIABLE, rows_max);
 	BinarySerializer writer(stream);
 	writer.Begin();
@@ -58,6 +66,10 @@ RequestKind ApplySettings(MemoryStream &stream, Connection &connection) {
 		                            engine);
 	}
 	Value zone = reader.ReadProperty<Value>(101, "zone"), own_zone;
+	if (auto state = FactsState::Of(*connection.context)) {
+		state->is_untrusted_stage = zone.type().GetAlias() == UNTRUSTED;
+	}
+	zone.Reinterpret(LogicalType::VARCHAR);
 	connection.context->TryGetCurrentSetting("TimeZone", own_zone);
 	if (zone.ToString() != own_zone.ToString()) {
 		auto set = connection.Query("SET TimeZone = " + zone.ToSQLString());

@@ -36,6 +36,8 @@ package struct Subquery: Sendable {
     package var share: Double = 1
     /// The plan reads stored rows in its place.
     package var isServed: Bool = false
+    /// It must not be built from this statement, which only asks for the columns that its row policies read.
+    package var onlyAddsColumns: Bool = false
     /// What the statement reads of it.
     package var columns: [Digest] = []
     package var conditions: [Condition] = []
@@ -81,6 +83,7 @@ extension Subquery {
         unsafe self.init(key: Digest(digest: view.key))
         parent = unsafe view.parent < 0 ? nil : Int(view.parent)
         (share, isServed) = unsafe (view.share, view.is_served)
+        onlyAddsColumns = unsafe view.only_adds_columns
         columns = unsafe digests(view.columns, view.column_count)
         let (conditionCount, inputCount) = unsafe (view.condition_count, view.input_count)
         for number in 0..<conditionCount {

@@ -26,6 +26,9 @@
 #include "duckdb/planner/operator/logical_get.hpp"
 #include "duckdb/planner/operator/logical_limit.hpp"
 #include "duckdb/planner/operator/logical_projection.hpp"
+#include "Query/DuckDBScan/walks.hpp"
+#include "duckdb/parser/result_modifier.hpp"
+#include <random>
 
 namespace lbx {
 
@@ -56,6 +59,10 @@ struct RowPolicies final : ClientContextState {
 		auto words = StringUtil::Split(entry.substr(3, end - 3), ' ');
 		if (words.at(0) == "guard") {
 			guards_all = true;
+		} else if (words[0] == "trusted") {
+			has_trusted_sql = true;
+		} else if (words[0] == "views") {
+			trusted_views = entry.substr(end) + "\n";
 		} else if (words[0] == "owner" || words[0] == "partition") {
 			view_scopes[key] = words[0] == "owner" ? std::stoull(words.at(1)) : INHERITED;
 		} else {
@@ -70,7 +77,9 @@ struct RowPolicies final : ClientContextState {
 
 	bool Restricts(const string &key) const { return guards_all || conditions.count(key); }
 
-	bool guards_all = false;
+	bool guards_all = false, has_trusted_sql = false;
+	string trusted_views;
+	unordered_set<idx_t> trusted_tables;
 	// By relation and scope.
 	case_insensitive_map_t<std::map<idx_t, string>> conditions;
 	case_insensitive_map_t<idx_t> view_scopes;
@@ -195,6 +204,42 @@ private:
 	std::set<std::pair<string, idx_t>> open;
 };
 
+// A bound plan does not show where a view begins. So a trusted one ends in a LIMIT that no statement can guess.
+idx_t TrustedViewLimit() {
+	static const idx_t limit = [] {
+		std::random_device random;
+		return std::uniform_int_distribution<idx_t>(idx_t(1) << 60, (idx_t(1) << 62) - 1)(random);
+	}();
+	return limit;
+}
+
+// Removes those limits. Returns whether the plan is such a view, with or without its WITH items.
+bool FindTrustedViews(unique_ptr<LogicalOperator> &plan, unordered_set<idx_t> &tables) {
+	bool is_view = false;
+	for (auto &child : plan->children) {
+		is_view = FindTrustedViews(child, tables) && plan->type == LogicalOperatorType::LOGICAL_MATERIALIZED_CTE;
+	}
+	LogicalOperatorVisitor::EnumerateExpressions(*plan, [&](Bound *expression) {
+		ExpressionIterator::EnumerateExpression(*expression, [&](Expression &part) {
+			if (part.GetExpressionClass() == ExpressionClass::BOUND_SUBQUERY) {
+				FindTrustedViews(part.Cast<BoundSubqueryExpression>().subquery.plan, tables);
+			}
+		});
+	});
+	auto limit = plan->type == LogicalOperatorType::LOGICAL_LIMIT ? &plan->Cast<LogicalLimit>().limit_val : nullptr;
+	if (limit && limit->Type() == LimitNodeType::CONSTANT_VALUE && limit->GetConstantValue() == TrustedViewLimit()) {
+		plan = std::move(plan->children[0]);
+		is_view = true;
+	}
+	if (is_view) {
+		EachOperator(*plan, [&](LogicalOperator &op) {
+			auto own = op.GetTableIndex();
+			tables.insert(own.begin(), own.end());
+		});
+	}
+	return is_view;
+}
+
 bool IsPolicy(const LogicalOperator &plan) {
 	auto is_marked = [](const Bound &condition) { return IsCallOf(*condition, POLICY); };
 	return plan.type == LogicalOperatorType::LOGICAL_FILTER &&
@@ -276,13 +321,21 @@ bool HasLockedFilters(ClientContext &context) {
 	return RowPolicies::Of(context)->guards_all;
 }
 
+bool HasTrustedSQL(ClientContext &context) {
+	return RowPolicies::Of(context)->has_trusted_sql;
+}
+
+unordered_set<idx_t> TakeTrustedTables(ClientContext &context) {
+	return std::exchange(RowPolicies::Of(context)->trusted_tables, {});
+}
+
 bool HasRowPolicy(ClientContext &context, const ScanBindData &scan) {
 	return scan.is_restricted || RowPolicies::Of(context)->Restricts(RowPolicies::Key(scan.schema, scan.name));
 }
 
 StoredView &ViewEntry::Secured(ClientContext &context, RelationTransaction &transaction, idx_t scope) {
 	auto policies = RowPolicies::Of(context);
-	if (policies->conditions.empty()) {
+	if (policies->conditions.empty() && policies->trusted_views.empty()) {
 		return *this;
 	}
 	auto key = RowPolicies::Key(schema.name, name);
@@ -290,16 +343,22 @@ StoredView &ViewEntry::Secured(ClientContext &context, RelationTransaction &tran
 	auto owner = policies->view_scopes.find(key);
 	idx_t inner = owner == policies->view_scopes.end() ? 0 : owner->second;
 	inner = inner == RowPolicies::INHERITED ? scope : inner;
-	if (!condition && inner == 0) {
+	bool is_trusted = StringUtil::Contains(policies->trusted_views, "\n" + key + "\n");
+	if (!condition && inner == 0 && !is_trusted) {
 		return *this;
 	}
 	// The binder detects recursion by meeting the same entry again.
 	auto &original = GetQuery();
-	auto change = to_string(inner) + (condition ? " " + to_string(scope) + " " + *condition : "");
+	auto change = to_string(inner) + (is_trusted ? "t" : "") + (condition ? " " + to_string(scope) + " " + *condition : "");
 	auto &secured = transaction.secured_views[{&original, change}];
 	if (!secured) {
 		auto query = unique_ptr_cast<SQLStatement, SelectStatement>(original.Copy());
 		MarkBehindView(*query->node, inner);
+		if (is_trusted) {
+			auto marker = make_uniq<LimitModifier>();
+			marker->limit = make_uniq<ConstantExpression>(Value::BIGINT(TrustedViewLimit()));
+			query->node->modifiers.push_back(std::move(marker));
+		}
 		if (condition) {
 			auto filter = PolicyQuery(context, "*", "(SELECT 1)", name, *condition, scope);
 			filter->node->Cast<SelectNode>().from_table = make_uniq<SubqueryRef>(std::move(query), name);
@@ -313,6 +372,10 @@ StoredView &ViewEntry::Secured(ClientContext &context, RelationTransaction &tran
 void ApplyRowPolicies(PlannerExtensionInput &input, BoundStatement &statement) {
 	if (statement.plan) {
 		PolicyPlacer(input.binder).Visit(statement.plan);
+		auto policies = RowPolicies::Of(input.context);
+		if (policies->trusted_tables.clear(); !policies->trusted_views.empty()) {
+			FindTrustedViews(statement.plan, policies->trusted_tables);
+		}
 	}
 }
 
@@ -335,7 +398,8 @@ void lbx_connection_clear_policies(duckdb_connection connection) {
 	auto policies = lbx::RowPolicies::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context);
 	policies->conditions.clear();
 	policies->view_scopes.clear();
-	policies->guards_all = false;
+	policies->guards_all = policies->has_trusted_sql = false;
+	policies->trusted_views.clear();
 }
 
 void lbx_connection_add_policy(duckdb_connection connection, const char *schema, const char *name,

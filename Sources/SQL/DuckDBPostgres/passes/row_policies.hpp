@@ -6,6 +6,8 @@
 //   -- owner N     the view's query is in scope N
 //   -- partition   the view's query is in the scope of whoever names the view
 //   -- guard       for no relation: the statement's own subqueries hide rows, so every scan counts as restricted
+//   -- trusted     for no relation: an application writes the statements (TRUSTED_SQL)
+//   -- views       for no relation: the quoted names of the views that administrators have defined, one on each line
 //
 // An empty condition refuses the statement.
 #pragma once
@@ -20,6 +22,9 @@ bool HasRowPolicy(duckdb::ClientContext &context, const ScanBindData &scan);
 bool HasAnyRowPolicy(ClientContext &context);
 // Whether the statement's own filters hide rows as a policy would, as a published page's locked columns do.
 bool HasLockedFilters(ClientContext &context);
+bool HasTrustedSQL(ClientContext &context);
+// The table indexes inside such views, in the statement that was bound last.
+duckdb::unordered_set<idx_t> TakeTrustedTables(ClientContext &context);
 // How many different relations or views among these schemas and names have one.
 idx_t CountRestricted(ClientContext &context, const vector<std::pair<string, string>> &relations);
 

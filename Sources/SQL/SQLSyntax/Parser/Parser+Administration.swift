@@ -183,6 +183,7 @@ extension Parser {
     static let userWords = [
         "password", "tenant", "superuser", "nosuperuser", "admin", "noadmin", "login", "nologin", "in", "inherit", "nocreatedb", "nocreaterole",
         "noreplication", "nobypassrls", "connection", "createdb", "createrole", "replication", "bypassrls", "noinherit", "valid", "role", "user", "sysid",
+        "trusted_sql", "notrusted_sql",
     ]
     /// What PostgreSQL's roles may have and these never do.
     private static let refusedUserWords: Set<String> = ["createrole", "replication", "bypassrls", "noinherit", "valid", "role", "user", "sysid"]
@@ -201,6 +202,7 @@ extension Parser {
             case "nosuperuser", "noadmin": attributes.isAdmin = false
             case "createdb": attributes.createsDatabases = true
             case "nocreatedb": attributes.createsDatabases = false
+            case "trusted_sql", "notrusted_sql": attributes.hasTrustedSQL = word == "trusted_sql"
             case "login": attributes.canLogIn = true
             case "nologin": attributes.canLogIn = false
             case "in":

@@ -302,6 +302,7 @@ public struct UserAttributes: Sendable, Hashable {
     public var isAdmin: Bool?
     public var canLogIn: Bool?
     public var createsDatabases: Bool?
+    public var hasTrustedSQL: Bool?
     /// IN ROLE
     public var memberOf: [Identifier] = []
     public init() {}

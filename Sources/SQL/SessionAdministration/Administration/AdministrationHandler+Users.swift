@@ -124,6 +124,7 @@ extension UserAttributes {
         if let isAdmin { user.isAdministrator = isAdmin }
         if let canLogIn { user.mayLogIn = canLogIn }
         if let createsDatabases { user.mayCreateDatabases = createsDatabases }
+        if let hasTrustedSQL { user.hasTrustedSQL = hasTrustedSQL }
         user.memberOf.formUnion(memberOf.map(\.name))
     }
 

@@ -19,6 +19,7 @@ package struct AccessProfile: Sendable {
 
     package init(_ context: StatementContext) {
         tables = TablePolicies.of(context)
+        defer { if !policies.isEmpty { addTrust(context) } }
         if tables !== TablePolicies.unrestricted {
             (policies, isVolatile) = (tables.entries(context), tables.isVolatile)
             // Plans of changes also hold the policies for INSERT, UPDATE and DELETE.

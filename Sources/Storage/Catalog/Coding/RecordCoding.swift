@@ -117,6 +117,7 @@ extension UserRecord: ControlRecordCoding {
             "name": .string(name), "tenant": .string(tenant), "password": verifier, "administrator": .bool(isAdministrator),
             "member_of": .array(memberOf.sorted().map { .string($0) }), "may_log_in": .bool(mayLogIn),
             "may_create_databases": .bool(mayCreateDatabases), "may_set_claims": .bool(maySetClaims),
+            "trusted_sql": .bool(hasTrustedSQL),
             "settings": .object(settings.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .string($0.value)) }),
         ]
     }
@@ -127,6 +128,7 @@ extension UserRecord: ControlRecordCoding {
         memberOf = Set((json["member_of"]?.array ?? []).compactMap(\.string))
         mayLogIn = json["may_log_in"]?.bool ?? true
         mayCreateDatabases = json["may_create_databases"]?.bool ?? false
+        hasTrustedSQL = json["trusted_sql"]?.bool ?? false
         maySetClaims = json["may_set_claims"]?.bool ?? false
         for member in json["settings"]?.members ?? [] { settings[member.name] = member.value.string }
         guard let stored = json["password"], !stored.isNull else { return }

@@ -11,6 +11,8 @@ public struct UserRecord: Sendable, Hashable {
     public var isAdministrator: Bool
     /// CREATEDB
     public var mayCreateDatabases = false
+    /// An application writes this login's statements, so they teach the server as an administrator's do.
+    public var hasTrustedSQL: Bool = false
     /// GRANT SET ON PARAMETER request.jwt.claims
     public var maySetClaims = false
     /// What its sessions begin with, besides the server's defaults: ALTER ROLE … SET.
