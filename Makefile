@@ -57,6 +57,7 @@ check:
 
 lint:
 	scripts/lint
+	scripts/layers
 	scripts/bench-report --check
 
 # ARGS are the benchmark's flags. NAME=applications is a program of its own, and is not among `all`.

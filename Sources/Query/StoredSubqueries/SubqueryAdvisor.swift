@@ -109,6 +109,9 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         if subquery.onlyAddsColumns {
             records[subquery.key]?.demand.add(columns: subquery.columns)
             records[subquery.key]?.addCredit(nanos, tables: subquery.tables, isExact: false)
+            if records[subquery.key]?.statements.count ?? 0 < limits.statementsMin {
+                records[subquery.key]?.statements.insert(use.constants)
+            }
             return
         }
         if records[subquery.key] == nil {

@@ -78,6 +78,7 @@ struct CaseFile {
                 dataset: words[1], timeColumn: nil, epochs: lines, groupRows: 100_000, isPostgres: true)
         case "view": try instance.publish(view: words[1], body)
         case "policy": instance.settings.policies[words[1]] = lines.isEmpty ? nil : body
+        case "trusted", "untrusted": instance.settings.hasTrustedSQL = words[0] == "trusted"
         case "zone": instance.settings.timeZone = words[1]
         case "real-thresholds": instance.options = PlannerOptions()
         case "teach":
@@ -95,7 +96,8 @@ struct CaseFile {
             head.filter { $0.hasPrefix(label) }.map { String($0.dropFirst(label.count)) }
         }
         func names(_ label: String) -> [String] { listed(label).flatMap { $0.components(separatedBy: ", ") } }
-        let labels = ["uses: ", "lacks: ", "declines: ", "spares: ", "changes: "]
+        let labels = ["uses: ", "lacks: ", "declines: ", "spares: ", "changes: ", "retried: "]
+        instance.retriedState = listed("retried: ").first
         instance.options.traces = true
         let sql = head.filter { line in !labels.contains(where: line.hasPrefix) }.joined(separator: "\n")
         let (answer, reference) = (try instance.run(sql), try instance.referenceRows(sql))

@@ -166,7 +166,8 @@ void Normalize(vector<Bound> &conditions) {
 bool ComputesDecimal(const Expression &value) {
 	auto type = value.return_type.id();
 	auto kind = value.GetExpressionClass();
-	bool computes = (type == LogicalTypeId::DECIMAL || type == LogicalTypeId::HUGEINT) && FunctionName(value) != LOOKUP_FUNCTION &&
+	bool computes = (type == LogicalTypeId::DECIMAL || type == LogicalTypeId::HUGEINT) &&
+	                FunctionName(value) != LOOKUP_FUNCTION &&
 	                (kind == ExpressionClass::BOUND_FUNCTION || kind == ExpressionClass::BOUND_CAST);
 	ExpressionIterator::EnumerateChildren(value, [&](const Expression &child) { computes |= ComputesDecimal(child); });
 	return computes && !value.IsFoldable();

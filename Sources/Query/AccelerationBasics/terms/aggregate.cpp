@@ -29,7 +29,8 @@ shared_ptr<StringIds> StringIds::Of(const string &dataset, const string &column)
 
 Term Term::Copy() const {
 	Term copy{role, expression->Copy(), signature};
-	std::tie(copy.is_bucket, copy.ids, copy.statistic, copy.is_private) = std::tie(is_bucket, ids, statistic, is_private);
+	std::tie(copy.is_bucket, copy.ids, copy.statistic, copy.is_private) =
+		std::tie(is_bucket, ids, statistic, is_private);
 	copy.grain = is_bucket ? grain : 0;
 	copy.second = second ? second->Copy() : nullptr;
 	return copy;

@@ -17,8 +17,8 @@ static bool HoldsAllValues(const LogicalType &to, const LogicalType &from) {
 		return to.IsSigned() && GetTypeIdSize(from.InternalType()) < GetTypeIdSize(to.InternalType());
 	}
 	uint8_t width, scale;
-	return to.id() == LogicalTypeId::DECIMAL && from.GetDecimalProperties(width, scale) && DecimalType::GetScale(to) >= scale &&
-	       DecimalType::GetWidth(to) - DecimalType::GetScale(to) >= width - scale;
+	return to.id() == LogicalTypeId::DECIMAL && from.GetDecimalProperties(width, scale) &&
+	       DecimalType::GetScale(to) >= scale && DecimalType::GetWidth(to) - DecimalType::GetScale(to) >= width - scale;
 }
 
 // The operand of a conversion or a grain, whose other operands are constants. Null for any other expression.
@@ -38,7 +38,9 @@ static const Expression *ConvertedValue(const Expression &expression) {
 		has_only_names &= !ConstantOf(child) || child.return_type.id() == LogicalTypeId::VARCHAR;
 	});
 	auto &name = FunctionName(expression);
-	bool converts = values.size() == 1 && (markers.count(name) || IsSummandPart(expression) || (grains.count(name) && has_only_names && TicksPerDay(values[0]->return_type)));
+	bool converts =
+		values.size() == 1 && (markers.count(name) || IsSummandPart(expression) ||
+	                           (grains.count(name) && has_only_names && TicksPerDay(values[0]->return_type)));
 	return converts ? values[0] : nullptr;
 }
 

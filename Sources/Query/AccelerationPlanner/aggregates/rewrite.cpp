@@ -447,14 +447,15 @@ private:
 		return {};
 	}
 
-	// What administrators' views compute, in the same form as the copies. Rules move conditions into a view's filters, so
-	// those do not count.
+	// What administrators' views compute, in the same form as the copies. Rules move conditions into a view's filters,
+	// so those do not count.
 	void CollectDefined() {
 		LogicalAggregate defined{0, 0, {}};
 		for (idx_t i = 1; i <= path.size(); i++) {
 			if (auto &op = i < path.size() ? **path[i] : top; state.facts->IsOfTrustedView(op)) {
 				LogicalOperatorVisitor::EnumerateExpressions(op, [&](Bound *own) {
-					if (auto copy = (*own)->IsScalar() ? nullptr : tree.Inline(**own); !std::exchange(tree.declined, {}) && copy) {
+					if (auto copy = (*own)->IsScalar() ? nullptr : tree.Inline(**own);
+					    !std::exchange(tree.declined, {}) && copy) {
 						defined.expressions.push_back(std::move(copy));
 					}
 				});
@@ -633,7 +634,8 @@ shared_ptr<Snapshot> PlanningRows(ClientContext &context, LogicalPlan &input) {
 
 // A policy may also be on a materialized view around the scan.
 bool IsUntrusted(ClientContext &context, FactsState &state, LogicalOperator &scan) {
-	return state.is_untrusted_stage || (state.facts->is_untrusted && (HasRowPolicy(context, *ScanOf(scan)) || IsBehindView(scan.Cast<LogicalGet>().function)));
+	return state.is_untrusted_stage || (state.facts->is_untrusted && (HasRowPolicy(context, *ScanOf(scan)) ||
+	                                                                  IsBehindView(scan.Cast<LogicalGet>().function)));
 }
 
 Obstacle AdmitRows(FactsState &state, const EpochAggregate &aggregate, const Snapshot &rows) {

@@ -21,7 +21,7 @@ void PlanStoredSubqueries(RuleContext &context) {
 	}
 	if (state.extraction) {
 		ExtractSubquery(context, *state.extraction, *context.statement);
-	} else if (state.stored && (state.facts->reads_datasets || state.facts->aggregates_tables) ) {
+	} else if (state.stored && (state.facts->reads_datasets || state.facts->aggregates_tables)) {
 		UseStoredSubqueries(context, *state.stored);
 	}
 }
@@ -70,25 +70,25 @@ constexpr auto KEEPS = Rewrite::KEEPS_CONDITIONS, MOVES = Rewrite::MOVES_CONDITI
 
 constexpr Rewrite REWRITES[] = {
 	{Phase::WRITTEN, RULE, "WITH item in place", InlineSingleItems, KEEPS,
-     "A `WITH` item with one reader, or one that only selects and filters, is planned where it is read."},
+     "An item takes the place of its only reader. A filtered scan is copied for several readers, unless that repeats a costly expression."},
 	{Phase::WRITTEN, RULE, "no inner sort", DropInnerSorts, KEEPS,
-     "An `ORDER BY` below an aggregate that ignores the order is dropped."},
+     "An `ORDER BY` whose order nothing can observe is dropped."},
 	{Phase::WRITTEN, FAST_PATH, "stored subquery", PlanStoredSubqueries, MOVES,
      "Stored rows are read in the place of a view, a subquery or a block of joins."},
 
 	{Phase::BOUND, RULE, "null-safe join as equality", SimplifyNullSafeJoins, KEEPS,
-     "`IS NOT DISTINCT FROM` becomes `=` where one side has no NULL."},
+     "`IS NOT DISTINCT FROM` between two columns becomes `=` if one of them is a dataset's column without NULLs."},
 	// Before the next, which would spend their work on subqueries that nobody reads.
 	{Phase::BOUND, RULE, "no unread join", DropUnread, KEEPS,
-     "Unread columns are not computed, and an unread join that gives each row once is dropped."},
+     "Columns, subqueries and to-one `LEFT JOIN`s or `LATERAL`s that nobody reads are not computed."},
 	// Its other readers may have gone by now.
 	{Phase::BOUND, RULE, "WITH item in place", InlineSingleItems, KEEPS},
 	{Phase::BOUND, RULE, "subquery as a join", JoinSubqueries, MOVES,
-     "A subquery that is tied to the outer row by equalities becomes a join with all its groups."},
+     "An aggregate or `LIMIT 1` that is correlated by equalities becomes a grouped join, and a `LATERAL` that only filters becomes a plain one."},
 	{Phase::BOUND, RULE, "no determined key", DropDeterminedKeys, KEEPS,
-     "An unread key of `GROUP BY` that the other keys determine is dropped."},
+     "A key of `GROUP BY` that nobody reads is dropped if other keys determine it, as an id determines its row's columns."},
 	{Phase::BOUND, RULE, "subquery as a lookup", LookUpLaterals, MOVES,
-     "A subquery that only compares outer values with a small dataset runs once for each class of them."},
+     "An aggregate or `LIMIT 1` that compares the outer row with a dataset of at most 8,192 rows, such as \"the rate that was valid then\", is computed once for each class of outer values, and looked up."},
 
 	{Phase::TRANSLATED, FAST_PATH, "latest rows first", ReadLatestRowsFirst, KEEPS,
      "`ORDER BY` the time with a `LIMIT` reads the best row groups first, and skips the others."},
@@ -100,22 +100,22 @@ constexpr Rewrite REWRITES[] = {
      "`now()` and its like are replaced by their values, for this execution."},
 	{Phase::MATCHED, RULE, "WITH item in place", InlinePlainItems, KEEPS},
 	{Phase::MATCHED, RULE, "one-row join as constants", FoldOneRowJoins, KEEPS,
-     "The columns of a joined row of constants become literals."},
+     "A one-row item or `VALUES`, or a dataset's `min` or `max`, becomes constants, so that it can bound the time."},
 	{Phase::MATCHED, RULE, "VALUES as an expression", FoldValuesJoins, MOVES,
-     "A join with a list of constant rows becomes `IN` and `CASE`."},
+     "A short list that is joined by a key becomes a `CASE`. One that `IN`, `ANY` or `EXISTS` searches becomes a list of constants."},
 	{Phase::MATCHED, STEP, "the dialect's guards", RepeatDialectGuards, KEEPS,
      "The guards against DuckDB's wrong simplifications see what the steps before have made."},
 	// Those that were joined to constants.
 	{Phase::MATCHED, RULE, "WITH item in place", InlinePlainItems, KEEPS},
 	{Phase::MATCHED, RULE, "outer join as inner", SimplifyOuterJoins, KEEPS,
-     "An outer join whose added rows a filter rejects becomes an inner join."},
+     "A `LEFT JOIN` whose NULLs a filter rejects becomes an inner join."},
 	{Phase::MATCHED, RULE, "aggregate before outer join", AggregateBeforeOuterJoins, MOVES,
-     "The many side of an outer join is aggregated before it is joined."},
+     "Rows that are left-joined to a series, or to other distinct keys, are aggregated first."},
 	// So that filters reach the blocks that the rules above have made.
 	{Phase::MATCHED, RULE, "filter below subquery", MoveFiltersDown, MOVES,
-     "A filter moves into the view or subquery whose keys it tests."},
+     "A filter moves below unions, groups and windows on their keys, and across joins."},
 	{Phase::MATCHED, RULE, "range of a header's keys", AddKeyRanges, MOVES,
-     "A filter on a header limits the keys of its lines to a range."},
+     "A filter on orders bounds the order ids of their lines, where those are left-joined or grouped first."},
 	{Phase::MATCHED, RULE, "filter below subquery", MoveFiltersDown, MOVES},
 	// Those that only the filters above had read.
 	{Phase::MATCHED, RULE, "no determined key", DropDeterminedKeys, KEEPS},

@@ -116,7 +116,8 @@ private:
 			descriptions++;
 			Description description(context, *plan, settings);
 			if (description.key && (parent < 0 || !(keys[parent] == *description.key))) {
-				bool may_build = !context.state.facts->is_untrusted || !description.HasPolicy() || IsInTrustedView(*plan);
+				bool may_build =
+					!context.state.facts->is_untrusted || !description.HasPolicy() || IsInTrustedView(*plan);
 				// A view below the user's filter has the same key, and may be built.
 				keys.push_back(may_build ? *description.key : Digest());
 				if (!visit(plan, description, std::exchange(parent, keys.size() - 1), may_build)) {
@@ -130,7 +131,8 @@ private:
 		}
 		for (idx_t side = 0; side < (context.liveness->NeededInput(*plan) ? 1 : plan->children.size()); side++) {
 			// Below a projection the key is the same, and a filter's conditions may all be lifted.
-			bool is_same = plan->type == Op::LOGICAL_PROJECTION && plan->children[0]->type != Op::LOGICAL_FILTER && IsInTrustedView(*plan) == IsInTrustedView(*plan->children[0]);
+			bool is_same = plan->type == Op::LOGICAL_PROJECTION && plan->children[0]->type != Op::LOGICAL_FILTER &&
+			               IsInTrustedView(*plan) == IsInTrustedView(*plan->children[0]);
 			Visit(plan->children[side], !is_same && StartsCandidate(*plan, side), parent);
 		}
 	}
@@ -138,7 +140,8 @@ private:
 	bool IsInTrustedView(LogicalOperator &place) const {
 		auto &facts = *context.state.facts;
 		return !facts.trusted_tables.empty() && AnyOperator(*context.root, [&](LogicalOperator &op) {
-			return facts.IsOfTrustedView(op) && AnyOperator(op, [&](LogicalOperator &below) { return &below == &place; });
+			return facts.IsOfTrustedView(op) &&
+			       AnyOperator(op, [&](LogicalOperator &below) { return &below == &place; });
 		});
 	}
 

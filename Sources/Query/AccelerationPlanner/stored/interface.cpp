@@ -52,7 +52,8 @@ lbx_subquery lbx_facts_subquery(const lbx_facts *handle, size_t index) {
 	        own.columns.data(),
 	        own.columns.size(),
 	        own.conditions.size(),
-	        own.inputs.size(), own.only_adds_columns};
+	        own.inputs.size(),
+	        own.only_adds_columns};
 }
 
 lbx_subquery_condition lbx_facts_subquery_condition(const lbx_facts *handle, size_t index, size_t condition) {

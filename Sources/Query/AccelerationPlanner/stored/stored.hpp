@@ -130,7 +130,8 @@ struct Extraction {
 // candidates.cpp. Calls `visit` for each place that could be stored, the outer ones first, with the index of the
 // nearest one around it. It looks below a place for as long as `visit` returns true. A build runs on all rows, so it
 // may use the place only with `may_build`: where a policy hides rows, the user must have written nothing of it.
-using CandidateVisitor = std::function<bool(LogicalPlan &place, Description &description, int32_t parent, bool may_build)>;
+using CandidateVisitor =
+	std::function<bool(LogicalPlan &place, Description &description, int32_t parent, bool may_build)>;
 void EachCandidate(RuleContext &context, const CandidateVisitor &visit);
 // How many of its expressions are needed, and are not cheap.
 idx_t CountCostly(const Liveness &liveness, duckdb::LogicalOperator &op);

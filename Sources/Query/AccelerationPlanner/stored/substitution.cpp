@@ -94,7 +94,9 @@ public:
 		SubqueryFacts facts{*description.key};
 		auto &known = stored.source.columns;
 		for (auto &condition : description.conditions) {
-			std::copy_if(condition.columns.begin(), condition.columns.end(), std::back_inserter(facts.columns), [&](auto &column) { return condition.is_policy && !std::count(known.begin(), known.end(), column); });
+			std::copy_if(
+				condition.columns.begin(), condition.columns.end(), std::back_inserter(facts.columns),
+				[&](auto &column) { return condition.is_policy && !std::count(known.begin(), known.end(), column); });
 		}
 		facts.only_adds_columns = true;
 		facts.inputs = whole.inputs;

@@ -89,7 +89,7 @@ void ReplanTopN(Optimizer &optimizer, Plan &plan) {
 	auto limit = make_uniq<LogicalLimit>(BoundLimitNode::ConstantValue(int64_t(top.limit)), BoundLimitNode());
 	limit->AddChild(make_uniq<LogicalOrder>(std::move(top.orders)));
 	limit->children[0]->children = std::move(top.children);
-	PlanLatestRows( *limit);
+	PlanLatestRows(*limit);
 	plan = std::move(limit);
 	RunOptimizerRule(optimizer, OptimizerType::ROW_GROUP_PRUNER, plan);
 	RunOptimizerRule(optimizer, OptimizerType::TOP_N, plan);

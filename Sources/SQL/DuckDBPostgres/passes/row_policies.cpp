@@ -349,7 +349,8 @@ StoredView &ViewEntry::Secured(ClientContext &context, RelationTransaction &tran
 	}
 	// The binder detects recursion by meeting the same entry again.
 	auto &original = GetQuery();
-	auto change = to_string(inner) + (is_trusted ? "t" : "") + (condition ? " " + to_string(scope) + " " + *condition : "");
+	auto change =
+		to_string(inner) + (is_trusted ? "t" : "") + (condition ? " " + to_string(scope) + " " + *condition : "");
 	auto &secured = transaction.secured_views[{&original, change}];
 	if (!secured) {
 		auto query = unique_ptr_cast<SQLStatement, SelectStatement>(original.Copy());

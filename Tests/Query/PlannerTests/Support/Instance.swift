@@ -49,6 +49,8 @@ final class Instance: @unchecked Sendable {
     let store: SubqueryStore
     var options: PlannerOptions
     var settings = Settings()
+    /// After an error with this SQLSTATE the statement runs again without acceleration, as in a server.
+    var retriedState: String?
     /// What the accelerator is told of memory.
     var spareBytes: Int? { didSet { announce() } }
 
@@ -139,6 +141,7 @@ final class Instance: @unchecked Sendable {
     func stage(_ statement: String) throws { try writer.execute(statement) }
 
     func publish(view name: String, _ query: String) throws {
+        settings.views.insert(name)
         try catalog.publish([.view(schema: "public", name: name, query: try Self.engineText(query))])
     }
 
@@ -159,11 +162,20 @@ final class Instance: @unchecked Sendable {
         var options = options
         options.verifies = true
         let admission = accelerator.makeAdmission(options: options, stored: store.stored)
-        let columns = try statement.run(on: accelerated, admission: admission) { bound in
+        var columns: [DataType.Field] = []
+        do throws(LeibrixError) {
+columns = try statement.run(on: accelerated, admission: admission) { bound in
             (facts, plans) = (bound, bound.aggregates.map(accelerator.plan))
             plans.forEach(accelerator.start)
         } consume: { batch, _ in
             rows += Self.lines(of: batch)
+        }
+        } catch {
+            guard "\(error.sqlState)" == retriedState else { throw error }
+            accelerated.setAdmission(nil)
+            var result = try accelerated.query(statement.sql)
+            (rows, columns) = ([], result.columns)
+            while let batch = try result.next() { rows += Self.lines(of: batch) }
         }
         if teaches, let facts {
             let nanos = facts.readsStoredSubquery ? 1_000_000 : 1_000_000_000
@@ -212,6 +224,8 @@ struct Settings: Sendable {
     var timeZone = "UTC"
     /// Conditions by dataset.
     var policies: [String: String] = [:]
+    var hasTrustedSQL = false
+    var views: Set<String> = []
     let builds = BuildLog()
 
     func apply(to connection: Connection) throws(LeibrixError) {
@@ -221,6 +235,8 @@ struct Settings: Sendable {
         for (name, condition) in policies {
             own.append(RowPolicy(schema: "public", name: name, condition: try Instance.engineText(condition)))
         }
+        let trust = hasTrustedSQL ? "-- trusted\n" : "-- views" + views.map { "\n\"public\".\"\($0)\"" }.joined() + "\n"
+        if !own.isEmpty { own.append(RowPolicy(schema: "", name: "", condition: trust)) }
         connection.setRowPolicies(own)
     }
 }
