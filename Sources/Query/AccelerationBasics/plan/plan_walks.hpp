@@ -71,6 +71,8 @@ bool FoldClock(ClientContext &context, duckdb::LogicalOperator &plan);
 string PlanKey(ClientContext &context, duckdb::LogicalOperator &plan);
 // volatility.cpp
 lbx_volatility VolatilityOf(duckdb::LogicalOperator &plan);
+// Replaces the date, and the clock truncated to an hour or more, by their values. Returns whether there were any.
+bool FoldCalendar(ClientContext &context, Bound &expression);
 void MarkClockFunctions(ClientContext &context);
 
 } // namespace lbx

@@ -11,6 +11,8 @@ static const std::unordered_map<string, AggregateProperties> &KnownAggregates() 
 		{{"sum", "sum_no_overflow", "lbx_scaled_sum"}, {Kind::SUM, true, false, true, true}},
 		{{"avg", "mean", "lbx_scaled_avg"}, {Kind::AVERAGE, true, false, true, true}},
 		{{"min", "max", "bool_and", "bool_or"}, {Kind::OTHER, true, true, true, true}},
+		{{"count_if", "countif"}, {Kind::OTHER, true, false, true, true}},
+		{{"any_value"}, {Kind::OTHER, false, true, true, true}},
 		{{"approx_count_distinct"}, {Kind::OTHER, true, true, false, false}},
 		{{"median", "quantile", "quantile_cont", "quantile_disc", "stddev", "stddev_samp", "stddev_pop", "variance",
 	      "var_samp", "var_pop"},

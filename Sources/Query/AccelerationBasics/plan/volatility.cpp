@@ -99,4 +99,36 @@ void MarkClockFunctions(ClientContext &context) {
 	}
 }
 
+// Whether it is the date, or the clock truncated to an hour or more, under any conversions between times.
+static bool IsCalendarValue(const Expression &expression) {
+	if (expression.GetExpressionClass() == ExpressionClass::BOUND_CAST && TicksPerDay(expression.return_type) &&
+	    IsCalendarValue(*expression.Cast<BoundCastExpression>().child)) {
+		return true;
+	}
+	if (FunctionName(expression) != "date_trunc") {
+		return ChangesByMinute(expression);
+	}
+	auto &arguments = expression.Cast<BoundFunctionExpression>().children;
+	auto unit = arguments[0]->GetExpressionClass() == ExpressionClass::BOUND_CAST
+	                ? ConstantText(*arguments[0]->Cast<BoundCastExpression>().child)
+	                : ConstantText(*arguments[0]);
+	return UnitMicros(unit) >= Interval::MICROS_PER_HOUR &&
+	       (IsTransactionTime(*arguments[1]) || IsCalendarValue(*arguments[1]));
+}
+
+bool FoldCalendar(ClientContext &context, Bound &expression) {
+	if (Value value; IsCalendarValue(*expression) && expression->IsFoldable() &&
+	                 ExpressionExecutor::TryEvaluateScalar(context, *expression, value)) {
+		auto place = expression->GetQueryLocation();
+		expression = make_uniq<BoundConstantExpression>(std::move(value));
+		// The dialect tells by it whether a cast around it was written.
+		expression->SetQueryLocation(place);
+		return true;
+	}
+	bool has_folded = false;
+	ExpressionIterator::EnumerateChildren(*expression,
+	                                      [&](Bound &child) { has_folded |= FoldCalendar(context, child); });
+	return has_folded;
+}
+
 } // namespace lbx

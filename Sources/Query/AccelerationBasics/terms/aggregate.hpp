@@ -211,6 +211,11 @@ duckdb::AggregateFunction MergeCatalogFunction();
 Bound FinishCall(const duckdb::BoundAggregateExpression &call);
 duckdb::ScalarFunction FinishCatalogFunction();
 
+// modes.cpp. A call of mode() over values that stand for `count` rows each.
+bool CanMergeMode(const duckdb::BoundAggregateExpression &call);
+Bound MergeMode(const duckdb::BoundAggregateExpression &call, Bound value, Bound count);
+duckdb::AggregateFunction ModeFunction();
+
 } // namespace lbx
 
 struct lbx_aggregate {

@@ -294,6 +294,27 @@ Bound TermSplitter::SplitSum(BoundAggregateExpression &call, MergeOptions::Kind 
 	return MakeMerge(options, Arguments(std::move(value), std::move(count), std::move(scale)), call.return_type);
 }
 
+// Unlike a count it is NULL where all its conditions are.
+Bound TermSplitter::SplitCountIf(BoundAggregateExpression &call) {
+	auto tested = call.children[0].get();
+	if (auto kind = tested->GetExpressionType();
+	    kind >= ExpressionType::COMPARE_EQUAL && kind <= ExpressionType::COMPARE_GREATERTHANOREQUALTO) {
+		// The kernels count a column's values without computing the comparison.
+		auto &sides = tested->Cast<BoundComparisonExpression>();
+		bool is_strict =
+			ConstantOf(*sides.right) && !ConstantOf(*sides.right)->IsNull() && !sides.left->return_type.IsNested();
+		tested = is_strict ? sides.left.get() : tested;
+	}
+	auto constant = [](Value value) -> Bound { return make_uniq<BoundConstantExpression>(std::move(value)); };
+	Bound has_any = make_uniq<BoundComparisonExpression>(
+		ExpressionType::COMPARE_GREATERTHAN, Count(OnlyWhere(call.filter, tested->Copy())), constant(Value::BIGINT(0)));
+	auto count =
+		CastTo(context, Count(OnlyWhere(call.filter, OnlyWhere(call.children[0], EveryRow()))), LogicalType::HUGEINT);
+	auto arguments =
+		Arguments(OnlyWhere(has_any, std::move(count)), constant(Value::BIGINT(1)), constant(Value::INTEGER(0)));
+	return MakeMerge({MergeOptions::SUM}, std::move(arguments), call.return_type);
+}
+
 // Integers that are less than 2^32 apart differ in their low 32 bits.
 bool TermSplitter::FitsBitmap(const Expression &argument) const {
 	if (argument.GetExpressionClass() == ExpressionClass::BOUND_CASE) {
@@ -333,7 +354,8 @@ bool TermSplitter::FitsBitmap(const Expression &argument) const {
 bool TermSplitter::IsExtreme(const BoundAggregateExpression &call) const {
 	auto &name = call.function.name;
 	auto &type = call.children[0]->return_type;
-	if (name != "min" && name != "max") {
+	// The greatest value is as good as any other.
+	if (name != "min" && name != "max" && name != "any_value") {
 		return splits_exactly && (name == "bool_and" || name == "bool_or");
 	}
 	// Workers of an earlier release have no measure of texts.
@@ -360,6 +382,13 @@ void TermSplitter::SplitCall(Bound &expression) {
 		expression = SplitSum(call, is_sum ? MergeOptions::SUM : MergeOptions::AVERAGE);
 	} else if (is_plain && (is_sum || is_average) && IsOpen(type)) {
 		SplitNumericSum(expression, argument(), is_sum ? MergeOptions::SUM : MergeOptions::AVERAGE);
+	} else if (is_plain && is_single && (name == "count_if" || name == "countif")) {
+		expression = SplitCountIf(call);
+	} else if (name == "mode" && CanMergeMode(call) && !aggregate.is_computed_elsewhere) {
+		reads_groups = true;
+		auto value = argument();
+		Split(value);
+		expression = MergeMode(call, std::move(value), Count(EveryRow()));
 	} else if (is_sum && IsOpen(type)) {
 		// As in a symmetric aggregate. Each term would compute the hashes anew, which the plain plan does once.
 		declined = Obstacle::DISTINCT_SUM;

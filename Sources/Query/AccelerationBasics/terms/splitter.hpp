@@ -78,6 +78,7 @@ private:
 	bool IsPrivate(const Expression &expression) const;
 	bool HasSample() const;
 	Bound SplitCount(Bound argument);
+	Bound SplitCountIf(duckdb::BoundAggregateExpression &call);
 	Bound Reference(idx_t term) const;
 	Bound Count(Bound argument);
 	int64_t Grain(const Expression &expression) const;

@@ -1,6 +1,7 @@
 // These files are compiled as one translation unit.
 #include "../terms/aggregate.cpp"
 #include "../terms/merge.cpp"
+#include "../terms/modes.cpp"
 #include "../terms/numeric_sums.cpp"
 #include "../terms/ordering.cpp"
 #include "../terms/private_terms.cpp"

@@ -39,6 +39,7 @@ public:
 };
 
 // In the order of pipeline/rewrites.cpp.
+void FoldCurrentDate(RuleContext &context);
 void InlineSingleItems(RuleContext &context);
 void DropInnerSorts(RuleContext &context);
 void SimplifyNullSafeJoins(RuleContext &context);
@@ -53,6 +54,7 @@ void SimplifyOuterJoins(RuleContext &context);
 void AggregateBeforeOuterJoins(RuleContext &context);
 void MoveFiltersDown(RuleContext &context);
 void AddKeyRanges(RuleContext &context);
+void MergeAggregates(RuleContext &context);
 
 // A copy with the same column ids under a new table index.
 LogicalPlan CopyScan(duckdb::Binder &binder, const duckdb::LogicalGet &scan);

@@ -69,8 +69,12 @@ constexpr auto RULE = Rewrite::RULE, FAST_PATH = Rewrite::FAST_PATH, STEP = Rewr
 constexpr auto KEEPS = Rewrite::KEEPS_CONDITIONS, MOVES = Rewrite::MOVES_CONDITIONS;
 
 constexpr Rewrite REWRITES[] = {
+	{Phase::WRITTEN, RULE, "date as a literal", FoldCurrentDate, KEEPS,
+     "`current_date`, and `now()` truncated to an hour or more, become literals, so that a view which follows the "
+     "clock can be stored."},
 	{Phase::WRITTEN, RULE, "WITH item in place", InlineSingleItems, KEEPS,
-     "An item takes the place of its only reader. A filtered scan is copied for several readers, unless that repeats a costly expression."},
+     "An item takes the place of its only reader. A filtered scan is copied for several readers, unless that repeats a "
+     "costly expression."},
 	{Phase::WRITTEN, RULE, "no inner sort", DropInnerSorts, KEEPS,
      "An `ORDER BY` whose order nothing can observe is dropped."},
 	{Phase::WRITTEN, FAST_PATH, "stored subquery", PlanStoredSubqueries, MOVES,
@@ -84,11 +88,14 @@ constexpr Rewrite REWRITES[] = {
 	// Its other readers may have gone by now.
 	{Phase::BOUND, RULE, "WITH item in place", InlineSingleItems, KEEPS},
 	{Phase::BOUND, RULE, "subquery as a join", JoinSubqueries, MOVES,
-     "An aggregate or `LIMIT 1` that is correlated by equalities becomes a grouped join, and a `LATERAL` that only filters becomes a plain one."},
+     "An aggregate or `LIMIT 1` that is correlated by equalities becomes a grouped join, and a `LATERAL` that only "
+     "filters becomes a plain one."},
 	{Phase::BOUND, RULE, "no determined key", DropDeterminedKeys, KEEPS,
-     "A key of `GROUP BY` that nobody reads is dropped if other keys determine it, as an id determines its row's columns."},
+     "A key of `GROUP BY` that nobody reads is dropped if other keys determine it, as an id determines its row's "
+     "columns."},
 	{Phase::BOUND, RULE, "subquery as a lookup", LookUpLaterals, MOVES,
-     "An aggregate or `LIMIT 1` that compares the outer row with a dataset of at most 8,192 rows, such as \"the rate that was valid then\", is computed once for each class of outer values, and looked up."},
+     "An aggregate or `LIMIT 1` that compares the outer row with a dataset of at most 8,192 rows, such as \"the rate "
+     "that was valid then\", is computed once for each class of outer values, and looked up."},
 
 	{Phase::TRANSLATED, FAST_PATH, "latest rows first", ReadLatestRowsFirst, KEEPS,
      "`ORDER BY` the time with a `LIMIT` reads the best row groups first, and skips the others."},
@@ -102,7 +109,8 @@ constexpr Rewrite REWRITES[] = {
 	{Phase::MATCHED, RULE, "one-row join as constants", FoldOneRowJoins, KEEPS,
      "A one-row item or `VALUES`, or a dataset's `min` or `max`, becomes constants, so that it can bound the time."},
 	{Phase::MATCHED, RULE, "VALUES as an expression", FoldValuesJoins, MOVES,
-     "A short list that is joined by a key becomes a `CASE`. One that `IN`, `ANY` or `EXISTS` searches becomes a list of constants."},
+     "A short list that is joined by a key becomes a `CASE`. One that `IN`, `ANY` or `EXISTS` searches becomes a list "
+     "of constants."},
 	{Phase::MATCHED, STEP, "the dialect's guards", RepeatDialectGuards, KEEPS,
      "The guards against DuckDB's wrong simplifications see what the steps before have made."},
 	// Those that were joined to constants.
@@ -119,6 +127,9 @@ constexpr Rewrite REWRITES[] = {
 	{Phase::MATCHED, RULE, "filter below subquery", MoveFiltersDown, MOVES},
 	// Those that only the filters above had read.
 	{Phase::MATCHED, RULE, "no determined key", DropDeterminedKeys, KEEPS},
+	{Phase::MATCHED, RULE, "aggregates merged", MergeAggregates, MOVES,
+     "A sum of sums or counts, or an extreme of extremes, is computed from the rows, unless something filters or "
+     "groups by the inner results. Sums of floats may round differently."},
 	// One walk from the scans upwards chooses them, since each may read the result of another.
 	{Phase::MATCHED, STEP, "aggregates and rankings", MatchFastPaths, KEEPS,
      "Chooses among the ten fast paths that follow."},

@@ -127,6 +127,53 @@ bool Attempt(JoinSearch &search, FactsState &state, const char *name, const std:
 	return !obstacle;
 }
 
+// The order whose first rows in each group decide all calls: arg_max and max by one value, or their minimums.
+std::optional<BoundOrderByNode> OrderOfExtremes(LogicalAggregate &aggregate, LogicalOperator &scan) {
+	static const std::set<string> least{"min", "arg_min", "argmin", "min_by"},
+		greatest{"max", "arg_max", "argmax", "max_by"};
+	std::optional<BoundOrderByNode> order;
+	bool has_argument = false;
+	for (auto &expression : aggregate.expressions) {
+		auto &call = expression->Cast<BoundAggregateExpression>();
+		auto &name = call.function.name;
+		bool is_plain = name == "min" || name == "max";
+		if (!(least.count(name) || greatest.count(name)) || call.filter || call.children.size() != (is_plain ? 1 : 2)) {
+			return {};
+		}
+		// A row whose argument is NULL is skipped, and a later one would decide.
+		auto origin = OriginOf(*aggregate.children[0], *call.children[0]);
+		if (!is_plain &&
+		    (origin.scan != &scan || ScanOf(scan)->Known()->ColumnStatistics(origin.column)->CanHaveNull())) {
+			return {};
+		}
+		BoundOrderByNode own(least.count(name) ? OrderType::ASCENDING : OrderType::DESCENDING,
+		                     OrderByNullType::NULLS_LAST, call.children.back()->Copy());
+		if (order && !order->Equals(own)) {
+			return {};
+		}
+		order = std::move(own);
+		has_argument |= !is_plain;
+	}
+	return has_argument ? std::move(order) : std::nullopt;
+}
+
+void PlanExtremes(JoinSearch &search, FactsState &state, LogicalAggregate &aggregate) {
+	auto path = FindPath(aggregate.children[0]);
+	auto order =
+		HasPlainGroups(aggregate) && HasScan(search, path) ? OrderOfExtremes(aggregate, **path[0]) : std::nullopt;
+	if (!order) {
+		return;
+	}
+	Ranking ranking{{}, {&*order}, 1};
+	for (auto &key : aggregate.groups) {
+		ranking.partition.push_back(key.get());
+	}
+	Attempt(search, state, parts::FIRST_ROWS,
+	        [&] { return JoinBestValues(search, state, path, ranking, search.options.merged_groups_max); }) ||
+		(search.may_derive &&
+	     Attempt(search, state, parts::ORDERED_ROWS, [&] { return ScanFirstRows(search, state, path, ranking); }));
+}
+
 bool OrdersByTime(JoinSearch &search, const Path &path, const Ranking &ranking) {
 	auto scan = ScanOf(**path[0]);
 	search.Restart();
@@ -138,6 +185,9 @@ bool OrdersByTime(JoinSearch &search, const Path &path, const Ranking &ranking) 
 } // namespace
 
 void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan) {
+	if (plan->type == LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY) {
+		return PlanExtremes(search, state, plan->Cast<LogicalAggregate>());
+	}
 	Ranking ranking;
 	if (plan->type == LogicalOperatorType::LOGICAL_WINDOW) {
 		bool may_order = HasScan(search, FindPath(plan->children[0])) || IsWorthDeriving(search, state, *plan);

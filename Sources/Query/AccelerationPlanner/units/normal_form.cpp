@@ -1,10 +1,12 @@
 // These files are compiled as one translation unit.
 #include "../normal_form/class_joins.cpp"
 #include "../normal_form/constant_relations.cpp"
+#include "../normal_form/current_date.cpp"
 #include "../normal_form/determined_keys.cpp"
 #include "../normal_form/filters.cpp"
 #include "../normal_form/inner_sorts.cpp"
 #include "../normal_form/key_ranges.cpp"
+#include "../normal_form/merged_aggregates.cpp"
 #include "../normal_form/null_safe_joins.cpp"
 #include "../normal_form/outer_joins.cpp"
 #include "../normal_form/subqueries.cpp"

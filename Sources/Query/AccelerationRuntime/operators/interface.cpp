@@ -20,7 +20,7 @@ char *lbx_acceleration_install(duckdb_connection connection) {
 			info.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
 			catalog.CreateTableFunction(context, info);
 		}
-		for (auto function : {MergeCatalogFunction(), CollectorCatalogFunction()}) {
+		for (auto function : {MergeCatalogFunction(), CollectorCatalogFunction(), ModeFunction()}) {
 			CreateAggregateFunctionInfo info(std::move(function));
 			info.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
 			catalog.CreateFunction(context, info);

@@ -164,8 +164,8 @@ final class Instance: @unchecked Sendable {
         let admission = accelerator.makeAdmission(options: options, stored: store.stored)
         var columns: [DataType.Field] = []
         do throws(LeibrixError) {
-columns = try statement.run(on: accelerated, admission: admission) { bound in
-            (facts, plans) = (bound, bound.aggregates.map(accelerator.plan))
+            columns = try statement.run(on: accelerated, admission: admission) { bound in
+                (facts, plans) = (bound, bound.aggregates.map(accelerator.plan))
             plans.forEach(accelerator.start)
         } consume: { batch, _ in
             rows += Self.lines(of: batch)
