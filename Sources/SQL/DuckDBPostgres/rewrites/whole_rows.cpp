@@ -156,6 +156,7 @@ bool ShapeScalar(Tree &expression, ClientContext &context) {
 
 // Functions of whole rows
 
+// The fields of a struct have its selection already, so they are indexed by the same row as the struct.
 static idx_t CountNulls(const Values &values, idx_t row) {
 	auto place = values.unified.sel->get_index(row);
 	if (!values.unified.validity.RowIsValid(place)) {
@@ -163,7 +164,7 @@ static idx_t CountNulls(const Values &values, idx_t row) {
 	}
 	idx_t count = 0;
 	for (auto &field : values.children) {
-		count += !field.unified.validity.RowIsValid(field.unified.sel->get_index(place));
+		count += !field.unified.validity.RowIsValid(field.unified.sel->get_index(row));
 	}
 	return count;
 }

@@ -224,7 +224,7 @@ std::optional<string> WrittenText(const LogicalType &type, const Values &values,
 		auto &fields = StructType::GetChildTypes(type);
 		for (idx_t i = 0; i < fields.size(); i++) {
 			result += i == 0 ? "" : ",";
-			if (auto item = WrittenText(fields[i].second, values.children[i], place)) {
+			if (auto item = WrittenText(fields[i].second, values.children[i], row)) {
 				AppendItem(result, *item, true);
 			}
 		}
@@ -265,7 +265,8 @@ string WrittenJson(const LogicalType &type, const Values &values, idx_t row, con
 		auto &fields = StructType::GetChildTypes(type);
 		for (idx_t i = 0; i < fields.size(); i++) {
 			auto name = fields[i].first.empty() ? "f" + std::to_string(i + 1) : fields[i].first;
-			result += (i == 0 ? "" : comma) + Json::String(name).ToText() + ":" + WrittenJson(fields[i].second, values.children[i], place);
+			result += (i == 0 ? "" : comma) + Json::String(name).ToText() + ":" +
+			          WrittenJson(fields[i].second, values.children[i], row);
 		}
 		return "{" + result + "}";
 	}
