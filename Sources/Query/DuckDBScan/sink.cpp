@@ -1,6 +1,7 @@
 // COPY (query) TO 'key' (FORMAT lbx_sink): the rows of a query, handed to callbacks on all of DuckDB's threads.
 #include "engine.hpp"
 
+#include "duckdb/common/vector_operations/vector_operations.hpp"
 #include "duckdb/catalog/catalog.hpp"
 #include "duckdb/function/copy_function.hpp"
 #include "duckdb/parser/parsed_data/copy_info.hpp"
@@ -118,7 +119,16 @@ static void GatherDictionary(Vector &column, idx_t count) {
 
 static void FlattenDeep(Vector &column, idx_t count) {
 	GatherDictionary(column, count);
-	column.Flatten(count);
+	// A field that an older file lacks is a constant, also among the elements of lists. Those may be more than a
+	// vector's rows, and the engine's Flatten, which descends into a flat vector, would write past the constant's
+	// validity.
+	if (column.GetVectorType() == VectorType::CONSTANT_VECTOR && count > STANDARD_VECTOR_SIZE) {
+		Vector flat(column.GetType(), count);
+		VectorOperations::Copy(column, flat, count, 0, 0);
+		column.Reference(flat);
+	} else if (column.GetVectorType() != VectorType::FLAT_VECTOR) {
+		column.Flatten(count);
+	}
 	switch (column.GetType().InternalType()) {
 	case PhysicalType::LIST:
 		return FlattenDeep(ListVector::GetEntry(column), ListVector::GetListSize(column));
