@@ -8,8 +8,9 @@ struct EpochAdvice {
     private static let tableRowsMin: Int64 = 1_000_000
     private static let epochRowsMin: Int64 = 50_000
     private static let epochsMax: Int64 = 1_000
+    /// With their hours.
     private static let granularities: KeyValuePairs<String, Int64> = [
-        "day": 1, "week": 7, "month": 30, "3 months": 91, "12 months": 365,
+        "hour": 1, "day": 24, "week": 7 * 24, "month": 30 * 24, "3 months": 91 * 24, "12 months": 365 * 24,
     ]
     /// Times that change later would move rows between epochs.
     private static let unlikely = ["update", "modif", "delete", "expir", "birth", "last_", "end_", "due"]
@@ -31,8 +32,9 @@ struct EpochAdvice {
         let most = min(rows / Self.epochRowsMin, Self.epochsMax)
         let times = columns.filter { TimeKind($0.type) != nil }
         for candidate in times.sorted(by: { rank($0.foldedName) < rank($1.foldedName) }) {
-            guard let days = try Self.days(of: candidate, table, connection),
-                let fit = Self.granularities.first(where: { days / $0.value < most })
+            let possible = Self.granularities.dropFirst(candidate.type.base == .date ? 1 : 0)
+            guard let hours = try Self.hours(of: candidate, table, connection),
+                let fit = possible.first(where: { hours / $0.value < most })
             else { continue }
             (column, granularity) = (candidate.name, fit.key)
             return
@@ -41,14 +43,21 @@ struct EpochAdvice {
     }
 
     /// From the first value to the last, by the source's statistics where it has them.
-    private static func days(of column: ColumnDefinition, _ table: SourceTable, _ connection: Connection)
+    private static func hours(of column: ColumnDefinition, _ table: SourceTable, _ connection: Connection)
         throws(LeibrixError) -> Int64?
     {
         if let span = table.ranges[column.foldedName]?.integerSpan {
-            return Int64(clamping: column.type.base == .date ? span : span / 86_400_000_000)
+            let ticksPerSecond: UInt128 =
+                switch column.type.base {
+                case .timestampSeconds: 1
+                case .timestampMillis: 1_000
+                case .timestampNanos: 1_000_000_000
+                default: 1_000_000
+                }
+            return Int64(clamping: column.type.base == .date ? span * 24 : span / ticksPerSecond / 3_600)
         }
         let cell = sqlIdentifier(column.name)
-        let sql = "SELECT date_diff('day', min(\(cell))::DATE, max(\(cell))::DATE) FROM \(try table.whole())"
+        let sql = "SELECT date_diff('hour', min(\(cell))::TIMESTAMP, max(\(cell))::TIMESTAMP) FROM \(try table.whole())"
         return try connection.rows(sql).first?.first?.int64
     }
 }
