@@ -13,6 +13,8 @@ package struct Analysis: Sendable {
     package var meanings: [Int: TokenMeaning] = [:]
     /// Those of them that no leniency of the engine's may take the place of.
     package var required: Set<Int> = []
+    /// Further meanings, for a statement that cannot be planned without them: names as fields of an unnested struct.
+    package var elementFields: [Int: TokenMeaning] = [:]
     /// The first number that stands where a condition belongs: its type's name, and its first byte or -1.
     package var numericCondition: (type: String, position: Int)?
 

@@ -32,6 +32,7 @@ extension QueryAnalyzer {
             }
             if let name = names.last, scope.hasTwin(of: name) { separateTwin(names, at: expression.position, scope) }
             let found = scope.column(names)
+            if found == nil { noteElementField(names, at: expression.position, scope) }
             if let cast = found?.cast, expression.position >= 0 { analysis.meanings[expression.position] = .cast(cast) }
             return found.map { Typed($0) } ?? Typed(nil, names.last.map { .written($0) } ?? .own(nil))
         case .star(let names, _):

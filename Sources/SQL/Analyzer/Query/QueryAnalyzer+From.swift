@@ -31,6 +31,11 @@ extension QueryAnalyzer {
             name = name ?? values.first?.column.name
             let own = defined.isEmpty ? rows(of: values, alias: item.alias?.name) : defined.map { AnalyzedColumn(name: $0.name, type: namespace.type($0.type)) }
             columns = own.map { $0 + (hasOrdinality ? [AnalyzedColumn(name: "ordinality", type: SQLType(PostgresOID.int8))] : []) }
+            if own == nil, Self.offersFields(calls, alias: item.alias) {
+                var elements = Sources(name: name ?? "unnest", columns: nil)
+                elements.relations[0].offersFields = true
+                return elements
+            }
         case .join(let syntax):
             let joined = join(syntax, outer, left: left)
             if item.alias == nil { return joined }

@@ -72,6 +72,11 @@ extension QueryAnalyzer {
         sources.isOfHaving = !select.groups.isEmpty
         if let having = select.having { conditions([having], outer.adding(sources)) }
         for key in order + select.groups + (select.distinct ?? []) {
+            if case .column(let names) = key.kind,
+                !select.targets.contains(where: { [$0.name] == names || [$0.computedName] == names })
+            {
+                noteElementField(names, at: key.position, scope)
+            }
             // A name by itself may be a label.
             if case .column(let names) = key.kind { uses?.note(key: names, at: key.position, among: values, scope) } else { _ = expression(key, scope) }
         }

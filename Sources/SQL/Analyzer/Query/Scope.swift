@@ -10,6 +10,8 @@ struct Sources {
         var columns: [AnalyzedColumn]?
         /// Of a change's table: the engine's relation has more columns than these.
         var hasHidden = false
+        /// An unnest whose one column, of the same name, may be a struct.
+        var offersFields: Bool = false
     }
 
     var relations: [Relation] = []
@@ -105,6 +107,17 @@ struct Scope {
         let isLured = !nearer.isEmpty && levels[depth...].contains(where: lures) || levels[depth].isOfHaving && lures(levels[depth])
         guard owners.count == 1, isLured, !nearer.contains(where: { $0.relations.contains { $0.name == owners[0].name } }) else { return nil }
         return owners[0].name
+    }
+
+    /// The nearest unnest of which a name may be a field. nil if it may be anything else, or a field of several.
+    func element(offering name: String) -> String? {
+        let nearest = levels.last { $0.relations.contains(where: \.offersFields) }?.relations.filter(\.offersFields)
+        guard let nearest, nearest.count == 1, name != "ordinality", relation([name]) == nil else { return nil }
+        let isNoColumn = levels.allSatisfy { level in
+            level.columns.places(of: name, \.name).isEmpty
+                && level.relations.allSatisfy { $0.columns != nil || $0.offersFields }
+        }
+        return isNoColumn ? nearest[0].name : nil
     }
 
     /// Whether a name by itself is no column for certain.

@@ -18,12 +18,19 @@ extension QueryPlanner {
         func text(_ meanings: [Int: TokenMeaning]) -> SQLText {
             var text = parsed.text
             text.notes.meanings = Dictionary(uniqueKeysWithValues: meanings.map { ($0 + (range?.lowerBound ?? 0), $1) })
-            text.notes.labelsItems = meanings.count == analysis.meanings.count
+            text.notes.labelsItems = meanings.count >= analysis.meanings.count
             return text
         }
         do throws(LeibrixError) {
             return try await plan(ParsedQuery(parsed, text(analysis.meanings), analysis: analysis))
         } catch {
+            // Only now, so that a name which the engine finds as it is written keeps its meaning.
+            if error.sqlState.hasPrefix("42"), !analysis.elementFields.isEmpty {
+                let meanings = analysis.meanings.merging(analysis.elementFields) { own, _ in own }
+                if let planned = try? await plan(ParsedQuery(parsed, text(meanings), analysis: analysis)) {
+                    return planned
+                }
+            }
             guard error.isOfMeaning, analysis.meanings.count > analysis.required.count || !analysis.wantedTypes.isEmpty else { throw error }
             return try await plan(
                 ParsedQuery(parsed, text(analysis.meanings.filter { analysis.required.contains($0.key) }), analysis: Analysis(columns: analysis.columns)))
