@@ -14,7 +14,7 @@ from pathlib import Path
 
 import duckdb
 
-from . import changing, report
+from . import changing, report, whole_cost
 from .peers import ROOT
 from .runner import Options, PhaseResult, WorkloadRun
 from .workload import LIVE_TABLES, STORAGES, Phase, Workload
@@ -29,7 +29,7 @@ def parse_arguments() -> argparse.Namespace:
     add = parser.add_argument
     add("workloads", nargs="*", metavar="WORKLOAD", help=f"{', '.join(GENERATED)} or shop (default: all that can run)")
     add("--binary", type=Path, default=ROOT / ".build/release/leibrix", help="the server (default: the release build)")
-    add("--scale", type=float, default=1, help="of the data; at 1 a workload has 2 to 20 million rows (default 1)")
+    add("--scale", type=float, default=1, help="of the data; at 1 a workload has 1 to 20 million rows (default 1)")
     add("--storage", choices=STORAGES, help=f"only this one; {LIVE_TABLES} get new rows (default: all)")
     add("--threads", type=int, default=len(os.sched_getaffinity(0)), help="of each system (default: processors)")
     add("--only", type=re.compile, default="", metavar="PATTERN", help="only the queries whose names match")
@@ -43,6 +43,7 @@ def parse_arguments() -> argparse.Namespace:
         metavar="SECONDS",
         help="only erp on tables with 100 changes a second, for three periods of this max_staleness, and then at 0",
     )
+    add("--loads", type=int, metavar="N", help="the whole cost of N page loads, with the background's CPU time")
     add("--plans", action="store_true", help="keep each query's EXPLAIN with its times")
     add("--rtabench", type=Path, metavar="DIR", help="a checkout of timescale/rtabench, whose queries shop runs")
     add("--cache", type=Path, default=ROOT / ".build/bench", help="for rows and queries' times (default .build/bench)")
@@ -50,6 +51,8 @@ def parse_arguments() -> argparse.Namespace:
     arguments = parser.parse_intermixed_args()
     if arguments.changing is not None and (arguments.changing < 1 or arguments.workloads != ["erp"]):
         parser.error("--changing needs at least 1 second, and the workload erp alone")
+    if arguments.loads is not None and (arguments.loads < 1 or arguments.changing or arguments.storage == LIVE_TABLES):
+        parser.error("--loads needs at least 1 load, and rows that do not change")
     arguments.workloads = arguments.workloads or [*GENERATED] + ["shop"] * bool(arguments.rtabench)
     if unknown := set(arguments.workloads) - {*GENERATED, "shop"}:
         parser.error(f"there is no workload {min(unknown)}; there are {', '.join(GENERATED)} and shop")
@@ -116,7 +119,10 @@ def main() -> int:
     if not workloads and arguments.storage == LIVE_TABLES:
         sys.exit(f"only web gets new rows, which {LIVE_TABLES} need")
     if not workloads:
-        sys.exit("mart-numeric runs on tables only: Parquet has no numeric without a precision")
+        sys.exit("mart-numeric runs on tables only, and arcade and lettings on datasets only")
+    if arguments.loads:
+        are_right = [whole_cost.measure(workload, options, arguments.loads) for workload in workloads.values()]
+        return 0 if all(are_right) else 1
     everything: list[PhaseResult] = []
     for name, workload in workloads.items():
         original = name.partition("-")[0]

@@ -116,9 +116,9 @@ class Server:
     def explain(self, sql: str) -> str:
         return "\n".join(str(row[-1]) for row in self._execute("EXPLAIN " + sql))
 
-    def wait_for_background_work(self) -> tuple[float, bool]:
+    def wait_for_background_work(self, seconds: float = BUILD_WAIT_S) -> tuple[float, bool]:
         """Returns the CPU milliseconds that it took, and whether the server came to rest."""
-        start, deadline, quiet_s = self.cpu_ms(), time.monotonic() + BUILD_WAIT_S, 0
+        start, deadline, quiet_s = self.cpu_ms(), time.monotonic() + seconds, 0
         while quiet_s < QUIET_S and time.monotonic() < deadline:
             before = self.cpu_ms()
             time.sleep(1)

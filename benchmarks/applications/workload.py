@@ -87,11 +87,13 @@ class Workload:
     feed: Feed | None = None
     changes: Sequence[Feed] = ()
     """For --changing, which repeats their rows."""
+    is_nested: bool = False
+    """It has a lake's structs and maps, and so runs on datasets only."""
 
     def runs_on(self, storage: str) -> bool:
         if storage == LIVE_TABLES:
             return self.feed is not None
-        return storage == TABLES or not any(table.numeric for table in self.tables)
+        return not self.is_nested if storage == TABLES else not any(table.numeric for table in self.tables)
 
 
 def scaled(count: int, scale: float, least: int = 1) -> int:

@@ -78,7 +78,7 @@ def answers():
     if os.environ.get("LEIBRIX_SOAK"):
         return passes("--check")
     passes("--check", "--storage", "datasets", "web", "ssb", "mart", "explore", "grafana", "devops", "iot")
-    passes("--check", "--storage", "datasets", "erp", "usage", "billing", "desk")
+    passes("--check", "--storage", "datasets", "erp", "usage", "billing", "desk", "freight", "arcade", "lettings")
     passes("--check", "--storage", "tables", "ssb")
     passes("--check", "--only", "looker", "mart-numeric")
 
@@ -92,6 +92,13 @@ def measures():
     means = [figure for figure in result["figures"] if figure["name"].endswith("CPU time, geometric mean")]
     assert len(means) == 2 and all(figure["ratio"] > 0 for figure in means), means
     assert [figure["ratio"] > 0 for figure in result["figures"] if figure["name"].endswith("stored rows")] == [True]
+
+
+@checked
+def whole_cost():
+    """page loads are reported with all of the server's CPU time"""
+    result = bench("lettings", "--loads", "1", "--only", "warden")
+    assert result.returncode == 0 and float(result.stdout.rpartition("whole cost ")[2]) > 0, result.stdout
 
 
 @checked

@@ -2,7 +2,7 @@ from collections.abc import Callable
 from functools import partial
 
 from ..workload import Workload
-from . import billing, desk, devops, erp, explore, grafana, iot, mart, ssb, usage, web
+from . import arcade, billing, desk, devops, erp, explore, freight, grafana, iot, lettings, mart, ssb, usage, web
 
 # By name, from a scale. Shop is not among them: its queries are another project's.
 GENERATED: dict[str, Callable[[float], Workload]] = {
@@ -19,4 +19,7 @@ GENERATED: dict[str, Callable[[float], Workload]] = {
     "usage": usage.workload,
     "billing": billing.workload,
     "desk": desk.workload,
+    "freight": freight.workload,
+    "arcade": arcade.workload,
+    "lettings": lettings.workload,
 }

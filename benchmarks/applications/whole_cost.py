@@ -1,0 +1,46 @@
+"""Page loads as a new server meets them. All of the server's CPU time counts, that of its learning too."""
+
+import contextlib
+import dataclasses
+from statistics import geometric_mean
+
+from .lake import write_lake
+from .peers import DuckDB
+from .runner import Options, draw_steps, find_mismatch
+from .server import serving
+from .workload import TABLES, Phase, Workload
+
+# A reader looks at the page for a while. The pause ends earlier if the server is idle.
+PAUSE_S = 10
+
+
+def measure(workload: Workload, options: Options, loads: int) -> bool:
+    """Prints the figures, and returns whether all answers were right."""
+    lake = write_lake(workload, options.cache)
+    pages = draw_steps(dataclasses.replace(workload, phases=[Phase(f"load {n + 1}", 0, 1) for n in range(loads)]))
+    storage = next(filter(workload.runs_on, options.storages))
+    is_right = True
+    with (
+        contextlib.closing(DuckDB(workload, lake, options.threads)) as duckdb,
+        serving(options.binary, options.threads) as server,
+    ):
+        server.load(workload, lake, as_tables=storage == TABLES)
+        start_ms, peer_ms = server.cpu_ms(), 0.0
+        for page in pages:
+            runs = [server.run(step.query.sql) for step in page.measured]
+            background_ms, _ = server.wait_for_background_work(PAUSE_S)
+            ratios = []
+            for step, (timing, answer) in zip(page.measured, runs):
+                peer, step.reference = duckdb.run(duckdb.spelling(step.query))
+                peer_ms += peer.cpu_ms
+                ratios.append(timing.cpu_ms / peer.cpu_ms)
+                if mismatch := find_mismatch(step, answer, duckdb):
+                    is_right = False
+                    print(f"  WRONG: {step.name}: {mismatch}")
+            print(
+                f"{workload.name} on {storage}, {page.name}: {sum(timing.cpu_ms for timing, _ in runs):.0f} ms of CPU "
+                f"time, then {background_ms:.0f} in the background; of DuckDB's: geometric mean "
+                f"{geometric_mean(ratios):.3f}, whole cost {(server.cpu_ms() - start_ms) / peer_ms:.3f}",
+                flush=True,
+            )
+    return is_right
