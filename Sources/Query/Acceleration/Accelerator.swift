@@ -232,6 +232,8 @@ public final class Accelerator: Sendable {
         let made: Connection = try Database(DatabaseConfiguration(threads: 1)).connect()
         try made.execute("SET temp_directory = ''; SET enable_external_access = false")
         try made.installDialect()
+        // Definitions may call the planner's own functions.
+        try made.installFacts()
         builder.withLock { $0 = made }
         return made
     }

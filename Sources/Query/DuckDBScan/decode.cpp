@@ -3,6 +3,7 @@
 #include "decode_values.hpp"
 
 #include <cstring>
+#include <numeric>
 
 namespace lbx {
 
@@ -26,10 +27,14 @@ static void SetValidity(const lbx_column &column, const Slice &slice, Vector &re
 		memcpy(mask.GetData(), column.validity + slice.start / 64, ValidityMask::ValidityMaskSize(slice.count));
 		return;
 	}
-	for (idx_t i = 0; i < slice.count; i++) {
-		auto row = slice.rows ? slice.rows[i] : slice.start + i;
-		if (!IsValid(column, row)) {
-			mask.SetInvalid(i);
+	for (idx_t first = 0; first < slice.count; first += 64) {
+		uint64_t nulls = 0;
+		for (idx_t i = first, end = MinValue(first + 64, slice.count); i < end; i++) {
+			nulls |= uint64_t(!IsValid(column, slice.rows ? slice.rows[i] : slice.start + i)) << i % 64;
+		}
+		if (nulls != 0) {
+			mask.EnsureWritable();
+			mask.GetData()[first / 64] &= ~nulls;
 		}
 	}
 }
@@ -65,20 +70,28 @@ static void SetConstant(const LogicalType &type, const lbx_column &column, Vecto
 // 3. Nested values
 
 static void DecodeList(const LogicalType &type, const lbx_column &column, const Slice &slice, Vector &result) {
-	auto offsets = static_cast<const uint32_t *>(column.data);
 	auto entries = FlatVector::GetData<list_entry_t>(result);
-	vector<sel_t> elements;
+	Slice children{0, nullptr, 0};
+	bool is_dense = true;
 	for (idx_t i = 0; i < slice.count; i++) {
-		auto row = slice.rows ? slice.rows[i] : slice.start + i;
-		entries[i] = list_entry_t(elements.size(), offsets[row + 1] - offsets[row]);
-		for (auto element = offsets[row]; element < offsets[row + 1]; element++) {
-			elements.push_back(element);
-		}
+		entries[i] = ElementsOf(column, slice.rows ? slice.rows[i] : slice.start + i);
+		children.start = entries[0].offset;
+		is_dense &= entries[i].offset == children.start + children.count;
+		children.count += entries[i].length;
 	}
-	ListVector::Reserve(result, elements.size());
-	Slice children {0, elements.data(), elements.size()};
-	DecodeCopy(ListType::GetChildType(type), column.children[0], children, ListVector::GetEntry(result));
-	ListVector::SetListSize(result, elements.size());
+	std::vector<sel_t> elements(is_dense ? 0 : children.count);
+	for (idx_t i = 0, next = 0; i < slice.count; next += entries[i++].length) {
+		if (!is_dense) {
+			std::iota(elements.begin() + next, elements.begin() + next + entries[i].length, entries[i].offset);
+		}
+		entries[i].offset = next;
+	}
+	ListVector::Reserve(result, children.count);
+	if (children.count > 0) {
+		children = is_dense ? children : Slice{0, elements.data(), children.count};
+		DecodeCopy(ListType::GetChildType(type), column.children[0], children, ListVector::GetEntry(result));
+	}
+	ListVector::SetListSize(result, children.count);
 }
 
 static void DecodeArray(const LogicalType &type, const lbx_column &column, const Slice &slice, Vector &result) {
@@ -106,6 +119,18 @@ static void DecodeStruct(const LogicalType &type, const lbx_column &column, cons
 			}
 		}
 	}
+}
+
+// A NULL decodes the first value, and the caller sets the validity.
+static void DecodeSparse(const LogicalType &type, const lbx_column &column, const Slice &slice, Vector &result) {
+	auto ranks = static_cast<const uint32_t *>(column.data);
+	std::vector<sel_t> values(slice.count);
+	for (idx_t i = 0; i < slice.count; i++) {
+		auto row = slice.rows ? slice.rows[i] : slice.start + i;
+		auto up_to_row = column.validity[row / 64] << (63 - row % 64);
+		values[i] = (ranks[row / 64] + __builtin_popcountll(up_to_row) - 1) * (up_to_row >> 63);
+	}
+	DecodeCopy(type, column.children[0], {0, values.data(), slice.count}, result);
 }
 
 // 4. Any column
@@ -163,6 +188,9 @@ void DecodeCopy(const LogicalType &type, const lbx_column &column, const Slice &
 		break;
 	case LBX_ARRAY:
 		DecodeArray(type, column, slice, result);
+		break;
+	case LBX_SPARSE:
+		DecodeSparse(type, column, slice, result);
 		break;
 	case LBX_PACKED:
 		Unpack(column, type.InternalType(), slice, result);

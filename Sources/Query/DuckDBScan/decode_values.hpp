@@ -10,6 +10,16 @@ inline bool IsValid(const lbx_column &column, idx_t row) {
 	return !column.validity || (column.validity[row >> 6] >> (row & 63)) & 1;
 }
 
+// LBX_LIST: where the row's elements are in the child.
+inline duckdb::list_entry_t ElementsOf(const lbx_column &lists, idx_t row) {
+	auto offsets = static_cast<const uint32_t *>(lists.data);
+	if (lists.dictionary_count > 0) {
+		offsets = lists.dictionary_offsets;
+		row = static_cast<const uint16_t *>(lists.data)[row];
+	}
+	return {offsets[row], offsets[row + 1] - offsets[row]};
+}
+
 // LBX_PLAIN, copied.
 void CopyPlain(const lbx_column &column, const Slice &slice, void *target);
 // LBX_STRINGS of a column of `rows` values: string_t's that point into the heap where they are longer than 12 bytes.

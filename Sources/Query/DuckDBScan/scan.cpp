@@ -424,6 +424,10 @@ static unique_ptr<FunctionData> Deserialize(Deserializer &deserializer, TableFun
 	unique_ptr<FunctionData> data;
 	function = entry.GetScanFunction(context, data);
 	auto result = unique_ptr_cast<FunctionData, ScanBindData>(std::move(data));
+	// The plan may read subcolumns, for which the optimizer would look in the catalog's entry.
+	if (auto rows = result->snapshot.lock(); rows && rows->OwnCount() < rows->ColumnCount()) {
+		function.get_bind_info = nullptr;
+	}
 	// The plan that is copied knows no more than it did.
 	result->facts_version = MinValue<uint64_t>(result->facts_version, facts);
 	return std::move(result);

@@ -5,6 +5,7 @@
 #include "duckdb/common/string_util.hpp"
 #include "duckdb/storage/statistics/numeric_stats.hpp"
 #include "statistics.hpp"
+#include "subcolumns.hpp"
 
 #include <cstring>
 
@@ -81,6 +82,8 @@ bool ShapeFits(const LogicalType &type, const lbx_column &column) {
 		return physical == PhysicalType::VARCHAR && column.data && column.heap;
 	case LBX_LIST:
 		return physical == PhysicalType::LIST && column.data && ChildrenFit(type, column);
+	case LBX_SPARSE:
+		return column.data && column.validity && column.child_count == 1 && ShapeFits(type, column.children[0]);
 	case LBX_STRUCT:
 		return physical == PhysicalType::STRUCT && ChildrenFit(type, column);
 	case LBX_ARRAY:
@@ -151,6 +154,7 @@ shared_ptr<Snapshot> Snapshot::Subset(shared_ptr<Snapshot> whole, const vector<s
 	auto part = make_shared_ptr<Snapshot>();
 	std::tie(part->names, part->types, part->not_null) = std::tie(whole->names, whole->types, whole->not_null);
 	part->is_postgres = whole->is_postgres;
+	part->subcolumns = whole->subcolumns;
 	for (auto [group, first_row_id] : groups) {
 		part->renumbered.emplace_back(whole->Group(group)).first_row_id = first_row_id;
 	}
@@ -179,12 +183,16 @@ shared_ptr<Snapshot> Snapshot::Estimated(vector<LogicalType> types, const vector
 
 bool Snapshot::Retype(const vector<LogicalType> &exact) {
 	auto is_alike = [](auto &a, auto &b) { return a.id() == b.id() && a.InternalType() == b.InternalType(); };
-	bool fits = std::equal(types.begin(), types.end(), exact.begin(), exact.end(), is_alike);
+	bool fits = std::equal(types.begin(), types.begin() + OwnCount(), exact.begin(), exact.end(), is_alike);
 	for (idx_t i = 0; fits && i < groups.size() * exact.size(); i++) {
 		fits = ShapeFits(exact[i % exact.size()], groups[i / exact.size()]->columns[i % exact.size()]);
 	}
 	if (fits) {
-		types = exact;
+		std::copy(exact.begin(), exact.end(), types.begin());
+		for (auto column = exact.size(); column < types.size(); column++) {
+			auto &origin = subcolumns->origins[column - exact.size()];
+			types[column] = FieldsOf(types[origin.parent])[origin.field].second;
+		}
 		statistics.clear();
 		SumStatistics();
 	}
@@ -199,7 +207,7 @@ Snapshot::~Snapshot() {
 }
 
 void Snapshot::SumStatistics() {
-	for (idx_t i = 0; i < types.size(); i++) {
+	for (idx_t i = statistics.size(); i < types.size(); i++) {
 		auto sum = BaseStatistics::CreateEmpty(types[i]);
 		vector<DistinctSample> samples;
 		for (auto group : groups) {
@@ -219,6 +227,7 @@ void Snapshot::SumStatistics() {
 
 // A live relation's facts are of more rows than a group has, and never claim that a column is all NULL.
 void Snapshot::TakeFacts(const lbx_relation &relation) {
+	has_facts = true;
 	facts_rows = relation.facts_rows;
 	for (idx_t i = 0; i < types.size(); i++) {
 		statistics.push_back(StatisticsOf(types[i], relation.facts[i], 0, Lengths::KNOWN).ToUnique());
@@ -242,7 +251,7 @@ void Snapshot::Verify(idx_t group, const vector<column_t> &columns) const {
 		if (column >= types.size()) {
 			continue;
 		}
-		if (auto error = content.verify(content.context, uint32_t(column))) {
+		if (auto error = content.verify(content.context, uint32_t(RootOf(column)))) {
 			string message = error;
 			free(error);
 			throw InvalidInputException("%s", message);

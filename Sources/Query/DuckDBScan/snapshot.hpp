@@ -36,6 +36,8 @@ struct DatasetInfo {
 	vector<std::pair<uint64_t, uint32_t>> epochs;
 };
 
+struct Subcolumns;
+
 class Snapshot {
 public:
 	// Null when the shapes do not fit the types.
@@ -55,13 +57,20 @@ public:
 	// interface. False if they are of other kinds.
 	bool Retype(const vector<LogicalType> &exact);
 
+	// Before it is read: see subcolumns.hpp. Tables, and relations whose rows are elsewhere, get none.
+	void AddSubcolumns();
+	duckdb::optional_idx Subcolumn(column_t parent, idx_t field) const;
+	// The columns before the subcolumns.
+	idx_t OwnCount() const;
+
 	idx_t ColumnCount() const {
 		return types.size();
 	}
 	// Begins the names of a table's last columns that no statement sees. Behind it stands the expression whose terms the column has, or NULL.
 	static constexpr const char *HIDDEN = "lbx_terms of ";
 	idx_t ShownCount() const {
-		return std::find_if(names.begin(), names.end(), [](const string &name) { return name.rfind(HIDDEN, 0) == 0; }) - names.begin();
+		auto is_hidden = [](const string &name) { return name.rfind(HIDDEN, 0) == 0; };
+		return std::find_if(names.begin(), names.begin() + OwnCount(), is_hidden) - names.begin();
 	}
 	idx_t GroupCount() const {
 		return groups.size();
@@ -128,6 +137,8 @@ private:
 		duckdb::buffer_ptr<duckdb::VectorChildBuffer> strings;
 	};
 
+	column_t RootOf(column_t column) const;
+	// For the columns that have none yet.
 	void SumStatistics();
 	void TakeFacts(const lbx_relation &relation);
 
@@ -139,6 +150,8 @@ private:
 	shared_ptr<Snapshot> viewed_rows, viewed_facts; // see WithFacts
 	shared_ptr<Snapshot> whole;                     // see Subset
 	vector<lbx_row_group> renumbered;
+	bool has_facts = false;
+	shared_ptr<Subcolumns> subcolumns;
 	void *owner = nullptr;
 	void (*release)(void *) = nullptr;
 };

@@ -87,7 +87,7 @@ import Waiting
         for nulls in [true, false] {
             let used = try fill(rows: 5_000, seed: seed, nulls: nulls, groupRowsMax: 3_000)
             // Random rows may leave one out, such as a constant; the fixed seed leaves out none.
-            if seed == 1 { #expect(used == Set(ColumnEncoding.allCases)) }
+            if seed == 1 { #expect(used == Set(ColumnEncoding.allCases).subtracting([.sparse])) }
             for (name, _) in Self.columns {
                 try expectSame("SELECT id, \(name) FROM t ORDER BY id", seed: seed)
                 try expectSame("SELECT count(*), count(\(name)) FROM t", seed: seed)

@@ -15,11 +15,13 @@ public enum ColumnEncoding: UInt8, Sendable, CaseIterable {
     case dictionary = 3
     /// rows + 1 offsets of 32 bits into a heap of bytes.
     case strings = 4
-    /// rows + 1 offsets of 32 bits into the elements.
+    /// rows + 1 offsets of 32 bits into the elements, or codes of 16 bits into a dictionary of such offsets.
     case list = 5
     case structure = 6
     case array = 7
     case allNull = 8
+    /// Inside a list: one child has the values that are not NULL.
+    case sparse = 15
 }
 
 /// A lower or upper bound of a column's non-null values.

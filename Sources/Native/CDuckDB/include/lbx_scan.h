@@ -33,6 +33,8 @@ typedef enum lbx_encoding {
 	// Strings and blobs: `data` holds rows + 1 uint32 byte offsets into `heap`.
 	LBX_STRINGS = 4,
 	// LIST and MAP: `data` holds rows + 1 uint32 element offsets into children[0] (for MAP: a STRUCT of key and value).
+	// With a `dictionary_count`, `dictionary_offsets` has them for the distinct lists, and `data` uint16 codes of
+	// those.
 	LBX_LIST = 5,
 	// STRUCT and UNION: one child a field, each with the parent's rows. `data` is NULL.
 	LBX_STRUCT = 6,
@@ -42,8 +44,11 @@ typedef enum lbx_encoding {
 	LBX_ALL_NULL = 8,
 	// The values are not in memory: there are only statistics, and the group's `verify` fails. All columns or none.
 	LBX_ABSENT = 9,
-	// Of a column at the top level: `data` is a buffer of CPacking.h, whose functions alone decode it. `width` is 0.
-	LBX_PACKED = 10
+	// `data` is a buffer of CPacking.h, whose functions alone decode it. `width` is 0.
+	LBX_PACKED = 10,
+	// Only inside a list: children[0] has the values that are not NULL, and `data` holds for each word of `validity`
+	// the number of values before it, as a uint32.
+	LBX_SPARSE = 15
 } lbx_encoding;
 
 typedef enum lbx_bound_kind {

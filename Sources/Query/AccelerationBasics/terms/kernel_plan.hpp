@@ -1,6 +1,7 @@
 // An aggregate as the scan kernels (Sources/Query/ScanKernels) take it. They read columns and simple conditions
 // themselves, and call back for any other expression.
 #pragma once
+#include "../plan/list_paths.hpp"
 #include "Query/CScanKernels/include/lbx_kernel_request.h"
 #include "../facts/facts.hpp"
 #include "Query/DuckDBScan/layers.hpp"
@@ -120,6 +121,8 @@ struct KernelPlan {
 		// The same value from JSON paths that were looked up beforehand. These follow the operands, in this order.
 		Bound over_paths;
 		vector<DocumentPath> paths;
+		// If set, the host reads this from the encoded columns, and does not run the expression.
+		std::optional<ListPath> list_path;
 	};
 	struct Key {
 		// With a time function this evaluates each row, for when it has too many steps.

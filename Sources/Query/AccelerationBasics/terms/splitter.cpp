@@ -130,14 +130,45 @@ int64_t TermSplitter::Grain(const Expression &expression) const {
 	return time.IsValid() ? GrainOf(expression, time.GetIndex(), aggregate.settings.IsUTC()) : 0;
 }
 
-void TermSplitter::FindInputs(const Expression &expression, std::set<column_t> &columns, int64_t &grain) const {
+bool TermSplitter::IsInput(const Expression &expression) const {
+	return ColumnOf(expression) || (StoredPathOf(expression) && !IsPrivate(expression));
+}
+
+// Statistics are of all keys' values together, so a path is read for rows that are spread over the sample.
+idx_t TermSplitter::DistinctOfPath(const Expression &expression) const {
+	if (!HasSample()) {
+		return LBX_ROW_GROUP_ROWS;
+	}
+	auto [known, is_new] = path_values.try_emplace(Signature(expression, aggregate.settings));
+	if (is_new) {
+		constexpr idx_t ROWS_MAX = 4 * FEW_VALUES;
+		idx_t all = dataset->Group(sample).rows, count = MinValue(all, ROWS_MAX);
+		uint32_t rows[ROWS_MAX], numbers[ROWS_MAX];
+		for (idx_t i = 0; i < count; i++) {
+			rows[i] = i * all / count;
+		}
+		auto path = *StoredPathOf(expression);
+		dataset->Verify(sample, {path.list, path.values});
+		Vector values(expression.return_type);
+		DecodePath(*dataset, sample, path, {0, rows, count}, values);
+		ColumnNumbering numbering;
+		numbering.Number(values, count, numbers);
+		// Of n rows with d values, about n² / 2d repeat an earlier one.
+		idx_t seen = numbering.Count(), repeated = MaxValue<idx_t>(count - MinValue(seen, count), 1);
+		known->second = 2 * seen < count ? seen : MinValue(all, count * seen / (2 * repeated) + seen / 2);
+	}
+	return known->second;
+}
+
+void TermSplitter::FindInputs(const Expression &expression, Inputs &inputs) const {
 	if (auto own = Grain(expression)) {
-		grain = std::gcd(grain, own);
+		inputs.grain = std::gcd(inputs.grain, own);
 	} else if (auto column = ColumnOf(expression)) {
-		columns.insert(column->binding.column_index);
+		inputs.columns.insert(column->binding.column_index);
+	} else if (IsInput(expression)) {
+		inputs.paths.push_back(&expression);
 	} else {
-		ExpressionIterator::EnumerateChildren(expression,
-		                                      [&](const Expression &child) { FindInputs(child, columns, grain); });
+		ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) { FindInputs(child, inputs); });
 	}
 }
 
@@ -149,13 +180,17 @@ bool TermSplitter::IsOpaque(const Expression &expression, bool is_filter, bool p
 	if (is_filter && !picks_values &&
 	    (kind == ExpressionType::COMPARE_EQUAL || kind == ExpressionType::COMPARE_IN || LongListOf(expression))) {
 		picks_values = true;
-		ExpressionIterator::EnumerateChildren(
-			expression, [&](const Expression &child) { picks_values &= ColumnOf(child) || ConstantOf(child); });
+		ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) {
+			picks_values &= IsInput(child) || ConstantOf(child) || FunctionName(child) == SINGLE_FUNCTION;
+		});
 	}
-	std::set<column_t> columns;
-	int64_t grain = 0;
-	FindInputs(expression, columns, grain);
-	return std::any_of(columns.begin(), columns.end(), [&](column_t column) {
+	Inputs inputs;
+	FindInputs(expression, inputs);
+	auto has_many_values = [&](const Expression *path) { return DistinctOfPath(*path) > values_max; };
+	if (!picks_values && std::any_of(inputs.paths.begin(), inputs.paths.end(), has_many_values)) {
+		return true;
+	}
+	return std::any_of(inputs.columns.begin(), inputs.columns.end(), [&](column_t column) {
 		return dataset->types[column].IsNested() || aggregate.time_column == column ||
 		       (!picks_values && Distinct(column) > values_max);
 	});
@@ -174,7 +209,7 @@ bool TermSplitter::StaysWhole(const Expression &expression) const {
 void TermSplitter::SplitColumns(Bound &expression) {
 	if (auto grain = Grain(*expression)) {
 		ReplaceColumns(expression, [&](auto &column) { return Reference(aggregate.AddBucket(column.Copy(), grain)); });
-	} else if (ColumnOf(*expression)) {
+	} else if (IsInput(*expression)) {
 		expression = Reference(aggregate.Add(LBX_KEY, std::move(expression)));
 	} else {
 		ExpressionIterator::EnumerateChildren(*expression, [&](Bound &child) { SplitColumns(child); });
@@ -561,6 +596,9 @@ double TermSplitter::EstimateValues(const Term &key) const {
 	if (auto column = ColumnOf(*key.expression); column && !key.is_bucket) {
 		return Distinct(column->binding.column_index);
 	}
+	if (!key.is_bucket && IsInput(*key.expression) && HasSample()) {
+		return DistinctOfPath(*key.expression);
+	}
 	if (auto lookup = LookupOf(*key.expression)) {
 		return lookup->ValueCount() + 1;
 	}
@@ -630,10 +668,15 @@ void TermSplitter::NoteInputs() {
 			declined = Obstacle::NO_SIGNATURE;
 		}
 		if ((terms[i].role == LBX_KEY || terms[i].role == LBX_FILTER) && !terms[i].is_bucket) {
-			std::set<column_t> columns;
-			FindInputs(*terms[i].expression, columns, terms[i].grain);
+			Inputs inputs{{}, {}, terms[i].grain};
+			FindInputs(*terms[i].expression, inputs);
+			terms[i].grain = inputs.grain;
 			terms[i].is_opaque = IsOpaque(*terms[i].expression, terms[i].role == LBX_FILTER, terms[i].is_of_customer);
-			for (auto column : columns) {
+			for (auto path : inputs.paths) {
+				auto term = aggregate.Add(LBX_COLUMN, path->Copy());
+				terms[i].columns.push_back(term);
+			}
+			for (auto column : inputs.columns) {
 				auto term = aggregate.Add(LBX_COLUMN, Column(column));
 				terms[i].columns.push_back(term);
 			}

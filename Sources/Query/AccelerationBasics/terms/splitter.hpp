@@ -82,7 +82,16 @@ private:
 	Bound Reference(idx_t term) const;
 	Bound Count(Bound argument);
 	int64_t Grain(const Expression &expression) const;
-	void FindInputs(const Expression &expression, std::set<column_t> &columns, int64_t &grain) const;
+	// What an expression can be computed from: columns, paths into nested columns, and buckets of the time.
+	struct Inputs {
+		std::set<column_t> columns;
+		vector<const Expression *> paths;
+		int64_t grain = 0;
+	};
+	void FindInputs(const Expression &expression, Inputs &inputs) const;
+	// A column, or a path that may be computed for all rows.
+	bool IsInput(const Expression &expression) const;
+	idx_t DistinctOfPath(const Expression &path) const;
 	bool IsOpaque(const Expression &expression, bool is_filter, bool picks_values = false) const;
 	bool StaysWhole(const Expression &expression) const;
 	bool FitsBitmap(const Expression &argument) const;
@@ -103,6 +112,7 @@ private:
 	bool splits_exactly = false, splits_private = false;
 	// By signature, since they take a look at the rows.
 	std::map<string, GroupEstimate> estimates;
+	mutable std::map<string, idx_t> path_values;
 };
 
 } // namespace lbx

@@ -140,6 +140,9 @@ unique_ptr<TimeFunction> VirtualColumns::TimeFunctionOf(const Expression &expres
 }
 
 bool VirtualColumns::IsOperand(const Expression &part, const Cut &cut) {
+	if (StoredPathOf(part)) {
+		return KindOf(part.return_type) != LBX_VALUE_OPAQUE;
+	}
 	if (cut.keeps_whole || KindOf(part.return_type) == LBX_VALUE_OPAQUE || ColumnOf(WithoutIntegerWidening(part))) {
 		return false;
 	}
@@ -166,7 +169,7 @@ void VirtualColumns::CutOperands(Bound &expression, Cut &cut, bool is_guarded) {
 	}
 	is_guarded |= expression->GetExpressionType() == ExpressionType::OPERATOR_TRY;
 	ExpressionIterator::EnumerateChildren(*expression, [&, guards = Guards(*expression)](Bound &child) {
-		if ((!is_guarded || !MayFail(*child, Trust::NOTHING)) && IsOperand(*child, cut)) {
+		if ((!is_guarded || StoredPathOf(*child) || !MayFail(*child, Trust::NOTHING)) && IsOperand(*child, cut)) {
 			child = cut.Reference({true, Add(*child, Use::OPERAND, KindOf(child->return_type))}, child->return_type);
 		} else {
 			CutOperands(child, cut, is_guarded);
@@ -218,10 +221,11 @@ uint32_t VirtualColumns::Add(const Expression &expression, Use use, lbx_value_ki
 	auto &computed = cut.computed;
 	computed.is_filter = use == Use::FILTER;
 	computed.may_fail = MayFail(expression, Trust::NOTHING);
+	computed.list_path = StoredPathOf(expression);
 	computed.time = TimeFunctionOf(expression);
 	// Arithmetic is cheaper than a memo by row, and a filter's rows are cached as a selection.
 	bool is_condition = use == Use::FILTER || (expression.return_type == LogicalType::BOOLEAN && !LookupOf(expression));
-	bool is_costly = LookupOf(expression) || IsClassCall(expression) ||
+	bool is_costly = computed.list_path || LookupOf(expression) || IsClassCall(expression) ||
 	                 (cut.columns.size() == 1 && (HasLookup(expression) || ReadsText(cut.columns)));
 	computed.is_transient = ReadsDerived(expression);
 	bool is_kept = !computed.is_transient && (use == Use::KEY || (is_costly && !is_condition));

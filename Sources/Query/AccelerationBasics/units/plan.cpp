@@ -7,6 +7,7 @@
 #include "../plan/failures.cpp"
 #include "../plan/inspection.cpp"
 #include "../plan/keys.cpp"
+#include "../plan/list_paths.cpp"
 #include "../plan/liveness.cpp"
 #include "../plan/long_lists.cpp"
 #include "../plan/numbering.cpp"

@@ -41,7 +41,10 @@ public:
 // In the order of pipeline/rewrites.cpp.
 void FoldCurrentDate(RuleContext &context);
 void InlineSingleItems(RuleContext &context);
+void InlineListSubqueries(RuleContext &context);
+void UnnestWithoutJoins(RuleContext &context);
 void DropInnerSorts(RuleContext &context);
+void ReadNestedPaths(RuleContext &context);
 void SimplifyNullSafeJoins(RuleContext &context);
 void DropUnread(RuleContext &context);
 void JoinSubqueries(RuleContext &context);

@@ -23,6 +23,7 @@ void lbx_snapshot_set_dataset(lbx_snapshot *handle, const lbx_dataset *dataset) 
 			snapshot.dataset.time_column = i;
 		}
 	}
+	snapshot.AddSubcolumns();
 }
 
 void lbx_connection_collect_facts(duckdb_connection connection) {

@@ -75,11 +75,17 @@ constexpr Rewrite REWRITES[] = {
 	{Phase::WRITTEN, RULE, "WITH item in place", InlineSingleItems, KEEPS,
      "An item takes the place of its only reader. A filtered scan is copied for several readers, unless that repeats a "
      "costly expression."},
+	{Phase::WRITTEN, RULE, "list subquery as an expression", InlineListSubqueries, KEEPS,
+     "A subquery over `unnest` of the row's own list is computed from that list, without a join."},
+	{Phase::WRITTEN, RULE, "UNNEST without a join", UnnestWithoutJoins, MOVES,
+     "`unnest` of the row's own list in `FROM` repeats the row, after the filters on that row."},
 	{Phase::WRITTEN, RULE, "no inner sort", DropInnerSorts, KEEPS,
      "An `ORDER BY` whose order nothing can observe is dropped."},
 	{Phase::WRITTEN, FAST_PATH, "stored subquery", PlanStoredSubqueries, MOVES,
      "Stored rows are read in the place of a view, a subquery or a block of joins."},
 
+	{Phase::BOUND, RULE, "nested path as a column", ReadNestedPaths, KEEPS,
+     "A struct's field is read as a column, and all spellings of a map's key or a list's entry become one."},
 	{Phase::BOUND, RULE, "null-safe join as equality", SimplifyNullSafeJoins, KEEPS,
      "`IS NOT DISTINCT FROM` between two columns becomes `=` if one of them is a dataset's column without NULLs."},
 	// Before the next, which would spend their work on subqueries that nobody reads.
@@ -106,6 +112,8 @@ constexpr Rewrite REWRITES[] = {
 	{Phase::MATCHED, STEP, "time as constants", FoldTime, KEEPS,
      "`now()` and its like are replaced by their values, for this execution."},
 	{Phase::MATCHED, RULE, "WITH item in place", InlinePlainItems, KEEPS},
+	// For those items, and for the query of CREATE ROLLUP, which skips the first phases.
+	{Phase::MATCHED, RULE, "nested path as a column", ReadNestedPaths, KEEPS},
 	{Phase::MATCHED, RULE, "one-row join as constants", FoldOneRowJoins, KEEPS,
      "A one-row item or `VALUES`, or a dataset's `min` or `max`, becomes constants, so that it can bound the time."},
 	{Phase::MATCHED, RULE, "VALUES as an expression", FoldValuesJoins, MOVES,

@@ -465,7 +465,11 @@ private:
 		}
 		if (!computed.is_shared || !own->Repeats(scan, start, rows, count)) {
 			own->output.Reset();
-			prepare().Execute(own->input, own->output);
+			if (computed.list_path) {
+				DecodePath(*dataset, groups[scan], *computed.list_path, {start, rows, count}, own->output.data[0]);
+			} else {
+				prepare().Execute(own->input, own->output);
+			}
 		}
 		auto &whole = own->output.data[0];
 		auto &result = computed.field.IsValid() ? *StructVector::GetEntries(whole)[computed.field.GetIndex()] : whole;

@@ -25,8 +25,10 @@ char *lbx_acceleration_install(duckdb_connection connection) {
 			info.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
 			catalog.CreateFunction(context, info);
 		}
-		for (auto function :
-		     {FilterMarkerFunction(), FinishCatalogFunction(), SortPrefixFunction(), ClassCatalogFunction()}) {
+		auto scalars = ListPathFunctions();
+		scalars.insert(scalars.end(),
+		               {FilterMarkerFunction(), FinishCatalogFunction(), SortPrefixFunction(), ClassCatalogFunction()});
+		for (auto &function : scalars) {
 			CreateScalarFunctionInfo info(std::move(function));
 			info.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
 			catalog.CreateFunction(context, info);

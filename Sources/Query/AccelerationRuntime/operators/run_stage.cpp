@@ -61,7 +61,9 @@ void Complete(Plan &plan, ClientContext &context, MemoryStream &stream) {
 	} else if (plan->type == LogicalOperatorType::LOGICAL_GET) {
 		auto &get = plan->Cast<LogicalGet>();
 		auto &scan = get.bind_data->Cast<ScanBindData>();
-		if (scan.Hold()->types != get.returned_types) {
+		auto types = scan.Hold()->types;
+		types.resize(scan.Hold()->OwnCount());
+		if (types != get.returned_types) {
 			throw InvalidInputException("LBX-5004: this shard of \"%s\" has other columns than the stage reads",
 			                            scan.name);
 		}

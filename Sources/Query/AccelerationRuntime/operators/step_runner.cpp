@@ -52,8 +52,9 @@ StepRunner::StepRunner(ClientContext &context, const EpochAggregate &aggregate, 
 					: nullptr);
 		}
 	}
-	for (auto column : decoded) {
-		input_types.push_back(source->types[column]);
+	for (auto &value : decoded) {
+		auto column = ColumnOf(*value);
+		input_types.push_back(column ? source->types[column->binding.column_index] : value->return_type);
 	}
 	if (!input_types.empty()) {
 		input.Initialize(context, input_types);
@@ -85,16 +86,20 @@ Bound StepRunner::OverSource(const Term &term) const {
 	}
 	auto expression = term.expression->Copy();
 	if (merges) {
-		ReplaceColumns(expression,
-		               [&](auto &column) { return stored(Signature(column, aggregate.settings), column.return_type); });
+		ReplaceInputs(expression,
+		              [&](auto &value) { return stored(Signature(value, aggregate.settings), value.return_type); });
 	}
 	return expression;
 }
 
 Bound StepRunner::OverInput(Bound expression) {
-	ReplaceColumns(expression, [&](auto &column) -> Bound {
-		SlotOf(read, column.binding.column_index);
-		return make_uniq<BoundReferenceExpression>(column.return_type, SlotOf(decoded, column.binding.column_index));
+	ReplaceInputs(expression, [&](const Expression &value) -> Bound {
+		EachColumn(value, [&](auto &column) { SlotOf(read, column.binding.column_index); });
+		auto found = std::find_if(decoded.begin(), decoded.end(), [&](auto &own) { return own->Equals(value); });
+		if (found == decoded.end()) {
+			found = decoded.insert(found, value.Copy());
+		}
+		return make_uniq<BoundReferenceExpression>(value.return_type, found - decoded.begin());
 	});
 	return expression;
 }
@@ -217,7 +222,11 @@ void StepRunner::ScanGroup(idx_t group, idx_t begin, idx_t end, Totals &totals) 
 void StepRunner::DecodeInput(idx_t group, const Slice &slice) {
 	input.Reset();
 	for (idx_t i = 0; i < decoded.size(); i++) {
-		Decode(*source, group, decoded[i], slice, input.data[i]);
+		if (auto column = ColumnOf(*decoded[i])) {
+			Decode(*source, group, column->binding.column_index, slice, input.data[i]);
+		} else {
+			DecodePath(*source, group, *StoredPathOf(*decoded[i]), slice, input.data[i]);
+		}
 	}
 	input.SetCardinality(slice.count);
 }

@@ -33,8 +33,9 @@ private:
 	const EpochAggregate &aggregate;
 	const shared_ptr<ScanBudget> budget;
 	duckdb::optional_idx time_column;
-	// Columns of the source: those that are read at all, and those that are decoded into `input`.
-	vector<column_t> read, decoded;
+	// The columns of the source that are read at all, and the columns and paths that are decoded into `input`.
+	vector<column_t> read;
+	vector<Bound> decoded;
 	// Conditions on one column run on its encoded values. `residual` is all others.
 	vector<std::pair<column_t, unique_ptr<duckdb::TableFilter>>> column_filters;
 	Bound residual;

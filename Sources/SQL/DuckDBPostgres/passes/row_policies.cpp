@@ -259,6 +259,12 @@ bool ReadsOneScan(const LogicalOperator &plan) {
 	return !IsPolicy(*plan.children[0]) && ReadsOneScan(*plan.children[0]);
 }
 
+// The planner's paths into lists never fail. But only a role with TRUSTED_SQL may have them computed for hidden rows.
+bool IsTrustedPath(ClientContext &context, const Expression &call) {
+	return (IsCallOf(call, "lbx_entry") || IsCallOf(call, "lbx_element") || IsCallOf(call, "lbx_matches")) &&
+	       RowPolicies::Of(context)->has_trusted_sql;
+}
+
 // A policy's own calls are declared safe: the optimizer lifts conditions above joins, and must bring these back down.
 void DeclareFailures(ClientContext &context, Bound &expression, bool is_policy) {
 	ExpressionIterator::EnumerateChildren(*expression, [&](Bound &part) { DeclareFailures(context, part, is_policy); });
@@ -267,7 +273,8 @@ void DeclareFailures(ClientContext &context, Bound &expression, bool is_policy) 
 	} else if (IsCallOf(*expression, "stats")) {
 		Fail("LBX-7002", "42501", "permission denied for function stats\nIt would show rows that a policy hides.");
 	} else if (expression->GetExpressionClass() == ExpressionClass::BOUND_FUNCTION && !LongListOf(*expression)) {
-		auto errors = is_policy ? FunctionErrors::CANNOT_ERROR : FunctionErrors::CAN_THROW_RUNTIME_ERROR;
+		bool is_safe = is_policy || IsTrustedPath(context, *expression);
+		auto errors = is_safe ? FunctionErrors::CANNOT_ERROR : FunctionErrors::CAN_THROW_RUNTIME_ERROR;
 		expression->Cast<BoundFunctionExpression>().function.SetErrorMode(errors);
 	} else if (expression->GetExpressionClass() == ExpressionClass::BOUND_CAST && !is_policy) {
 		auto &cast = expression->Cast<BoundCastExpression>();

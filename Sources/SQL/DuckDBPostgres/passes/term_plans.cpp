@@ -108,7 +108,8 @@ private:
 
 	void Place(Condition &condition, unique_ptr<LogicalOperator> &op) {
 		auto &get = op->Cast<LogicalGet>();
-		if (get.function.name != "lbx_scan" || !condition.query->IsFoldable()) {
+		if (get.function.name != "lbx_scan" || !get.bind_data->Cast<ScanBindData>().facts ||
+		    !condition.query->IsFoldable()) {
 			return;
 		}
 		ExpressionIterator::VisitExpressionMutable<BoundColumnRefExpression>(condition.value, [&](BoundColumnRefExpression &column, Bound &) {

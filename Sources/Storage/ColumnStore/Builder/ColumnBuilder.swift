@@ -25,6 +25,7 @@ final class ColumnBuilder {
     var sketch = DistinctSketch()
     /// Between planning and encoding, of a column that is packed.
     var packed: PackedData?
+    var compact: CompactElements?
 
     init(type: DataType, depth: Int = 0) throws(LeibrixError) {
         guard depth < ColumnStoreLimits.typeDepthMax else {

@@ -9,9 +9,12 @@ public final class RowGroupBuilder {
     public private(set) var rows = 0
     private var stagedBytes = 0
     private let packs: Bool
+    private let packsChildren: Bool
 
     /// Throws `notSupported` for a type that row groups cannot hold. Unless it `packs`, every release reads them.
-    public init(types: [DataType], packs: Bool = false) throws(LeibrixError) {
+    /// With `packsChildren` that includes what is inside nested columns, which only the scan of 0.6 or later decodes.
+    public init(types: [DataType], packs: Bool = false, packsChildren: Bool = true) throws(LeibrixError) {
+        self.packsChildren = packs && packsChildren
         self.packs = packs
         var columns: [ColumnBuilder] = []
         for type in types { columns.append(try ColumnBuilder(type: type)) }
@@ -80,7 +83,7 @@ public final class RowGroupBuilder {
 
     /// Encodes the staged rows into `memory` (from its start, grown as needed) and empties the builder.
     func seal(into memory: inout AlignedBuffer) -> RowGroupNode {
-        var context = PlanContext()
+        var context = PlanContext(packsChildren: packsChildren)
         var chunks = columns.map { $0.planChunk(&context, packs: packs) }
         let length = context.cursor.offset
         memory.reserve(length, keeping: 0)

@@ -34,15 +34,23 @@ extension ColumnBuilder {
         case .dictionary:
             if let place = node.data { unsafe encodeCodes(width: Int(node.width), to: opened(place, start)) }
             unsafe encodeOffsets(node.dictionaryOffsets, node.heap, start)
+        case .sparse:
+            guard let place = node.data else { break }
+            let ranks = unsafe opened(place, start).assumingMemoryBound(to: UInt32.self)
+            unsafe forEachRank(validity.words(), rows: rows) { unsafe ranks[$0] = $1 }
         case .list:
-            if let place = node.data {
+            if let compact, let codes = node.data, let offsets = node.dictionaryOffsets {
+                unsafe opened(codes, start).copyMemory(from: compact.codes, byteCount: codes.length)
+                unsafe opened(offsets, start).copyMemory(from: compact.offsets, byteCount: offsets.length)
+            } else if let place = node.data {
                 let target = unsafe opened(place, start)
                 unsafe target.storeBytes(of: 0, as: UInt32.self)
                 unsafe (target + 4).copyMemory(from: values.base, byteCount: rows * 4)
             }
         case .structure, .array, .allNull: break
         }
-        for (child, builder) in zip(node.children, children) { unsafe builder.encode(child, at: start) }
+        for (child, builder) in zip(node.children, storedChildren) { unsafe builder.encode(child, at: start) }
+        compact = nil
     }
 
     private func encodeOffsets(_ offsets: BufferRef?, _ heap: BufferRef?, _ start: UnsafeMutableRawPointer) {

@@ -5,16 +5,14 @@ internal import Columnar
 struct PlanContext: ~Copyable {
     var cursor = BufferCursor()
     var scratch = AlignedBuffer()
+    var packsChildren: Bool = false
 }
 
 extension ColumnBuilder {
     /// Plans a whole column: its buffers lie in one run.
     func planChunk(_ context: inout PlanContext, packs: Bool) -> ColumnChunk {
         let start = context.cursor.offset
-        sketch.reset()
-        var root = plan(&context, isRoot: true)
-        if root.statistics.distinct == 0, rows > nulls, hasSketch { root.statistics.distinct = sketch.estimate() }
-        if packs { pack(&root, &context.cursor) }
+        let root = plan(&context, packs: packs, isInList: false)
         return ColumnChunk(root: root, span: BufferRef(offset: start, length: context.cursor.offset - start))
     }
 
@@ -25,7 +23,8 @@ extension ColumnBuilder {
         }
     }
 
-    private func plan(_ context: inout PlanContext, isRoot: Bool) -> ColumnNode {
+    private func plan(_ context: inout PlanContext, packs: Bool, isInList: Bool) -> ColumnNode {
+        sketch.reset()
         var node = ColumnNode(encoding: .allNull, rows: rows)
         node.statistics.nullCount = UInt64(nulls)
         guard nulls < rows else {
@@ -36,23 +35,40 @@ extension ColumnBuilder {
             node.validity = context.cursor.place(validityWords(rows) * 8)
             sealValidity()
         }
+        // The kernels read the fields of a struct in place, so only what is inside a list can be sparse.
+        if context.packsChildren { compact = form == .list ? distinctLists() : isInList ? valuesWithoutNulls() : nil }
         switch form {
-        case .integer(let kind): planInteger(kind, &node, &context, isRoot: isRoot)
-        case .real, .double, .interval: planPlain(&node, &context, isRoot: isRoot)
-        case .bytes: planStrings(&node, &context, isRoot: isRoot)
+        case _ where compact != nil: placeCompact(&node, &context)
+        case .integer(let kind): planInteger(kind, &node, &context)
+        case .real, .double, .interval: planPlain(&node, &context)
+        case .bytes: planStrings(&node, &context)
         case .list:
             node.encoding = .list
             node.data = context.cursor.place((rows + 1) * 4)
-            node.children = children.map { $0.plan(&context, isRoot: false) }
         case .structure:
             node.encoding = .structure
-            node.children = children.map { $0.plan(&context, isRoot: false) }
         case .array:
             node.encoding = .array
-            node.children = children.map { $0.plan(&context, isRoot: false) }
         case .null: break
         }
+        node.children = storedChildren.map { [packs = context.packsChildren] in
+            $0.plan(&context, packs: packs, isInList: isInList || form == .list)
+        }
+        if node.statistics.distinct == 0, hasSketch { node.statistics.distinct = sketch.estimate() }
+        if packs { pack(&node, &context.cursor) }
         return node
+    }
+
+    var storedChildren: [ColumnBuilder] { compact.map { [$0.child] } ?? children }
+
+    private func placeCompact(_ node: inout ColumnNode, _ context: inout PlanContext) {
+        guard form == .list, let offsets = compact?.offsets else {
+            (node.encoding, node.data) = (.sparse, context.cursor.place(validityWords(rows) * 4))
+            return
+        }
+        (node.encoding, node.width, node.dictionaryCount) = (.list, 2, UInt32(offsets.count - 1))
+        node.data = context.cursor.place(rows * 2)
+        node.dictionaryOffsets = context.cursor.place(offsets.count * 4)
     }
 
     /// Bits past the last row are 1, and slots of nulls repeat a valid value.
@@ -66,9 +82,9 @@ extension ColumnBuilder {
 
     // MARK: Fixed-width values
 
-    private func planInteger(_ kind: IntegerKind, _ node: inout ColumnNode, _ context: inout PlanContext, isRoot: Bool) {
+    private func planInteger(_ kind: IntegerKind, _ node: inout ColumnNode, _ context: inout PlanContext) {
         guard let (low, high) = unsafe kind.bounds(values.base, rows) else {
-            return planPlain(&node, &context, isRoot: isRoot)
+            return planPlain(&node, &context)
         }
         if type.hasIntegerOrder {
             node.statistics.min = .integer(low)
@@ -87,7 +103,6 @@ extension ColumnBuilder {
         } else {
             placePlain(&node, &context)
         }
-        guard isRoot else { return }
         if let base, span < 1 << 16 {
             node.statistics.distinct = unsafe kind.sketchNarrow(
                 values.base, base: base, span: Int(span), rows, scratch: &context.scratch, into: &sketch)
@@ -114,12 +129,12 @@ extension ColumnBuilder {
         node.data = context.cursor.place(rows * width)
     }
 
-    private func planPlain(_ node: inout ColumnNode, _ context: inout PlanContext, isRoot: Bool) {
+    private func planPlain(_ node: inout ColumnNode, _ context: inout PlanContext) {
         switch form {
-        case .real: measure(Float.self, &node, isRoot: isRoot) { Double($0) }
-        case .double: measure(Double.self, &node, isRoot: isRoot) { $0 }
-        case .interval where isRoot: sketchIntervals()
-        case .integer(let kind) where isRoot: unsafe kind.sketch(values.base, rows, into: &sketch)
+        case .real: measure(Float.self, &node) { Double($0) }
+        case .double: measure(Double.self, &node) { $0 }
+        case .interval: sketchIntervals()
+        case .integer(let kind): unsafe kind.sketch(values.base, rows, into: &sketch)
         default: break
         }
         if nulls == 0, unsafe isRepeated(values.base, width: width, count: rows) {
@@ -131,7 +146,7 @@ extension ColumnBuilder {
 
     @inline(__always)
     private func measure<T: BinaryFloatingPoint & BitwiseCopyable>(
-        _: T.Type, _ node: inout ColumnNode, isRoot: Bool, _ widen: (T) -> Double
+        _: T.Type, _ node: inout ColumnNode, _ widen: (T) -> Double
     ) {
         let values = unsafe values.elements(T.self)
         var low = unsafe values[0]
@@ -147,7 +162,6 @@ extension ColumnBuilder {
             node.statistics.min = .double(widen(low))
             node.statistics.max = .double(widen(high))
         }
-        guard isRoot else { return }
         unsafe sketch.withRegisters { registers in
             for row in 0..<rows { unsafe sketchInsert(registers, hashDouble(widen(values[row]))) }
         }

@@ -1,9 +1,9 @@
 internal import Columnar
 
 extension ColumnBuilder {
-    func planStrings(_ node: inout ColumnNode, _ context: inout PlanContext, isRoot: Bool) {
+    func planStrings(_ node: inout ColumnNode, _ context: inout PlanContext) {
         if strings.isDictionary, !isDictionaryWorthwhile { strings.expand(rows: rows) }
-        measureStrings(&node, isRoot: isRoot)
+        measureStrings(&node)
         if !strings.isDictionary {
             node.encoding = .strings
             node.data = context.cursor.place((rows + 1) * 4)
@@ -31,8 +31,8 @@ extension ColumnBuilder {
         return dictionary * 4 <= inRow * 3
     }
 
-    /// Bounds, and distinct values when they are wanted: over the dictionary's entries where there is one.
-    private func measureStrings(_ node: inout ColumnNode, isRoot: Bool) {
+    /// Bounds and distinct values: over the dictionary's entries where there is one.
+    private func measureStrings(_ node: inout ColumnNode) {
         let isExact = strings.isDictionary
         let count = strings.count
         let offsets = unsafe strings.offsets.elements(UInt32.self)
@@ -51,11 +51,11 @@ extension ColumnBuilder {
                 let key = unsafe StringKey(bytes.assumingMemoryBound(to: UInt8.self), length: length)
                 if least == nil || key < least! { least = key }
                 if greatest == nil || greatest! < key { greatest = key }
-                if isRoot { unsafe sketchInsert(registers, hashString(bytes, length: length)) }
+                unsafe sketchInsert(registers, hashString(bytes, length: length))
             }
         }
         node.statistics.lengthMax = longest
-        if isExact, isRoot { node.statistics.distinct = UInt64(count) }
+        if isExact { node.statistics.distinct = UInt64(count) }
         if type.isText, let least, let greatest, let bound = greatest.upperBound {
             node.statistics.min = .string(least.lowerBound)
             node.statistics.max = .string(bound)

@@ -43,7 +43,7 @@ struct RowGroupNode: Sendable, Hashable {
     /// Bytes of all chunks, a multiple of 64.
     var length: Int
 
-    var bytesSavedByPacking: Int { columns.reduce(0) { $0 + ($1.root.packing == nil ? 0 : Int($1.root.base)) } }
+    var bytesSavedByPacking: Int { columns.reduce(0) { $0 + $1.root.bytesSavedByPacking } }
 }
 
 /// Hands out places in a row group.
@@ -60,6 +60,8 @@ struct BufferCursor {
 }
 
 extension ColumnNode {
+    var bytesSavedByPacking: Int { children.reduce(packing == nil ? 0 : Int(base)) { $0 + $1.bytesSavedByPacking } }
+
     /// The column as pointers into the row group that begins at `start`.
     func layout(at start: UnsafeRawPointer) -> ColumnLayout {
         func pointer(_ place: BufferRef?) -> UnsafeRawPointer? { unsafe place.map { unsafe start + $0.offset } }

@@ -18,6 +18,9 @@ extension ColumnNode {
         guard encoding != .allNull else { return layout }
         switch widening {
         case .same: return layout
+        case _ where encoding == .sparse:
+            guard let values = unsafe children[0].layout(at: start, from: old, as: new, memory) else { return nil }
+            layout.children = [values]
         case .integer(let from, let to):
             if packing != nil { unpack(&layout, width: from.width, memory) }
             guard layout.encoding != .frame, let source = unsafe layout.data else { return layout }
@@ -43,6 +46,7 @@ extension ColumnNode {
     /// Bytes that `layout(at:from:as:)` copies.
     func widenedBytes(from old: DataType, as new: DataType) -> Int {
         guard encoding != .allNull else { return 0 }
+        if encoding == .sparse { return children[0].widenedBytes(from: old, as: new) }
         switch TypeWidening(from: old, to: new) {
         case .integer(let from, let to) where packing != nil: return rows * (from.width + to.width)
         case .integer(_, let to): return encoding == .frame ? 0 : storedCount * to.width

@@ -42,7 +42,9 @@ extension ByteReader {
     }
 
     /// `rows` is nil for a list's elements, whose number the node itself says.
-    private mutating func node(_ type: DataType, rows: Int?, _ span: BufferRef) throws(FormatFault) -> ColumnNode {
+    private mutating func node(_ type: DataType, rows: Int?, _ span: BufferRef, isInList: Bool = false)
+        throws(FormatFault) -> ColumnNode
+    {
         let id = try integer(UInt8.self)
         let packing = Packing(rawValue: id)
         guard let encoding = packing == nil ? ColumnEncoding(rawValue: id) : .frame else {
@@ -66,10 +68,14 @@ extension ByteReader {
         }
         try node.checkShape(type)
         guard encoding != .allNull else { return node }
-        for child in type.childTypes {
-            node.children.append(try self.node(child, rows: node.childRows(type), span))
+        if encoding == .sparse {
+            guard isInList else { throw FormatFault("a sparse column that is not the elements of a list") }
+            node.children = [try self.node(type, rows: node.rows - Int(node.statistics.nullCount), span)]
         }
-        guard node.children.allSatisfy({ $0.packing == nil }) else { throw FormatFault("a packed child of a column") }
+        for child in type.childTypes {
+            node.children.append(
+                try self.node(child, rows: node.childRows(type), span, isInList: isInList || encoding == .list))
+        }
         return node
     }
 
@@ -111,7 +117,7 @@ extension ColumnNode {
         guard let wanted = wantedBuffers(form), lengths == wanted else {
             throw FormatFault("\(name) of width \(width) with buffers of another length for type \(type)")
         }
-        guard encoding == .frame || base == 0, encoding == .dictionary || dictionaryCount == 0 else {
+        guard encoding == .frame || base == 0, dictionaryOffsets != nil || dictionaryCount == 0 else {
             throw FormatFault("\(name) with fields that it has no use for")
         }
     }
@@ -131,6 +137,10 @@ extension ColumnNode {
         case (.strings, .bytes): width == 0 ? [(rows + 1) * 4, nil, 0] : nil
         case (.dictionary, .bytes):
             isCodeWidth && dictionaryCount > 0 ? [rows * Int(width), (Int(dictionaryCount) + 1) * 4, 0] : nil
+        case (.sparse, _) where form.width > 0 || form == .bytes:
+            width == 0 && validity != nil && statistics.nullCount < rows ? [validityWords(rows) * 4, nil, nil] : nil
+        case (.list, .list) where dictionaryCount > 0:
+            width == 2 ? [rows * 2, (Int(dictionaryCount) + 1) * 4, nil] : nil
         case (.list, .list): width == 0 ? [(rows + 1) * 4, nil, nil] : nil
         case (.structure, .structure), (.array, .array): width == 0 ? [nil, nil, nil] : nil
         default: nil

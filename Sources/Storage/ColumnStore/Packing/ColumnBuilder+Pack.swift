@@ -1,5 +1,5 @@
 // Replaces a planned column's encoding by a packed one, where that saves enough to pay for decoding. Columns of one or two
-// bytes a row, on which dashboards filter and group, and the children of nested columns are never packed.
+// bytes a row, on which dashboards filter and group, are never packed.
 internal import Columnar
 
 extension ColumnBuilder {
@@ -23,7 +23,9 @@ extension ColumnBuilder {
         let texts = unsafe StagedTexts(
             offsets: strings.offsets.elements(UInt32.self), heap: strings.heap.elements(UInt8.self), rows: rows,
             nulls: nulls, longest: Int(node.statistics.lengthMax ?? 0))
-        if let hex = texts.packHex(), hex.bytes <= bytesMax { return hex }
+        // The field of a NULL struct may have kept its text, which would pass for that of an empty row.
+        let areNullsEmpty = nulls == 0 || (0..<rows).allSatisfy { !isNull($0) || texts.range($0).isEmpty }
+        if areNullsEmpty, let hex = texts.packHex(), hex.bytes <= bytesMax { return hex }
         return texts.packSymbols(bytesMax: bytesMax - rows)
     }
 

@@ -28,12 +28,17 @@ extension ColumnNode {
     func verifyContent(at start: UnsafeRawPointer, type: DataType, unionMembers: Int? = nil) throws(FormatFault) {
         if let validity { try unsafe verifyValidity(start + validity.offset) }
         if encoding == .allNull { return }
+        if encoding == .sparse, let validity, let data {
+            try unsafe verifyRanks(start + data.offset, of: start + validity.offset)
+            return try unsafe children[0].verifyContent(at: start, type: type, unionMembers: unionMembers)
+        }
         if let data, packing != nil {
             try unsafe verifyPacked(start + data.offset, bytes: data.length, type: type)
         } else if type.physicalForm == .bytes {
             try unsafe verifyBytes(start, type)
         } else if let data, encoding == .list {
-            try unsafe verifyLists(start + data.offset)
+            try unsafe verifyLists(start + (dictionaryOffsets ?? data).offset)
+            if dictionaryCount > 0 { try unsafe verifyCodes(start + data.offset) }
         } else if let data, let limit = IntegerLimit(type, unionMembers: unionMembers) {
             try unsafe verifyIntegers(start + data.offset, limit, type)
         }
@@ -59,8 +64,17 @@ extension ColumnNode {
         }
     }
 
+    private func verifyRanks(_ ranks: UnsafeRawPointer, of validity: UnsafeRawPointer) throws(FormatFault) {
+        var agree = true
+        unsafe forEachRank(validity.assumingMemoryBound(to: UInt64.self), rows: rows) { word, rank in
+            if unsafe ranks.load(fromByteOffset: word * 4, as: UInt32.self) != rank { agree = false }
+        }
+        guard agree else { throw FormatFault("ranks of a sparse column that do not count its values") }
+    }
+
     private func verifyLists(_ offsets: UnsafeRawPointer) throws(FormatFault) {
-        guard let end = unsafe ascendingEnd(offsets, rows), end == children[0].rows else {
+        let lists = dictionaryCount > 0 ? Int(dictionaryCount) : rows
+        guard let end = unsafe ascendingEnd(offsets, lists), end == children[0].rows else {
             throw FormatFault("list offsets that do not ascend to the number of elements")
         }
     }

@@ -71,7 +71,7 @@ extension HotRows {
         let rows = columns.first?.rows ?? 0
         guard rows > 0 else { return nil }
         let batch = Batch(rowCount: rows, columns: columns.map { $0.view(entries) }, owner: entries)
-        let builder = try RowGroupBuilder(types: types, packs: packs)
+        let builder = try RowGroupBuilder(types: types, packs: packs, packsChildren: false)
         guard try builder.append(batch) == rows, let image = builder.seal() else { return nil }
         return FrozenRows(.memory(image))
     }

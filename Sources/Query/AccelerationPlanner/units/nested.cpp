@@ -1,0 +1,6 @@
+// These files are compiled as one translation unit.
+#include "../normal_form/lateral_unnests.cpp"
+#include "../normal_form/list_calls.cpp"
+#include "../normal_form/list_subqueries.cpp"
+#include "../normal_form/nested_paths.cpp"
+#include "../normal_form/stored_fields.cpp"
