@@ -30,6 +30,15 @@ bool IsSorted(LogicalOperator &op) {
 	       (op.type == LogicalOperatorType::LOGICAL_PROJECTION && IsSorted(*op.children[0]));
 }
 
+// A column with fewer values is a kind or a state, of which a report may well have a subquery for each.
+bool PicksID(const LiftedCondition &condition) {
+	constexpr idx_t KINDS_MAX = 12;
+	auto &test = *condition.expression;
+	auto column = test.GetExpressionType() == ExpressionType::COMPARE_EQUAL ? ComparedColumn(test) : nullptr;
+	auto origin = column && !TicksPerDay(column->return_type) ? OriginOf(*condition.filter, *column) : ColumnOrigin();
+	return origin.scan && origin.DistinctValues() > KINDS_MAX;
+}
+
 // Whether rows that agree in these keys all pass the condition or all fail it.
 bool ReadsOnlyKeys(const LiftedCondition &condition, const vector<std::optional<Digest>> &keys) {
 	bool are_exact = true;
@@ -111,6 +120,13 @@ void Description::Seal(const Conditions &own) {
 	vector<std::optional<Digest>> digests;
 	for (auto &condition : own) {
 		digests.push_back(condition.is_policy ? std::nullopt : condition.digest);
+		if (digests.back() && PicksID(condition)) {
+			DigestWriter place;
+			for (auto scan : inputs) {
+				place.Add(scan->schema).Add(scan->name);
+			}
+			picked_ids.emplace_back(*place.Add(operator_count).Add(condition.columns[0]).Finish(), *condition.digest);
+		}
 	}
 	writer.AddSet(std::move(digests));
 }

@@ -51,6 +51,8 @@ public:
 	// The inner ones first.
 	vector<LiftedCondition> conditions;
 	vector<ScanBindData *> inputs;
+	// The equalities of an id with a literal that are part of the key: where each one stands, and what it says.
+	vector<std::pair<Digest, Digest>> picked_ids;
 
 private:
 	using Conditions = vector<LiftedCondition>;

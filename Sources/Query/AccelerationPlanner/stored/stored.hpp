@@ -77,6 +77,9 @@ public:
 	// Null removes it.
 	void Put(const Digest &key, shared_ptr<const StoredSubquery> stored);
 
+	// substitution.cpp. Notes the ids in the subquery's key, and returns whether statements have had others there.
+	bool HasChangingID(const Description &description) const;
+
 	// freshness.cpp
 	uint64_t VersionOf(const StoredInput &table, uint64_t token) const;
 	bool HasSameTables(const ExtractedRows &source, uint64_t token) const;
@@ -89,6 +92,8 @@ private:
 	const lbx_table_version version;
 	mutable std::mutex lock;
 	std::map<Digest, shared_ptr<const StoredSubquery>> entries;
+	// The only equality that was seen in each place; nothing once there was another.
+	mutable std::map<Digest, std::optional<Digest>> picked_ids;
 };
 
 // freshness.cpp. What a bind has decided about one subquery, and on what grounds.

@@ -202,6 +202,21 @@ bool IsBelowPolicy(LogicalOperator &root, LogicalOperator &place) {
 
 } // namespace
 
+bool StoredSet::HasChangingID(const Description &description) const {
+	constexpr idx_t PLACES_MAX = 4096;
+	std::lock_guard<std::mutex> guard(lock);
+	if (picked_ids.size() > PLACES_MAX) {
+		picked_ids.clear();
+	}
+	bool changes = false;
+	for (auto &[place, equality] : description.picked_ids) {
+		auto &known = picked_ids.try_emplace(place, equality).first->second;
+		known = known == equality ? known : std::nullopt;
+		changes |= !known;
+	}
+	return changes;
+}
+
 void UseStoredSubqueries(RuleContext &context, const StoredSet &set) {
 	auto &facts = *context.state.facts;
 	auto changes = set.changes->load();
@@ -232,6 +247,8 @@ void UseStoredSubqueries(RuleContext &context, const StoredSet &set) {
 		}
 		if (!is_served && !may_build) {
 			own = stored ? substitution.MissingPolicyColumns(*stored, *own) : std::nullopt;
+		} else if (own && !is_served && set.HasChangingID(description)) {
+			std::tie(own, obstacle) = std::tuple(std::nullopt, Obstacle::CHANGING_ID);
 		}
 		bool is_noted = own.has_value();
 		indexes.push_back(is_noted ? found.size() : around);
