@@ -324,6 +324,8 @@ public protocol DoorExecution: AnyObject, Sendable {
     func copy(_ rows: [[Value]]) async throws(LeibrixError)
     /// The same as a batch, decimals in their column's scale.
     func copy(_ rows: Batch) async throws(LeibrixError)
+    /// Call it before the first rows. The omitted values are then sent as NULL.
+    func useDefaults(for omitted: OmittedValues)
     /// The client's data is complete. A COPY that fails is closed instead.
     func endCopy() async throws(LeibrixError)
     /// Releases the engine behind an execution that is not drained. Idempotent.
@@ -346,6 +348,8 @@ extension DoorExecution {
     public func copy(_ rows: [[Value]]) async throws(LeibrixError) {
         throw LeibrixError(.notSupported, "this statement takes no COPY data")
     }
+
+    public func useDefaults(for omitted: OmittedValues) {}
 
     public func endCopy() async throws(LeibrixError) {
         throw LeibrixError(.notSupported, "this statement takes no COPY data")

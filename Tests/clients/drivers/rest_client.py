@@ -155,6 +155,37 @@ def rows_of_any_type():
     equal(query("DROP TABLE rest_kinds")[0], 200)
 
 
+def every_digit():
+    equal(query("CREATE TABLE rest_digits (n numeric(30, 18), whole numeric, list numeric[], doc jsonb)")[0], 200)
+    n, whole = "12.345678901234567891", "123456789012345678901234567890"
+    insert = "INSERT INTO rest_digits VALUES ($1, $2, $3, $4)"
+    statement = f'{{"sql": "{insert}", "params": [{n}, {whole}, [{n}, 1E2], {{"a": {n}}}]}}'
+    equal(ask("POST", "/query", raw=statement)[0].status, 200)
+    row = f'{{"n": {n}, "whole": {whole}, "list": [{n}, 1E2], "doc": {{"a": {n}}}}}'
+    equal(ask("POST", "/sources/rest_digits", raw=row)[0].status, 202)
+    content = ask("POST", "/query", {"sql": "SELECT * FROM rest_digits"})[1]
+    equal(json.loads(content, parse_float=str, parse_int=str)["rows"], [[n, whole, [n, "100"], {"a": n}]] * 2)
+    equal(query("DROP TABLE rest_digits")[0], 200)
+
+
+def defaults():
+    equal(query("CREATE TABLE rest_notes (id serial PRIMARY KEY, n int, state text DEFAULT 'new')")[0], 200)
+
+    def post(rows):
+        return ask("POST", "/sources/rest_notes", rows)[0].status
+
+    equal(post([{"n": 1}, {"id": -1, "state": None}, {}, {"state": "old"}]), 202)
+    equal(ask("POST", "/sources/rest_notes", headers={"Content-Type": "text/csv"}, raw="n\n5\n")[0].status, 202)
+    stored = [[-1, None, None], [1, 1, "new"], [2, None, "new"], [3, None, "old"], [4, 5, "new"]]
+    equal(query("SELECT * FROM rest_notes ORDER BY id")[1]["rows"], stored)
+    # More than one batch.
+    equal(post([{"n": n} if n % 3 else {"n": n, "state": "old"} for n in range(5, 5005)]), 202)
+    equal(post([{"n": 0}, {"id": 1}]), 409)
+    right = "count(*) FILTER (WHERE id = n AND (state = 'old') = (n % 3 = 0))"
+    equal(query(f"SELECT count(*), {right} FROM rest_notes WHERE id > 4")[1]["rows"], [[5000, 5000]])
+    equal(query("DROP TABLE rest_notes")[0], 200)
+
+
 def streams(user):
     """What a view shows, and a source takes, is for those who were granted it."""
     for sql in (
@@ -199,6 +230,8 @@ def users():
 
 check("rows", rows)
 check("rows of any type", rows_of_any_type)
+check("every digit", every_digit)
+check("defaults", defaults)
 check("parameters", parameters)
 check("exact answers", exact)
 check("errors", errors)

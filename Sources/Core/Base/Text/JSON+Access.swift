@@ -15,6 +15,7 @@ extension JSON {
         switch self {
         case .integer(let number): number
         case .number(let number): Int64(exactly: number)
+        case .decimal: double.flatMap { Int64(exactly: $0) }
         default: nil
         }
     }
@@ -22,6 +23,7 @@ extension JSON {
         switch self {
         case .integer(let number): Double(number)
         case .number(let number): number
+        case .decimal(let digits): Double(digits)
         default: nil
         }
     }

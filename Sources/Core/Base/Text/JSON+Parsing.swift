@@ -10,7 +10,12 @@ extension JSON {
 
     /// As `parse`, from bytes; invalid UTF-8 inside strings is repaired.
     public static func parse(utf8 bytes: [UInt8]) throws(LeibrixError) -> JSON {
-        var parser = JSONParser(bytes: bytes)
+        try parse(utf8: bytes, keepsDigits: false)
+    }
+
+    /// With `keepsDigits`, a number that is no 64-bit integer becomes a `decimal` and is not rounded to a double.
+    public static func parse(utf8 bytes: [UInt8], keepsDigits: Bool) throws(LeibrixError) -> JSON {
+        var parser: JSONParser = JSONParser(bytes: bytes, keepsDigits: keepsDigits)
         let value = try parser.value(depth: 0)
         parser.skipSpace()
         guard parser.index == bytes.count else { throw parser.failure("text after the value") }
@@ -20,9 +25,8 @@ extension JSON {
 
 private struct JSONParser {
     let bytes: [UInt8]
+    let keepsDigits: Bool
     var index = 0
-
-    init(bytes: [UInt8]) { self.bytes = bytes }
 
     func failure(_ what: String) -> LeibrixError {
         LeibrixError(.invalidValue, "invalid JSON at byte \(index): \(what)")
@@ -93,7 +97,7 @@ private struct JSONParser {
             index = start
             throw failure("a value is due")
         }
-        return .number(number)
+        return keepsDigits ? .decimal(text) : .number(number)
     }
 
     mutating func string() throws(LeibrixError) -> String {

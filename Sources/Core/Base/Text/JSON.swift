@@ -4,6 +4,8 @@ public indirect enum JSON: Sendable, Hashable {
     case bool(Bool)
     case integer(Int64)
     case number(Double)
+    /// A number as it was written. Only parsing with `keepsDigits` gives one.
+    case decimal(String)
     case string(String)
     case array([JSON])
     case object([Member])
@@ -48,6 +50,7 @@ extension JSON {
         case .bool(let value): out += value ? "true" : "false"
         case .integer(let value): out += String(value)
         case .number(let value): out += value.isFinite ? String(value) : "null"
+        case .decimal(let digits): out += digits
         case .string(let value): JSON.quote(value, into: &out)
         case .array(let items):
             JSON.block("[", "]", items, into: &out, indent) { item, out, inner in item.write(into: &out, indent: inner) }

@@ -70,7 +70,7 @@ extension AdminRoute {
         case .string(let text): sqlString(text)
         case .array(let items): "[\(try items.map(literal).joined(separator: ", "))]"
         case .object: throw JSONBody.expected("options", "with texts, numbers, booleans or lists as values")
-        case .null, .bool, .integer, .number: value.text()
+        case .null, .bool, .integer, .number, .decimal: value.text()
         }
     }
 }

@@ -11,7 +11,7 @@ struct JSONBody {
             throw LeibrixError(
                 .protocolViolation, "the body must be application/json", hint: "Send Content-Type: application/json.")
         }
-        json = try JSON.parse(utf8: request.body)
+        json = try JSON.parse(utf8: request.body, keepsDigits: true)
         let hint = "Known are \(known.joined(separator: ", "))."
         guard let members = json.members else {
             throw LeibrixError(.invalidValue, "the body must be an object with members", hint: hint)

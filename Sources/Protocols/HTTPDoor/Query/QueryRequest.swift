@@ -73,7 +73,6 @@ extension QueryRequest {
         case (.string(let text), _): return try ValueCoding().value(text, type)
         case (.bool(let flag), _): return try ValueCoding().value(flag ? "true" : "false", type)
         case (.integer(let number), _): return try ValueCoding().value(String(number), type)
-        case (.number(let number), _): return try ValueCoding().value(String(number), type)
         default: return try ValueCoding().value(json.text(), type)
         }
     }

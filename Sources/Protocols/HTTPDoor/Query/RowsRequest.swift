@@ -72,10 +72,11 @@ struct RowsRequest {
     ) {
         let statement = try await session.prepare(StatementText(sql: "COPY \(sqlIdentifier(name)) FROM STDIN"), parameterTypes: [])
         guard case .copyIn(_, let columns) = statement.outcome else { throw LeibrixError(.notSupported, "\"\(name)\" takes no rows") }
-        let (batches, names) = try rows(
+        let (batches, omitted, names) = try rows(
             columns.map { DataType.Field($0.name, BatchBuilder.holds($0.type) ? $0.type : .varchar) })
         let execution = try await session.execute(statement, parameters: []).finished()
         do throws(LeibrixError) {
+            execution.useDefaults(for: omitted)
             for batch in batches { try await execution.copy(try Self.values(batch, columns)) }
             try await execution.endCopy()
         } catch {
@@ -93,19 +94,27 @@ struct RowsRequest {
         for (place, column) in columns.enumerated() where !BatchBuilder.holds(column.type) {
             for row in rows.indices {
                 guard case .string(let text) = rows[row][place] else { continue }
-                let array = text.hasPrefix("[") ? try? JSON.parse(text) : nil
+                let array = text.hasPrefix("[") ? try? JSON.parse(utf8: Array(text.utf8), keepsDigits: true) : nil
                 rows[row][place] = try QueryRequest.value(array ?? .string(text), column.type)
             }
         }
         return rows
     }
 
-    private func rows(_ columns: [DataType.Field]) throws(LeibrixError) -> (batches: [Batch], names: [JSON.Member]) {
+    private func rows(_ columns: [DataType.Field]) throws(LeibrixError) -> (
+        batches: [Batch], omitted: OmittedValues, names: [JSON.Member]
+    ) {
         let decoder = try RecordDecoder(format, columns, ignoresUnknown: ignoresUnknown)
         let builder = try BatchBuilder(columns.map(\.type))
         var batches: [Batch] = []
         var bad: [String] = []
         var next = 0
+        var omitted: OmittedValues = OmittedValues(columnCount: columns.count)
+        var rowsTaken: Int = 0
+        decoder.intercept = { column, _ in
+            omitted.markGiven(row: rowsTaken + builder.count, column: column)
+            return .standard
+        }
         while true {
             next = try decoder.decode(body, from: next, isLast: true, into: builder) { index, reason, _ in
                 let line = decoder.lines(body[..<index]) + 1
@@ -113,6 +122,7 @@ struct RowsRequest {
             }
             guard let batch = builder.take() else { break }
             batches.append(batch)
+            rowsTaken += batch.rowCount
         }
         guard bad.isEmpty else {
             throw LeibrixError(
@@ -120,6 +130,10 @@ struct RowsRequest {
                 hint: "Mend or leave out those records, and send the rest again.")
         }
         let names = [("ignored", decoder.extra), ("missing", decoder.missing)].filter { !$1.isEmpty }
-        return (batches, names.map { JSON.Member($0, .array($1.map(JSON.string))) })
+        for column in decoder.header ?? [] where column >= 0 {
+            for row in 0..<rowsTaken { omitted.markGiven(row: row, column: column) }
+        }
+        omitted.rowCount = rowsTaken
+        return (batches, omitted, names.map { JSON.Member($0, .array($1.map(JSON.string))) })
     }
 }

@@ -7,6 +7,7 @@ package protocol CopyTarget: AnyObject, Sendable {
     var count: Int { get }
     func take(_ values: [[Value]]) async throws(LeibrixError)
     func take(_ batch: Batch) async throws(LeibrixError)
+    func useDefaults(for omitted: OmittedValues)
     /// The client's data is complete.
     func end() async throws(LeibrixError)
     /// Undoes the COPY unless it has ended.

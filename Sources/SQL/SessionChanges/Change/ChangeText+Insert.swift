@@ -116,7 +116,10 @@ extension ChangeText {
     }
 
     /// SELECT CAST(c0 AS type) AS "a", default AS "b" … FROM (source) AS lbx_source (c0, …)
-    package func select(from source: [TextPart], _ provided: [Int], _ statement: InsertStatement?) throws(LeibrixError)
+    ///
+    /// For each N in `flagged` the source has a further column omitsN, which is true where cN is to be the default.
+    package func select(from source: [TextPart], _ provided: [Int], _ statement: InsertStatement?, flagged: [Int] = [])
+        throws(LeibrixError)
         -> [TextPart]
     {
         var list: [String] = []
@@ -127,7 +130,11 @@ extension ChangeText {
                 list.append("CAST(NULL AS \(column.type)) AS \(name)")
             } else if let index = provided.firstIndex(of: place), !(column.identity != nil && statement?.overriding == .user) {
                 if let statement { try refuseIdentity(column, statement) }
-                list.append("\(column.opensCast)lbx_source.c\(index)\(column.closesCast) AS \(name)")
+                var value: String = "\(column.opensCast)lbx_source.c\(index)\(column.closesCast)"
+                if flagged.contains(index) {
+                    value = "CASE WHEN lbx_source.omits\(index) THEN \(try defaultValue(column)) ELSE \(value) END"
+                }
+                list.append("\(value) AS \(name)")
             } else {
                 list.append("\(try defaultValue(column)) AS \(name)")
             }

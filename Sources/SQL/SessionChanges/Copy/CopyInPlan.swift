@@ -101,6 +101,10 @@ final class CopyIn: CopyTarget, @unchecked Sendable {
     /// For triggers that come after all rows.
     private var changed: [ChangedRow] = []
     private var hasEnded = false
+    private var omitted: OmittedValues?
+    /// The client's columns that have a default which some row needs. Each adds a flag to the engine's rows.
+    private var defaultedColumns: [Int] = []
+    private var rowsComputed: Int = 0
     /// The piece that is being stored while the door reads the next.
     private var pending: Task<LeibrixError?, Never>?
 
@@ -117,6 +121,14 @@ final class CopyIn: CopyTarget, @unchecked Sendable {
 
     var count: Int { rows }
 
+    func useDefaults(for omitted: OmittedValues) {
+        self.omitted = omitted
+        defaultedColumns = omitted.columns.filter { index in
+            let column: TableColumn = plan.table.columns[plan.places[index]]
+            return column.defaultSQL != nil || column.identity != nil
+        }
+    }
+
     func take(_ values: [[Value]]) async throws(LeibrixError) {
         guard !values.isEmpty else { return }
         try await settled { () async throws(LeibrixError) in if plan.table.isSource { try await store(values) } }
@@ -125,7 +137,9 @@ final class CopyIn: CopyTarget, @unchecked Sendable {
     }
 
     func take(_ batch: Batch) async throws(LeibrixError) {
-        guard plan.storesPlainly(batch) else { return try await take((0..<batch.rowCount).map { batch.row($0) }) }
+        guard defaultedColumns.isEmpty, plan.storesPlainly(batch) else {
+            return try await take((0..<batch.rowCount).map { batch.row($0) })
+        }
         try await settled {}
         storeBehind { (copy) async throws(LeibrixError) in try await copy.store(batch) }
     }
@@ -171,7 +185,7 @@ final class CopyIn: CopyTarget, @unchecked Sendable {
         let table = plan.table
         if table.isSource {
             try keepRows(values)
-        } else if plan.isPlain {
+        } else if plan.isPlain, defaultedColumns.isEmpty {
             let tables = tables
             let fitted = try fitted(values)
             if !table.lateKeys.isEmpty { for row in fitted { keys.note(row: row, table) } }
@@ -230,9 +244,15 @@ final class CopyIn: CopyTarget, @unchecked Sendable {
             for row in values { count += try await storeComputed([row]) }
             return count
         }
-        let fitted = try values.map { (row) throws(LeibrixError) in
+        var fitted: [[Value]] = try values.map { (row) throws(LeibrixError) in
             try zip(plan.places, row).map { (place, value) throws(LeibrixError) in try table.columns[place].fitted(value) }
         }
+        if let omitted {
+            for row in fitted.indices {
+                fitted[row] += defaultedColumns.map { .boolean(omitted.contains(row: rowsComputed + row, column: $0)) }
+            }
+        }
+        rowsComputed += values.count
         let parameter = Value.list(fitted.map { row in .structure(zip(fields, row).map { .init($0.name, $1) }) })
         let computed = try await session.rows(of: change.steps[0].plan, [parameter], control)
         let (firing, run) = (TriggerFiring(session.context), ChangeRun(table: table, tables: tables, isReferenced: false, hasTriggers: table.watchesRows))
@@ -252,7 +272,12 @@ final class CopyIn: CopyTarget, @unchecked Sendable {
         return count
     }
 
-    private var fields: [DataType.Field] { plan.given.enumerated().map { DataType.Field("c\($0)", $1.isSpelledByEngine && $1.base == .varchar ? .varchar : $1) } }
+    private var fields: [DataType.Field] {
+        plan.given.enumerated().map {
+            DataType.Field("c\($0)", $1.isSpelledByEngine && $1.base == .varchar ? .varchar : $1)
+        }
+            + defaultedColumns.map { DataType.Field("omits\($0)", .boolean) }
+    }
 
     /// The COPY as an INSERT. Triggers that come before the statement run when this is first asked for.
     private func computing() async throws(LeibrixError) -> ChangePlan {
@@ -266,8 +291,11 @@ final class CopyIn: CopyTarget, @unchecked Sendable {
             let list = plan.places.enumerated().map { "CAST(c\($0) AS \(table.columns[$1].type)) AS \(writer.quoted(table.columns[$1].name))" }.joined(separator: ", ")
             source = [.text("SELECT * FROM (SELECT \(list) FROM (")] + source + [.text(")) AS \(writer.quoted(table.name)) WHERE "), .source(condition)]
         }
-        let parts = try writer.withChecks(writer.withGenerated(writer.select(from: source, plan.places, nil), hasRowID: false))
-        let defaulted = table.columns.indices.filter { !plan.places.contains($0) }.map { table.columns[$0] }
+        let parts = try writer.withChecks(
+            writer.withGenerated(
+                writer.select(from: source, plan.places, nil, flagged: defaultedColumns), hasRowID: false))
+        let given: Set<Int> = Set(plan.places).subtracting(defaultedColumns.map { plan.places[$0] })
+        let defaulted: [TableColumn] = table.columns.indices.filter { !given.contains($0) }.map { table.columns[$0] }
         let dependence = RowDependence(defaulted: defaulted, table, session.tableCatalog)
         var composed = try parsed.text.forEngine(parts)
         if let dependence { composed = dependence.callingSession(composed, of: parsed.text) }

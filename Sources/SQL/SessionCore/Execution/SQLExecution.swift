@@ -147,6 +147,7 @@ public final class SQLExecution: DoorExecution {
 
     public func copy(_ rows: [[Value]]) async throws(LeibrixError) { try await copy?.take(rows) }
     public func copy(_ rows: Batch) async throws(LeibrixError) { try await copy?.take(rows) }
+    public func useDefaults(for omitted: OmittedValues) { copy?.useDefaults(for: omitted) }
     public func endCopy() async throws(LeibrixError) { try await copy?.end() }
 
     /// A result of the engine's, from its first rows on.

@@ -31,7 +31,7 @@ package enum JSONInference {
         case .null: return .null
         case .bool: return .boolean
         case .integer: return .bigInt
-        case .number: return .double
+        case .number, .decimal: return .double
         case .array, .object: return .json
         case .string(let text):
             var reader = TimeReader(Array(text.utf8), 0..<text.utf8.count)

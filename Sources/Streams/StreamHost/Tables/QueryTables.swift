@@ -89,7 +89,7 @@ struct MentionedNames {
             // The star round a view's query selects that query's columns, not a table's.
             let isWrapper = json["from_table"]?["alias"]?.string == ViewOrder.wrapperAlias
             for member in members where !isWrapper || member.name != "select_list" { collect(member.value) }
-        case .null, .bool, .integer, .number: break
+        case .null, .bool, .integer, .number, .decimal: break
         }
     }
 
