@@ -101,8 +101,11 @@ public final class PointTable: Sendable {
     public let definition: TableDefinition
     public let types: [DataType]
     public let notNull: [Bool]
+    /// One for each CHECK of the table, over a new row. Empty unless the plan writes rows.
+    public let checks: [ScalarProgram]
 
-    init(_ table: TableDefinition) {
+    init(_ table: TableDefinition, checks: [ScalarProgram] = []) {
+        self.checks = checks
         (id, definition) = (table.id, table)
         (types, notNull) = (table.columns.map(\.type), table.columns.map(\.isNotNull))
     }
@@ -161,6 +164,7 @@ public struct PointDelete: Sendable {
 public struct PointInsert: Sendable {
     public var target: PointTable
     public var table: TableDefinition { target.definition }
+    public var hasForeignKeys: Bool { !target.definition.foreignKeys.isEmpty }
     /// A value for every column of the table, a row each.
     public var rows: [[PointValue]]
     public var conflict: Conflict?

@@ -44,9 +44,11 @@ public struct PointInsertion: Sendable {
 }
 
 extension PointPlanner {
-    /// Constraints that a row alone does not decide make a table's writes not ours: CHECK, FOREIGN KEY, generated columns.
+    /// nil for a table with triggers, generated columns or constraints that must wait for the end of the statement.
     public func insert(_ insertion: PointInsertion, into name: TableName, alias: String?) -> PointPlan? {
-        guard let table = table(name), table.partitioning == nil, table.triggers.isEmpty, table.checks.isEmpty, table.derived.isEmpty, table.foreignKeys.isEmpty,
+        guard let table = table(name), table.partitioning == nil, table.triggers.isEmpty, table.derived.isEmpty,
+            table.foreignKeys.allSatisfy({ !$0.isDeferrable && $0.referencedTable != table.id }),
+            let target = checkedTable(table),
             !table.keys.contains(where: \.isDeferrable), !hasDomains(table), insertion.rows.count <= Self.rowsMax,
             table.columns.allSatisfy({ $0.generatedSQL == nil }), let given = places(insertion.columns, table)
         else { return nil }
@@ -57,12 +59,23 @@ extension PointPlanner {
         }
         let scope = scope(table, name, alias: alias)
         guard let returning = outputs(insertion.returning, scope) else { return nil }
-        var plan = PointInsert(target: PointTable(table), rows: rows, conflict: nil, returning: returning)
+        var plan = PointInsert(target: target, rows: rows, conflict: nil, returning: returning)
         if let conflict = insertion.conflict {
             guard let bound = self.conflict(conflict, table, scope) else { return nil }
             plan.conflict = bound
         }
         return .insert(plan)
+    }
+
+    /// The table with its CHECK constraints as programs; nil if one of them needs the engine.
+    func checkedTable(_ table: TableDefinition) -> PointTable? {
+        let scope: ScalarScope = scope(table, TableName(schema: table.schema, name: table.name), alias: nil)
+        let programs: [ScalarProgram] = table.checks.compactMap {
+            checks[$0.id].flatMap { ScalarProgram.bind($0, in: scope) }
+        }
+        guard programs.count == table.checks.count, programs.allSatisfy({ $0.type == .boolean && !$0.usesLocalTime })
+        else { return nil }
+        return PointTable(table, checks: programs)
     }
 
     private func hasDomains(_ table: TableDefinition) -> Bool {
@@ -144,9 +157,9 @@ extension PointPlanner {
         return nil
     }
 
-    /// Whether an update of these columns leaves every CHECK, FOREIGN KEY and generated column alone.
+    /// Whether an update of these columns leaves every FOREIGN KEY and generated column alone.
     func isFree(_ table: TableDefinition, _ assignments: [PointAssignment]) -> Bool {
-        guard table.partitioning == nil, table.triggers.isEmpty, table.checks.isEmpty, table.derived.isEmpty, !hasDomains(table),
+        guard table.partitioning == nil, table.triggers.isEmpty, table.derived.isEmpty, !hasDomains(table),
             table.columns.allSatisfy({ $0.generatedSQL == nil })
         else { return false }
         let changed = Set(assignments.map { table.columns[$0.column].attributeNumber })

@@ -12,6 +12,8 @@ public struct PointPlanner: Sendable {
     /// Set while the inner side of a join is planned.
     var outerRow: ScalarScope.OuterRow?
     let derived: DerivedTrees
+    /// The trees of the CHECK constraints of the table that is written, by their ids.
+    public var checks: [TableID: Expression] = [:]
 
     /// `parameterTypes` by number from 1; `searchPath` is where names without a schema are looked for.
     /// `derived`: what indexes are over besides columns.
@@ -50,11 +52,12 @@ public struct PointPlanner: Sendable {
 
     /// UPDATE: `query` is `SELECT value, … FROM table WHERE …` with one value an assigned column.
     public func update(_ query: Query, columns: [String], returning: [Expression]) -> PointPlan? {
-        guard query.isPlain, let select = query.select, select.list.count == columns.count, let source = source(select),
+        guard query.isPlain, let select = query.select, select.list.count == columns.count, var source = source(select),
             let table = source.source.table, isBounded(source.source),
             let assignments = assignments(select.list, columns, table, source.scope), isFree(table, assignments),
-            let outputs = outputs(returning, source.scope)
+            let outputs = outputs(returning, source.scope), let target = checkedTable(table)
         else { return nil }
+        source.source.target = target
         return .update(PointUpdate(source: source.source, assignments: assignments, returning: outputs))
     }
 

@@ -58,8 +58,17 @@ package struct PointPlanning: StatementWork {
     package func pointChange(
         _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?], _ general: GeneralChange
     ) -> PointStatement? {
-        guard let syntax = pointSyntax(parsed.sql, parsed.text), let planner = planner(general.table, parsed.text, general.parameterTypes),
-            let plan = syntax.rowChange(of: general.table, arbiter: general.statement.pointArbiter, general.parsed.analysis, planner), plan.gives(general.returned ?? [])
+        guard let syntax = pointSyntax(parsed.sql, parsed.text),
+            var planner = planner(general.table, parsed.text, general.parameterTypes)
+        else { return nil }
+        // A CHECK may compare a character(n) with a constant whose blanks mean nothing.
+        for check in general.table.checks where !general.table.hasFixedLengths {
+            planner.checks[check.id] = SQLPlanning.Expression(stored: check.sql)
+        }
+        guard
+            let plan = syntax.rowChange(
+                of: general.table, arbiter: general.statement.pointArbiter, general.parsed.analysis, planner),
+            plan.gives(general.returned ?? [])
         else { return nil }
         return PointStatement(
             parsed: parsed, text: text, clientTypes: types, parameterTypes: general.parameterTypes, plan: plan, general: .change(general), version: context.planVersion,

@@ -21,7 +21,12 @@ extension PointRun {
         let columns = plan.assignments.map(\.column)
         var values: [[Value]] = []
         try tables.forEachRow(table.id, rows[...]) { (view) throws(LeibrixError) in
-            values.append(try self.values(plan.assignments, view, table))
+            let new: [Value] = try self.values(plan.assignments, view, table)
+            if !table.checks.isEmpty {
+                let row: UpdatedRow = UpdatedRow(old: copy view, columns: columns, values: new)
+                try requireChecks(row, table) { table.types.indices.map { row.assigned($0) ?? row.old.value($0) } }
+            }
+            values.append(new)
         }
         guard values.count == rows.count else { throw LeibrixError(.internal, "a row is gone while it is changed") }
         let outcome = try tables.update(table.id, rows, columns: columns, values: values)
@@ -48,6 +53,22 @@ extension PointRun {
         }
         try table.refuseNulls(values) { assignments[$0].column }
         return values
+    }
+
+    /// A CHECK holds unless it is false. `shown` gives the row for the error.
+    private mutating func requireChecks(_ row: some ScalarRow, _ table: PointTable, shown: () -> [Value])
+        throws(LeibrixError)
+    {
+        for (place, check) in table.checks.enumerated() {
+            let result: Scalar = try check.evaluate(row, context, &frame)
+            guard result.isNull || result.isTrue else {
+                throw .checkViolated(table.definition.checks[place], table.definition, row: shown())
+            }
+        }
+    }
+
+    private mutating func requireChecks(_ row: [Value], _ table: PointTable) throws(LeibrixError) {
+        if !table.checks.isEmpty { try requireChecks(ScalarArrayRow(row.map { Scalar($0) }), table) { row } }
     }
 
     private mutating func append(_ outputs: [PointOutput], _ row: UpdatedRow, to batch: PointBatch) throws(LeibrixError)
@@ -94,6 +115,7 @@ extension PointRun {
                 }
             }
             try table.refuseNulls(values) { $0 }
+            try requireChecks(values, table)
             rows.append(values)
         }
         let rule: ConflictRule = plan.conflict.map { .skip($0.index.map { [$0] }) } ?? .fail
@@ -103,6 +125,10 @@ extension PointRun {
         case .duplicate: throw LeibrixError(.internal, "a conflict was reported that was not asked for")
         case .done(let inserted, let skipped):
             var change = PointChange(rows: inserted)
+            if plan.hasForeignKeys {
+                let outcome: WriteOutcome = try requireReferenced(by: rows, except: Set(skipped), plan.table)
+                guard outcome == .done else { return Attempt(outcome, change) }
+            }
             if plan.returning.isEmpty, skipped.isEmpty { return .done(change) }
             let batch = plan.returning.isEmpty ? nil : PointBatch(layout, capacity: rows.count)
             let left = Set(skipped)
@@ -120,6 +146,23 @@ extension PointRun {
             change.returned = batch?.finish()
             return .done(change)
         }
+    }
+
+    private func requireReferenced(by rows: [[Value]], except skipped: Set<Int>, _ table: TableDefinition)
+        throws(LeibrixError) -> WriteOutcome
+    {
+        for key in table.foreignKeys where !table.ignoresForeignKeys {
+            let places: [Int] = key.columns.compactMap { table.position(ofAttribute: $0) }
+            let values: [[Value]] = rows.indices.filter { !skipped.contains($0) }.map { row in
+                places.map { rows[row][$0] }
+            }
+            let referring: [[Value]] = values.filter {
+                key.isMatchFull ? !$0.allSatisfy(\.isNull) : !$0.contains(.null)
+            }
+            let outcome: WriteOutcome = try tables.requireReferenced(referring, key, table)
+            guard outcome == .done else { return outcome }
+        }
+        return .done
     }
 
     /// Two rows of one key: the second would change what the first has just written.
@@ -155,6 +198,7 @@ extension PointRun {
         let values = try values(assignments, both, plan.target)
         var new = old
         for (assignment, value) in zip(assignments, values) { new[assignment.column] = value }
+        try requireChecks(new, plan.target)
         let outcome = try tables.update(table.id, [found], columns: assignments.map(\.column), values: [values])
         guard case .done = outcome else { return Attempt(outcome, PointChange()) }
         if let batch { try append(plan.returning, new, to: batch) }

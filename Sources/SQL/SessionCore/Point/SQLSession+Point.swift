@@ -81,6 +81,11 @@ extension SQLSession {
         _ statement: PointStatement, _ context: ScalarContext, _ start: PointStart, _ shown: String?
     ) throws(LeibrixError) -> PointAttempt {
         guard case .change(let general) = statement.general, !isStopping else { return .declined }
+        if case .insert(let plan) = statement.plan, plan.hasForeignKeys,
+            self.context.settings.value("session_replication_role") == "replica"
+        {
+            return .declined
+        }
         if isReadOnly { try refuseReadOnly(general.statement.command) }
         let tables = try tablesForStatement()
         transaction.hasRead = true

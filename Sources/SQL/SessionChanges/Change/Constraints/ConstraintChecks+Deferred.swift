@@ -47,7 +47,7 @@ extension ConstraintChecks {
                 for key in child.foreignKeys {
                     guard let values = open[key.id], let parent = tables.catalog.table(key.referencedTable) else { continue }
                     let found = try await referencing(Array(values), key, child, parent, control)
-                    let outcome = try requireReferenced(Set(found.map(\.key)), key, child, tables)
+                    let outcome = try tables.requireReferenced(Set(found.map(\.key)), key, child)
                     if outcome != .done { return outcome }
                 }
                 for key in child.keys {

@@ -1,7 +1,7 @@
 // What a statement leaves to be asked of other tables. Keys are collected while rows are written, and looked at once, after
 // the last of them: so a statement may insert a row and what it references, or move keys around.
 internal import Base
-package import Catalog
+internal import Catalog
 internal import Columnar
 internal import DuckDBKit
 internal import SQLSyntax
@@ -60,7 +60,7 @@ struct ConstraintChecks: StatementWork {
                 context.work.deferred.values[key.id, default: []].formUnion(values)
                 continue
             }
-            let outcome = try requireReferenced(values, key, table, tables)
+            let outcome = try tables.requireReferenced(values, key, table)
             if outcome != .done { return outcome }
         }
         for key in table.keys where key.isDeferrable {
@@ -79,25 +79,6 @@ struct ConstraintChecks: StatementWork {
                 let outcome = try await settle(gone, context.work.movesRows ? .restrict : action, key, child: child, parent: table, tables, control, depth)
                 if outcome != .done { return outcome }
             }
-        }
-        return .done
-    }
-
-    /// Every value must be a key of the referenced table; its row is kept from going until this transaction ends.
-    func requireReferenced(
-        _ values: Set<[Value]>, _ key: ForeignKey, _ table: TableDefinition, _ tables: TableTransaction
-    ) throws(LeibrixError) -> WriteOutcome {
-        guard let parent = tables.catalog.table(key.referencedTable), let index = parent.index(over: key.referencedColumns) else {
-            throw LeibrixError(.internal, "foreign key \(key.name) references no key")
-        }
-        let handle = try tables.index(index.id, of: parent.id)
-        for value in values {
-            let ordered = parent.ordered(value, of: key.referencedColumns, by: index)
-            guard !value.contains(.null), let lookup = try handle.index.key(ordered), let row = tables.lookup(handle, lookup) else {
-                throw .missingReference(key, table, to: parent, values: value)
-            }
-            let outcome = try tables.lock(parent.id, row, .keyShare)
-            if outcome != .done { return outcome }
         }
         return .done
     }
@@ -190,7 +171,7 @@ struct ConstraintChecks: StatementWork {
         }
         // A default may be the very key that is gone.
         for value in action == .setDefault && !isDeferred(key) ? Set(rows.compactMap { $0.change.new.map { new in places.map { new[$0] } } }) : []
-        where changes[value] != nil && (try? requireReferenced([value], key, child, tables)) == nil {
+        where changes[value] != nil && (try? tables.requireReferenced([value], key, child)) == nil {
             throw .stillReferenced(key, parent, from: child, values: value)
         }
         return try await follow(rows, key, TableRules(context).withRules(child), tables, control, depth)
@@ -213,15 +194,5 @@ extension TableDefinition {
     /// What is looked at when all rows of a statement are written, or later: foreign keys, and keys that are DEFERRABLE.
     var lateKeys: [(id: TableID, columns: [Int16], isMatchFull: Bool)] {
         foreignKeys.map { ($0.id, $0.columns, $0.isMatchFull) } + keys.filter(\.isDeferrable).map { ($0.id, $0.columns, false) }
-    }
-
-    /// The unique index over exactly these columns, in any order.
-    package func index(over numbers: [Int16]) -> IndexDefinition? {
-        indexes.first { $0.isWholeKey && $0.columns.map(Set.init) == Set(numbers) }
-    }
-
-    /// Values given in the order of `numbers`, in the order of an index's columns.
-    func ordered(_ values: [Value], of numbers: [Int16], by index: IndexDefinition) -> [Value] {
-        (index.columns ?? []).map { number in numbers.firstIndex(of: number).map { values[$0] } ?? .null }
     }
 }
