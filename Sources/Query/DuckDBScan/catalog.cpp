@@ -130,6 +130,9 @@ static Relation RelationOf(const lbx_change &change) {
 	Relation relation;
 	if (change.scan) {
 		relation.live = make_shared_ptr<LiveRows>(change.facts, change.scan, change.context, change.release_context);
+		relation.live->derived.assign(change.indexes.derived, change.indexes.derived + change.indexes.derived_count);
+		relation.live->has_unique = change.indexes.has_unique;
+		relation.live->find = change.indexes.find;
 		relation.columns = change.columns_of->snapshot;
 	} else if (change.materialize) {
 		relation.rows = make_shared_ptr<VirtualRows>(change.materialize, change.context, change.release_context);

@@ -251,6 +251,9 @@ void Decode(const Snapshot &snapshot, idx_t group, column_t index, const Slice &
 		FillConstant(type, column, slice.count, result);
 		break;
 	case LBX_DICTIONARY:
+		if (snapshot.is_sparse) {
+			return DecodeCopy(type, column, slice, result);
+		}
 		return DecodeDictionary(snapshot, group, index, slice, result);
 	case LBX_PLAIN:
 		if (slice.rows) {

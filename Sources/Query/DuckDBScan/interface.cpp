@@ -1,5 +1,6 @@
 // The C interface of lbx_scan.h. No C++ exception leaves it.
 #include "catalog.hpp"
+#include "reveal.hpp"
 #include "scan.hpp"
 #include "sink.hpp"
 
@@ -30,16 +31,9 @@ static duckdb::Connection &ConnectionOf(duckdb_connection connection) {
 	return *reinterpret_cast<duckdb::Connection *>(connection);
 }
 
-// Names a private member: an explicit instantiation may.
 struct GivenUp {
 	using Type = atomic<bool> ValidChecker::*;
 	friend Type MemberOf(GivenUp);
-};
-template <class TAG, typename TAG::Type MEMBER>
-struct Reveal {
-	friend typename TAG::Type MemberOf(TAG) {
-		return MEMBER;
-	}
 };
 template struct Reveal<GivenUp, &ValidChecker::is_invalidated>;
 

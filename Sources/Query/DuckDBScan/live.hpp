@@ -30,6 +30,11 @@ struct LiveRows {
 	shared_ptr<Snapshot> Scan(uint64_t token) const;
 	void *Context() const { return context; }
 
+	// See lbx_live_indexes. Set before the relation is published.
+	vector<string> derived;
+	decltype(lbx_live_indexes::has_unique) has_unique = nullptr;
+	decltype(lbx_live_indexes::find) find = nullptr;
+
 private:
 	const lbx_live_facts facts;
 	const lbx_live_scan scan;
@@ -46,6 +51,7 @@ public:
 
 	// All later statements read these, and no other live relation.
 	void Pin(Snapshots rows);
+	bool IsPinned() const { return is_pinned; }
 
 	shared_ptr<Snapshot> Scan(const shared_ptr<LiveRows> &rows);
 	// As Scan, but the rows are not kept for a statement, which may never run.

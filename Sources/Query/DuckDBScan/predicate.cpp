@@ -250,6 +250,10 @@ bool Predicates::Settle(ClientContext &context, const Snapshot &snapshot, idx_t 
 		leaf.way = usable ? Way::RANGE : Way::DROPPED;
 		return true;
 	}
+	if (snapshot.is_sparse) {
+		leaf.way = leaf.state ? Way::GENERAL : Way::DROPPED;
+		return true;
+	}
 	if (!leaf.state) {
 		return !is_real || SettleIn(snapshot, group, leaf); // others are for zone maps alone
 	}

@@ -4,6 +4,7 @@
 #include "lbx_facts.h"
 #include "named.hpp"
 #include "replay.hpp"
+#include "scan_keys.hpp"
 #include "scanning_session.hpp"
 
 #include "connection.hpp"
@@ -35,6 +36,8 @@ unique_ptr<FunctionData> ScanBindData::Copy() const {
 	result->facts = facts;
 	result->facts_version = facts_version;
 	result->order = order ? make_uniq<RowGroupOrderOptions>(*order) : nullptr;
+	// A copy may end up below other conditions.
+	result->keys = keys ? make_shared_ptr<ScanKeys>() : nullptr;
 	return std::move(result);
 }
 
@@ -113,11 +116,12 @@ shared_ptr<Snapshot> ScanBindData::Rows(ClientContext &context) const {
 static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, TableFunctionInitInput &input) {
 	auto &bind = input.bind_data->Cast<ScanBindData>();
 	auto state = make_uniq<ScanGlobalState>();
-	state->snapshot = bind.Rows(context);
+	auto found = FindByKeys(context, bind, input.column_ids, input.filters);
+	state->snapshot = found ? found : bind.Rows(context);
 	if (state->snapshot->sharding) {
 		throw InvalidInputException("LBX-5005: the rows of \"%s\" are on other workers, and this statement has no stages", bind.name);
 	}
-	state->budget = bind.is_virtual ? nullptr : ScanBudget::Of(context);
+	state->budget = bind.is_virtual || found ? nullptr : ScanBudget::Of(context);
 	state->columns = input.column_ids;
 	state->filters = input.filters;
 	state->is_newest_first = bind.order && bind.order->order_type == OrderType::DESCENDING &&
@@ -141,7 +145,7 @@ static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, T
 	if (auto replay = state->groups.size() > 1 ? Replay::Of(context) : nullptr) {
 		state->is_serial = !replay->AllowsThreads();
 	}
-	state->is_serial |= IsRerun(context);
+	state->is_serial |= found || IsRerun(context);
 	return std::move(state);
 }
 
@@ -342,6 +346,10 @@ static InsertionOrderPreservingMap<string> ToTextAfter(TableFunctionDynamicToStr
 	InsertionOrderPreservingMap<string> result;
 	if (input.global_state) {
 		auto &shared = input.global_state->Cast<ScanGlobalState>();
+		if (shared.snapshot->is_sparse) {
+			result["Rows Found by Index"] = std::to_string(shared.rows_read - shared.rows_hidden);
+			return result;
+		}
 		auto total = shared.snapshot->GroupCount();
 		auto read = shared.groups_read.load();
 		result["Row Groups Read"] = std::to_string(read) + " of " + std::to_string(total);

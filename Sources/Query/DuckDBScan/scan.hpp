@@ -16,6 +16,8 @@
 
 namespace lbx {
 
+struct ScanKeys;
+
 struct ScanBindData final : public duckdb::TableFunctionData {
 	explicit ScanBindData(RelationEntry &entry);
 
@@ -44,6 +46,8 @@ struct ScanBindData final : public duckdb::TableFunctionData {
 	string catalog, schema, name;
 	bool is_restricted;
 	unique_ptr<duckdb::RowGroupOrderOptions> order;
+	// Set if the scan may ask the table's indexes for its rows (scan_keys.hpp).
+	shared_ptr<ScanKeys> keys;
 };
 
 // On a connection that runs a stage: what the names in its plan stand for.

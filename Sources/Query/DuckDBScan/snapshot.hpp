@@ -81,6 +81,8 @@ public:
 	}
 	// Whether some group is absent.
 	bool is_partial = false;
+	// Only the few rows that an index has found are visible, so work on a whole dictionary would not pay.
+	bool is_sparse = false;
 	bool IsAbsent(idx_t group) const { return !types.empty() && groups[group]->columns[0].encoding == LBX_ABSENT; }
 	bool IsSpread() const { return sharding && sharding->is_spread; }
 	bool IsOfTable() const { return statistics_version != 0; }

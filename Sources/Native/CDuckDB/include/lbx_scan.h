@@ -146,6 +146,27 @@ typedef lbx_snapshot *(*lbx_materialize)(void *context, char **error);
 typedef lbx_snapshot *(*lbx_live_facts)(void *context, char **error);
 typedef lbx_snapshot *(*lbx_live_scan)(void *context, uint64_t token, char **error);
 
+// The only values that a column has in the rows which a scan wants. Derived values count as columns after the shown
+// ones.
+typedef struct lbx_key_values {
+	uint32_t column;
+	duckdb_data_chunk values; // one flat vector without NULLs
+} lbx_key_values;
+
+// An index is asked for at most so many keys, and gives at most so many rows.
+#define LBX_INDEX_ROWS_MAX 2048
+
+// The indexes of a live relation. All members are zero if it has none.
+typedef struct lbx_live_indexes {
+	// The SQL of the expressions and conditions that indexes are over; empty for one that cannot be used. Copied.
+	const char *const *derived;
+	size_t derived_count;
+	// Whether these columns include all of a unique index.
+	bool (*has_unique)(void *context, const uint32_t *columns, size_t count);
+	// As `lbx_live_scan`, but rows without these values may be hidden. NULL if the whole relation must be scanned.
+	lbx_snapshot *(*find)(void *context, uint64_t token, const lbx_key_values *keys, size_t count);
+} lbx_live_indexes;
+
 typedef struct lbx_change {
     const char *schema;
     const char *name;
@@ -157,6 +178,8 @@ typedef struct lbx_change {
     lbx_live_scan scan;
     const char *view;            // a view: its query; the other sources are NULL
     void (*release_context)(void *context); // NULL, or called once when neither the catalog nor a statement needs it
+
+	lbx_live_indexes indexes;
 } lbx_change;
 
 // Columns whose names DuckDB would take for others, and the names that it has them under.

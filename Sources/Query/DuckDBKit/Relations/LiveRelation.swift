@@ -61,10 +61,12 @@ extension Connection {
 final class LiveSource: Sendable {
     private let columns: [RelationColumn]
     let relation: any LiveRelation
+    let indexed: (any IndexedRelation)?
 
     init(columns: [RelationColumn], _ relation: any LiveRelation) {
         self.columns = columns
         self.relation = relation
+        indexed = relation as? any IndexedRelation
     }
 
     /// Hands a reference to the C side, which gives it back through `release_context`.

@@ -96,6 +96,11 @@ public final class RelationCatalog: @unchecked Sendable {
                 unsafe part.name = arena.add(name)
                 unsafe part.columns_of = unsafe shape.handle
                 unsafe LiveSource(columns: columns, source).fill(&part)
+                if let indexed = source as? any IndexedRelation {
+                    unsafe part.indexes.derived = arena.add(indexed.derivedSQL)
+                    unsafe part.indexes.derived_count = indexed.derivedSQL.count
+                    unsafe LiveSource.fillIndexCallbacks(&part.indexes)
+                }
             }
             unsafe parts.append(part)
         }
@@ -142,6 +147,7 @@ public final class RelationCatalog: @unchecked Sendable {
 @safe
 private final class NameArena {
     private var strings: [UnsafeMutablePointer<CChar>] = unsafe []
+    private var lists: [UnsafeMutablePointer<UnsafePointer<CChar>?>] = unsafe []
 
     func add(_ string: String) -> UnsafePointer<CChar> {
         let copy = unsafe strdup(string)!
@@ -149,7 +155,17 @@ private final class NameArena {
         return unsafe UnsafePointer(copy)
     }
 
-    deinit { for unsafe string in unsafe strings { unsafe free(string) } }
+    func add(_ list: [String]) -> UnsafePointer<UnsafePointer<CChar>?> {
+        let copy: UnsafeMutablePointer<UnsafePointer<CChar>?> = .allocate(capacity: list.count)
+        for (place, string) in list.enumerated() { unsafe (copy + place).initialize(to: add(string)) }
+        unsafe lists.append(copy)
+        return unsafe UnsafePointer(copy)
+    }
+
+    deinit {
+        while let string = unsafe strings.popLast() { unsafe free(string) }
+        while let list = unsafe lists.popLast() { unsafe list.deallocate() }
+    }
 }
 
 /// Rows of virtual relations that never change: made when a statement first reads them, and kept for all relations that have them.

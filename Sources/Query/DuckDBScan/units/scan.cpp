@@ -7,5 +7,6 @@
 #include "../predicate.cpp"
 #include "../scan.cpp"
 #include "../scan_groups.cpp"
+#include "../scan_keys.cpp"
 #include "../statistics.cpp"
 #include "../subcolumns.cpp"

@@ -142,11 +142,12 @@ extension TableEngine {
         for table in new.catalog.tables {
             guard let store = new.stores[table.id] else { continue }
             if old.stores[table.id] === store, old.catalog.table(table.id) == table, before == after { continue }
-            let columns = TableRelation.columns(table, after) { sql in
+            func engineText(_ sql: String) -> String? {
                 // The engine would take one of two columns whose names differ by case for the other.
                 guard table.columns.allSatisfy({ after.engineName($0.name) == $0.name }) else { return nil }
                 return (try? SQLText(sql).rewritten())?.assemble(session: { _ in "NULL" }).sql
             }
+            let columns: [RelationColumn] = TableRelation.columns(table, after, engineText: engineText)
             if let error = store.damage?.error {
                 // The statistics of its empty store would answer some queries without a scan.
                 let name = after.engineName(table.name)
@@ -156,7 +157,9 @@ extension TableEngine {
                     })
                 continue
             }
-            changes.append(.live(schema: table.schema, name: after.engineName(table.name), columns: columns, TableRelation(store, columnCount: columns.count, self)))
+            let relation: TableRelation = TableRelation(
+                store, table, columnCount: columns.count, self, engineText: engineText)
+            changes.append(.live(schema: table.schema, name: after.engineName(table.name), columns: columns, relation))
         }
         return changes
     }

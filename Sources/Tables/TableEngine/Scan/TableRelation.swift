@@ -5,7 +5,7 @@ internal import Columnar
 internal import DuckDBKit
 internal import Synchronization
 
-final class TableRelation: AcceleratedRelation {
+final class TableRelation: AcceleratedRelation, IndexedRelation {
     private static let made: Atomic<UInt64> = Atomic(0)
 
     /// Unique in the process. A changed definition has another relation, since signatures name columns.
@@ -16,8 +16,18 @@ final class TableRelation: AcceleratedRelation {
     private weak let openEngine: TableEngine?
     /// Rows hold more behind these, which indexes alone use.
     private let columnCount: Int
+    private let definition: TableDefinition
+    let derivedSQL: [String]
 
-    init(_ store: TableStore, columnCount: Int, _ engine: TableEngine) {
+    init(
+        _ store: TableStore, _ table: TableDefinition, columnCount: Int, _ engine: TableEngine,
+        engineText: (String) -> String?
+    ) {
+        definition = table
+        derivedSQL = table.derived.map { column in
+            let isKey: Bool = table.isWanted(column) && IndexDefinition.expression(ofTerms: column.sql) == nil
+            return isKey ? engineText(column.sql) ?? "" : ""
+        }
         self.store = store
         self.columnCount = columnCount
         self.engine = engine
@@ -106,6 +116,22 @@ final class TableRelation: AcceleratedRelation {
             transaction.scannedView, columns: TableRelation.columns(table, transaction.catalog.twins),
             horizon: engine.snapshots.horizon(newest: engine.snapshot),
             accelerationID: seen === store ? accelerationID : nil)
+    }
+
+    func hasUniqueIndex(within columns: Set<Int>) -> Bool {
+        store.indexes.contains { $0.isUnique && $0.prefixLength(within: columns) == $0.columns.count }
+    }
+
+    func snapshot(token: UInt64, keys: [Int: KeyValues]) throws(LeibrixError) -> RelationSnapshot? {
+        guard !keys.isEmpty, let transaction = engine.transaction(token),
+            transaction.current.stores[store.id] === store,
+            !transaction.wasRewrittenBehindScan(store.id), let table = transaction.catalog.table(store.id),
+            table.derived == definition.derived
+        else { return nil }
+        try store.requireIntact()
+        guard let rows = try transaction.scannedRows(of: store, keys: keys) else { return nil }
+        transaction.reads?.add(store)
+        return try store.snapshot(of: rows, columns: TableRelation.columns(table, transaction.catalog.twins))
     }
 
     /// Where a GIN index has terms, what is derived follows as hidden columns, named as the scan shim's `Snapshot::HIDDEN` says.

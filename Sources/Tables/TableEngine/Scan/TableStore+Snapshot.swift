@@ -80,6 +80,16 @@ extension TableStore {
         return snapshot
     }
 
+    /// A snapshot in which only these rows are visible. It reads no stamps, and has only the groups of the rows.
+    func snapshot(of rows: [RowID], columns: [RelationColumn]) throws(LeibrixError) -> RelationSnapshot? {
+        let wanted: [Int: [RowID]] = Dictionary(grouping: rows, by: \.group)
+        let (groups, version): ([RowGroup], UInt64) = locked { state in
+            (state.groups.compactMap { group in wanted[group.number].flatMap(group.showing) }, state.bounds.version)
+        }
+        guard groups.count == wanted.count else { return nil }
+        return try RelationSnapshot(columns: columns, rowGroups: groups, statisticsVersion: version)
+    }
+
     /// nil when the view sees none of the rows.
     private func scan(_ glance: GroupGlance, _ view: ReadView, _ horizon: UInt64) -> ScannedGroup? {
         if let known = glance.known { return known }
@@ -118,6 +128,16 @@ extension RowGroupStore {
             group: self, rows: rows, known: known, isFrozen: frozen != nil, layouts: known == nil ? layouts : [],
             owner: cellsOwner,
             settled: isSettled ? rows : min(settledRows, rows), endedSlots: endedSlots, isSettled: isSettled)
+    }
+
+    /// The group with only these rows visible. Under the table's lock.
+    fileprivate func showing(_ found: [RowID]) -> RowGroup? {
+        let rows: Int = publishedRows
+        guard found.allSatisfy({ $0.slot < rows }) else { return nil }
+        let bitmap: VisibleRows = VisibleRows(rows: rows, only: found, owner: cellsOwner)
+        return unsafe RowGroup(
+            rows: rows, columns: layouts, visible: bitmap.pointer, firstRowID: firstRowID, owner: bitmap,
+            damage: frozen?.damage)
     }
 
     /// Counts on from the settled rows those that everybody sees. Amortised O(1) a row.
@@ -188,6 +208,14 @@ private final class VisibleRows: @unchecked Sendable {
         unsafe words = .allocate(capacity: count)
         unsafe words.initialize(repeating: .max, count: count)
         if rows % 64 > 0 { unsafe words[count - 1] = 1 << UInt64(rows % 64) - 1 }
+        self.owner = owner
+    }
+
+    init(rows: Int, only found: [RowID], owner: AnyObject) {
+        let count: Int = (rows + 63) / 64
+        unsafe words = .allocate(capacity: count)
+        unsafe words.initialize(repeating: 0, count: count)
+        for row in found { unsafe words[row.slot >> 6] |= 1 << UInt64(row.slot & 63) }
         self.owner = owner
     }
 

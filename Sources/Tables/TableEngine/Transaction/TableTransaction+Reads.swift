@@ -39,11 +39,11 @@ extension TableTransaction {
         let row = RowID(rawValue: newest)
         guard let reader = unsafe handle.store.reader(row) else { return nil }
         if unsafe reader.pointee.isVisible(row.slot, view) { return row }
-        return older(handle, key, row)
+        return older(handle, key, row, view)
     }
 
     @inline(never)
-    private func older(_ handle: IndexHandle, _ key: IndexKey, _ newest: RowID) -> RowID? {
+    private func older(_ handle: IndexHandle, _ key: IndexKey, _ newest: RowID, _ view: ReadView) -> RowID? {
         var waiting = handle.store.predecessors(of: newest)
         while let row = waiting.popLast() {
             guard let reader = unsafe handle.store.reader(row) else { continue }
@@ -66,17 +66,25 @@ extension TableTransaction {
     ) {
         if let reads { reads.add(handle.store, handle.index, lower, upper) }
         if handle.index.isLoading.load(ordering: .acquiring) { return search(handle, lower, upper, reverse, body) }
+        walk(handle, from: lower, to: upper, reverse: reverse, at: view, body)
+    }
+
+    /// As `range`, in an index that is loaded. It does not note the read.
+    func walk(
+        _ handle: IndexHandle, from lower: IndexBound, to upper: IndexBound, reverse: Bool, at view: ReadView,
+        _ body: (RowID) -> Bool
+    ) {
         switch handle.index.tree {
         case .words(let tree):
             guard let low = lower.firstWord, let high = upper.lastWord, low <= high else { return }
             let step = { (key: UInt64, value: UInt64) -> Bool in
-                self.visible(handle, .word(key), RowID(rawValue: value)).map(body) ?? true
+                self.visible(handle, .word(key), RowID(rawValue: value), view).map(body) ?? true
             }
             if reverse { tree.scanReverse(from: high, through: low, step) } else { tree.scan(from: low, through: high, step) }
         case .bytes(let tree):
             let (low, high) = (lower.start, upper.end)
             let step = { (key: Span<UInt8>, value: UInt64) -> Bool in
-                guard let row = self.visible(handle, value, key) else { return true }
+                guard let row = self.visible(handle, value, key, view) else { return true }
                 return body(row)
             }
             if reverse {
@@ -87,18 +95,18 @@ extension TableTransaction {
         }
     }
 
-    private func visible(_ handle: IndexHandle, _ value: UInt64, _ key: Span<UInt8>) -> RowID? {
+    private func visible(_ handle: IndexHandle, _ value: UInt64, _ key: Span<UInt8>, _ view: ReadView) -> RowID? {
         let row = RowID(rawValue: value)
         guard let reader = unsafe handle.store.reader(row) else { return nil }
         if unsafe reader.pointee.isVisible(row.slot, view) { return row }
         guard handle.index.isUnique else { return nil }
-        return older(handle, .bytes(key.indices.map { key[$0] }), row)
+        return older(handle, .bytes(key.indices.map { key[$0] }), row, view)
     }
 
-    private func visible(_ handle: IndexHandle, _ key: IndexKey, _ row: RowID) -> RowID? {
+    private func visible(_ handle: IndexHandle, _ key: IndexKey, _ row: RowID, _ view: ReadView) -> RowID? {
         guard let reader = unsafe handle.store.reader(row) else { return nil }
         if unsafe reader.pointee.isVisible(row.slot, view) { return row }
-        return handle.index.isUnique ? older(handle, key, row) : nil
+        return handle.index.isUnique ? older(handle, key, row, view) : nil
     }
 
     /// Reads a row where it lies; nil when it is gone. The row id is one that this transaction has found.

@@ -55,7 +55,7 @@ extension TableTransaction {
 
     var scannedView: ReadView { sights.last.flatMap { $0.isScanned ? $0.view : nil } ?? view }
 
-    private var scannedVersion: CatalogVersion { sights.last.flatMap { $0.isScanned ? $0.version : nil } ?? version }
+    var scannedVersion: CatalogVersion { sights.last.flatMap { $0.isScanned ? $0.version : nil } ?? version }
 
     /// Whether another transaction has rewritten a table since the view that is scanned. All rows of its new store are
     /// too young for that view, so it would read as empty.
