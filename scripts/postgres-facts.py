@@ -64,6 +64,7 @@ SELECT oid, castsource, casttarget, castfunc, castcontext, castmethod FROM pg_ca
 WHERE castsource IN {CAST} AND casttarget IN {CAST} ORDER BY oid"""
 
 # What statements call. Functions that only implement an operator, an aggregate or a type's input and output are left out.
+# array_cat implements ||, but applications call it by name.
 SIGNATURES_QUERY = """
 SELECT name, string_agg(signature, ' ' ORDER BY oid) FROM (
   SELECT oid, name, signature, (row_number() OVER (PARTITION BY name ORDER BY oid) - 1) / 6 AS part FROM (
@@ -78,7 +79,8 @@ SELECT name, string_agg(signature, ' ' ORDER BY oid) FROM (
       || CASE WHEN pronargdefaults = 0 THEN '' ELSE concat(':', pronargdefaults, ':', array_to_string(proargnames[1:pronargs], ',')) END
     FROM pg_proc WHERE pronamespace = 11 AND NOT (proargtypes::oid[] || prorettype) && '{2275,2281}'
       AND proname !~ '^(pg_stat_|pg_ls_|pg_control_|pg_event_|pg_show_|pg_lock_status|pg_get_replication|ts_debug|pg_replication_|pg_logical_|binary_upgrade_|RI_|lo_|in_range)'
-      AND coalesce(obj_description(oid, 'pg_proc'), '') !~ '^(implementation of|I/O|aggregate (transition|final|inverse|combine)|less-equal-greater|hash$)'
+      AND coalesce(obj_description(nullif(oid, 'array_cat'::regproc), 'pg_proc'), '')
+        !~ '^(implementation of|I/O|aggregate (transition|final|inverse|combine)|less-equal-greater|hash$)'
   ) AS signatures
 ) AS parts GROUP BY name, part ORDER BY name, part"""
 

@@ -76,7 +76,9 @@ extension PostgresFacts {
         abs 700:700 701:701 20:20 23:23 21:21 1700:1700; aclcontains 16:1034,1033; acldefault 1034:18,26
         aclexplode 2249:1034:grantor=26,grantee=26,privilege_type=25,is_grantable=16; aclinsert 1034:1034,1033; aclremove 1034:1034,1033; acos 701:701
         acosd 701:701; acosh 701:701; age 23:28 1186:1184,1184 1186:1184 1186:1114,1114 1186:1114; amvalidate 16:26; area 701:603 701:602 701:718
-        array_agg 2277:2776 2277:2277; array_append 5078:5078,5077; array_dims 25:2277; array_fill 2277:2283,1007 2277:2283,1007,1007
+        array_agg 2277:2776 2277:2277; array_append 5078:5078,5077
+        array_cat 5078:5078,5078
+        array_dims 25:2277; array_fill 2277:2283,1007 2277:2283,1007,1007
         array_larger 2277:2277,2277; array_length 23:2277,23; array_lower 23:2277,23; array_ndims 23:2277; array_position 23:5078,5077 23:5078,5077,23
         array_positions 1007:5078,5077; array_prepend 5078:5077,5078; array_remove 5078:5078,5077; array_replace 5078:5078,5077,5077
         array_smaller 2277:2277,2277; array_to_json 114:2277 114:2277,16; array_to_string 25:2277,25,25 25:2277,25; array_to_tsvector 3614:1009

@@ -12,7 +12,9 @@ extension QueryAnalyzer {
         case .parameter(let number):
             // A jsonb is bound as a text, and would stay one wherever nothing beside it says more.
             if given[number]??.oid == PostgresOID.jsonb, expression.position >= 0 { analysis.meanings[expression.position] = .cast("jsonb") }
-            return parameter(number)
+            var value: Typed = parameter(number)
+            value.parameter = expression.position
+            return value
         case .boolean: return Typed(oid: PostgresOID.bool)
         case .integer:
             var value = Typed(oid: PostgresOID.int4)

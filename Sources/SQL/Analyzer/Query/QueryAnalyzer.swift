@@ -1,5 +1,6 @@
 // Names and types of a query or a change by PostgreSQL's rules, clause by clause in PostgreSQL's order, since the first place of a parameter decides its
 // type. It refuses nothing: the engine has functions and leniencies of its own that programs use, and what is wrong it says itself.
+internal import Base
 internal import Catalog
 internal import SQLSyntax
 
@@ -56,6 +57,7 @@ package struct QueryAnalyzer {
 
     /// Gives a value without a type that of its place.
     mutating func coerce(_ value: Typed, to type: UInt32?, writing: Writing = .none) {
+        if writing != .none, let enumeration = type.flatMap(rules.enumeration) { castLabel(value, to: enumeration) }
         guard let untyped = value.untyped, let type, type != PostgresOID.unknown, rules.category(type) != "P" else { return }
         switch untyped {
         case .parameter(let number): if analysis.parameters[number] == nil { analysis.parameters[number] = SQLType(type) }
@@ -64,6 +66,14 @@ package struct QueryAnalyzer {
             if position >= 0, let name { analysis.meanings[position] = .cast(name) }
         case .text, .null: break
         }
+    }
+
+    /// Beside a text the engine makes a text of an enumeration, which then sorts by its spelling. A constant that is
+    /// no label is left to that, since programs write `coalesce(state, 'none')`.
+    private mutating func castLabel(_ value: Typed, to enumeration: TypeDefinition) {
+        var position: Int? = value.parameter
+        if case .text(let start)? = value.untyped, enumeration.labels.contains(value.text ?? "") { position = start }
+        if let position, position >= 0 { analysis.meanings[position] = .cast(sqlIdentifier(enumeration.qualifiedName)) }
     }
 
     mutating func assign(_ value: Typed, to column: AnalyzedColumn?) {

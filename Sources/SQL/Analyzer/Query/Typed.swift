@@ -28,6 +28,8 @@ struct Typed {
     var text: String?
     /// The first byte of an integer constant.
     var constant: Int?
+    /// The first byte of a parameter.
+    var parameter: Int?
     /// Of a row.
     var fields: [Typed]?
 

@@ -20,6 +20,7 @@ struct TypeRules: Sendable {
     func element(of type: UInt32) -> UInt32? { elements[type] ?? PostgresType[type].flatMap { $0.category == "A" ? $0.elementOID : nil } }
     func array(of type: UInt32) -> UInt32? { arrays[type] ?? PostgresType[type].flatMap { $0.arrayOID == 0 ? nil : $0.arrayOID } }
     func fields(of type: UInt32) -> [TableColumn]? { own[type].flatMap { $0.fields.isEmpty ? nil : $0.fields } }
+    func enumeration(_ type: UInt32) -> TypeDefinition? { own[type].flatMap { $0.labels.isEmpty ? nil : $0 } }
 
     /// Of a range or a multirange.
     func bound(of type: UInt32) -> UInt32? { PostgresType[type].flatMap { DataType.rangeElements[$0.name] }?.postgres.oid }

@@ -116,6 +116,11 @@ void ShapeAny(Tree &expression) {
 			children.push_back(make_uniq<ConstantExpression>(std::move(item)));
 		}
 		expression = OfElements(subquery, std::move(children));
+	} else if (text && ArrayDepth(*text) == 0) {
+		auto message = string(failures::INVALID_VALUE) + "/22P02: malformed array literal: \"" + *text +
+		               "\"\nWrite {a,\"b c\",NULL}.";
+		expression = make_uniq<CastExpression>(LogicalType::BOOLEAN,
+		                                       Wrapped("error", make_uniq<ConstantExpression>(Value(message))));
 	} else if (IsNullConstant(plain)) {
 		expression = make_uniq<CastExpression>(LogicalType::BOOLEAN, make_uniq<ConstantExpression>(Value()));
 	} else if (HasColumns(**array)) {

@@ -14,6 +14,7 @@ extension SQLServer {
             text.notes.meanings = StatementSyntax(query).flatMap { QueryAnalyzer.analyze($0, in: namespace, parameters: [:]) }?.meanings ?? [:]
             // Their columns keep their places.
             text.notes.meanings = text.notes.meanings.filter { if case .columns = $0.value { false } else { true } }
+            text = text.spellingOutEnumerations(of: catalog)
             return (try? StreamText(text, [.source(0..<text.bytes.count)], nil, isPostgres: true)).map {
                 QueryMeaning(text: $0.engineText, dialect: .postgres, dayOrder: .monthFirst, timeZone: "UTC", searchPath: ["public"])
             }

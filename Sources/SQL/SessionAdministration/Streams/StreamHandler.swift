@@ -1,3 +1,4 @@
+internal import Analyzer
 package import Base
 internal import Catalog
 internal import Columnar
@@ -182,7 +183,9 @@ package struct StreamHandler: StatementWork {
     }
 
     private func streamText(_ parsed: ParsedQuery, _ parts: [TextPart]) throws(LeibrixError) -> StreamText {
-        try StreamText(parsed.text, parts, context.server.streams, isPostgres: !context.planner.mayBeDuckDB(parsed.text), session: context.describing())
+        try StreamText(
+            parsed.text.spellingOutEnumerations(of: context.tableCatalog), parts, context.server.streams,
+            isPostgres: !context.planner.mayBeDuckDB(parsed.text), session: context.describing())
     }
 
     /// Gives an object its query, which means what a SELECT of this session would.

@@ -51,6 +51,9 @@ bool HasTerms(const LogicalType &type) {
 		return type == JsonbType() || type == HstoreType() || type.GetAlias() == "tsvector" || HasTrigrams(type);
 	}
 	auto &element = ListType::GetChildType(type);
+	if (element.id() == LogicalTypeId::LIST) {
+		return HasTerms(element);
+	}
 	return element.IsIntegral() || element == TEXT || element == LogicalType::UUID || element == LogicalType::DATE || element.id() == LogicalTypeId::ENUM;
 }
 
@@ -61,7 +64,10 @@ Terms TermsOf(const Value &value) {
 	}
 	if (value.type().id() == LogicalTypeId::LIST) {
 		for (auto &element : ListValue::GetChildren(value)) {
-			if (!element.IsNull()) {
+			if (element.type().id() == LogicalTypeId::LIST) {
+				auto inner = TermsOf(element);
+				terms.insert(terms.end(), inner.begin(), inner.end());
+			} else if (!element.IsNull()) {
 				terms.push_back(TermOf(element.ToString()));
 			}
 		}

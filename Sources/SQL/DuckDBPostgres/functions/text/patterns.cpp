@@ -273,10 +273,32 @@ unique_ptr<Expression> BindLike(FunctionBindExpressionInput &input) {
 }
 
 template <int KIND>
+unique_ptr<Expression> BindLikeEscape(FunctionBindExpressionInput &input) {
+	auto &names = LIKES[KIND | (IsCitext(input.children[0]) ? 2 : 0)];
+	return EngineCall(input.context, names.escaped, std::move(input.children));
+}
+
+bool IsSimilar(const Row &row) {
+	auto flags = RegexFlags::Read(row.Count() > 2 ? row.Text(2) : std::string_view());
+	return Pattern::Of(Similar(row.Text(1), "\\"), flags).Matches(row.Text(0));
+}
+
+unique_ptr<Expression> BindSimilar(FunctionBindExpressionInput &input) {
+	if (!IsCitext(input.children[0])) {
+		return nullptr;
+	}
+	input.children.push_back(BoundText("i"));
+	return OwnCall(input.context, "lbx_similar", std::move(input.children));
+}
+
+template <int KIND>
 void AddLike(Functions &functions) {
 	ScalarFunction like(LIKES[KIND].plain, {TEXT, TEXT}, LogicalType::BOOLEAN, nullptr);
 	like.SetBindExpressionCallback(BindLike<KIND>);
 	functions.Add(like);
+	ScalarFunction escaped(LIKES[KIND].escaped, {TEXT, TEXT, TEXT}, LogicalType::BOOLEAN, nullptr);
+	escaped.SetBindExpressionCallback(BindLikeEscape<KIND>);
+	functions.Add(escaped);
 }
 
 void AddMatch(Functions &functions, vector<LogicalType> arguments) {
@@ -296,7 +318,10 @@ void AddGrowing(Functions &functions, const char *name, vector<LogicalType> argu
 
 // x LIKE ANY (a) and its kin, by the names that the rewriter gives them.
 static void AddArrayMatches(Functions &functions) {
-	static const std::pair<const char *, const char *> matches[] = {{"%", "x LIKE p ESCAPE '\\'"}, {"%%", "x ILIKE p ESCAPE '\\'"}, {"~%", "lbx_matches(x, p)"}, {"~%%", "lbx_matches(x, p, 'i')"}};
+	static const std::pair<const char *, const char *> matches[] = {{"%", "pg_catalog.like_escape(x, p, '\\')"},
+	                                                                {"%%", "x ILIKE p ESCAPE '\\'"},
+	                                                                {"~%", "lbx_matches(x, p)"},
+	                                                                {"~%%", "lbx_matches(x, p, 'i')"}};
 	for (auto &match : matches) {
 		for (bool is_any : {true, false}) {
 			for (bool is_negated : {false, true}) {
@@ -336,9 +361,10 @@ void AddPatterns(Functions &functions) {
 	AddGrowing(functions, "regexp_split_to_array", {TEXT, TEXT, TEXT}, 2, LogicalType::LIST(TEXT), Split);
 	functions.Add(Each("substring", {TEXT, TEXT}, TEXT, PatternPart));
 	functions.Add(Each("substring", {TEXT, TEXT, TEXT}, TEXT, SimilarPart));
-	functions.Add(Each("`~=", {TEXT, TEXT}, LogicalType::BOOLEAN, [](const Row &row) {
-		return Pattern::Of(Similar(row.Text(1), "\\")).Matches(row.Text(0));
-	}));
+	auto similar = Each("`~=", {TEXT, TEXT}, LogicalType::BOOLEAN, IsSimilar);
+	similar.SetBindExpressionCallback(BindSimilar);
+	functions.Add(similar);
+	functions.Add(Each("lbx_similar", {TEXT, TEXT, TEXT}, LogicalType::BOOLEAN, IsSimilar));
 	functions.Add(Each("lbx_backslashed", {TEXT, TEXT}, TEXT, Backslashed));
 	functions.Macro("\"`!~=\"(s, p) AS NOT \"`~=\"(s, p)");
 	functions.Macro("lbx_differs(s, p) AS NOT regexp_full_match(s, p)");

@@ -1,6 +1,7 @@
 // Arrays and rows: PostgreSQL's text of them, {a,"b c",NULL} and (a,"b c",), wherever a text becomes one, and functions that DuckDB's lists lack.
 #include "../binding.hpp"
 #include "../../dialect.hpp"
+#include "long_lists.hpp"
 #include "values.hpp"
 
 #include "duckdb/planner/expression/bound_conjunction_expression.hpp"
@@ -107,7 +108,8 @@ static bool CastArray(Vector &source, Vector &result, idx_t count, CastParameter
 		if (text.substr(0, 2) == "{{" && !ListType::GetChildType(result.GetType()).IsNested()) {
 			Fail("LBX-0002", "0A000", "the array has more dimensions than its type\nDeclare them: text[][].");
 		}
-		return first != std::string_view::npos && text[first] == '{' ? StringVector::AddString(read, ListText(text)) : value;
+		// The engine refuses a malformed text as it stands.
+		return ArrayDepth(text) > 0 ? StringVector::AddString(read, ListText(text)) : value;
 	});
 	CastParameters own(parameters, inner.cast_data.get(), parameters.local_state);
 	return inner.function(read, result, count, own);
@@ -262,9 +264,30 @@ static bool HasNoNulls(const Values &values, idx_t row) {
 	return true;
 }
 
+static Bound Flattened(ClientContext &context, Bound array) {
+	while (array->return_type.id() == LogicalTypeId::LIST &&
+	       ListType::GetChildType(array->return_type).id() == LogicalTypeId::LIST) {
+		array = EngineCall(context, "flatten", Arguments(std::move(array)));
+	}
+	return array;
+}
+
+// @>, <@ and && look at elements, whatever the dimensions. The engine would compare the inner arrays.
+static void FlattenOperands(FunctionBindExpressionInput &input) {
+	for (auto &array : input.children) {
+		array = Flattened(input.context, std::move(array));
+	}
+}
+
+static Bound BindOverlaps(FunctionBindExpressionInput &input) {
+	FlattenOperands(input);
+	return EngineCall(input.context, "&&", std::move(input.children));
+}
+
 // a @> b: NULL in b is in no array. The engine leaves it out.
 template <bool IS_LEFT>
 static Bound BindContains(FunctionBindExpressionInput &input) {
+	FlattenOperands(input);
 	if (input.children[IS_LEFT ? 0 : 1]->HasSubquery()) {
 		return EngineCall(input.context, IS_LEFT ? "<@" : "@>", std::move(input.children));
 	}
@@ -289,6 +312,10 @@ static void AddQuantifiers(Functions &functions) {
 	functions.Add(OfList("lbx_no_nulls", LogicalType::LIST(LogicalType::ANY), HasNoNulls));
 	AddContains<false>(functions);
 	AddContains<true>(functions);
+	auto list = LogicalType::LIST(LogicalType::TEMPLATE("T"));
+	ScalarFunction overlaps("&&", {list, list}, LogicalType::BOOLEAN, nullptr);
+	overlaps.SetBindExpressionCallback(BindOverlaps);
+	functions.Replace(overlaps);
 	// x = ANY (a), by the operator between x and an element.
 	functions.Macro("lbx_any_equal(x, a) AS CASE WHEN x IS NULL AND len(a) > 0 THEN NULL WHEN list_contains(a, x) THEN true "
 	                "WHEN lbx_no_nulls(a) AND a IS NOT NULL THEN false END");
@@ -311,11 +338,7 @@ void AddArrays(ClientContext &context, Functions &functions) {
 		return std::move(input.children[0]);
 	}));
 	functions.Add(Planned("lbx_flat", 1, [](FunctionBindExpressionInput &input) {
-		auto array = std::move(input.children[0]);
-		while (array->return_type.id() == LogicalTypeId::LIST && ListType::GetChildType(array->return_type).id() == LogicalTypeId::LIST) {
-			array = EngineCall(input.context, "flatten", Arguments(std::move(array)));
-		}
-		return array;
+		return Flattened(input.context, std::move(input.children[0]));
 	}));
 	functions.Macro("array_positions(a, e) AS list_filter(generate_series(1, len(a)), lambda i: a[i] IS NOT DISTINCT FROM e)::INTEGER[]");
 	functions.Macro("lbx_position_from(a, e, start) AS (list_position(a[greatest(start, 1):], e) + greatest(start, 1) - 1)::INTEGER");

@@ -17,9 +17,43 @@ using namespace duckdb;
 
 // 1. The text of a list
 
+// The place after the element that begins at `at`.
+static idx_t ElementEnd(std::string_view text, idx_t at) {
+	bool is_quoted = text[at] == '"';
+	std::string_view ends = is_quoted ? "\"" : "\",{}";
+	for (at += is_quoted; at < text.size() && ends.find(text[at]) == ends.npos; at++) {
+		at += text[at] == '\\';
+	}
+	return at + is_quoted;
+}
+
+idx_t ArrayDepth(std::string_view text) {
+	enum { OPENED, AFTER_COMMA, AFTER_ITEM } state = AFTER_COMMA;
+	idx_t depth = 0, deepest = 0;
+	for (idx_t at = 0; at < text.size(); at++) {
+		auto letter = text[at];
+		if (StringUtil::CharacterIsSpace(letter)) {
+			continue;
+		}
+		bool fits = letter == '}' ? state != AFTER_COMMA : (letter == ',') == (state == AFTER_ITEM);
+		if (!fits || (depth == 0 && letter != '{')) {
+			return 0;
+		}
+		state = letter == '{' ? OPENED : letter == ',' ? AFTER_COMMA : AFTER_ITEM;
+		if (letter == '{') {
+			deepest = MaxValue(deepest, ++depth);
+		} else if (letter == '}') {
+			depth--;
+		} else if (letter != ',') {
+			at = ElementEnd(text, at) - 1;
+		}
+	}
+	return depth == 0 ? deepest : 0;
+}
+
 std::optional<vector<Value>> ArrayElements(const string &text) {
-	auto at = text.find_first_not_of(" \t\n");
-	if (at == string::npos || text[at] != '{' || text.find('{', at + 1) != string::npos) {
+	auto at = text.find('{');
+	if (ArrayDepth(text) != 1) {
 		return std::nullopt;
 	}
 	vector<Value> items;

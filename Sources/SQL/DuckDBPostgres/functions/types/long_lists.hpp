@@ -17,7 +17,9 @@ constexpr const char *AMONG = "lbx_among";
 // A shorter list costs less than a millisecond.
 constexpr idx_t LONG_LIST_MIN = 128;
 
-// The elements of {a,"b c",NULL}; nothing for arrays of arrays.
+// How deep the braces of an array's text are; 0 if it is malformed.
+idx_t ArrayDepth(std::string_view text);
+// The elements of {a,"b c",NULL}; nothing for arrays of arrays and for a malformed text.
 std::optional<vector<duckdb::Value>> ArrayElements(const string &text);
 // Adds an element to the text of an array, which lacks its closing brace.
 void AppendElement(string &array, std::string_view element, bool is_quoted);
