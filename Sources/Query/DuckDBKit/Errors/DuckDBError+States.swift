@@ -22,6 +22,7 @@ private struct ErrorRule {
         .init("WHERE clause cannot contain aggregates", .grouping, nil, "aggregate functions are not allowed in WHERE"),
         .init("GROUP BY clause cannot contain aggregates", .grouping, nil, "aggregate functions are not allowed in GROUP BY"),
         .init("aggregate function calls cannot be nested", .grouping),
+        .init("QUANTILE can only take constant", .notSupported, nil, "a percentile's fraction cannot be a column"),
         .init("infinite recursion detected", .syntax, "42P17"),
         .init("WHERE clause cannot contain window functions", .grouping, "42P20", "window functions are not allowed in WHERE"),
         .init("GROUP BY clause cannot contain window functions", .grouping, "42P20", "window functions are not allowed in GROUP BY"),

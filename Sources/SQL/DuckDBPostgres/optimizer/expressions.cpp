@@ -1,8 +1,10 @@
 // The guards of rules that simplify, copy or move expressions.
 #include "guards.hpp"
 
+#include "duckdb/common/exception/conversion_exception.hpp"
 #include "duckdb/optimizer/rule/date_trunc_simplification.hpp"
 #include "duckdb/optimizer/rule/equal_or_null_simplification.hpp"
+#include "duckdb/optimizer/rule/timestamp_comparison.hpp"
 
 namespace lbx::optimizer {
 
@@ -27,6 +29,21 @@ public:
 			return ExpressionRewriter::ConstantOrNull(column.Copy(), result->Cast<BoundConstantExpression>().value);
 		}
 		return result;
+	}
+};
+
+// DuckDB's rule makes a range of `ts::date = 'day'`, and fails if no timestamp can hold that day, as for infinity.
+class GuardedDayComparison final : public TimeStampComparison {
+public:
+	using TimeStampComparison::TimeStampComparison;
+
+	unique_ptr<Expression> Apply(LogicalOperator &op, vector<reference<Expression>> &matched, bool &has_changed,
+	                             bool is_root) override {
+		try {
+			return TimeStampComparison::Apply(op, matched, has_changed, is_root);
+		} catch (const ConversionException &) {
+			return nullptr;
+		}
 	}
 };
 
@@ -64,6 +81,8 @@ void ReplaceExpressionRules(Optimizer &optimizer, LogicalOperator &plan) {
 		if (dynamic_cast<DateTruncSimplificationRule *>(rule.get()) &&
 		    !dynamic_cast<GuardedDateTruncRule *>(rule.get())) {
 			rule = make_uniq<GuardedDateTruncRule>(optimizer.rewriter);
+		} else if (dynamic_cast<TimeStampComparison *>(rule.get())) {
+			rule = make_uniq<GuardedDayComparison>(optimizer.rewriter);
 		}
 	}
 	// This one leaves the rewriter, and is applied only where NULL counts as false. There it makes a hash join

@@ -231,13 +231,17 @@ package struct Describer {
         let choices = open.map { number in
             clientType(number).map { [$0] } ?? (writtenType(at: places[number]?.first, executor, &written).map { [$0] } ?? []) + guesses(at: places[number] ?? [])
         }
+        let declared: Set<Int> = Set(
+            open.filter { clientType($0) != nil || places[$0]?.first.flatMap(parsed.text.castType) != nil })
         var indexes = [Int](repeating: 0, count: open.count)
         var first: LeibrixError?
         for _ in 0..<Self.attemptsMax {
             let casts = Dictionary(uniqueKeysWithValues: zip(open, zip(choices, indexes).map { $0[$1] }))
             do throws(LeibrixError) {
                 let plan = try planned(executor, casts)
-                if let columns = plan.columns ?? sampledColumns(executor, casts) { return (plan, casts, columns) }
+                if let columns = plan.columns ?? sampledColumns(executor, casts, declared) {
+                    return (plan, casts, columns)
+                }
             } catch {
                 first = first ?? error
             }
@@ -267,19 +271,32 @@ package struct Describer {
         return type
     }
 
-    /// A table function's arguments (range($1)) are wanted with values to be planned at all: the columns are then those
-    /// of the statement with a small constant of each type. The engine plans again with the real values.
-    private func sampledColumns(_ executor: Executor, _ casts: [Int: DataType]) -> [DataType.Field]? {
-        let assembled = rewritten.assemble(session: session) { number, _ in
-            guard let type = casts[number] else { return "NULL" }
-            switch type {
-            case .varchar: return "'1'"
-            case .date, .timestamp, .timestampTZ: return "CAST('2000-01-01' AS \(type))"
-            case .interval: return "INTERVAL '1 day'"
-            default: return "CAST(\(type.isNumber ? "1" : "NULL") AS \(type))"
+    /// A table function's arguments (range($1)) and a percentile's fractions need values to be planned at all: the columns are
+    /// then those of the statement with a small constant of each type. The engine plans again with the real values.
+    private func sampledColumns(_ executor: Executor, _ casts: [Int: DataType], _ declared: Set<Int>) -> [DataType
+        .Field]?
+    {
+        // No constant suits every text, which may have to be a unit or a time zone. But NULL passes for any type, so
+        // it cannot test a guess, and stands only for the `declared` parameters.
+        for text in ["'1'", "CAST(NULL AS VARCHAR)"] {
+            let assembled: AssembledSQL = rewritten.assemble(session: session) { number, _ in
+                casts[number].map { Self.sample(of: $0, text: declared.contains(number) ? text : "'1'") } ?? "NULL"
+            }
+            if let columns = try? executor.connection.prepare(prefix + assembled.sql + suffix).columns {
+                return columns
             }
         }
-        return try? executor.connection.prepare(prefix + assembled.sql + suffix).columns
+        return nil
+    }
+
+    private static func sample(of type: DataType, text: String) -> String {
+        switch type {
+        case .varchar: text
+        case .date, .timestamp, .timestampTZ: "CAST('2000-01-01' AS \(type))"
+        case .interval: "INTERVAL '1 day'"
+        case .list(let element) where element.isNumber || element == .numeric: "CAST([1] AS \(type))"
+        default: "CAST(\(type.isNumber || type == .numeric ? "1" : "NULL") AS \(type))"
+        }
     }
 
     private func advance(_ indexes: inout [Int], _ counts: [Int]) -> Bool {

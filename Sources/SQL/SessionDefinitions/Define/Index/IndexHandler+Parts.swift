@@ -1,6 +1,7 @@
 // Indexes over expressions, and partial ones. What they need of a row is stored with it, as a generated column is: behind the table's
 // columns, where no statement sees it (`TableDefinition.derived`). So keys are found, checked, logged and restored as those of columns are,
 // whatever the expression, and a change costs its evaluation once.
+internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -82,11 +83,14 @@ extension IndexHandler {
         func mutable(_ token: Token) -> LeibrixError {
             LeibrixError(
                 .syntax, "functions in \(what) must be marked IMMUTABLE", detail: "\"\(text.string(token))\" depends on the time or on the session.",
-                hint: "Leave it out; a timestamptz may be compared with NULL or with a constant that has an offset, or be brought to a zone: AT TIME ZONE 'UTC'.",
+                hint: "Compare a timestamptz with another or with a constant that has an offset, "
+                    + "or bring it to a zone: AT TIME ZONE 'UTC'.",
                 position: text.position(token),
                 sqlState: "42P17")
         }
         let tokens = Array(text.tokens(in: range))
+        let zoned: [String] = table?.columns.filter { $0.type.base == .timestampTZ }.map(\.name) ?? []
+        let instants: InstantUses = InstantUses(in: text.string(range), origin: range.lowerBound, columns: Set(zoned))
         var functions: [String: Token] = [:]
         for (place, token) in tokens.enumerated() {
             let next = place + 1 < tokens.count ? tokens[place + 1] : nil
@@ -98,7 +102,8 @@ extension IndexHandler {
             }
             guard let table, let column = text.name(token).flatMap({ table.position(ofColumn: $0) }), table.columns[column].type.base == .timestampTZ else { continue }
             guard let next, text.isWord(next, "is") || text.isWord(next, "at") else {
-                if tokens.count == 1 || Self.comparesWithMoment(tokens[(place + 1)...], text) { continue }
+                let isQualified: Bool = place > 1 && tokens[place - 1].kind == .dot
+                if instants.positions.contains(tokens[isQualified ? place - 2 : place].start) { continue }
                 throw mutable(token)
             }
         }
@@ -109,16 +114,6 @@ extension IndexHandler {
         for batch in try await context.rows(of: plan) where batch.rowCount > 0 {
             if case .string(let name) = batch.value(row: 0, column: 0), let token = functions[name] { throw mutable(token) }
         }
-    }
-
-    /// `> '2026-01-01 00:00+02'`, perhaps with a cast, and nothing that computes with it.
-    private static func comparesWithMoment(_ tokens: ArraySlice<Token>, _ text: SQLText) -> Bool {
-        let operand = tokens.dropFirst().prefix { $0.kind != .rightParen && !text.isWord($0, "and") && !text.isWord($0, "or") }
-        guard let sign = tokens.first, ["<", "<=", "=", "<>", ">=", ">"].contains(text.string(sign)), let moment = operand.first.flatMap({ text.stringValue($0) }) else {
-            return false
-        }
-        let hasOffset = moment.drop { $0 != ":" }.contains { "+-Z".contains($0) }
-        return hasOffset && ["", "::timestamptz", "::timestampwithtimezone"].contains(operand.dropFirst().map { text.string($0).lowercased() }.joined())
     }
 
     /// Adds an index whose values the rows do not hold yet: they are computed, and the rows written anew.
