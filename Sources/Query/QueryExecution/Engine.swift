@@ -124,7 +124,7 @@ package final class Engine: Sendable {
                 var runsAgain = false
                 while !runsAgain {
                     guard request.calls?.awaitAnswers != true,
-                        let retry = policy.retry(after: error, of: request.text.sql, isRewritten: isRewritten)
+                        let retry = policy.retry(after: error, isRewritten: isRewritten)
                     else { throw request.text.located(policy.reported(error)) }
                     runsAgain = prepare(&request, for: retry, after: error, holdsExecutor: held != nil)
                 }

@@ -23,12 +23,13 @@ package struct QueryRetries: Sendable {
     private var replans: Int = 0
     private var hasDroppedAcceleration: Bool = false
     private var hasFreedMemory: Bool = false
+    private var caution: Caution = Caution()
     private var errorBeforeCaution: LeibrixError?
 
     package init() {}
 
     /// nil if the statement fails. `isRewritten`: the plan that failed had per-epoch aggregates.
-    package mutating func retry(after error: LeibrixError, of sql: String, isRewritten: Bool) -> Retry? {
+    package mutating func retry(after error: LeibrixError, isRewritten: Bool) -> Retry? {
         if error.isStalePlan {
             replans += 1
             return replans <= Self.replansMax ? .replan : nil
@@ -40,8 +41,8 @@ package struct QueryRetries: Sendable {
         if isRewritten, error.mayBeOfRewrite, !exchange(&hasDroppedAcceleration, with: true) {
             return .withoutAcceleration
         }
-        guard errorBeforeCaution == nil, let caution = Caution(against: error, in: sql) else { return nil }
-        errorBeforeCaution = error
+        guard let next = Caution(against: error, after: caution) else { return nil }
+        (caution, errorBeforeCaution) = (next, error)
         return .cautiously(caution)
     }
 
@@ -55,7 +56,7 @@ package struct QueryRetries: Sendable {
 extension LeibrixError {
     /// A wrong value, an internal error, a damaged rollup, or a function that a worker of an earlier release lacks.
     fileprivate var mayBeOfRewrite: Bool {
-        ["22", "XX", "42883"].contains(where: sqlState.hasPrefix) || code == .corruptSegment
+        isOfData || ["XX", "42883"].contains(where: sqlState.hasPrefix) || code == .corruptSegment
     }
 
     /// DuckDBKit gives a scan's refusal of an outdated plan the same code and SQLSTATE.

@@ -20,6 +20,20 @@
 
 namespace lbx {
 
+// Slower ways to plan a statement that has failed or would round. Views and macros follow them too.
+struct CautiousReading {
+	// Decimals are computed as numerics without a precision.
+	bool widens = false;
+	// A subquery in a branch runs only for the rows that get there (guards.cpp).
+	bool guards_branches = false;
+	// A correlated subquery computes only the rows that an outer row asks for (correlation_first.cpp).
+	bool guards_correlations = false;
+
+	// A prepared statement carries its reading, since DuckDB binds it again for parameters and after any DDL.
+	void StoreIn(duckdb::SQLStatement &statement) const;
+	static CautiousReading Of(const duckdb::SQLStatement &statement);
+};
+
 class DialectState final : public duckdb::ClientContextState {
 public:
 	explicit DialectState(shared_ptr<ConnectionState> connection) : connection(std::move(connection)) {}
@@ -33,8 +47,13 @@ public:
 	std::optional<bool> prepares_postgres;
 	// Set when a plan was refused because it would round numbers that meet (lost_digits.cpp).
 	bool loses_digits = false;
-	// While that statement is bound once more: casts to numeric are widened also where its tree does not show them, in macros.
-	bool widens = false;
+	// Set while `lbx_prepare` binds.
+	std::optional<CautiousReading> prepared_reading;
+	// Set when a reading's guards have found a subquery to work on.
+	bool has_guarded = false;
+
+	// That of the statement which is being bound.
+	CautiousReading Reading() const { return prepared_reading.value_or(bound_reading); }
 
 	static shared_ptr<DialectState> Of(ClientContext &context);
 	// Whether the statement that is being bound or run has PostgreSQL's meaning. On any of its threads.
@@ -60,7 +79,7 @@ public:
 	duckdb::RebindQueryInfo OnPlanningError(ClientContext &, duckdb::SQLStatement &statement, duckdb::ErrorData &) override;
 	void QueryEnd() override {
 		if (bound) {
-			widens = connection->hides_statistics = false;
+			connection->hides_statistics = false;
 		}
 		SetBound(nullptr);
 	}
@@ -69,10 +88,12 @@ private:
 	void SetBound(duckdb::SQLStatement *statement) {
 		std::lock_guard guard(deciding);
 		bound = statement;
+		bound_reading = statement ? CautiousReading::Of(*statement) : CautiousReading();
 		is_bound_postgres.reset();
 	}
 
 	optional_ptr<duckdb::SQLStatement> bound;
+	CautiousReading bound_reading;
 	// The answer takes lookups in the catalog, which only one thread at a time may make. A view's may ask again.
 	std::recursive_mutex deciding;
 	std::optional<bool> is_bound_postgres;
@@ -94,7 +115,7 @@ void Translate(duckdb::QueryNode &node, bool is_postgres, optional_ptr<ClientCon
 // Whether a query in PostgreSQL's dialect would round numbers where they meet others, and the same query without that. Inside a transaction of the context.
 bool LosesDigits(ClientContext &context, const duckdb::SelectStatement &query);
 void WidenDecimals(duckdb::QueryNode &node);
-// Subqueries in branches of CASE run only for the rows that get there. False where there is none.
+// Subqueries in branches of CASE, COALESCE, AND and OR run only for the rows that get there. False where there is none.
 bool GuardSubqueries(ClientContext &context, duckdb::QueryNode &node);
 // The query of a SELECT, an EXPLAIN or a COPY.
 optional_ptr<duckdb::QueryNode> QueryOf(duckdb::SQLStatement &statement);

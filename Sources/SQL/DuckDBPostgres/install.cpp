@@ -163,35 +163,57 @@ void lbx_connection_set_moment(duckdb_connection connection, int64_t micros) {
 	ConnectionState::Of(*reinterpret_cast<Connection *>(connection)->context)->moment = micros;
 }
 
+// The reading follows the statement's text as a zero byte, which no text has, and one byte of flags.
+void CautiousReading::StoreIn(SQLStatement &statement) const {
+	if (char flags = char(widens | guards_branches << 1 | guards_correlations << 2)) {
+		statement.query += {'\0', flags};
+	}
+}
+
+CautiousReading CautiousReading::Of(const SQLStatement &statement) {
+	auto &text = statement.query;
+	char flags = text.size() >= 2 && text.end()[-2] == '\0' ? text.back() : 0;
+	return {bool(flags & 1), bool(flags & 2), bool(flags & 4)};
+}
+
 // Plans a parsed statement. Whoever cannot read it in its dialect throws: it must not be read in another one instead.
-static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectState &state, unique_ptr<SQLStatement> statement, lbx_caution caution,
+static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectState &state,
+                                             unique_ptr<SQLStatement> statement, CautiousReading reading,
                                              bool hides_statistics = false) {
 	bool is_postgres = false;
-	bool is_guarded = false;
-	state.loses_digits = false;
+	state.loses_digits = state.has_guarded = false;
 	state.connection->viewed = nullptr;
 	auto translate = [&]() {
 		is_postgres = Translate(*connection.context, *statement, state.dialect, state.order);
-		is_guarded = is_postgres && QueryOf(*statement) && caution.guards && GuardSubqueries(*connection.context, *QueryOf(*statement));
+		state.has_guarded = is_postgres && QueryOf(*statement) && reading.guards_branches &&
+		                    GuardSubqueries(*connection.context, *QueryOf(*statement));
 	};
 	// An interrupt of the statement before is still set if that left its result open. DuckDB clears it only when it
 	// binds, and whoever stops this statement interrupts again.
 	connection.context->ClearInterrupt();
 	connection.context->RunFunctionInTransaction(translate, false);
-	bool widens = caution.widens && is_postgres && QueryOf(*statement);
-	if (widens) {
+	reading.widens &= is_postgres && QueryOf(*statement);
+	if (reading.widens) {
 		WidenDecimals(*QueryOf(*statement));
-	} else if (caution.guards && !is_guarded) {
-		return make_uniq<PreparedStatement>(ErrorData(ExceptionType::NOT_IMPLEMENTED, "the statement has no other reading"));
 	}
 	state.prepares_postgres = is_postgres;
-	state.widens = widens;
+	state.prepared_reading = reading;
 	state.connection->hides_statistics = hides_statistics;
 	auto planned = connection.Prepare(std::move(statement));
-	state.widens = state.connection->hides_statistics = false;
+	state.connection->hides_statistics = false;
 	state.prepares_postgres.reset();
+	state.prepared_reading.reset();
+	if (planned->HasError()) {
+		return planned;
+	}
+	// A statement that waits for its parameters' types has not been looked at yet.
+	if (reading.guards_correlations && !state.has_guarded && planned->data->properties.bound_all_parameters) {
+		return make_uniq<PreparedStatement>(
+			ErrorData(ExceptionType::NOT_IMPLEMENTED, "the statement has no other reading"));
+	}
+	reading.StoreIn(*planned->data->unbound_statement);
 	// The engine notes the catalogs of tables alone: a plan over a view that reads none would outlive the view.
-	if (state.connection->viewed && !planned->HasError()) {
+	if (state.connection->viewed) {
 		connection.context->RunFunctionInTransaction(
 			[&]() { planned->data->properties.RegisterDBRead(*state.connection->viewed, *connection.context); }, false);
 	}
@@ -203,9 +225,9 @@ RebindQueryInfo DialectState::OnPlanningError(ClientContext &, SQLStatement &sta
 	if (query) {
 		WidenDecimals(*query);
 	}
-	widens = query != nullptr;
+	bound_reading.widens |= bool(query);
 	connection->hides_statistics = error.Type() == ExceptionType::INTERNAL;
-	return widens || connection->hides_statistics ? RebindQueryInfo::ATTEMPT_TO_REBIND : RebindQueryInfo::DO_NOT_REBIND;
+	return query || connection->hides_statistics ? RebindQueryInfo::ATTEMPT_TO_REBIND : RebindQueryInfo::DO_NOT_REBIND;
 }
 
 static unique_ptr<PreparedStatement> Refusal(const std::exception &error) {
@@ -235,13 +257,19 @@ duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_caut
 	}
 	auto wrapper = make_uniq<PreparedStatementWrapper>();
 	try {
-		wrapper->statement = Planned(own, *state, std::move(statements[0]), caution);
-		if (state->loses_digits && !caution.widens) {
-			caution.widens = true;
-			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), caution);
+		CautiousReading reading{caution.widens, caution.guards, caution.guards};
+		wrapper->statement = Planned(own, *state, std::move(statements[0]), reading);
+		// A branch's condition may be one that no subquery can repeat, such as a window function.
+		if (wrapper->statement->HasError() && state->has_guarded && !state->loses_digits) {
+			reading.guards_branches = false;
+			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), reading);
+		}
+		if (state->loses_digits && !reading.widens) {
+			reading.widens = true;
+			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), reading);
 		}
 		if (wrapper->statement->HasError() && wrapper->statement->GetErrorObject().Type() == ExceptionType::INTERNAL) {
-			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), caution, true);
+			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), reading, true);
 		}
 	} catch (const InterruptException &error) {
 		wrapper->statement = Refusal(error);
@@ -255,8 +283,14 @@ duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_caut
 		duckdb_destroy_prepare(statement);
 		wrapper->statement = Refusal(error);
 	}
-	for (auto &entry : wrapper->statement->named_param_map) {
-		wrapper->param_index_to_name[entry.second] = entry.first;
+	// The C interface asks for parameters 1 to n, while the text's numbers may have gaps.
+	std::map<idx_t, string> names;
+	for (auto &[name, number] : wrapper->statement->named_param_map) {
+		names[number] = name;
+	}
+	idx_t index = 0;
+	for (auto &entry : names) {
+		wrapper->param_index_to_name[++index] = entry.second;
 	}
 	bool has_failed = wrapper->statement->HasError();
 	*statement = reinterpret_cast<duckdb_prepared_statement>(wrapper.release());

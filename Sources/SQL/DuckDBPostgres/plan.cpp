@@ -7,6 +7,7 @@
 // scan's filters, so filters stay above the scans here.
 #include "Query/DuckDBScan/scan.hpp"
 #include "dialect.hpp"
+#include "optimizer/index_keys.hpp"
 
 #include "duckdb/execution/physical_plan_generator.hpp"
 #include "duckdb/main/capi/capi_internal.hpp"
@@ -24,14 +25,15 @@ namespace lbx {
 using namespace duckdb;
 
 // Keeps filters out of the scans. False unless all are of relations and read at most `left` rows together.
-static bool Settle(LogicalOperator &plan, idx_t &left) {
+// The `keyed` ones do not count, since an index finds their rows for any values.
+static bool Settle(LogicalOperator &plan, const std::set<idx_t> &keyed, idx_t &left) {
 	if (plan.type == LogicalOperatorType::LOGICAL_GET) {
 		auto &get = plan.Cast<LogicalGet>();
 		if (get.function.name != "lbx_scan" || !get.bind_data) {
 			return false;
 		}
 		auto known = get.bind_data->Cast<ScanBindData>().Known();
-		auto rows = known ? known->RowCount() : 0;
+		auto rows = known && !keyed.count(get.table_index) ? known->RowCount() : 0;
 		if (rows > left || (known && known->sharding)) {
 			return false;
 		}
@@ -39,7 +41,7 @@ static bool Settle(LogicalOperator &plan, idx_t &left) {
 		get.function.filter_pushdown = false;
 	}
 	for (auto &child : plan.children) {
-		if (!Settle(*child, left)) {
+		if (!Settle(*child, keyed, left)) {
 			return false;
 		}
 	}
@@ -52,7 +54,7 @@ static bool PlanOpen(ClientContext &context, PreparedStatementData &data, idx_t 
 	Planner planner(context);
 	planner.CreatePlan(data.unbound_statement->Copy());
 	if (!planner.plan || !planner.properties.bound_all_parameters || planner.properties.always_require_rebind ||
-	    planner.types != data.types || !Settle(*planner.plan, rows_max)) {
+	    planner.types != data.types || !Settle(*planner.plan, ScansByUniqueKey(context, *planner.plan), rows_max)) {
 		return false;
 	}
 	auto plan = std::move(planner.plan);

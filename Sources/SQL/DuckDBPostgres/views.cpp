@@ -23,7 +23,8 @@ ViewEntry::ViewEntry(RelationCatalog &catalog, RelationSchema &schema, CreateVie
 // The views whose dialect this thread is finding out, each for the one before it.
 static thread_local vector<const ViewEntry *> settling;
 // The binder asks for a view's query right after it has looked the view up, and does not say for whom.
-static thread_local const ViewEntry *widening = nullptr;
+static thread_local const ViewEntry *cautious_view = nullptr;
+static thread_local CautiousReading view_reading;
 
 void ViewEntry::Settle(ClientContext &context) {
 	ConnectionState::Of(context)->viewed = &catalog;
@@ -62,11 +63,29 @@ void ViewEntry::Settle(ClientContext &context) {
 	if (known) {
 		AddLeniencies(context);
 	}
-	widening = is_postgres && is_users && DialectState::Of(context)->widens ? this : nullptr;
-	if (widening && !widened) {
-		widened = unique_ptr_cast<SQLStatement, SelectStatement>(GetQuery().Copy());
-		WidenDecimals(*widened->node);
+	cautious_view = nullptr;
+	if (is_postgres && is_users) {
+		FollowReading(context);
 	}
+}
+
+void ViewEntry::FollowReading(ClientContext &context) {
+	auto state = DialectState::Of(context);
+	auto reading = state->Reading();
+	if (!reading.widens && !reading.guards_branches) {
+		return;
+	}
+	if (auto &own = cautious[reading.widens][reading.guards_branches]; !own) {
+		auto made = unique_ptr_cast<SQLStatement, SelectStatement>(GetQuery().Copy());
+		has_branch_subqueries |= reading.guards_branches && GuardSubqueries(context, *made->node);
+		if (reading.widens) {
+			WidenDecimals(*made->node);
+		}
+		own = std::move(made);
+	}
+	state->has_guarded |= reading.guards_branches && has_branch_subqueries;
+	cautious_view = this;
+	view_reading = reading;
 }
 
 // Apart from the translation: a view may first be looked up while its datasets load, and their columns are unknown.
@@ -91,8 +110,8 @@ DatasetTraits ViewEntry::Traits() const {
 }
 
 const SelectStatement &ViewEntry::GetQuery() {
-	if (widening == this && widened) {
-		return *widened;
+	if (auto &own = cautious[view_reading.widens][view_reading.guards_branches]; cautious_view == this && own) {
+		return *own;
 	}
 	bool as_postgres = is_postgres;
 	return is_lenient[as_postgres] ? *lenient[as_postgres] : is_translated ? *translated[as_postgres] : *query;

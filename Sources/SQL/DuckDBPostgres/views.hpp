@@ -20,6 +20,7 @@ public:
 
 private:
 	void AddLeniencies(ClientContext &context);
+	void FollowReading(ClientContext &context);
 
 	// In DuckDB's dialect and in PostgreSQL's. Made when the view is first looked up: what a call means depends on the
 	// functions and schemas that there are.
@@ -27,8 +28,9 @@ private:
 	// The same after rewrites/leniencies.cpp, where that applies.
 	unique_ptr<duckdb::SelectStatement> lenient[2];
 	std::atomic<bool> is_lenient[2] = {false, false};
-	// For a statement that runs again after an overflow.
-	unique_ptr<duckdb::SelectStatement> widened;
+	// For a statement that runs again, by whether its reading widens and whether it guards branches.
+	unique_ptr<duckdb::SelectStatement> cautious[2][2];
+	bool has_branch_subqueries = false;
 	std::mutex translating;
 	std::atomic<bool> is_translated{false};
 	std::atomic<bool> is_postgres{false};

@@ -7,7 +7,7 @@ import Testing
     /// What is tried if every run fails with the same error.
     private func retries(_ error: LeibrixError, isRewritten: Bool = false) -> [QueryRetries.Retry] {
         var (policy, retries) = (QueryRetries(), [QueryRetries.Retry]())
-        while let retry = policy.retry(after: error, of: "SELECT 1", isRewritten: isRewritten) { retries.append(retry) }
+        while let retry = policy.retry(after: error, isRewritten: isRewritten) { retries.append(retry) }
         return retries
     }
 
@@ -18,8 +18,8 @@ import Testing
     @Test func onlyAScanCanAskForANewPlan() {
         let text = "lbx:replan relation t was replaced after the statement was planned"
         #expect(retries(engineError("Binder", text)) == Array(repeating: .replan, count: QueryRetries.replansMax))
-        #expect(retries(engineError("Invalid Input", text)).isEmpty)
-        #expect(retries(engineError("Conversion", "Could not convert string '\(text)' to INT32")).isEmpty)
+        #expect(!retries(engineError("Invalid Input", text)).contains(.replan))
+        #expect(!retries(engineError("Conversion", "Could not convert string '\(text)' to INT32")).contains(.replan))
         #expect(retries(LeibrixError(.serializationFailure, text)).isEmpty)
     }
 
@@ -52,9 +52,13 @@ import Testing
 
     @Test func everyOtherRemedyIsTriedOnce() throws {
         let overflow = engineError("Out of Range", "Overflow in addition of DECIMAL(38)")
-        let caution = try #require(Caution(against: overflow, in: "SELECT 1"))
-        #expect(retries(overflow) == [.cautiously(caution)])
-        #expect(retries(overflow, isRewritten: true) == [.withoutAcceleration, .cautiously(caution)])
+        let caution = try #require(Caution(against: overflow))
+        let guarded = try #require(Caution(against: overflow, after: caution))
+        #expect(retries(overflow) == [.cautiously(caution), .cautiously(guarded)])
+        #expect(
+            retries(overflow, isRewritten: true) == [.withoutAcceleration, .cautiously(caution), .cautiously(guarded)])
+        let severalRows = LeibrixError(.invalidValue, "", sqlState: "21000")
+        #expect(retries(severalRows, isRewritten: true).first == .withoutAcceleration)
         let outOfMemory = LeibrixError(.memoryBudget, "")
         #expect(retries(outOfMemory) == [.afterFreeingMemory])
         #expect(retries(outOfMemory, isRewritten: true) == [.afterFreeingMemory, .withoutAcceleration])
@@ -66,7 +70,7 @@ import Testing
         let overflow = engineError("Out of Range", "Overflow in addition of DECIMAL(38)")
         let (unplanned, cancelled) = (LeibrixError(.notSupported, ""), LeibrixError(.cancelled, ""))
         #expect(policy.reported(unplanned) == unplanned)
-        _ = policy.retry(after: overflow, of: "SELECT 1", isRewritten: false)
+        _ = policy.retry(after: overflow, isRewritten: false)
         #expect(policy.reported(unplanned) == overflow && policy.reported(cancelled) == cancelled)
     }
 }

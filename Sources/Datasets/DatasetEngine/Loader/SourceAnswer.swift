@@ -197,7 +197,7 @@ struct SourceAnswer {
             try query.bind(index, try connection.rows("SELECT \(literal)").first?.first ?? .null, as: type)
         }
         do throws(LeibrixError) { return try RemoteTable.execute(query, over: remote, connection) } catch let first {
-            guard caution == Caution(), let next = Caution(against: first, in: sql) else { throw first }
+            guard let next = Caution(against: first, after: caution) else { throw first }
             do throws(LeibrixError) { return try execute(sql, next, over: remote) } catch { throw first }
         }
     }

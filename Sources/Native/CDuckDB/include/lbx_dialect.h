@@ -58,7 +58,8 @@ char *lbx_session_functions_seal(duckdb_connection connection);
 typedef struct lbx_caution {
 	// Decimals are computed as numerics without a precision.
 	bool widens;
-	// Subqueries in branches of CASE run only for the rows that get there. With this alone, a query that has none is refused.
+	// Subqueries compute only the rows that SQL would read, in either dialect. A query that this does not change is
+	// refused.
 	bool guards;
 } lbx_caution;
 // duckdb_prepare in the connection's dialect, with the same errors.

@@ -181,6 +181,7 @@ char *lbx_stage_start(lbx_stage *stage, const uint8_t *request, size_t size) {
 		context.RunFunctionInTransaction([&] {
 			if (kind == RequestKind::PLAN) {
 				stage->plan = ReadPlan(context, stream);
+				HashResidualJoins(context, stage->plan);
 				return;
 			}
 			auto &entry = *context.registered_state->Get<StageShards>(StageShards::KEY)->entries.begin()->second;

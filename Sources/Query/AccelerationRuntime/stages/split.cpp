@@ -223,7 +223,9 @@ private:
 			return std::nullopt;
 		}
 		auto type = op.type == LogicalOperatorType::LOGICAL_CROSS_PRODUCT ? JoinType::INNER : op.Cast<LogicalJoin>().join_type;
-		if (auto place = compares && sides[0] && sides[1] ? Colocated(op.Cast<LogicalComparisonJoin>(), *sides[0], *sides[1]) : Place()) {
+		if (auto place = op.type != LogicalOperatorType::LOGICAL_CROSS_PRODUCT && sides[0] && sides[1]
+		                     ? Colocated(op.Cast<LogicalJoin>(), *sides[0], *sides[1])
+		                     : Place()) {
 			return place;
 		}
 		idx_t rows[] = {op.children[0]->EstimateCardinality(context), op.children[1]->EstimateCardinality(context)};
@@ -250,9 +252,13 @@ private:
 	}
 
 	// Partners are at the same shard. Not for IN as a value, which is NULL when any shard has a NULL.
-	static Place Colocated(LogicalComparisonJoin &join, const Spread &left, const Spread &right) {
+	static Place Colocated(LogicalJoin &join, const Spread &left, const Spread &right) {
+		bool has_residual = join.type == LogicalOperatorType::LOGICAL_ANY_JOIN;
+		auto equalities = has_residual ? JoinEqualities(join.Cast<LogicalAnyJoin>()) : vector<JoinCondition>();
+		auto &conditions = has_residual ? equalities : join.Cast<LogicalComparisonJoin>().conditions;
 		auto pairs_keys = [&](JoinCondition &condition) { return IsEquality(condition) && left.IsKey(*condition.left) && right.IsKey(*condition.right); };
-		if (left.shards != right.shards || join.join_type == JoinType::MARK || std::none_of(join.conditions.begin(), join.conditions.end(), pairs_keys)) {
+		if (left.shards != right.shards || join.join_type == JoinType::MARK ||
+		    std::none_of(conditions.begin(), conditions.end(), pairs_keys)) {
 			return std::nullopt;
 		}
 		Spread spread{left.shards, {}};

@@ -1,24 +1,32 @@
 package import Base
 
-/// Slower readings of a query in PostgreSQL's dialect, for one that has failed.
+/// Slower readings of a query that has failed.
 package struct Caution: Hashable, Sendable {
     /// Decimals are computed as numerics without a precision.
     var widens = false
-    /// Subqueries in branches of CASE run only for the rows that get there.
+    /// Subqueries compute only the rows that SQL would read.
     var guards = false
 
     package init() {}
 
-    /// nil where no other reading would avoid the engine's error.
-    package init?(against error: LeibrixError, in sql: String) {
+    /// The reading to try after `failed`; nil where no other would avoid the engine's error.
+    package init?(against error: LeibrixError, after failed: Caution = Caution()) {
         let message = error.message
-        widens = (message.hasPrefix("Overflow in") || message.hasPrefix("Casting value")) && (message.contains("DECIMAL(") || message.contains("HUGEINT"))
-        guards = error.isOfData && sql.lowercased().contains("case")
-        guard widens || guards else { return nil }
+        let overflows: Bool =
+            (message.hasPrefix("Overflow in") || message.hasPrefix("Casting value"))
+            && (message.contains("DECIMAL(") || message.contains("HUGEINT"))
+        self = failed
+        if overflows, !widens {
+            widens = true
+        } else if error.isOfData, !guards {
+            guards = true
+        } else {
+            return nil
+        }
     }
 }
 
 extension LeibrixError {
-    /// A value was wrong, or a subquery had several rows.
-    fileprivate var isOfData: Bool { sqlState.hasPrefix("22") || sqlState == "21000" }
+    /// A value was wrong or outside its domain, or a subquery had several rows.
+    package var isOfData: Bool { sqlState.hasPrefix("22") || ["21000", "23502", "23514"].contains(sqlState) }
 }

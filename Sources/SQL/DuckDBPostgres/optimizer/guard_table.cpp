@@ -38,7 +38,7 @@ const Guard GUARDS[] = {
 	{"filter_pushdown", GuardVolatileGroups, "24207"},
 	// A volatile filter of a WITH query's readers is applied twice.
 	{"cte_filter_pusher", GuardVolatileCTEFilters, "none; a sibling of 24207"},
-	// A correlated subquery with an inequality finds the wrong rows.
+	// A correlated subquery with an inequality finds the wrong rows, and any may fail on rows that nobody asked for.
 	{"deliminator", GuardDeliminator, "22267, 23979"},
 	// Partitions are confused, and a volatile input is computed twice.
 	{"window_self_join", GuardWindowSelfJoin, "24302, 24780"},

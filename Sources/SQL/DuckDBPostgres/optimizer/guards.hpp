@@ -33,6 +33,8 @@ GuardBody GuardJoinFilters, GuardTopN;
 void RemoveWrongJoinFilters(LogicalOperator &plan);
 // joins.cpp
 GuardBody GuardDeliminator, GuardJoinElimination, GuardAntiJoinStatistics;
+// Whether it divides or reads a text, which programs guard by another condition.
+bool NeedsGuard(const Expression &value);
 // windows.cpp
 GuardBody GuardTopNWindows, GuardWindowSelfJoin, GuardWindowOperators;
 // window_sinks.cpp

@@ -1,5 +1,8 @@
 // The guards of rules that remove joins.
+#include "../dialect.hpp"
 #include "guards.hpp"
+
+#include "duckdb/planner/expression_iterator.hpp"
 
 namespace lbx::optimizer {
 
@@ -38,21 +41,57 @@ LogicalComparisonJoin *AntiJoinOf(LogicalOperator &op) {
 	return join && (join->join_type == JoinType::ANTI || join->join_type == JoinType::RIGHT_ANTI) ? join : nullptr;
 }
 
+bool HasGuardedExpression(LogicalOperator &op) {
+	bool has = false;
+	LogicalOperatorVisitor::EnumerateExpressions(op, [&](auto expression) { has |= NeedsGuard(**expression); });
+	return has;
+}
+
+// Without its domain a subquery is computed for all values, also for those that no outer row has. `may_fail` says that
+// an operator between this one and its subquery's top is likely to fail on such rows.
+void FindNeededDomains(LogicalOperator &op, bool may_fail, bool is_in_subquery, vector<LogicalJoin *> &needed) {
+	if (op.type == Op::LOGICAL_COMPARISON_JOIN) {
+		auto &join = op.Cast<LogicalComparisonJoin>();
+		idx_t side = DomainOf(*op.children[0]) ? 0 : 1;
+		if (DomainOf(*op.children[side]) &&
+		    (may_fail || HasGuardedExpression(*op.children[side]) || !IsRedundant(join, side))) {
+			needed.push_back(&join);
+		}
+	}
+	may_fail = may_fail || (is_in_subquery && HasGuardedExpression(op));
+	for (idx_t i = 0; i < op.children.size(); i++) {
+		FindNeededDomains(*op.children[i], may_fail, is_in_subquery || (op.type == Op::LOGICAL_DELIM_JOIN && i == 1),
+		                  needed);
+	}
+}
+
 } // namespace
+
+bool NeedsGuard(const Expression &value) {
+	if (!value.CanThrow() || value.IsFoldable()) {
+		return false;
+	}
+	bool is_call = value.GetExpressionClass() == ExpressionClass::BOUND_FUNCTION;
+	// A test such as LIKE is itself a guard, and fails only on its pattern.
+	bool converts = (is_call && value.return_type != LogicalType::BOOLEAN) ||
+	                value.GetExpressionClass() == ExpressionClass::BOUND_CAST;
+	bool divides = is_call && value.Cast<BoundFunctionExpression>().function.name.find_first_of("/%") != string::npos;
+	bool needs = false;
+	ExpressionIterator::EnumerateChildren(value, [&](const Expression &child) {
+		bool is_text = child.return_type.id() == LogicalTypeId::VARCHAR && !child.IsFoldable();
+		needs = needs || divides || (converts && is_text) || NeedsGuard(child);
+	});
+	return needs;
+}
 
 // The rule leaves LEFT joins alone, so a join that must stay passes for one meanwhile.
 void GuardDeliminator(Optimization &run, RuleBody *rule) {
+	vector<LogicalJoin *> needed;
+	FindNeededDomains(*run.plan, DialectState::Of(run.optimizer.context)->Reading().guards_correlations, false, needed);
 	vector<std::pair<LogicalJoin *, JoinType>> kept;
-	ForEachOperator(*run.plan, [&](LogicalOperator &op) {
-		if (op.type != Op::LOGICAL_COMPARISON_JOIN) {
-			return;
-		}
-		auto &join = op.Cast<LogicalComparisonJoin>();
-		idx_t side = DomainOf(*op.children[0]) ? 0 : 1;
-		if (DomainOf(*op.children[side]) && !IsRedundant(join, side)) {
-			kept.emplace_back(&join, std::exchange(join.join_type, JoinType::LEFT));
-		}
-	});
+	for (auto join : needed) {
+		kept.emplace_back(join, std::exchange(join->join_type, JoinType::LEFT));
+	}
 	rule(run);
 	for (auto [join, type] : kept) {
 		join->join_type = type;

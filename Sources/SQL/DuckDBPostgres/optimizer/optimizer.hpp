@@ -6,6 +6,8 @@
 #include "duckdb/common/enums/optimizer_type.hpp"
 #include "duckdb/optimizer/optimizer.hpp"
 #include "duckdb/optimizer/optimizer_extension.hpp"
+#include "duckdb/planner/joinside.hpp"
+#include "duckdb/planner/operator/logical_any_join.hpp"
 
 namespace lbx {
 
@@ -22,6 +24,13 @@ void RunOptimizerRule(duckdb::Optimizer &optimizer, duckdb::OptimizerType rule,
 
 // FILTER_PUSHDOWN with its guard, for a plan that must keep its MARK joins.
 void PushFiltersKeepingMarks(duckdb::Optimizer &optimizer, unique_ptr<duckdb::LogicalOperator> &plan);
+
+// Copies of the equalities between the two sides of a join.
+vector<duckdb::JoinCondition> JoinEqualities(duckdb::LogicalAnyJoin &join);
+
+// Makes hash joins of those that have an equality (residual_joins.hpp). It is the last step before a plan runs, so that
+// rules and fast paths see each join as it was written.
+void HashResidualJoins(ClientContext &context, unique_ptr<duckdb::LogicalOperator> &plan);
 
 // JOIN_FILTER_PUSHDOWN with its guard. It replaces no operator.
 void AddJoinFilters(duckdb::Optimizer &optimizer, duckdb::LogicalOperator &plan);

@@ -5,6 +5,7 @@
 #include "../passes/passes.hpp"
 #include "Query/DuckDBScan/heap.hpp"
 #include "guards.hpp"
+#include "index_keys.hpp"
 
 #include "duckdb/main/client_config.hpp"
 #include "duckdb/main/client_context_state.hpp"
@@ -240,8 +241,7 @@ void RunRules(OptimizerExtensionInput &input, Plan &plan) {
 	if (IsReferenceMode(input.context)) {
 		RunReferenceRules(run);
 	} else {
-		// Here and not among the passes, since the planner of acceleration makes a lookup of the join as it is written.
-		JoinOpenRanges(input, plan);
+		AttachIndexKeys(input.context, *plan);
 		auto skipped = input.context.registered_state->Get<SkippedRules>(SkippedRules::KEY);
 		for (auto &step : Steps()) {
 			// Before a document's cast moves into a projection of its own.
@@ -251,6 +251,10 @@ void RunRules(OptimizerExtensionInput &input, Plan &plan) {
 			// DuckDB's scans and joins know a list as IN.
 			if (step.type == Type::FILTER_PUSHDOWN) {
 				ExpandLongLists(*plan);
+			}
+			// Once more, now that conditions have become joins and have moved into views.
+			if (step.type == Type::CTE_FILTER_PUSHER) {
+				AttachIndexKeys(input.context, *plan);
 			}
 			if (!skipped || !skipped->rules.count(step.type)) {
 				step.Run(run);
@@ -275,6 +279,7 @@ void RunLastSteps(OptimizerExtensionInput &input, Plan &plan) {
 	}
 	WatchBoundCalls(*plan);
 	CountAggregateStates(input.context, *plan);
+	HashResidualJoins(input.context, plan);
 }
 
 } // namespace

@@ -1,12 +1,14 @@
-// What stands behind a condition is computed only for the rows that meet it: programs guard casts, divisions and JSON functions so. The engine does that
-// in filters and for plain branches of CASE. Here it is made to
+// What stands behind a condition is computed only for the rows that meet it: programs guard casts, divisions and JSON
+// functions so. The engine does that in filters and for plain branches of CASE. Here it is made to
 //   1. in AND and OR whose value is wanted, as in a CHECK;
 //   2. for functions in FROM beside a table that WHERE filters;
-//   3. for subqueries in branches of CASE, which it joins to all rows. That costs one more join, so only a statement that has failed is read so.
+//   3. for subqueries in branches of CASE, COALESCE, AND and OR, which it joins to all rows. That costs one more join,
+//   so only a statement that has failed is read so.
 #include "../functions/binding.hpp"
 #include "../dialect.hpp"
 #include "../rewrites/shapes.hpp"
 
+#include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
 #include "duckdb/function/scalar_macro_function.hpp"
 #include "duckdb/main/config.hpp"
 #include "duckdb/optimizer/optimizer_extension.hpp"
@@ -180,12 +182,20 @@ private:
 			Visit(*expression.Cast<SubqueryExpression>().subquery->node);
 		}
 		ParsedExpressionIterator::EnumerateChildren(expression, [&](ParsedExpression &child) { Visit(child); });
+		if (expression.GetExpressionType() == ExpressionType::OPERATOR_COALESCE) {
+			return GuardOperands(expression.Cast<OperatorExpression>().children, Value());
+		}
+		if (expression.GetExpressionClass() == ExpressionClass::CONJUNCTION) {
+			bool is_or = expression.GetExpressionType() == ExpressionType::CONJUNCTION_OR;
+			return GuardOperands(expression.Cast<ConjunctionExpression>().children, Value::BOOLEAN(is_or));
+		}
 		if (expression.GetExpressionClass() != ExpressionClass::CASE) {
 			return;
 		}
 		auto &choice = expression.Cast<CaseExpression>();
 		// False where one of the conditions so far holds.
 		auto reached = make_uniq<CaseExpression>();
+		reached->else_expr = make_uniq<ConstantExpression>(Value::BOOLEAN(true));
 		auto guard = [&](Tree last) -> Tree {
 			if (reached->case_checks.empty()) {
 				return last;
@@ -194,10 +204,60 @@ private:
 			return reached->Copy();
 		};
 		for (auto &check : choice.case_checks) {
+			if (!reached->case_checks.empty() && IsRepeatable(*reached)) {
+				Guard(check.when_expr, *guard(make_uniq<ConstantExpression>(Value::BOOLEAN(true))));
+			}
 			Guard(check.then_expr, *guard(check.when_expr->Copy()));
 			reached->case_checks.push_back({check.when_expr->Copy(), make_uniq<ConstantExpression>(Value::BOOLEAN(false))});
 		}
 		Guard(choice.else_expr, *guard(make_uniq<ConstantExpression>(Value::BOOLEAN(true))));
+	}
+
+	// A copy of a volatile call could give another value, and copies of subqueries would double at each step.
+	bool IsRepeatable(const ParsedExpression &expression, idx_t depth = 0) {
+		auto kind = expression.GetExpressionClass();
+		bool is_repeatable = kind == ExpressionClass::FUNCTION
+		                         ? IsRepeatableCall(expression.Cast<FunctionExpression>(), depth)
+		                         : kind != ExpressionClass::SUBQUERY;
+		ParsedExpressionIterator::EnumerateChildren(expression, [&](const ParsedExpression &child) {
+			is_repeatable = is_repeatable && IsRepeatable(child, depth);
+		});
+		return is_repeatable;
+	}
+
+	bool IsRepeatableCall(const FunctionExpression &call, idx_t depth) {
+		auto entry = Catalog::GetEntry(context, call.catalog, call.schema,
+		                               EntryLookupInfo(CatalogType::SCALAR_FUNCTION_ENTRY, call.function_name),
+		                               OnEntryNotFound::RETURN_NULL);
+		if (entry && entry->type == CatalogType::MACRO_ENTRY && depth < MACRO_DEPTH_MAX) {
+			auto &macros = entry->Cast<MacroCatalogEntry>().macros;
+			return std::all_of(macros.begin(), macros.end(), [&](const unique_ptr<MacroFunction> &macro) {
+				return IsRepeatable(*macro->Cast<ScalarMacroFunction>().expression, depth + 1);
+			});
+		}
+		return entry && entry->type == CatalogType::SCALAR_FUNCTION_ENTRY &&
+		       entry->Cast<ScalarFunctionCatalogEntry>().functions.functions[0].GetStability() !=
+		           FunctionStability::VOLATILE;
+	}
+
+	// An operand is reached unless an earlier one is `decisive`. NULL stands for COALESCE, where any value is.
+	void GuardOperands(vector<Tree> &operands, const Value &decisive) {
+		ConjunctionExpression reached(ExpressionType::CONJUNCTION_AND);
+		reached.children.push_back(make_uniq<ConstantExpression>(Value::BOOLEAN(true)));
+		for (auto &operand : operands) {
+			auto earlier = IsRepeatable(*operand) ? operand->Copy() : nullptr;
+			if (reached.children.size() > 1) {
+				Guard(operand, reached);
+			}
+			if (earlier && decisive.IsNull()) {
+				reached.children.push_back(
+					make_uniq<OperatorExpression>(ExpressionType::OPERATOR_IS_NULL, std::move(earlier)));
+			} else if (earlier) {
+				reached.children.push_back(make_uniq<ComparisonExpression>(ExpressionType::COMPARE_DISTINCT_FROM,
+				                                                           std::move(earlier),
+				                                                           make_uniq<ConstantExpression>(decisive)));
+			}
+		}
 	}
 
 	void Guard(Tree &branch, const ParsedExpression &condition) {

@@ -147,6 +147,9 @@ static void PrepareSubqueries(PlannerExtensionInput &input, LogicalOperator &pla
 }
 
 void PlanCorrelatedSubqueries(PlannerExtensionInput &input, BoundStatement &statement) {
+	if (auto state = DialectState::Of(input.context); statement.plan && state->Reading().guards_correlations) {
+		state->has_guarded |= TestCorrelationsFirst(input.context, *statement.plan);
+	}
 	if (statement.plan && DialectState::Of(input.context)->IsPostgres(input.context)) {
 		InlineSortedItems(statement.plan);
 		UseKeys(input.binder, *statement.plan);

@@ -29,7 +29,6 @@ PlanPass KeepGuardOrder;
 PlanPass KeepRowOrder;
 PlanPass FactorDisjunctions;
 PlanPass GuardCoalesce;
-PlanPass JoinOpenRanges;
 PlanPass PlaceCopyBarriers;
 PlanPass OrderSideEffects;
 PlanPass KeyNestedBounds;

@@ -3,6 +3,7 @@
 #include "../functions/text/citext.hpp"
 #include "../dialect.hpp"
 #include "../functions/search/terms.hpp"
+#include "../optimizer/index_keys.hpp"
 
 #include "duckdb/optimizer/optimizer_extension.hpp"
 #include "duckdb/parser/parser.hpp"
@@ -117,10 +118,16 @@ private:
 				column.binding.column_index = get.GetColumnIds()[column.binding.column_index].GetPrimaryIndex();
 			}
 		});
+		// An array of arrays has the terms of its elements.
+		while (IsCallOf(*condition.value, "flatten") && IsCallOf(*condition.query, "flatten")) {
+			for (auto side : {&condition.value, &condition.query}) {
+				*side = std::move((*side)->Cast<BoundFunctionExpression>().children[0]);
+			}
+		}
 		auto &entry = *get.bind_data->Cast<ScanBindData>().entry;
 		auto &stored = *entry.relation.columns;
 		for (auto place = stored.ShownCount(); place < stored.ColumnCount(); place++) {
-			Fold(condition.value);
+			FoldConstants(context, condition.value);
 			Value query;
 			if (!IsOver(stored.names[place], *condition.value, entry, get.table_index) || !ExpressionExecutor::TryEvaluateScalar(context, *condition.query, query)) {
 				continue;
@@ -145,30 +152,13 @@ private:
 		}
 	}
 
-	// 'english' and 'english'::regconfig are one constant.
-	void Fold(Bound &expression) {
-		if (Value value; expression->IsFoldable() && ExpressionExecutor::TryEvaluateScalar(context, *expression, value)) {
-			expression = make_uniq<BoundConstantExpression>(value);
-		}
-		ExpressionIterator::EnumerateChildren(*expression, [&](Bound &child) { Fold(child); });
-	}
-
 	// Whether the hidden column of this name has the terms of a value.
 	bool IsOver(const string &name, const Expression &value, RelationEntry &entry, idx_t table) {
-		try {
-			SelectNode node;
-			node.select_list = Parser::ParseExpressionList(name.substr(strlen(Snapshot::HIDDEN)));
-			node.from_table = make_uniq<EmptyTableRef>();
-			Translate(node, true);
-			auto binder = Binder::CreateBinder(context);
-			binder->bind_context.AddGenericBinding(table, entry.name, entry.GetColumns().GetColumnNames(), entry.GetColumns().GetColumnTypes());
-			auto indexed = ExpressionBinder(*binder, context).Bind(node.select_list[0]);
-			Fold(indexed);
-			return indexed->Equals(value);
-		} catch (const Exception &) {
-			// What only a session can bind, such as a function of the user's, is read without the index.
-			return false;
+		auto indexed = BindIndexedExpression(context, name.substr(strlen(Snapshot::HIDDEN)), entry, table);
+		if (indexed) {
+			FoldConstants(context, indexed);
 		}
+		return indexed && indexed->Equals(value);
 	}
 
 	ClientContext &context;

@@ -22,6 +22,8 @@ PlanColumns OuterColumns(duckdb::LogicalOperator &join);
 bool RunsForEachRow(duckdb::LogicalOperator &subquery, const PlanColumns &outer);
 // Whether it gives a row without getting one.
 bool HasGrandTotal(const duckdb::LogicalAggregate &aggregate);
+// Makes correlated subqueries compare with the outer row before they compute anything. False if there are none.
+bool TestCorrelationsFirst(ClientContext &context, duckdb::LogicalOperator &plan);
 // Subqueries inside it that read nothing from outside themselves stay as they are.
 void UnnestSubquery(duckdb::Binder &binder, duckdb::LogicalDependentJoin &join);
 

@@ -9,5 +9,4 @@
 #include "../functions/time/zoned_steps.cpp"
 #include "../passes/coalesce_guards.cpp"
 #include "../passes/copy_barriers.cpp"
-#include "../passes/open_ranges.cpp"
 #include "../rewrites/expansion.cpp"

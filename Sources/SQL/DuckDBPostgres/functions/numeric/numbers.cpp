@@ -28,7 +28,7 @@ struct Nearest {
 static unique_ptr<FunctionData> BindNumeric(ClientContext &context, ScalarFunction &function, vector<unique_ptr<Expression>> &arguments) {
 	auto &given = arguments[0]->return_type;
 	LogicalType type = OpenType();
-	if (given.IsNumeric() && !given.IsFloating() && !DialectState::Of(context)->widens) {
+	if (given.IsNumeric() && !given.IsFloating() && !DialectState::Of(context)->Reading().widens) {
 		type = given.IsIntegral() ? LogicalType::DECIMAL(NUMERIC_DIGITS, 0) : given;
 	}
 	function.arguments[0] = type;
