@@ -133,7 +133,7 @@ package struct ChangeHandler: StatementWork {
         _ result: inout ChangeResult, _ control: StatementControl
     ) async throws(LeibrixError) -> WriteOutcome {
         guard let step = conflict.update else { return .done }
-        let pairs = try existing(rows, conflict, run)
+        guard let pairs = try existing(rows, conflict, run) else { return .changed }
         // Before SET and WHERE, whose errors could show a hidden row.
         try await plan.policies?.require(pairs.map(\.row), of: plan.table, for: [.update, .select], context, control)
         let names = plan.table.columns.map(\.name)
@@ -158,10 +158,10 @@ package struct ChangeHandler: StatementWork {
         return .done
     }
 
-    /// The rows that have the keys of those that were left out.
+    /// The rows that have the keys of those that were left out. nil if only a newer snapshot sees one.
     private func existing(
         _ rows: [PlacedRow], _ conflict: ConflictPlan, _ run: ChangeRun
-    ) throws(LeibrixError) -> [(id: RowID, row: [Value], excluded: PlacedRow)] {
+    ) throws(LeibrixError) -> [(id: RowID, row: [Value], excluded: PlacedRow)]? {
         var seen: Set<RowID> = []
         var pairs: [(id: RowID, row: [Value], excluded: PlacedRow)] = []
         for excluded in rows {
@@ -169,7 +169,12 @@ package struct ChangeHandler: StatementWork {
             for index in conflict.indexes ?? [] where found == nil {
                 let handle = try run.tables.index(index, of: run.table.id)
                 let key = handle.index.columns.map { excluded.values[$0] }
-                if let lookup = try handle.index.key(key) { found = run.tables.lookup(handle, lookup) }
+                guard let lookup = try handle.index.key(key) else { continue }
+                found = run.tables.lookup(handle, lookup)
+                if found == nil, run.tables.isWrittenAfterSnapshot(handle, lookup) {
+                    guard run.tables.isolation == .readCommitted else { throw .cannotSerialize }
+                    return nil
+                }
             }
             guard let found, seen.insert(found).inserted, let row = try run.tables.values(run.table.id, found) else {
                 throw LeibrixError(

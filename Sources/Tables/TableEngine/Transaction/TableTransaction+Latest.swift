@@ -44,6 +44,14 @@ extension TableTransaction {
         throw Self.concurrentUpdate("a key that was read has been written by another transaction")
     }
 
+    /// Whether another transaction has written the key's newest row after the snapshot.
+    package func isWrittenAfterSnapshot(_ handle: IndexHandle, _ key: IndexKey) -> Bool {
+        guard let row = handle.index.find(key).map(RowID.init(rawValue:)), let reader = unsafe handle.store.reader(row)
+        else { return false }
+        let inserted: Stamp = unsafe reader.pointee.inserted[row.slot].load(ordering: .acquiring)
+        return !view.isOwn(inserted) && !view.sees(inserted: inserted)
+    }
+
     private func isNewer(_ store: TableStore, _ row: RowID) -> Bool {
         guard let reader = unsafe store.reader(row) else { return false }
         let inserted = unsafe reader.pointee.inserted[row.slot].load(ordering: .acquiring)
