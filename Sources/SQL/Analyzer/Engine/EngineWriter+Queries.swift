@@ -78,8 +78,14 @@ extension EngineWriter {
     }
 
     private func item(_ item: ExpressionSyntax) -> Phrase {
-        guard case .star(let names, _) = item.kind else { return value(item) }
-        guard case .columns(let columns)? = text.notes.meanings[item.position] else { return "\(at: item.position)\("", names.suffix(1).map(name), ".")*" }
+        guard case .star(let names, let changes) = item.kind else { return value(item) }
+        guard case .columns(let columns)? = text.notes.meanings[item.position] else {
+            let excluded: Phrase = "\(" EXCLUDE (", changes.excluded.sorted().map(name), ")")"
+            return "\(at: item.position)\("", names.suffix(1).map(name), ".")*\(excluded)"
+        }
+        if !changes.excluded.isEmpty, columns.contains(where: { if case .rest = $0 { true } else { false } }) {
+            return decline()
+        }
         return "\(columns.map(part))"
     }
 

@@ -30,7 +30,7 @@ extension SQLText {
 
 extension EngineWriter {
     /// The grammar reads whole statements, so a part gets words around it.
-    fileprivate func parsed(_ before: String, _ range: Range<Int>, _ behind: String = "") -> QuerySyntax? {
+    func parsed(_ before: String, _ range: Range<Int>, _ behind: String = "") -> QuerySyntax? {
         if case .query(let query)? = StatementSyntax(before + text.string(range) + behind, origin: range.lowerBound - before.utf8.count) { query } else { nil }
     }
 

@@ -46,7 +46,10 @@ extension QueryAnalyzer {
             uses?.isWhole = false
             columns = nil
         }
-        return Sources(name: name, columns: columns?.renamed(item.alias?.columns ?? []))
+        var sources: Sources = Sources(name: name, columns: columns?.renamed(item.alias?.columns ?? []))
+        // It carries the ids of the rows to lock, which are no part of its whole row.
+        if name != nil, item.hasLateralLocks { sources.relations[0].hasHidden = true }
+        return sources
     }
 
     /// A function of plain values has one column, which the alias names.

@@ -11,7 +11,7 @@ extension Parser {
         return CombinedStatement(isRecursive: isRecursive, items: items, main: rest())
     }
 
-    /// Whether FOR UPDATE or its kind stands among these tokens, outside brackets.
+    /// Whether FOR UPDATE or its kind stands among these tokens, outside brackets or in a LATERAL query.
     func isLocking(_ range: Range<Int>) -> Bool {
         var depth = 0
         for index in range {
@@ -19,7 +19,7 @@ extension Parser {
             if text.tokens[index].kind == .rightParen { depth -= 1 }
             if depth == 0, text.isLock(index) { return true }
         }
-        return false
+        return (try? lateralLocks(in: range).isEmpty) != true
     }
 
     private mutating func combinedItem() throws(LeibrixError) -> CombinedStatement.Item {

@@ -2,9 +2,13 @@ internal import Base
 
 /// SELECT … FOR UPDATE and its kind: where the parts of such a query lie, so that its rows can be found and locked.
 extension Parser {
-    /// nil for a query without a locking clause of its own. The parser stands at the first word.
+    /// nil for a query without a locking clause, here or in a LATERAL query. The parser stands at the first word.
     func lockingQuery() throws(LeibrixError) -> LockingQuery? {
-        guard let first = firstLocking(), !text.readsNothing else { return nil }
+        let laterals: [LockingQuery] = try lateralLocks(in: text.tokens.indices)
+        guard let first = firstLocking(), !text.readsNothing else {
+            guard !laterals.isEmpty else { return nil }
+            return LockingQuery(head: 0..<0, tail: 0..<text.bytes.count, relations: [], clauses: [], laterals: laterals)
+        }
         var reader = self
         while reader.index < first { reader.advance() }
         var clauses: [LockingClause] = []
@@ -16,11 +20,36 @@ extension Parser {
             try reader.expectEnd()
         }
         query.limit = limit(of: query)
+        query.laterals = laterals
         if let offset = offset(of: query), clauses.contains(where: { $0.waiting == .skipLocked }) {
             throw refusal(of: "OFFSET with SKIP LOCKED", "It would count the rows that are free: leave it out.", at: text.position(offset))
         }
         return query
     }
+
+    /// The LATERAL queries among these tokens that lock rows.
+    func lateralLocks(in range: Range<Int>) throws(LeibrixError) -> [LockingQuery] {
+        var queries: [LockingQuery] = []
+        for inner in text.lockingLaterals(in: range) {
+            let position: Int = text.position(text.tokens[inner.lowerBound])
+            guard inner.count(where: { text.isWord(text.tokens[$0], "lateral") }) < Self.nestedLateralsMax else {
+                throw refusal(
+                    of: "FOR UPDATE below \(Self.nestedLateralsMax) LATERAL queries",
+                    "Lock the rows in a query of their own.", at: position)
+            }
+            do throws(LeibrixError) {
+                let sql: String = text.string(text.span(inner.lowerBound, inner.upperBound))
+                if let query = try Parser(SQLText(sql)).lockingQuery() { queries.append(query) }
+            } catch {
+                var error: LeibrixError = error
+                error.position = error.position.map { $0 + position - 1 }
+                throw error
+            }
+        }
+        return queries
+    }
+
+    private static let nestedLateralsMax: Int = 16
 
     private func offset(of query: LockingQuery) -> Token? {
         var depth = 0

@@ -235,6 +235,9 @@ public struct LockingQuery: Sendable, Hashable {
     /// LIMIT and its kind behind the locking clauses.
     public var rest: Range<Int>?
     public var limit: Limit?
+    /// The LATERAL subqueries of FROM that lock rows, in order. Their byte ranges are of their own texts. A query that
+    /// has some need have no clause itself.
+    public var laterals: [LockingQuery] = []
 
     /// LIMIT count, FETCH FIRST count ROWS ONLY: the clause, and its count; nil is one.
     public struct Limit: Sendable, Hashable {

@@ -60,12 +60,46 @@ extension SQLText {
             case .leftParen: open.append((index, false))
             case .rightParen:
                 guard let group = open.popLast() else { return nil }
-                if group.isLocking { found.append(group.start...index) }
+                guard group.isLocking else { continue }
+                // A LATERAL query cannot run by itself, so the query around it takes its locks.
+                if !isLateral(group.start) || open.isEmpty && isChange {
+                    found.append(group.start...index)
+                } else if !open.isEmpty {
+                    open[open.count - 1].isLocking = true
+                }
             case .word:
                 guard let last = open.last, isLock(index) else { continue }
                 open[open.count - 1].isLocking = isWord(tokens[last.start + 1], "select") || isWord(tokens[last.start + 1], "with")
             default: break
             }
+        }
+        return found
+    }
+
+    /// Whether the bracket at a token belongs to the FROM around it: it has a LATERAL query, or joins.
+    private func isLateral(_ open: Int) -> Bool { open > 0 && isWord(tokens[open - 1], "lateral") || !opensQuery(open) }
+
+    private func opensQuery(_ open: Int) -> Bool {
+        isWord(token(at: open + 1), "select") || isWord(token(at: open + 1), "with")
+    }
+
+    /// Whether the main statement is INSERT, UPDATE, DELETE or MERGE.
+    private var isChange: Bool {
+        let main: Int = isWord(tokens[0], "with") ? (withItems().last?.body.upperBound ?? 0) + 1 : 0
+        return ["insert", "update", "delete", "merge"].contains { isWord(token(at: main), $0) }
+    }
+
+    /// The tokens inside each LATERAL query among these that has a locking clause somewhere. Other subqueries are passed over.
+    func lockingLaterals(in range: Range<Int>) -> [Range<Int>] {
+        guard range.contains(where: { isWord(tokens[$0], "lateral") }) else { return [] }
+        var found: [Range<Int>] = []
+        var index: Int = range.lowerBound
+        while index < range.upperBound {
+            if tokens[index].kind == .leftParen, opensQuery(index), let end = closing(index) {
+                if isLateral(index), (index..<end).contains(where: isLock) { found.append(index + 1..<end) }
+                index = end
+            }
+            index += 1
         }
         return found
     }

@@ -15,6 +15,13 @@ final class LockingPlan: Sendable {
         var table: TableID
         var mode: RowLockMode
         var waiting: LockingClause.Waiting
+
+        /// The error of NOWAIT.
+        func unavailable(_ tables: TableTransaction) -> LeibrixError {
+            LeibrixError(
+                .objectInUse, "could not obtain lock on row in relation \"\(tables.catalog.table(table)?.name ?? "")\"",
+                hint: "Try again, or leave NOWAIT out.", sqlState: "55P03")
+        }
     }
 
     let parsed: ParsedQuery
@@ -25,14 +32,14 @@ final class LockingPlan: Sendable {
     let text: StatementText
     let clientTypes: [DataType?]
     let query: LockingQuery
-    /// What FROM calls the relations whose row ids are wanted.
-    let rowIDs: [String]
+    /// The relations whose row ids are wanted, one for each target.
+    let rowIDs: [LockedRelation]
     /// The client's, without the row ids.
     let columns: [ResultColumn]
 
     init(
         parsed: ParsedQuery, plan: EnginePlan, targets: [Target], version: PlanVersion, text: StatementText, clientTypes: [DataType?], query: LockingQuery,
-        rowIDs: [String], types: [TypeDefinition]
+        rowIDs: [LockedRelation], types: [TypeDefinition]
     ) {
         columns = ResultColumn.all(plan.description.columns.dropLast(targets.count), parsed.analysis?.columns, types)
         self.rowIDs = rowIDs
@@ -62,7 +69,37 @@ struct LockingHandler: StatementWork {
     ) async throws(LeibrixError) -> LockingPlan {
         let version = context.planVersion
         var targets: [LockingPlan.Target] = []
-        var rowIDs: [String] = []
+        var rowIDs: [LockedRelation] = []
+        for (number, part) in query.withClauses.enumerated() {
+            for (name, target) in try self.targets(of: part) {
+                targets.append(target)
+                rowIDs.append(LockedRelation(name, query: number))
+            }
+        }
+        guard !targets.isEmpty else {
+            throw LeibrixError(
+                .notSupported, "FOR UPDATE needs a table in FROM", hint: "Name the table outside brackets.",
+                position: query.clauses.first?.position)
+        }
+        return try await context.planner.analyzing(parsed, nil, types) { (parsed) async throws(LeibrixError) in
+            let planner: QueryPlanner = context.planner.reading(.target(targets.map(\.table), [.update, .select]))
+            let plan: EnginePlan
+            if query.laterals.isEmpty {
+                let composed: RewrittenSQL = try engineText(parsed.text, query, rowIDs.map(\.name), more: 0)
+                plan = try await planner.enginePlan(parsed, types, composed: composed, tag: "SELECT")
+            } else {
+                plan = try await lateralPlan(parsed, types, rowIDs, planner)
+            }
+            return LockingPlan(
+                parsed: parsed, plan: plan, targets: targets, version: version, text: text, clientTypes: types,
+                query: query, rowIDs: rowIDs,
+                types: context.tableCatalog.types)
+        }
+    }
+
+    /// The relations that the query's own clauses lock, by their names in FROM.
+    private func targets(of query: LockingQuery) throws(LeibrixError) -> [(String, LockingPlan.Target)] {
+        var targets: [(String, LockingPlan.Target)] = []
         for clause in query.clauses {
             for name in clause.relations where !query.relations.contains(where: { $0.reference.name == name.name }) {
                 throw LeibrixError(
@@ -78,22 +115,10 @@ struct LockingHandler: StatementWork {
                     case .noKeyUpdate: .noKeyUpdate
                     case .update: .update
                     }
-                targets.append(.init(table: table.id, mode: mode, waiting: clause.waiting))
-                rowIDs.append(relation.reference.name)
+                targets.append((relation.reference.name, .init(table: table.id, mode: mode, waiting: clause.waiting)))
             }
         }
-        guard !targets.isEmpty else {
-            throw LeibrixError(
-                .notSupported, "FOR UPDATE needs a table in FROM", hint: "Name the table outside brackets.", position: query.clauses.first?.position)
-        }
-        return try await context.planner.analyzing(parsed, nil, types) { (parsed) async throws(LeibrixError) in
-            let composed = try engineText(parsed.text, query, rowIDs, more: 0)
-            let plan = try await context.planner.reading(.target(targets.map(\.table), [.update, .select]))
-                .enginePlan(parsed, types, composed: composed, tag: "SELECT")
-            return LockingPlan(
-                parsed: parsed, plan: plan, targets: targets, version: version, text: text, clientTypes: types, query: query, rowIDs: rowIDs,
-                types: context.tableCatalog.types)
-        }
+        return targets
     }
 
     /// The query with row ids, and for so many rows more than its LIMIT says.
@@ -118,6 +143,7 @@ struct LockingHandler: StatementWork {
     func lockedRows(
         of plan: LockingPlan, _ parameters: [Value], _ tables: TableTransaction, _ control: StatementControl
     ) async throws(LeibrixError) -> Attempt<[Batch]> {
+        guard plan.query.laterals.isEmpty else { return try await lateralRows(of: plan, parameters, tables, control) }
         func count(_ batches: [Batch]) -> Int { batches.reduce(0) { $0 + $1.rowCount } }
         var batches = try await context.rows(of: plan.plan, parameters, control)
         let wanted = count(batches)
@@ -127,7 +153,8 @@ struct LockingHandler: StatementWork {
             let attempt = try lock(batches, plan, tables, rowsMax: wanted)
             guard skips, case .done(let answer) = attempt, count(answer) < wanted else { return attempt }
             let before = count(batches)
-            let composed = try engineText(plan.parsed.text, plan.query, plan.rowIDs, more: more)
+            let composed: RewrittenSQL = try engineText(
+                plan.parsed.text, plan.query, plan.rowIDs.map(\.name), more: more)
             batches = try await context.rows(
                 of: try await context.planner.reading(plan.plan.scope)
                     .enginePlan(plan.parsed, plan.clientTypes, composed: composed, tag: "SELECT"), parameters, control)
@@ -154,7 +181,7 @@ struct LockingHandler: StatementWork {
             }
         }
         let width = plan.columns.count
-        for batch in batches {
+        for batch in batches where plan.query.laterals.isEmpty {
             for row in 0..<batch.rowCount {
                 if case .integer(let number) = batch.value(row: row, column: width) { rows.append(RowID(rawValue: UInt64(bitPattern: number))) }
             }
@@ -179,10 +206,7 @@ struct LockingHandler: StatementWork {
                     switch (outcome, target.waiting) {
                     case (.done, _): break
                     case (.blocked, .skipLocked): isKept = false
-                    case (.blocked, .noWait):
-                        throw LeibrixError(
-                            .objectInUse, "could not obtain lock on row in relation \"\(tables.catalog.table(target.table)?.name ?? "")\"",
-                            hint: "Try again, or leave NOWAIT out.", sqlState: "55P03")
+                    case (.blocked, .noWait): throw target.unavailable(tables)
                     case (.blocked(let other), .wait): return .blocked(by: other)
                     case (.changed, _): return .changed
                     }

@@ -29,6 +29,11 @@ struct RowLocks {
         return locks.first { $0.transaction != transaction && $0.mode.conflicts(with: mode) }?.transaction
     }
 
+    /// The rows that others keep `transaction` from locking.
+    func blockedRows(_ mode: RowLockMode, for transaction: TransactionID) -> [RowID] {
+        holders.keys.filter { blocker(of: $0, mode, by: transaction) != nil }
+    }
+
     /// Whether the transaction had no lock on the row before.
     mutating func add(_ row: RowID, _ mode: RowLockMode, by transaction: TransactionID) -> Bool {
         if let place = holders[row]?.firstIndex(where: { $0.transaction == transaction }) {

@@ -157,6 +157,25 @@ extension TableTransaction {
         return .changed
     }
 
+    /// Rows for which `lock` would have to wait now; nil if that holds for the whole table. O(locks and ended versions).
+    public func rowsHeldByOthers(_ table: TableID, against mode: RowLockMode) throws(LeibrixError) -> [RowID]? {
+        let (store, id): (TableStore, TransactionID) = (try store(table), id)
+        guard try enter(store) == nil else { return nil }
+        return store.locked { state in
+            var rows: [RowID] = state.locks.blockedRows(mode, for: id)
+            // An update that keeps the key is not in the way of KEY SHARE.
+            for group in state.groups where mode != .keyShare {
+                for slot in group.endedSlots.map(Int.init) {
+                    let deleted: Stamp = unsafe group.access.pointee.deleted[slot].load(ordering: .acquiring)
+                    if Stamps.isRunning(deleted), !view.isOwn(deleted) {
+                        rows.append(RowID(group: group.number, slot: slot))
+                    }
+                }
+            }
+            return rows
+        }
+    }
+
     /// Locks a row against changes, as SELECT FOR … and foreign keys do, until the transaction's end.
     public func lock(_ table: TableID, _ row: RowID, _ mode: RowLockMode) throws(LeibrixError) -> WriteOutcome {
         try requireWritable()
