@@ -15,6 +15,8 @@ public final class Accelerator: Sendable {
     private let owners: Lock<[WeakStoredRelations]> = Lock([])
     /// What `update` was last told. Its lock orders the changes of `datasets`.
     private let told: Lock<(datasets: [DatasetStatus], spareBytes: Int?)> = Lock(([], nil))
+    /// Of the same, for those who cannot wait for an update to end.
+    private let room: Lock<(usedBytes: Int, spareBytes: Int?)> = Lock((0, nil))
     private let directory: String
     private let clock: Clock
     /// For all background work of the process.
@@ -125,10 +127,17 @@ public final class Accelerator: Sendable {
     /// Tells all datasets that there are, after each change and several times a second. `spareBytes` is the memory that
     /// no epoch needs, which datasets and tables share by their sizes; nil if there is no limit.
     package func update(_ statuses: [DatasetStatus], spareBytes: Int? = nil) {
+        let usedBytes: Int = statuses.reduce(0) { $0 + $1.bytes }
+        room.withLock { $0 = (usedBytes, spareBytes) }
         told.withLock { told in
             told = (statuses, spareBytes)
             apply(statuses, spareBytes: spareBytes)
         }
+    }
+
+    /// Whether every dataset could be loaded anew while an earlier version of each is still mapped.
+    package func hasRoomForRetiredEpochs(quotaBytes: Int64?) -> Bool {
+        room.withLock { 2 * $0.usedBytes <= $0.spareBytes ?? .max && 3 * Int64($0.usedBytes) <= quotaBytes ?? .max }
     }
 
     private func refreshTables(at now: Double) -> [DatasetStatus] {

@@ -13,7 +13,7 @@ internal import Synchronization
 /// Where a database's background work runs, and on whose account.
 package final class BackgroundAccount: Sendable {
     package let scheduler: Scheduler
-    let tenant: String
+    package let tenant: String
     /// For questions about the instance. No statement runs on it.
     let monitor: Connection
     fileprivate let cpuNanosPerSecond: Atomic<Int>

@@ -22,8 +22,6 @@ package enum ExecutionLimits {
     static let openPlanParametersMax = 64
     /// Beside a longer run, a template saves too little planning to do without stored subqueries for it.
     static let templateRunNanosMax: Int = 15_000_000
-    /// Stale results that wait to be computed again. Others expire, and the next reader computes them.
-    static let waitingRefreshesMax: Int = 64
     /// What an administrator has beyond the limits, to list sessions and to cancel.
     static let reservedThreads: Int = 2
     static let reservedExecutors: Int = 4

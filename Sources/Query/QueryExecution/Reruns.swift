@@ -18,10 +18,15 @@ package final class Reruns: Sendable {
         let choosesPlans: Bool
         /// Grows when a dataset is published.
         let publications: @Sendable () -> UInt64
+        /// Whether no load can lack the memory of the epochs that a background statement keeps mapped.
+        let hasRoomForRetiredEpochs: @Sendable () -> Bool
 
-        package init(cpuNanosPerSecond: Int, choosesPlans: Bool, publications: @escaping @Sendable () -> UInt64) {
+        package init(
+            cpuNanosPerSecond: Int, choosesPlans: Bool, publications: @escaping @Sendable () -> UInt64,
+            hasRoomForRetiredEpochs: @escaping @Sendable () -> Bool
+        ) {
             (self.cpuNanosPerSecond, self.choosesPlans) = (cpuNanosPerSecond, choosesPlans)
-            self.publications = publications
+            (self.publications, self.hasRoomForRetiredEpochs) = (publications, hasRoomForRetiredEpochs)
         }
     }
 
@@ -33,7 +38,7 @@ package final class Reruns: Sendable {
     private let results: ResultCache
     /// It is weak since it holds the stored subqueries, which report to this.
     private weak let ledger: MemoryLedger?
-    private let publications: @Sendable () -> UInt64
+    private let options: Options
     private let counters: RerunCounters
     private let totals: Lock<ShapeTotals> = Lock(ShapeTotals())
 
@@ -41,7 +46,7 @@ package final class Reruns: Sendable {
         _ runner: BackgroundRunner, results: ResultCache, ledger: MemoryLedger, _ options: Options,
         _ metrics: MetricsRegistry
     ) {
-        (self.runner, self.ledger, publications) = (runner, ledger, options.publications)
+        (self.runner, self.ledger, self.options) = (runner, ledger, options)
         (self.results, counters) = (results, RerunCounters(metrics))
         let budget = RerunBudget(nanosPerSecond: options.cpuNanosPerSecond, now: Self.now)
         shapes = Lock(ShapeTable(budget: budget, choosesPlans: options.choosesPlans))
@@ -52,18 +57,20 @@ package final class Reruns: Sendable {
     /// By the monotonic clock, for a statement that has just ended.
     static var deadlineNanos: UInt64 { now + UInt64(CheckLimits.rerunLifeMS) * 1_000_000 }
 
-    /// Runs a client's statement again, from within a job. It is stopped at the deadline, and soon after a publication
-    /// or after `dependencies` have failed. The result is nil then, and after an error.
+    /// Runs a client's statement again, from within a job. It is stopped at the deadline, and soon after
+    /// `dependencies` have failed. The result is nil then, and after an error.
     func runAgain<Result>(
         _ job: BackgroundJob, over tables: PinnedTables, until deadlineNanos: UInt64, dependencies: Dependencies? = nil,
         hasSpentEnough: @escaping @Sendable (Int) -> Bool = { _ in false },
         _ body: (Connection) throws(LeibrixError) -> Result
     ) -> BackgroundRunner.Run<Result> {
         guard Self.now < deadlineNanos, dependencies?.hold ?? true else { return BackgroundRunner.Run() }
-        let published: UInt64 = publications()
+        let published: UInt64 = options.publications()
         let deadline: Atomic<UInt64> = Atomic(deadlineNanos)
-        let isOver: @Sendable (Int) -> Bool = { [publications] nanos in
-            if publications() != published || dependencies?.hold == false {
+        let isOver: @Sendable (Int) -> Bool = { [options] nanos in
+            // Its snapshot keeps the epochs of all datasets mapped, also of those that it does not read.
+            let isInTheWay: Bool = options.publications() != published && !options.hasRoomForRetiredEpochs()
+            if isInTheWay || dependencies?.hold == false {
                 deadline.min(Self.now + UInt64(CheckLimits.outdatedMS) * 1_000_000, ordering: .relaxed)
             }
             return Self.now >= deadline.load(ordering: .relaxed) || hasSpentEnough(nanos)

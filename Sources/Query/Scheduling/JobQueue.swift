@@ -17,6 +17,7 @@ struct JobQueue<Job: AnyObject & Sendable>: Sendable {
     private(set) var running: [Entry] = []
     private var loads: [DatabaseLoad] = []
     private var isBusy: Bool = false
+    private var idleAt: UInt64 = 0
     /// By tenant. One that is missing has the greatest balance.
     private var balances: [String: Int] = [:]
     private var now: UInt64 = 0
@@ -40,6 +41,7 @@ struct JobQueue<Job: AnyObject & Sendable>: Sendable {
     mutating func advance(to time: UInt64, loads: [DatabaseLoad]) {
         let seconds: Double = Double(time - min(now, time)) / 1e9
         (now, self.loads, isBusy) = (time, loads, loads.contains(where: \.hasStatements))
+        if !isBusy { idleAt = time }
         for (tenant, balance) in balances {
             let rate: Double = Double(rate(of: tenant))
             let grown: Double = Double(balance) + rate * seconds
@@ -108,7 +110,9 @@ struct JobQueue<Job: AnyObject & Sendable>: Sendable {
         if ticket.isUrgent { return true }
         if !isOverdue(entry), loads.contains(where: { $0.tenant == ticket.tenant && $0.isMemoryShort }) { return false }
         // A worker of DuckDB's that takes a background task is lost to clients until that ends.
-        return !isBusy || now >= entry.queuedAt + SchedulingLimits.idleWaitNanos && !isOverBudget(ticket)
+        let dueAt: UInt64 = min(
+            entry.queuedAt + SchedulingLimits.idleWaitNanos, idleAt + SchedulingLimits.saturatedNanos)
+        return !isBusy || now >= dueAt && !isOverBudget(ticket)
     }
 
     /// Urgent jobs go first, then overdue ones by their age, and then the others by their priority.

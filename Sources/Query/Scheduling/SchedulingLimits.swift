@@ -14,6 +14,8 @@ package enum SchedulingLimits {
     static let buildsMax: Int = 2
     /// How long a job waits for a moment without statements.
     static let idleWaitNanos: UInt64 = 500_000_000
+    /// Once statements have run for so long without such a moment, no job waits for one.
+    static let saturatedNanos: UInt64 = 5_000_000_000
     /// After this time a job goes before those of higher priority, and no longer waits for memory.
     static let overdueNanos: UInt64 = 10_000_000_000
 

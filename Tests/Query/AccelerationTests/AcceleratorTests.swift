@@ -47,6 +47,15 @@ import Testing
         try await accelerator.catchUp("sales")
     }
 
+    @Test func retiredEpochsMayStayOnlyWhileEveryRefreshWouldStillFit() {
+        var status = DatasetStatus(id: "other", tenant: "default", name: "other")
+        status.bytes = 100
+        accelerator.update([status], spareBytes: 200)
+        #expect([nil, 300, 299].map(accelerator.hasRoomForRetiredEpochs) == [true, true, false])
+        accelerator.update([status], spareBytes: 199)
+        #expect(!accelerator.hasRoomForRetiredEpochs(quotaBytes: nil))
+    }
+
     @Test func theCoveringOneOfTwoHundredRollupsIsReadInOneStep() async throws {
         for number in 2...201 { status.declared["r\(number)"] = try bind("max(v % \(number))").rollupDefinition() }
         try await publish()

@@ -67,6 +67,13 @@ import Testing
         #expect(busy == [[], [.warmUp]] && short == [[], [.rollups]])
     }
 
+    @Test mutating func noJobWaitsForAPauseOfAServerThatHasNone() {
+        tick(ms: 5_000, busy: true)
+        add(.check)
+        let started = tick(busy: true)
+        #expect(started == [.check])
+    }
+
     @Test(arguments: [true, false]) mutating func aBuildGetsItsShareOfABusyServerAndAllOfAnIdleOne(busy: Bool) throws {
         let added = add(.rollups)
         let job = try #require(added)

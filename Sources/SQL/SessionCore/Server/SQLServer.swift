@@ -116,9 +116,7 @@ public final class SQLServer: Sendable {
             datasets?.accelerator?.scheduler ?? home?.engine.background.scheduler ?? Scheduler(),
             tenant: tenant ?? TenantRecord.defaultName, monitor: connection,
             cpuNanosPerSecond: configuration.backgroundNanosPerSecond)
-        let reruns = Reruns.Options(
-            cpuNanosPerSecond: configuration.rerunNanosPerSecond, choosesPlans: configuration.choosesPlansByCost
-        ) { datasets?.relationVersion ?? 0 }
+        let reruns: Reruns.Options = Self.rerunOptions(configuration, datasets, principals, tenant: background.tenant)
         engine = Engine(
             database: database, limits: (configuration.concurrency, configuration.queueMax, configuration.executorsMax),
             results: results, accelerator: datasets?.accelerator, storesSubqueries: configuration.storesSubqueries,
@@ -131,6 +129,19 @@ public final class SQLServer: Sendable {
         registerCachesAndMetrics()
         let authority = StreamAuthority(principals: principals, datasets: datasets, tables: tables, host: streams)
         streams?.checkOwners { authority.missingPrivilege(of: $0, inputs: $1) }
+    }
+
+    private static func rerunOptions(
+        _ configuration: SQLServerConfiguration, _ datasets: (any DatasetAdministration)?,
+        _ principals: PrincipalDirectory, tenant: String
+    ) -> Reruns.Options {
+        Reruns.Options(
+            cpuNanosPerSecond: configuration.rerunNanosPerSecond, choosesPlans: configuration.choosesPlansByCost,
+            publications: { datasets?.relationVersion ?? 0 },
+            hasRoomForRetiredEpochs: {
+                let quota: Int64? = principals.tenant(tenant)?.datasetMemoryBytes
+                return datasets?.accelerator?.hasRoomForRetiredEpochs(quotaBytes: quota) ?? false
+            })
     }
 
     private func registerCachesAndMetrics() {
