@@ -180,6 +180,21 @@ with running:
         drop_catalog("owned")
 
     @checked
+    def shared_publication():
+        """a publication that others may read serves plain tables as it is, and no hint changes it"""
+        there = database("shared")
+        there("""CREATE TABLE plain (id int PRIMARY KEY); CREATE TABLE unlisted (id int PRIMARY KEY);
+            CREATE TABLE split (id int PRIMARY KEY) PARTITION BY LIST (id);
+            CREATE TABLE piece PARTITION OF split DEFAULT; CREATE PUBLICATION theirs FOR TABLE plain, split""")
+        for name in "split", "unlisted":
+            error = refusal(server, f"CREATE MIRROR {name} FROM shared.{name} WITH (publication = 'theirs')")
+            equal(re.findall(r"\w+ PUBLICATION \w+", error.diag.message_hint), ["CREATE PUBLICATION leibrix"])
+        server.execute("CREATE MIRROR plain FROM shared.plain WITH (publication = 'theirs')")
+        there("INSERT INTO split VALUES (1); INSERT INTO plain VALUES (1)")
+        server.expect("TABLE plain", [(1,)])
+        drop_catalog("shared")
+
+    @checked
     def standby():
         """no mirror becomes the synchronous standby that * asks for, and its slot advances all the same"""
         source.execute("CREATE TABLE paid (id int PRIMARY KEY)")

@@ -47,7 +47,7 @@ struct OwnersPublication {
         } catch {
             guard error.lacksReplicaIdentity, let entry = try entry(schema: schema, table: table), entry.isPublished
             else { throw error }
-            let removal = entry.isListed ? " Or take it out: \(alter("DROP TABLE \(entry.table)"))" : ""
+            let removal = entry.isListed && isDedicated ? " Or take it out: \(alter("DROP TABLE \(entry.table)"))" : ""
             throw .needsOwner(
                 "\(error.message), so the source refuses its updates while publication \(name) has it",
                 hint: (error.hint ?? "") + removal)
@@ -55,6 +55,9 @@ struct OwnersPublication {
         guard let oid = described?.oid, let entry = try entry(schema: schema, table: table) else { return nil }
         if let (problem, statement) = defect(of: entry) {
             let grants = try connection.missingGrants(on: oid)
+            guard isDedicated || entry.version.isEmpty else {
+                throw .needsOwner(problem, hint: try adviceToLeave(for: entry, grants: grants))
+            }
             throw .needsOwner(
                 problem, hint: "As its owner, run there: " + (grants + [statement]).joined(separator: " "))
         }
@@ -68,6 +71,7 @@ struct OwnersPublication {
     }
 
     private struct Entry {
+        let path: (schema: String, table: String)
         /// As a publication's list names it.
         let table: String
         /// Empty where the publication does not exist.
@@ -87,13 +91,28 @@ struct OwnersPublication {
         var capture: String { source + ":" + version }
     }
 
+    /// PostgreSQL does not record who reads a publication, so only its name can say that it is for Leibrix alone.
+    private var isDedicated: Bool { name.hasPrefix(Self.defaultName) }
+
+    /// Any change of a publication can stop another subscriber: even a table more, which that one does not have.
+    private func adviceToLeave(for entry: Entry, grants: [String]) throws(LeibrixError) -> String {
+        let own: Self = Self(Self.defaultName, connection)
+        let statement: String? = try own.entry(schema: entry.path.schema, table: entry.path.table).flatMap(own.defect)?
+            .statement
+        let statements: [String] = grants + (statement.map { [$0] } ?? [])
+        return "A change of publication \(name) could stop its other subscribers, so mirror the table with "
+            + "publication = \(sqlString(own.name)), in a new catalog if this one has mirrors."
+            + (statements.isEmpty ? "" : " As its owner, first run there: " + statements.joined(separator: " "))
+    }
+
     private func alter(_ action: String) -> String { "ALTER PUBLICATION \(sqlIdentifierIfNeeded(name)) \(action);" }
 
     private func defect(of entry: Entry) -> (problem: String, statement: String)? {
         let (subject, table) = ("publication \(name)", entry.table.replacing("ONLY ", with: "", maxReplacements: 1))
         if entry.version.isEmpty { return ("\(subject) does not exist", Self.createStatement(name, for: entry.table)) }
         if !entry.isWhole {
-            let options = "publish = 'insert, update, delete, truncate', publish_via_partition_root = true"
+            let byRoot: String = entry.table.hasPrefix("ONLY ") ? "" : ", publish_via_partition_root = true"
+            let options = "publish = 'insert, update, delete, truncate'" + byRoot
             return ("\(subject) omits some changes, or names partitions", alter("SET (\(options))"))
         }
         if entry.hasGeneratedColumns {
@@ -130,8 +149,9 @@ struct OwnersPublication {
               (WITH RECURSIVE above(oid) AS (
                  SELECT c.oid UNION SELECT inhparent FROM pg_inherits JOIN above ON inhrelid = above.oid)
                SELECT min(a.oid::regclass::text) FROM above JOIN pg_class a USING (oid)
-               WHERE a.oid <> c.oid AND a.relkind = 'p' AND \(source(of: "a")) IS NOT NULL),
-              pubinsert AND pubupdate AND pubdelete AND pubtruncate AND pubviaroot, to_jsonb(p) ->> 'pubgencols' <> 'n',
+               WHERE pubviaroot AND a.oid <> c.oid AND a.relkind = 'p' AND \(source(of: "a")) IS NOT NULL),
+              pubinsert AND pubupdate AND pubdelete AND pubtruncate AND (pubviaroot OR c.relkind <> 'p'),
+              to_jsonb(p) ->> 'pubgencols' <> 'n',
               c.reltoastrelid
             FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
             LEFT JOIN pg_publication p ON pubname = \(sqlString(name))
@@ -140,7 +160,8 @@ struct OwnersPublication {
             """, width: 9
         ).first.map {
             Entry(
-                table: $0[0], version: $0[1], source: $0[2], isListed: $0[3] == "t", isRestricted: $0[4] == "t",
+                path: (schema, table), table: $0[0], version: $0[1], source: $0[2], isListed: $0[3] == "t",
+                isRestricted: $0[4] == "t",
                 ancestor: $0[5], isWhole: $0[6] == "t", hasGeneratedColumns: $0[7] == "t", toastTable: $0[8])
         }
     }
