@@ -79,6 +79,7 @@ let rooms: [Room] = [
     Room(0, "Native/CCompress", .c, links: ["z", "zstd"]),
     Room(0, "Native/CDecompress", .c, links: ["z", "zstd"]),
     Room(0, "Native/CWorkbook", .c, links: ["zip", "expat"]),
+    Room(0, "Native/CExpat", .c, links: ["expat"]),
     Room(0, "Native/CHTTP2", .c, links: ["nghttp2"]),
     Room(0, "Native/CLeibrix", .c),
     Room(0, "Native/CRSA", .c, links: ["crypto"]),
@@ -125,7 +126,7 @@ let rooms: [Room] = [
     Room(2, "Cluster/TaskProtocol", uses: ["Base"]),
     Room(2, "Storage/Audit", uses: ["Base", "Platform", "Columnar", "Catalog"]),
     Room(2, "Storage/WriteAheadLog", uses: ["CLinux", "Base", "Platform"]),
-    Room(2, "Storage/AWSSigning", uses: ["Base", "Platform", "Columnar", "Reactor", "HTTPClient"]),
+    Room(2, "Storage/AWSSigning", uses: ["CExpat", "Base", "Platform", "Columnar", "Reactor"]),
     Room(2, "Storage/Avro", uses: ["Base", "Columnar"]),
     Room(2, "Storage/ColumnStore", uses: ["CPacking", "CXXHash", "Base", "Platform", "Columnar", "DuckDBKit"]),
     Room(2, "Streams/CheckpointSegments", uses: ["CLinux", "Base", "Platform"]),
@@ -145,9 +146,10 @@ let rooms: [Room] = [
     Room(3, "Datasets/LakeFormats", uses: [
         "Base", "Platform", "Columnar", "HTTPClient", "AWSSigning", "DuckDBKit", "Catalog", "ControlStore",
     ]),
+    Room(3, "Datasets/Metastores", uses: ["Base", "Platform", "Columnar", "HTTPClient", "LakeFormats"]),
     Room(3, "Datasets/DatasetEngine", uses: [
         "Backoff",
-        "Confinement", "RemoteCalls", "LakeFormats", "AWSSigning",
+        "Confinement", "RemoteCalls", "LakeFormats", "Metastores", "AWSSigning",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog",
         "Coordination", "ControlStore", "TextFiles", "Acceleration", "Residency", "Caching",
     ]),
@@ -359,6 +361,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Tables/TableEngineTests", [
         "TableEngine", "LearnedIndex", "WriteAheadLog", "ColumnStore", "DuckDBKit", "Catalog", "Columnar", "Base", "Platform",
     ]),
+    ("Datasets/MetastoresTests", ["Metastores", "Base", "Columnar"]),
     ("Datasets/IcebergWriterTests", ["IcebergWriter", "Avro", "DuckDBKit", "Columnar", "Base", "Platform"]),
     ("SQL/PostgresCatalogTests", ["PostgresCatalog", "SQLSyntax", "DuckDBKit", "Catalog", "Columnar", "Base", "Platform"]),
     ("Streams/StreamEngineTests", [
@@ -481,6 +484,7 @@ let coldTargets: [String: String] = [
     // Definitions, refreshes and start-up. The engines below them read and write the rows.
     "DatasetEngine": "-Osize", "ControlStore": "-Osize", "PostgresCatalog": "-Osize", "Workspace": "-Osize",
     "LakeFormats": "-Osize", "LakeConnector": "-Osize", "Leibrix": "-Osize", "leibrix-cli": "-Osize",
+    "Metastores": "-Osize",
     // DDL, EXPLAIN and SHOW.
     "SessionDefinitions": "-Osize", "SessionInspection": "-Osize",
     // Requests to an object store. Records are copied whole, and the table engine applies them.

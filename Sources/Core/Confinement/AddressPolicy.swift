@@ -45,7 +45,7 @@ package struct AddressPolicy: Sendable, Hashable {
                 && labels.contains { $0 == "s3" || $0.hasPrefix("s3-") }
         case "gs", "gcs": return isBelow("storage.googleapis.com")
         case "r2": return isBelow("r2.cloudflarestorage.com")
-        case "az", "azure", "abfs", "abfss":
+        case "az", "azure", "abfs", "abfss", "wasb", "wasbs":
             return isBelow("blob.core.windows.net", "dfs.core.windows.net", "fabric.microsoft.com")
         case "hf": return isBelow("huggingface.co", "hf.co")
         default: return false

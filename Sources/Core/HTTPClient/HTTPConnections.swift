@@ -54,7 +54,8 @@ final class CurlHandle: @unchecked Sendable {
         return HTTPService.Response(
             status: status, body: bytes, location: field("Location"), mayHaveRepeated: mayHaveRepeated,
             entityTag: field("ETag"), retryAfterSeconds: field("Retry-After").flatMap { Int($0) },
-            bucketRegion: field("x-amz-bucket-region"))
+            bucketRegion: field("x-amz-bucket-region"), contentLength: field("Content-Length").flatMap { Int64($0) },
+            lastModified: field("Last-Modified"))
     }
 
     private func field(_ name: String) -> String? {

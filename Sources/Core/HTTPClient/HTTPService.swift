@@ -14,6 +14,9 @@ package struct HTTPService: Sendable {
         package let retryAfterSeconds: Int?
         /// S3 names it when it turns away a request that was signed for another.
         package let bucketRegion: String?
+        /// These describe the resource in the answer to a HEAD, which has no body.
+        package let contentLength: Int64?
+        package let lastModified: String?
     }
 
     package let host: String
@@ -70,14 +73,5 @@ package struct HTTPService: Sendable {
             proxy: environment.proxy(for: self), roots: environment.roots)
         connections?.keep(handle)
         return response
-    }
-
-    /// Percent-encodes all but RFC 3986's unreserved characters and those of `keeping`.
-    package static func escaped(_ text: String, keeping: String = "") -> String {
-        text.utf8.map { byte in
-            let isPlain = byte &- 48 < 10 || (byte | 32) &- 97 < 26 || ("-._~" + keeping).utf8.contains(byte)
-            return isPlain
-                ? String(UnicodeScalar(byte)) : (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
-        }.joined()
     }
 }

@@ -45,7 +45,7 @@ public final class IdentityProvider: Sendable {
             let client = settings.clientID ?? ""
             var fields = ["Content-Type: application/x-www-form-urlencoded"]
             if let clientSecret {
-                let credentials = Self.escaped(client) + ":" + Self.escaped(clientSecret)
+                let credentials = PercentEncoding.encoded(client) + ":" + PercentEncoding.encoded(clientSecret)
                 fields.append("Authorization: Basic " + Base64.encode(Array(credentials.utf8)))
             }
             var form = [
@@ -54,7 +54,7 @@ public final class IdentityProvider: Sendable {
             ]
             // Beside the header it would be a second set of credentials, which Okta refuses.
             if clientSecret == nil { form["client_id"] = client }
-            let body = form.map { "\($0.key)=\(Self.escaped($0.value))" }.joined(separator: "&")
+            let body = form.map { "\($0.key)=\(PercentEncoding.encoded($0.value))" }.joined(separator: "&")
             let response = try discover("token_endpoint").request("POST", fields: fields, body: body)
             guard let token = try JSON.parse(utf8: response)["id_token"]?.string else {
                 throw LeibrixError(.io, "the response has no id_token")
@@ -83,15 +83,5 @@ public final class IdentityProvider: Sendable {
             throw LeibrixError(.configuration, "\(url) names another issuer, or no \(member)")
         }
         return try HTTPEndpoint.secure(found)
-    }
-
-    private static func escaped(_ text: String) -> String {
-        text.utf8.map { byte -> String in
-            let character = Character(Unicode.Scalar(byte))
-            if character.isASCII, character.isLetter || character.isNumber || "-._~".contains(character) {
-                return String(character)
-            }
-            return (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
-        }.joined()
     }
 }

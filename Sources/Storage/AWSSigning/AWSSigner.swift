@@ -1,6 +1,5 @@
 internal import Base
 internal import Columnar
-internal import HTTPClient
 internal import Platform
 internal import Reactor
 
@@ -19,9 +18,11 @@ package struct AWSSigner: Sendable {
     }
 
     /// The header fields to add. `path` and `query` are escaped as they are sent, and the query is sorted by name.
-    /// `hasChecksum` adds the body's checksum, which a bucket with Object Lock requires.
+    /// `hasChecksum` adds the body's checksum, which a bucket with Object Lock requires. `operation` is for the
+    /// services that take theirs in a header field.
     package func fields(
-        _ method: String, host: String, path: String, query: String, body: [UInt8], hasChecksum: Bool = false
+        _ method: String, host: String, path: String, query: String, body: [UInt8], hasChecksum: Bool = false,
+        operation: String? = nil
     ) -> [String] {
         let digits = MomentText.timestamp(Clock.system.wallMicros(), .signed).filter(\.isNumber)
         let time = "\(digits.prefix(8))T\(digits.dropFirst(8).prefix(6))Z"
@@ -30,9 +31,10 @@ package struct AWSSigner: Sendable {
         var signed = [("host", host), ("x-amz-content-sha256", hash), ("x-amz-date", time)]
         if hasChecksum { signed.insert(("x-amz-checksum-sha256", Base64.encode(digest)), at: 1) }
         if let sessionToken { signed.append(("x-amz-security-token", sessionToken)) }
+        if let operation { signed.append(("x-amz-target", operation)) }
         let (names, lines) = (signed.map(\.0).joined(separator: ";"), signed.map { "\($0):\($1)" })
         // Every service but S3 escapes the path a second time.
-        let signedPath = service == "s3" ? path : HTTPService.escaped(path, keeping: "/")
+        let signedPath = service == "s3" ? path : PercentEncoding.encoded(path, keeping: "/")
         let canonical = ([method, signedPath, query] + lines + ["", names, hash]).joined(separator: "\n")
         let scope = [String(digits.prefix(8)), region, service, "aws4_request"]
         let text = [
@@ -48,6 +50,6 @@ package struct AWSSigner: Sendable {
 
     /// A query in the order and spelling that signatures need.
     package static func query(_ parameters: [String: String]) -> String {
-        parameters.sorted { $0.key < $1.key }.map { "\($0)=\(HTTPService.escaped($1))" }.joined(separator: "&")
+        parameters.sorted { $0.key < $1.key }.map { "\($0)=\(PercentEncoding.encoded($1))" }.joined(separator: "&")
     }
 }

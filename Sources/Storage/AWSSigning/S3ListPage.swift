@@ -1,3 +1,5 @@
+internal import Base
+
 /// One response of S3's ListObjectsV2.
 package struct S3ListPage: Sendable {
     package struct Object: Sendable {
@@ -5,6 +7,7 @@ package struct S3ListPage: Sendable {
         package var bytes: Int64 = 0
         /// In ISO 8601.
         package var modified = ""
+        package var entityTag: String?
     }
 
     package private(set) var objects: [Object] = []
@@ -16,25 +19,27 @@ package struct S3ListPage: Sendable {
 
     /// nil for a body that is no whole listing.
     package init?(_ xml: [UInt8]) {
-        var (object, isInPrefixes, isWhole) = (Object(), false, false)
-        for (tag, text) in ListingXML.tags(in: xml) {
-            switch tag {
-            case "Key": object.key = ListingXML.unescaped(text)
-            case "Size": object.bytes = Int64(ListingXML.unescaped(text)) ?? 0
-            case "LastModified": object.modified = ListingXML.unescaped(text)
-            case "/Contents":
-                objects.append(object)
-                object = Object()
-            case "CommonPrefixes": isInPrefixes = true
-            case "/CommonPrefixes": isInPrefixes = false
-            case "Prefix" where isInPrefixes: prefixes.append(ListingXML.unescaped(text))
-            case "IsTruncated": isTruncated = ListingXML.unescaped(text) == "true"
-            case "NextContinuationToken" where !text.isEmpty: continuationToken = ListingXML.unescaped(text)
-            case _ where tag.hasPrefix("/List"): isWhole = true
-            default: break
-            }
+        guard let root = XMLNode.parse(xml), root.name.hasPrefix("List") else { return nil }
+        let isEncoded: Bool = root["EncodingType"]?.text == "url"
+        func key(_ node: XMLNode?) -> String {
+            let text: String = node?.text ?? ""
+            return isEncoded ? PercentEncoding.lenientlyDecoded(text.replacing("+", with: " ")) : text
         }
-        guard isWhole else { return nil }
+        objects = root.all("Contents").map {
+            Object(
+                key: key($0["Key"]), bytes: Int64($0["Size"]?.text ?? "") ?? 0,
+                modified: $0["LastModified"]?.text ?? "",
+                entityTag: $0["ETag"]?.text)
+        }
+        prefixes = root.all("CommonPrefixes").flatMap { $0.all("Prefix") }.map(key)
+        isTruncated = root["IsTruncated"]?.text == "true"
+        continuationToken = root["NextContinuationToken"].flatMap { $0.text.isEmpty ? nil : $0.text }
+    }
+
+    /// A key may have a control character, which XML cannot hold. Returns the query that asks for the same page with
+    /// encoded keys, or nil if this one does so already.
+    package static func queryWithEncodedKeys(_ query: [String: String]) -> [String: String]? {
+        query["encoding-type"] == nil ? query.merging(["encoding-type": "url"]) { $1 } : nil
     }
 
     /// The query of the next page; nil where this one tells no way to go on.

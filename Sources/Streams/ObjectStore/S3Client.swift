@@ -26,7 +26,7 @@ package struct S3Client: Sendable {
     /// nil without a key. The machine's own credentials are never used: they are not the tenant's.
     package init?(_ options: inout OptionReader) throws(LeibrixError) {
         guard let key = try options.text("key") else { return nil }
-        let region = HTTPService.escaped(try options.text("region") ?? "us-east-1")
+        let region = PercentEncoding.encoded(try options.text("region") ?? "us-east-1")
         signer = AWSSigner(
             service: "s3", region: region, key: key,
             secret: try options.required("secret", of: "S3", example: "${S3_SECRET}"),
@@ -78,7 +78,9 @@ package struct S3Client: Sendable {
         _ method: String, _ location: String, _ query: [String: String], _ fields: [String], _ body: [UInt8]
     ) throws(LeibrixError) -> HTTPService.Response {
         let query = AWSSigner.query(query)
-        var (service, path) = (endpoint, HTTPService.escaped(String(location.dropFirst("s3:/".count)), keeping: "/"))
+        var (service, path) = (
+            endpoint, PercentEncoding.encoded(String(location.dropFirst("s3:/".count)), keeping: "/")
+        )
         if style == .vhost {
             let bucket = path.dropFirst().prefix { $0 != "/" }
             service = try HTTPService("\(endpoint.isSecure ? "https" : "http")://\(bucket).\(endpoint.authority)")
@@ -112,7 +114,11 @@ package struct S3Client: Sendable {
         var (names, query) = ([String](), ["list-type": "2", "prefix": prefix])
         for _ in 0..<Self.listPagesMax {
             let body = try request("GET", "s3://\(parts[1])/", query: query, expected: []) ?? []
-            guard let page = S3ListPage(body) else { break }
+            guard let page = S3ListPage(body) else {
+                guard let encoded = S3ListPage.queryWithEncodedKeys(query) else { break }
+                query = encoded
+                continue
+            }
             names += page.objects.map { String($0.key.dropFirst(prefix.count)) }
             guard page.isTruncated else { return names }
             guard let next = page.query(after: query) else { break }

@@ -34,7 +34,7 @@ extension WebSocketConnection {
     ) {
         let (target, fields) = try head(socket)
         let pairs = target.drop { $0 != "?" }.dropFirst().split(separator: "&").map {
-            $0.split(separator: "=", maxSplits: 1).map { Place.unescaped(String($0)) }
+            $0.split(separator: "=", maxSplits: 1).map { PercentEncoding.lenientlyDecoded(String($0)) }
         }
         let parameters = Dictionary(pairs.filter { $0.count == 2 }.map { ($0[0], $0[1]) }) { $1 }
         let given = fields["authorization"] ?? "Bearer " + (parameters["token"] ?? "")

@@ -82,7 +82,7 @@ def refreshes_by_period(catalog, execute, relay, **options):
         return relay.sent
 
     relay.sent = 0
-    equal(reloaded(name, "FULL"), 0)
+    equal(reloaded(name, "FULL"), len(versions(name)))
     everything = ROWS if catalog == "pg" else relay.sent
     share = sent("INSERT INTO events VALUES ('2023-12-30 12:00:01', 1)", 1) / everything
     print(f"     one new row: {share:.1%} of the table")
@@ -95,7 +95,7 @@ def refreshes_by_period(catalog, execute, relay, **options):
     equal(totals(name), (count + 3, total + 112))
     # Two old rows swap their values, which changes no count and no bound.
     sent("UPDATE events SET n = 2001 - n WHERE n IN (1000, 1001)", 0)
-    equal(reloaded(name, "FULL"), 1)
+    equal(reloaded(name, "FULL"), len(versions(name)))
     equal((reloaded(whole), reloaded(whole)), (3, 0))
     equal(
         rows(server, f"(TABLE {name} EXCEPT ALL TABLE {whole}) UNION ALL (TABLE {whole} EXCEPT ALL TABLE {name})"), []

@@ -52,7 +52,7 @@ struct ArchiveSettings: Sendable {
     private func check(_ url: String, _ subject: String) throws(LeibrixError) {
         if url.hasPrefix("file:///") { return }
         let path = url.hasPrefix("s3://") ? String(url.dropFirst(5)) : ""
-        guard path.parts(between: "/").count > 1, HTTPService.escaped(path, keeping: "/") == path else {
+        guard path.parts(between: "/").count > 1, PercentEncoding.encoded(path, keeping: "/") == path else {
             throw LeibrixError(
                 .configuration, "\(subject) is malformed",
                 hint: "Write s3://bucket/folder, with letters, digits and -._ only, or file:///folder.")

@@ -33,7 +33,7 @@ public struct CheckpointSettings: Sendable, Hashable {
         }
         let path = url?.hasPrefix("s3://") == true ? String(url?.dropFirst(5) ?? "") : ""
         try require(
-            path.parts(between: "/").count > 1 && HTTPService.escaped(path, keeping: "/") == path,
+            path.parts(between: "/").count > 1 && PercentEncoding.encoded(path, keeping: "/") == path,
             "checkpoint.url is missing or malformed", "Write s3://bucket/folder, with letters, digits and -._ only.")
         try require(credentialsFile != nil, "checkpoint.credentials_file is not set", "It holds KEY:SECRET.")
         try require(

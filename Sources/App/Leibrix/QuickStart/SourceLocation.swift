@@ -28,17 +28,24 @@ struct SourceLocation: Sendable {
             if isDatabase, Files.status(uri)?.isDirectory != true { type = .iceberg }
             identity = uri
         } else {
-            let address = (scheme == "abfss" ? rest : rest.parts(between: "@").last ?? "").prefix { $0 != "?" }
+            let address = (["abfss", "wasbs"].contains(scheme) ? rest : rest.parts(between: "@").last ?? "").prefix {
+                $0 != "?"
+            }
             let path = address.split(separator: "/")
             identity = "\(scheme)://" + path.joined(separator: "/")
             let isFile = path.count > 1 && path.last?.contains(".") == true
             if scheme.hasPrefix("http"), !isFile { type = .iceberg }
             if type == .mysql || type == .starrocks {
-                (uri, namespace) = ("mysql://" + rest, path.dropFirst().first.map { Place.unescaped(String($0)) })
+                (uri, namespace) = (
+                    "mysql://" + rest, path.dropFirst().first.map { PercentEncoding.lenientlyDecoded(String($0)) }
+                )
             }
         }
         options = ["type": (isDuckLake ? .ducklake : type).rawValue, "uri": uri]
-        if scheme == "s3" {
+        if ["unity", "glue"].contains(scheme) || scheme.hasPrefix("http") && identity.hasSuffix("/unity-catalog") {
+            try useMetastore(scheme: scheme, rest, given: given, environment)
+        }
+        if ["s3", "s3a", "s3n", "glue"].contains(scheme) {
             options["endpoint"] = environment["AWS_ENDPOINT_URL_S3"] ?? environment["AWS_ENDPOINT_URL"]
         }
         for pair in given {
@@ -48,6 +55,35 @@ struct SourceLocation: Sendable {
             }
             options[pair[..<sign].lowercased()] = String(pair[sign...].dropFirst())
         }
+    }
+
+    /// Reads glue://REGION/DATABASE, unity://HOST/CATALOG/SCHEMA, or the address of Unity Catalog's API.
+    private mutating func useMetastore(scheme: String, _ rest: String, given: [String], _ environment: [String: String])
+        throws(LeibrixError)
+    {
+        guard !scheme.hasPrefix("http") else {
+            options["type"] = CatalogType.unity.rawValue
+            return
+        }
+        let path: [String] = rest.parts(between: "/").map(PercentEncoding.lenientlyDecoded)
+        let depth: Int = scheme == "glue" ? 1 : 2
+        guard (1...depth + 1).contains(path.count), !rest.hasPrefix("/") else {
+            throw LeibrixError(
+                .configuration, "the URI names no catalog",
+                hint: "Write glue://region[/database] or unity://host[/catalog[/schema]].")
+        }
+        func isGiven(_ name: String) -> Bool { given.contains { $0.lowercased().hasPrefix(name + "=") } }
+        (options, namespace) = (["type": scheme], path.dropFirst(depth).first)
+        if scheme == "glue" {
+            options["region"] = path[0]
+            options["uri"] = environment["AWS_ENDPOINT_URL_GLUE"] ?? environment["AWS_ENDPOINT_URL"]
+            options["credential_chain"] = String(!isGiven("key"))
+            return
+        }
+        (options["uri"], options["catalog_name"]) = ("https://" + path[0], path.dropFirst().first)
+        // The environment's token is for one workspace, and goes to no other host.
+        let workspace: String? = environment["DATABRICKS_HOST"]?.parts(between: "/").first { $0 != "https:" }
+        if workspace == path[0], !isGiven("uri") { options["token"] = environment["DATABRICKS_TOKEN"] }
     }
 
     /// Puts the login where mirrors look for it: they read no environment, and no URI of MySQL. Throws `configuration`.
@@ -63,19 +99,18 @@ struct SourceLocation: Sendable {
         let authority = parts[0].prefix { $0 != "/" }
         let login = authority.lastIndex(of: "@").map {
             authority[..<$0].split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
-                .map { Place.unescaped(String($0)) }
+                .map { PercentEncoding.lenientlyDecoded(String($0)) }
         }
         let parameters = parts.dropFirst().flatMap { $0.split(separator: "&") }.map { pair in
             pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map {
-                Place.unescaped(String($0))
+                PercentEncoding.lenientlyDecoded(String($0))
             }
         }
         if options["type"] == "postgres" {
             let hasPassword = login?.count == 2 || parameters.contains { $0[0] == "password" }
             guard !hasPassword, let password = options.removeValue(forKey: "password") ?? environment["PGPASSWORD"]
             else { return }
-            let escaped = password.utf8.map { "%" + ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
-            options["uri"] = uri + (parts.count == 1 ? "?" : "&") + "password=" + escaped
+            options["uri"] = uri + (parts.count == 1 ? "?" : "&") + "password=" + PercentEncoding.encoded(password)
             return
         }
         guard case .host(let host, let port) = Place.server(String(authority)), !host.isEmpty else {
@@ -111,7 +146,9 @@ struct SourceLocation: Sendable {
     func defaultDataDirectory(_ environment: [String: String]) -> String {
         let home = environment["XDG_DATA_HOME"] ?? (environment["HOME"] ?? ".") + "/.local/share"
         let name = identity.split { !$0.isASCII || !$0.isLetter && !$0.isNumber }.joined(separator: "-").suffix(60)
-        let hash = (identity + (options["warehouse"] ?? "")).utf8.reduce(UInt32(0)) { $0 &* 31 &+ UInt32($1) }
+        let catalog: String? =
+            options["type"] == "unity" ? options["catalog_name"] : options["warehouse"] ?? options["catalog_id"]
+        let hash = (identity + (catalog ?? "")).utf8.reduce(UInt32(0)) { $0 &* 31 &+ UInt32($1) }
         return "\(home)/leibrix/\(name)-\(String(hash, radix: 16))"
     }
 }

@@ -19,6 +19,7 @@ enum UpCommand: Command {
         Sources:
           sales.csv, ./exports, s3://bucket/path, gs://, az://    Parquet, CSV, JSON, Excel, Iceberg and Delta
           https://host/api, catalog.db                            an Iceberg REST or SQLite catalog
+          unity://host/catalog[/schema], glue://region[/database] Unity Catalog, AWS Glue
           shop.ducklake, ducklake:postgresql://user@host/db       a DuckLake
           postgresql://user@host/db, mysql://, starrocks://       a database
 

@@ -9,7 +9,7 @@ extension DeltaAdapter {
         let root = SourceAdapters.isLocal(folder) ? Files.resolved(folder) : nil
         for file in files {
             // As in a URL.
-            let path = Place.unescaped(file.uri)
+            let path = PercentEncoding.lenientlyDecoded(file.uri)
             var isOwn = !Place.isWhole(path) && !path.parts(between: "/").contains("..")
             if isOwn, let root, let real = Files.resolved(folder + "/" + path) { isOwn = TenantPlaces.isBelow(real, root) }
             guard isOwn else {

@@ -13,6 +13,8 @@ struct DeltaAdapter: SourceAdapter {
 
     let catalog: CatalogSpec
     let lakes: LakeContext
+    /// The catalog's folder is one table that a metastore has named, whose credentials are installed already.
+    var isNamed: Bool = false
     private var root: String { SourceAdapters.path(catalog["uri"] ?? "") }
 
     var extensions: [String] { [] }
@@ -45,20 +47,34 @@ struct DeltaAdapter: SourceAdapter {
             throw SourceAdapters.unavailable(catalog, "there is no folder \(root)")
         }
         let folder = ([root] + table).joined(separator: "/")
-        if pinned == nil, let bucket = lakes.bucket(at: folder, tenant: catalog.tenant),
-            let found = Self.poll(folder, commits: try bucket.files(in: folder + "/_delta_log"))
-        {
-            return found
+        let (log, lake): (String, LoaderFiles) = (folder + "/_delta_log", LoaderFiles(catalog, lakes, connection))
+        let listed: [SourceFile]? = try lake.bucket(at: folder)?.files(in: log)
+        if pinned == nil, let found = Self.poll(folder, commits: listed ?? []) { return found }
+        let names: [String] =
+            if let listed { listed.map(\.name) } else { try SourceFiles.names(in: log, suffix: ".json", connection) }
+        guard let newest = names.compactMap(Self.version).max() else {
+            // A versioned bucket may go on listing a folder whose files were all deleted.
+            let hasLog: Bool = isNamed ? true : try FolderListing.formats(of: folder, lake).contains(.delta)
+            guard hasLog || Files.exists(log) else {
+                throw try SourceAdapters.noTable(table, catalog, tables(connection))
+            }
+            throw LeibrixError(
+                .undefinedSourceTable, "\(log) has no commits, so it is not known which of the table's files count",
+                hint:
+                    "Restore the log. To read all files as Parquet, remove that folder, in a versioned bucket with its old versions."
+            )
         }
-        let versions = try SourceFiles.names(in: folder + "/_delta_log", suffix: ".json", connection).compactMap(Self.version)
-        guard let newest = versions.max() else { throw try SourceAdapters.noTable(table, catalog, tables(connection)) }
-        let version = try pinned.map { text throws(LeibrixError) in try Self.pinned(text, newest) } ?? newest
-        return try poll(folder, version, isPinned: pinned != nil, connection)
+        guard let pinned else { return try poll(folder, newest, connection) }
+        let version: Int64 = try Self.pinned(pinned, newest)
+        return SourcePoll(mark: "version \(version)|", snapshotID: String(version), location: folder)
     }
 
     func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
         guard let version = Int64(mark.drop { !$0.isNumber }.prefix(while: \.isNumber)) else { return nil }
-        return try poll(newest.location, version, isPinned: false, connection)
+        var earlier: SourcePoll = try poll(newest.location, version, connection)
+        // A mark from a listing without ETags, or from a release before 0.6, ends before the tag.
+        if earlier.mark.hasPrefix(mark + "|") { earlier.mark = mark }
+        return earlier
     }
 
     /// One request lists the known commit and all after it. If that commit is another or gone, so may the table be.
@@ -76,19 +92,23 @@ struct DeltaAdapter: SourceAdapter {
         return Self.poll(folder, commits: known)?.mark == mark ? Self.poll(folder, commits: commits) : nil
     }
 
-    /// Of the newest commit in a bucket's listing. Its time has whole seconds, like the object's own Last-Modified.
+    /// Marks the newest commit by its file too: a table that is written anew counts its versions from 0 again.
     private static func poll(_ folder: String, commits: [SourceFile]) -> SourcePoll? {
         guard let newest = commits.last(where: { version($0.name) != nil }), let number = version(newest.name) else {
             return nil
         }
-        let mark = "version \(number)|\(newest.bytes ?? 0)|\(newest.age / 1_000_000 * 1_000_000)"
+        // A listing may have fractions of a second, which the object's own Last-Modified lacks.
+        let time: Int64 = SourceAdapters.isLocal(folder) ? newest.age : newest.age / 1_000_000 * 1_000_000
+        let mark = "version \(number)|\(newest.bytes ?? 0)|\(time)" + (newest.entityTag.map { "|" + $0 } ?? "")
         return SourcePoll(mark: mark, snapshotID: String(number), location: folder)
     }
 
-    private func poll(_ folder: String, _ version: Int64, isPinned: Bool, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
-        // A table that is deleted and written anew counts its versions from 0 again.
-        let commit = !isPinned ? try SourceFiles.mark("\(folder)/_delta_log/\(padded(Int(version), 20)).json", connection) : ""
-        return SourcePoll(mark: "version \(version)|\(commit)", snapshotID: String(version), location: folder)
+    private func poll(_ folder: String, _ version: Int64, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
+        let path: String = "\(folder)/_delta_log/\(padded(Int(version), 20)).json"
+        guard let commit = try LoaderFiles(catalog, lakes, connection).file(path),
+            let found = Self.poll(folder, commits: [commit])
+        else { throw SourceFiles.missing(path) }
+        return found
     }
 
     private static func pinned(_ text: String, _ newest: Int64) throws(LeibrixError) -> Int64 {
@@ -118,6 +138,15 @@ struct DeltaAdapter: SourceAdapter {
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
         try lakes.load(["delta"], for: catalog, connection)
         let state = try self.state(poll, connection)
+        guard !state.isCatalogManaged else {
+            throw LeibrixError(
+                .notSupported,
+                "the Delta table \(poll.location) may have commits that only its catalog knows (catalogManaged)",
+                hint: "Read it through JDBC, or load a copy that was written without that feature.")
+        }
+        if !isNamed, lakes.bucket(at: root, tenant: catalog.tenant)?.correctedRegion(at: root) != nil {
+            try ObjectStore(catalog, lakes).install(connection)
+        }
         let schema = try DeltaSchema(state)
         let scan = "delta_scan(\(sqlString(poll.location)), version := \(state.version)"
         let reader = DeltaReader(folder: poll.location, state, schema, connection)
@@ -132,12 +161,14 @@ struct DeltaAdapter: SourceAdapter {
             state.version - state.checkpointVersion > Self.scannedTailMax && reader != nil && !schema.isMappedByID
         // With a reader, the only unknown feature is one that no column which is read has.
         let isShredded = reader != nil && !state.unknownReaderFeatures.isEmpty
-        let avoidsScan = isAzure || hasLongTail || isShredded || schema.type?.hasVoid == true
+        // delta_scan keeps the keys that it began with, and knows no vended token of Google's.
+        let isVended: Bool = isNamed && reader != nil && !schema.isMappedByID
+        let avoidsScan = isAzure || isVended || hasLongTail || isShredded || schema.type?.hasVoid == true
         let relation = (avoidsScan ? reader?.empty : nil) ?? scan + ")"
         var table = SourceTable(
             snapshotID: poll.snapshotID, mark: poll.mark, relation: relation,
             columns: try Self.columns(of: relation, state, connection), rowsTotalOrigin: "the table's log",
-            origins: schema.origins)
+            sharedMark: (state.metadata["id"]?.string ?? "") + (isNamed ? root : ""), origins: schema.origins)
         table.refuse(schema.refusedColumns)
         let live = state.files.map { ($0, $0.readStatistics()) }
         table.files = live.map { file, statistics in
@@ -179,7 +210,11 @@ struct DeltaAdapter: SourceAdapter {
 
     /// `timeColumn` as the data files know it.
     private static func sourceFile(_ file: DeltaFile, _ statistics: DeltaStatistics, _ timeColumn: String?) -> SourceFile {
-        var found = SourceFile(uri: file.path, bytes: file.bytes, mark: "\(file.path)|\(file.vector?.text() ?? "")")
+        // A writer may use a file's name again. A checkpoint has the same values as a commit, in another order.
+        let values: [String] = (file.partitionValues?.members ?? []).map { "\($0.name)=\($0.value.text())" }.sorted()
+        let mark: String =
+            "\(file.path)|\(file.bytes ?? 0)|\(file.modifiedMS ?? 0)|\(values.joined())|\(file.vector?.text() ?? "")"
+        var found = SourceFile(uri: file.path, bytes: file.bytes, mark: mark.bytewise)
         found.rows = statistics.rows
         found.age = file.modifiedMS ?? 0
         guard let timeColumn else { return found }

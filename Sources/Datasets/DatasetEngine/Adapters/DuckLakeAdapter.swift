@@ -4,6 +4,7 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import ControlStore
 internal import DuckDBKit
 internal import Platform
 
@@ -12,6 +13,8 @@ struct DuckLakeAdapter: SourceAdapter {
 
     let catalog: CatalogSpec
     let lakes: LakeContext
+    /// A copy of the catalog's SQLite file, which is attached in its place.
+    var copy: String?
 
     var extensions: [String] {
         ["ducklake"] + (catalog.metadataDatabase != nil ? ["postgres_scanner"] : isSQLite ? ["sqlite_scanner"] : [])
@@ -20,11 +23,11 @@ struct DuckLakeAdapter: SourceAdapter {
     var mayChangeWhileReading: Bool { false }
     var marksAreExact: Bool { true }
 
-    private var path: String { SourceAdapters.path(catalog["uri"] ?? "") }
+    private var path: String { copy ?? SourceAdapters.path(catalog["uri"] ?? "") }
     private var isSQLite: Bool {
         (try? File(path, .read).read(15, at: 0))?.elementsEqual("SQLite format 3".utf8) == true
     }
-    private var attached: String { "lbx_lake_" + MarkHash.of([catalog.name]) }
+    private var attached: String { "lbx_lake_" + MarkHash.of([catalog.name, copy ?? ""]) }
 
     /// A table of the catalog's database.
     private func metadata(_ name: String) -> String {
@@ -113,7 +116,9 @@ struct DuckLakeAdapter: SourceAdapter {
             throw LeibrixError(
                 .undefinedSourceTable, "the DuckLake has no snapshot \(pinned ?? "")", hint: "It may have expired.")
         }
-        guard pinned == nil else { return SourcePoll(mark: "snapshot \(snapshot)", snapshotID: String(snapshot)) }
+        guard pinned == nil else {
+            return SourcePoll(mark: "snapshot \(snapshot)", snapshotID: String(snapshot), isSettled: false)
+        }
         let parts = try connection.rows(try state(of: id, connection))
         let rows = parts.reduce(Int64(0)) { $0 + ($1[0].int64 ?? 0) }
         let mark = MarkHash.of(["\(id)"] + parts.map { $0[1].text ?? "" }.sorted())
@@ -133,6 +138,7 @@ struct DuckLakeAdapter: SourceAdapter {
                 "\(metadata("delete_file")) \(live) AND data_file_id IN \(files)"
             ),
             ("0", "column_id, begin_snapshot", "\(metadata("column")) \(live)"),
+            ("0", "table_uuid", "\(metadata("table")) \(live)"),
         ]
         let inlined = try connection.rows(
             "SELECT table_name FROM \(metadata("inlined_data_tables")) WHERE table_id = \(id)")
@@ -145,15 +151,30 @@ struct DuckLakeAdapter: SourceAdapter {
         if (try? SourceAdapters.columns(of: deletes, connection)) != nil {
             parts.append(("-count(*)", "file_id, row_id", "\(deletes) WHERE file_id IN \(files)"))
         }
-        return parts.map { "SELECT (\($0))::BIGINT, sum(hash(hash(\($1))))::VARCHAR FROM \($2)" }
+        return parts.map { "SELECT (\($0))::BIGINT, \(RowDigest.sum(of: "json_array(\($1))::VARCHAR")) FROM \($2)" }
             .joined(separator: " UNION ALL ")
+    }
+
+    /// A statement holds SQLite's read lock until it has read all data files, and unless the database is in WAL mode,
+    /// that lock makes its writers fail. So rows are read through a copy, which is at least as new as the poll.
+    private func attachment(reading poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> String {
+        // The header has the version of the file format at this offset, and 2 means WAL.
+        guard isSQLite, try File(path, .read).read(1, at: 18) != [2] else { return attached }
+        let name: String = MarkHash.of([catalog.name, poll.snapshotID ?? ""])
+        let reader: Self = Self(
+            catalog: catalog, lakes: lakes, copy: "\(try LoaderDatabase.notes(of: connection))/\(name).sqlite")
+        guard !lakes.isAttached(reader.attached) else { return reader.attached }
+        _ = try SQLiteDatabase(path, .readOnly).run("VACUUM INTO ?1", [.text(reader.path)])
+        lakes.detachAfterRequest(reader.attached, connection)
+        try reader.attach(dataPath: try dataPath(connection), connection)
+        return reader.attached
     }
 
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection)
         throws(LeibrixError) -> SourceTable
     {
         try ObjectStore(catalog, lakes).install(at: try dataPath(connection), connection)
-        let name = SQLText.names([attached] + Self.qualified(table))
+        let name = SQLText.names([try attachment(reading: poll, connection)] + Self.qualified(table))
         let relation = "(FROM \(name) AT (VERSION => \(poll.snapshotID ?? "0")))"
         return SourceTable(
             snapshotID: poll.snapshotID, mark: poll.mark, relation: relation,

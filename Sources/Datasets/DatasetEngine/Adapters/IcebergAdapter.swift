@@ -24,7 +24,9 @@ struct IcebergAdapter: SourceAdapter {
 
     func poll(_ table: [String], pinned: String?, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
         let version = try IcebergWarehouse(catalog: catalog, lakes: lakes).currentVersion(table, connection)
-        guard try SourceFiles.exists(version.location, connection) else { throw SourceFiles.missing(version.location) }
+        guard try LoaderFiles(catalog, lakes, connection).file(version.location) != nil else {
+            throw SourceFiles.missing(version.location)
+        }
         return SourcePoll(mark: version.mark(pinned: pinned), snapshotID: pinned, location: version.location)
     }
 
@@ -40,7 +42,8 @@ struct IcebergAdapter: SourceAdapter {
 
     func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
         let location = IcebergVersion.location(inMark: mark)
-        return try SourceFiles.exists(location, connection) ? SourcePoll(mark: mark, snapshotID: newest.snapshotID, location: location) : nil
+        return try LoaderFiles(catalog, lakes, connection).file(location) != nil
+            ? SourcePoll(mark: mark, snapshotID: newest.snapshotID, location: location) : nil
     }
 
     func explained(_ error: LeibrixError, _ table: [String], _ connection: Connection) -> LeibrixError {
@@ -104,6 +107,7 @@ struct IcebergAdapter: SourceAdapter {
         if let extract { manifests.footprints = try IcebergFootprints(extract, schema: IcebergSchema.number(metadata, snapshot: poll.snapshotID), connection) }
         var table = try manifests.table(mark: poll.mark, timeColumn: use.timeColumn, connection)
         table.refuse(IcebergTypes.refusedColumns(document.json, snapshot: poll.snapshotID))
+        table.sharedMark += metadata["table-uuid"]?.string ?? ""
         table.origins = IcebergSchema.origins(metadata, snapshot: poll.snapshotID)
         table.partitionColumns = IcebergSchema.partitionColumns(metadata)
         table.identifierColumns = IcebergSchema.identifierColumns(metadata, snapshot: poll.snapshotID)
@@ -211,10 +215,10 @@ struct IcebergManifests {
         var bounds: [String: (TimeBounds, Bool)] = [:]
         for row in rows {
             guard let path = row[0].text, let low = row[1].int64, let high = row[2].int64 else { continue }
-            bounds[path] = (TimeBounds(minMS: low - 1, maxMS: high + 1), row[3] != .boolean(false))
+            bounds[path.bytewise] = (TimeBounds(minMS: low - 1, maxMS: high + 1), row[3] != .boolean(false))
         }
         for index in files.indices {
-            guard let found = bounds[files[index].uri] else { continue }
+            guard let found = bounds[files[index].uri.bytewise] else { continue }
             files[index].timeBounds = found.0
             files[index].mayHaveNullTimes = found.1
         }

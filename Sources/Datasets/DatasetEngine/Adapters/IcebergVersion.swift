@@ -3,14 +3,17 @@ internal import Base
 /// A table's current metadata file, and the mark that tells it from every other.
 struct IcebergVersion {
     let location: String
-    /// Size and time, for a name without a UUID: a table that is dropped and created again has a v1.metadata.json again.
+    /// Size, time and ETag, for a name without a UUID: a table that is dropped and created again has a v1.metadata.json again.
     private var stamp = ""
 
     init(location: String) { self.location = location }
 
     init(_ file: SourceFile) {
         location = file.uri
-        if !file.name.contains("-") { stamp = "#\(file.bytes ?? 0)-\(file.age)" }
+        let hasUUID: Bool = file.name.count { $0 == "-" } >= 4
+        if !hasUUID {
+            stamp = "#\(file.bytes ?? 0)-\(file.age)" + (file.entityTag.map { "-" + MarkHash.of([$0]) } ?? "")
+        }
     }
 
     /// A pinned snapshot is the same in whichever file.

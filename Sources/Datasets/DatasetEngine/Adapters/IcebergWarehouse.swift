@@ -154,102 +154,15 @@ struct IcebergWarehouse {
         return ["\(root)/\(namespace)/\(table[table.count - 1])", "\(root)/\(namespace).db/\(table[table.count - 1])"]
     }
 
-    /// By version-hint.text and the versions after it, since the hint is written last; else the metadata file of the highest version, of
-    /// equal versions the last by name.
+    /// Returns nil for a folder without metadata files.
     func currentVersion(in folder: String, _ connection: Connection) throws(LeibrixError) -> IcebergVersion? {
-        let files = try LoaderFiles(catalog, lakes, connection).files(in: folder, containing: ".metadata.json")
-        return try currentVersion(
-            among: files.filter { TableFormat.iceberg.isShown(by: $0.name) }, in: folder, connection)
+        try IcebergMetadataFolder(folder, LoaderFiles(catalog, lakes, connection), lakes.metadataHeads).current()
+            .map { IcebergVersion($0) }
     }
 
-    /// The same in a bucket, by two listings near a file that was current: the folder also has all manifests. nil where
-    /// they do not tell.
+    /// The same in the folder of a file that was current, which saves the search for that folder in a bucket.
     func currentVersion(since known: String, _ connection: Connection) throws(LeibrixError) -> IcebergVersion? {
-        let (name, folder) = (known.fileName, String(known.dropLast(known.fileName.count + 1)))
-        guard TableFormat.iceberg.isShown(by: name), let version = IcebergMetadata.version(ofFile: name),
-            let bucket = lakes.bucket(at: folder, tenant: catalog.tenant)
-        else { return nil }
-        func list(_ prefix: String, after start: String? = nil) throws(LeibrixError) -> [SourceFile] {
-            try bucket.files(in: folder, prefix: prefix, after: start).filter {
-                TableFormat.iceberg.isShown(by: $0.name)
-            }
-        }
-        var files: [SourceFile]
-        if name.hasPrefix("v") {
-            // The versions of its hundred, and of the next.
-            let hundred = version / 100
-            files = try list(hundred == 0 ? "v" : "v\(hundred)")
-            if hundred > 0 {
-                files += try list("v\(hundred + 1)")
-                files.removeAll { Self.version($0.name) < version }
-            }
-            guard files.allSatisfy({ Self.version($0.name) < (hundred + 1) * 100 + 50 }) else { return nil }
-        } else {
-            // A table that is created again begins at version 0. Few manifests begin with a version's first digit.
-            let (digits, later) = (String(name.prefix(while: \.isNumber)), padded(version + 100, 5))
-            guard digits.count == later.count, digits.first == later.first else { return nil }
-            files = try list(String(digits.prefix(1)), after: digits)
-            if version > 0 { files += try list("00000-") }
-            guard files.allSatisfy({ padded(Self.version($0.name) + 100, 5).first == digits.first }) else { return nil }
-        }
-        guard let own = files.first(where: { $0.uri == known }) else { return nil }
-        let isIdle = files.allSatisfy { $0.uri == known || Self.version($0.name) < version && $0.age <= own.age }
-        return isIdle ? IcebergVersion(own) : try currentVersion(among: files, in: folder, connection)
+        guard !SourceAdapters.isLocal(known) else { return nil }
+        return try currentVersion(in: String(known.dropLast(known.fileName.count + 1)), connection)
     }
-
-    private func hint(in folder: String, _ connection: Connection) throws(LeibrixError) -> String? {
-        let path = folder + "/version-hint.text"
-        if let bucket = lakes.bucket(at: folder, tenant: catalog.tenant) {
-            return try bucket.read(path).map { String(decoding: $0, as: UTF8.self) }
-        }
-        return try SourceFiles.exists(path, connection) ? try SourceFiles.read(path, connection) : nil
-    }
-
-    private func currentVersion(among files: [SourceFile], in folder: String, _ connection: Connection)
-        throws(LeibrixError)
-        -> IcebergVersion?
-    {
-        let names = files.map(\.name)
-        guard !names.isEmpty else { return nil }
-        if let version = try hint(in: folder, connection)?.filter({ !$0.isWhitespace }) {
-            if var named = names.first(where: { $0 == version }) ?? Self.name(of: version, names) {
-                var next = Int(version).map { $0 + 1 }
-                while let number = next, let later = Self.name(of: String(number), names) {
-                    named = later
-                    next = number + 1
-                }
-                return files.first { $0.name == named }.map { IcebergVersion($0) }
-            }
-        }
-        let ordered = files.sorted { (Self.version($0.name), $0.name) < (Self.version($1.name), $1.name) }
-        try Self.refuseSeveralTables(ordered, in: folder, connection)
-        return ordered.last.map { IcebergVersion($0) }
-    }
-
-    /// A table that was dropped and created again leaves both histories in one folder, and only its catalog knows which
-    /// is current. The signs are a version that is there twice, or a lower one written last; then the UUIDs decide.
-    private static func refuseSeveralTables(
-        _ ordered: [SourceFile], in folder: String, _ connection: Connection
-    ) throws(LeibrixError) {
-        guard let highest = ordered.last else { return }
-        let twins = zip(ordered, ordered.dropFirst()).first { version($0.name) == version($1.name) }
-        let later = ordered.filter { $0.age > highest.age }.max { $0.age < $1.age }
-        let suspects = [twins?.0, twins?.1, later].compactMap { $0 }
-        guard !suspects.isEmpty else { return }
-        let tables = try (suspects + [highest]).map { file throws(LeibrixError) -> String? in
-            let text = try SourceFiles.read(file.uri, connection)
-            return (try? JSON.parse(text))?["table-uuid"]?.string
-        }
-        guard Set(tables.compactMap { $0 }).count > 1 else { return }
-        throw LeibrixError(
-            .validationFailed, "\(folder) has the metadata of several tables (their table-uuid differs)",
-            hint: "Read it through its catalog (REST, Glue or SQL), or delete the dropped table's metadata files.")
-    }
-
-    private static func name(of version: String, _ names: [String]) -> String? {
-        let endings = [".metadata.json", ".gz.metadata.json", ".metadata.json.gz"]
-        return names.first { name in endings.contains { name == "v\(version)\($0)" || name == "\(version)\($0)" } }
-    }
-
-    private static func version(_ name: String) -> Int { IcebergMetadata.version(ofFile: name) ?? -1 }
 }

@@ -26,6 +26,13 @@ struct LoaderFiles: LakeFiles {
         return bytes
     }
 
+    /// Returns the file at a path, or nil if there is none. A caller that `lists` anyway saves the HEAD, which S3
+    /// may answer with 403 for a missing key.
+    func file(_ path: String, lists: Bool = false) throws(LeibrixError) -> SourceFile? {
+        guard let bucket = bucket(at: path) else { return try SourceFiles.file(path, own) }
+        return try lists ? bucket.listedFile(path) : bucket.file(path)
+    }
+
     /// The files directly in a folder whose names have this beginning, and this text in them.
     func files(in folder: String, prefix: String = "", containing text: String = "") throws(LeibrixError)
         -> [SourceFile]

@@ -1,6 +1,6 @@
 // A folder or bucket of Parquet files. Table NAME is NAME.parquet, or the files under NAME/ (hive partitions included).
 //
-// A snapshot is the list of files with size, modification time and inode (object stores: size and time). Files may be
+// A snapshot is the list of files with size, modification time and inode (object stores: size, time and ETag). Files may be
 // replaced under their names, so the list is taken again after reading. Row counts and bounds come from the footers.
 internal import Base
 internal import Catalog
@@ -67,8 +67,8 @@ struct ParquetAdapter: SourceAdapter {
     private func files(of table: [String], _ connection: Connection) throws(LeibrixError) -> [SourceFile] {
         try SourceAdapters.requireFolder(root, catalog)
         let base = ([root] + table).joined(separator: "/")
-        if let file = try SourceFiles.file(base + ".parquet", connection) { return [file] }
         let lake = LoaderFiles(catalog, lakes, connection)
+        if let file = try lake.file(base + ".parquet", lists: true) { return [file] }
         for folder in [base, base + ".parquet"] {
             let listing = try FolderListing(below: folder, lake)
             if let table = listing.firstTable { throw table.format.refusal(table.folder) }
@@ -104,7 +104,12 @@ struct ParquetAdapter: SourceAdapter {
         let rows = files.reduce(Int64(0)) { $0 + ($1.rows ?? 0) }
         // A file of each schema and of each folder tells all columns and their types.
         var seen: Set<[Substring]> = []
-        let examples = paths.filter { seen.insert([$0[..<($0.utf8.lastIndex(of: UInt8(ascii: "/")) ?? $0.startIndex)], footers.forms[$0]?.schema[...] ?? ""]).inserted }
+        let examples = paths.filter {
+            seen.insert([
+                $0[..<($0.utf8.lastIndex(of: UInt8(ascii: "/")) ?? $0.startIndex)],
+                footers.forms[$0.bytewise]?.schema[...] ?? "",
+            ]).inserted
+        }
         let rootLength = root.count
         let folders = Set(examples.flatMap { Self.partitions($0.dropFirst(rootLength)) })
         let isUniform = Set(footers.forms.values.map(\.schema)).count == 1
@@ -154,7 +159,7 @@ private struct ParquetReader: Sendable {
     func relation(_ paths: [String]) throws(LeibrixError) -> String {
         guard !isUniform, paths.count < footers.forms.count else { return try scan(paths, isUniform: isUniform) }
         // Each schema goes to the table's types in one step: through a type between them, values might be rounded.
-        let groups = Dictionary(grouping: paths) { footers.forms[$0]?.schema ?? "" }.sorted { $0.key < $1.key }
+        let groups = Dictionary(grouping: paths) { footers.forms[$0.bytewise]?.schema ?? "" }.sorted { $0.key < $1.key }
         let scans = try groups.map { group throws(LeibrixError) in "(\(empty) UNION ALL BY NAME FROM \(try scan(group.value, isUniform: true)))" }
         return "(\(scans.joined(separator: " UNION ALL ")))"
     }

@@ -8,6 +8,7 @@ internal import DuckDBKit
 struct ParquetFooters {
     /// How a file is written.
     struct Form {
+        var path: String
         /// Equal for files of the same columns and types.
         var schema: String
         var needsRewrite: Bool
@@ -19,9 +20,11 @@ struct ParquetFooters {
     private static let wanted = "temp.main.__lbx_wanted"
     private static let known = "memory.main.__lbx_known_footers"
     private static let knownForms = "memory.main.__lbx_known_forms"
+    private static let schemaEntry: String =
+        "json_array(column_id, name, type, repetition_type, num_children, converted_type, logical_type, duckdb_type)::VARCHAR"
 
     private let connection: Connection
-    /// By path.
+    /// By `bytewise` path.
     private(set) var forms: [String: Form] = [:]
 
     init(_ files: [SourceFile], _ connection: Connection) throws(LeibrixError) {
@@ -37,7 +40,10 @@ struct ParquetFooters {
         if !missing.isEmpty { try read(missing) }
         try connection.execute("CREATE OR REPLACE TEMPORARY TABLE __lbx_footers AS SELECT k.* FROM \(Self.known) k SEMI JOIN \(Self.wanted) w USING (mark)")
         for row in try connection.rows("SELECT file_name, \"schema\", needs_rewrite, has_legacy_lists FROM \(Self.wanted) JOIN \(Self.knownForms) USING (mark)") {
-            forms[row[0].text ?? ""] = Form(schema: row[1].text ?? "", needsRewrite: row[2] == .boolean(true), hasLegacyLists: row[3] == .boolean(true))
+            let path: String = row[0].text ?? ""
+            forms[path.bytewise] = Form(
+                path: path, schema: row[1].text ?? "", needsRewrite: row[2] == .boolean(true),
+                hasLegacyLists: row[3] == .boolean(true))
         }
         if let count = try connection.rows("SELECT count(*) FROM \(Self.known)").first?.first?.int64, count > DatasetLimits.footerRowsMax {
             try connection.execute("DROP TABLE \(Self.known); DROP TABLE \(Self.knownForms)")
@@ -46,7 +52,9 @@ struct ParquetFooters {
 
     /// The files, with copies in the place of those that DuckDB does not read as they are.
     func readable(_ paths: [String]) throws(LeibrixError) -> [String] {
-        try paths.map { path throws(LeibrixError) in forms[path]?.needsRewrite == true ? try ParquetRewrite.copy(path, connection) : path }
+        try paths.map { path throws(LeibrixError) in
+            forms[path.bytewise]?.needsRewrite == true ? try ParquetRewrite.copy(path, connection) : path
+        }
     }
 
     /// Of a file that has a map without values DuckDB does not even show the footer, nor say which file it is: halving finds it.
@@ -73,7 +81,7 @@ struct ParquetFooters {
               \(ParquetRewrite.condition)
             FROM parquet_metadata(\(SQLText.files(paths))) \(joined) WHERE column_id = 0 OR NOT contains(path_in_schema, ', ') OR \(ParquetRewrite.condition);
             INSERT INTO \(Self.knownForms)
-            SELECT mark, sum(hash(concat_ws('|', column_id, name, type, repetition_type, num_children, converted_type, logical_type, duckdb_type)))::VARCHAR,
+            SELECT mark, \(RowDigest.sum(of: Self.schemaEntry)),
               \(original != nil) OR mark IN (SELECT mark FROM \(Self.known) WHERE needs_rewrite),
               bool_or(column_id > 0 AND repetition_type = 'REPEATED' AND name NOT IN ('list', 'key_value'))
             FROM temp.main.__lbx_schemas \(joined) GROUP BY mark
@@ -96,8 +104,8 @@ struct ParquetFooters {
     /// The names of each file's columns, by path; none for a file that only a copy makes readable.
     func columnNames() -> [String: [String]] {
         var bySchema: [String: [String]] = [:]
-        for (path, form) in forms where bySchema[form.schema] == nil {
-            bySchema[form.schema] = columns(of: path).map(\.name)
+        for form in forms.values where bySchema[form.schema] == nil {
+            bySchema[form.schema] = columns(of: form.path).map(\.name)
         }
         return forms.compactMapValues { bySchema[$0.schema] }.filter { !$0.value.isEmpty }
     }
@@ -113,7 +121,8 @@ struct ParquetFooters {
         let types = Dictionary(floats.map { ($0.foldedName, $0.type) }) { first, _ in first }
         guard !types.isEmpty else { return }
         let integers: [DataType] = [.integer, .unsignedInteger, .bigInt, .unsignedBigInt]
-        for paths in Dictionary(grouping: forms.keys.sorted(), by: { forms[$0]?.schema }).values {
+        for paths in Dictionary(grouping: forms.values.map(\.path).sorted(), by: { forms[$0.bytewise]?.schema }).values
+        {
             for column in self.columns(of: paths[0]) where integers.contains(column.type) {
                 guard let type = types[column.foldedName] else { continue }
                 let (cell, exact) = (sqlIdentifier(column.name), 1 << (type == .double ? 53 : 24))
@@ -132,16 +141,19 @@ struct ParquetFooters {
         }
     }
 
-    /// Rows, and time bounds, of each file.
-    func fill(_ files: inout [SourceFile], timeColumn: String?) throws(LeibrixError) {
+    /// Rows, and time bounds, of each file. With `readsFolders`, a folder's name may tell the time.
+    func fill(_ files: inout [SourceFile], timeColumn: String?, readsFolders: Bool = true) throws(LeibrixError) {
         var rows: [String: Int64] = [:]
         for row in try connection.rows("SELECT file_name, sum(\"rows\")::BIGINT FROM \(Self.table) WHERE column_id = 0 GROUP BY 1") {
-            if let name = row[0].text { rows[name] = row[1].int64 }
+            if let name = row[0].text { rows[name.bytewise] = row[1].int64 }
         }
         let bounds = try timeColumn.map { column throws(LeibrixError) in try self.bounds(column) } ?? [:]
         for index in files.indices {
-            files[index].rows = rows[files[index].uri] ?? 0
-            guard let found = bounds[files[index].uri] ?? timeColumn.flatMap({ Self.partition(files[index].uri, $0) }) else { continue }
+            files[index].rows = rows[files[index].uri.bytewise] ?? 0
+            guard
+                let found = bounds[files[index].uri.bytewise]
+                    ?? timeColumn.flatMap({ readsFolders ? Self.partition(files[index].uri, $0) : nil })
+            else { continue }
             files[index].timeBounds = found.bounds
             files[index].mayHaveNullTimes = found.nulls
             files[index].times = found.nulls ? nil : found.times
@@ -174,7 +186,7 @@ struct ParquetFooters {
             """
         var found: [String: Bounds] = [:]
         for row in try connection.rows(sql) {
-            guard let name = row[0].text else { continue }
+            guard let name = row[0].text?.bytewise else { continue }
             guard let low = row[1].int64, let high = row[2].int64, row[3] == .boolean(true) else {
                 found[name] = (TimeBounds(minMS: .min, maxMS: .max), nil, true)
                 continue

@@ -6,7 +6,7 @@ internal import Columnar
 internal import DuckDBKit
 internal import LakeFormats
 
-struct RESTAdapter: SourceAdapter {
+struct RESTAdapter: VendingAdapter {
     let catalog: CatalogSpec
     let lakes: LakeContext
 
@@ -58,7 +58,8 @@ struct RESTAdapter: SourceAdapter {
         let hasNewer = pinned == nil && written != nil && written != newest
         let schema = (hasNewer ? newest : written ?? newest) ?? 0
         return SourcePoll(
-            mark: "snapshot \(snapshot ?? "none")/schema \(schema)", snapshotID: snapshot,
+            mark: "snapshot \(snapshot ?? "none")/schema \(schema)/\(metadata["table-uuid"]?.string ?? "")",
+            snapshotID: snapshot,
             location: SQLText.names(table),
             hasNewerSchema: hasNewer, response: response)
     }

@@ -31,7 +31,8 @@ extension ServerAdapter {
             """
             SELECT concat_ws('/', t.TABLE_TYPE, t.UPDATE_TIME, t.CREATE_TIME) AS mark,
               t.TABLE_TYPE = 'VIEW' OR (t.UPDATE_TIME IS NULL AND (coalesce(t.ENGINE, '') <> 'InnoDB' OR t.CREATE_OPTIONS LIKE '%partitioned%')) AS is_blind,
-              coalesce(t.UPDATE_TIME >= NOW() - INTERVAL 2 SECOND, 0) AS is_fresh, concat(NOW(6)) AS now, \(place) AS place
+              coalesce(t.UPDATE_TIME >= NOW() - INTERVAL 2 SECOND, 0) AS is_fresh, concat(NOW(6)) AS now, \(place) AS place,
+              concat_ws('/', t.TABLE_TYPE, t.CREATE_TIME) AS created
             FROM information_schema.TABLES t WHERE t.TABLE_SCHEMA = \(sqlString(table.schema)) AND t.TABLE_NAME = \(sqlString(table.name))
             """
         }
@@ -39,7 +40,9 @@ extension ServerAdapter {
         var polls: [Int64: SourcePoll] = [:]
         for row in try remote(queries.joined(separator: " UNION ALL "), connection) {
             let isBlind = row[1].int64 == 1 || expiry != "0"
-            let (base, isSettled) = ("utc/\(row[0].text ?? "")", row[2].int64 != 1)
+            let (base, isSettled) = (
+                Self.mark(storage: row[5].text ?? "", changes: row[0].text ?? ""), row[2].int64 != 1
+            )
             let mark = isSettled && !isBlind ? base : "\(base)/\(row[3].text ?? "")"
             polls[row[4].int64 ?? 0] = SourcePoll(mark: mark, location: base, isCertain: !isBlind, isSettled: isSettled)
         }
@@ -54,9 +57,12 @@ extension ServerAdapter {
         if let scheme = uri.firstRange(of: "://") {
             let authority = uri[scheme.upperBound...].prefix { $0 != "/" && $0 != "?" }.split(separator: "@")
             let login = authority.dropLast().joined(separator: "@").split(separator: ":", maxSplits: 1)
-            for (name, text) in zip(["user", "password"], login) { found[name] = Place.unescaped(String(text)) }
+            for (name, text) in zip(["user", "password"], login) {
+                found[name] = PercentEncoding.lenientlyDecoded(String(text))
+            }
             found["host"] = authority.last.map { String($0.hasPrefix("[") ? $0.dropFirst().prefix { $0 != "]" } : $0.prefix { $0 != ":" }) }
-            found["database"] = Place.unescaped(String(uri[scheme.upperBound...].prefix { $0 != "?" }.drop { $0 != "/" }.dropFirst()))
+            found["database"] = PercentEncoding.lenientlyDecoded(
+                String(uri[scheme.upperBound...].prefix { $0 != "?" }.drop { $0 != "/" }.dropFirst()))
             pairs = uri.drop { $0 != "?" }.dropFirst().split(separator: "&")
         }
         for pair in pairs.map({ $0.split(separator: "=", maxSplits: 1) }) where pair.count == 2 { found[pair[0].lowercased()] = String(pair[1]) }

@@ -69,17 +69,23 @@ extension ServerAdapter {
             m AS (
               SELECT place, string_agg(concat_ws('/', pg_relation_filenode(t.oid), pg_relation_size(t.oid), s.n_tup_ins, s.n_tup_upd, s.n_tup_del,
                   (SELECT sum(xmin::text::bigint) FROM pg_attribute WHERE attrelid = t.oid)), ',' ORDER BY t.oid) AS mark,
+                string_agg(concat_ws('/', t.oid, pg_relation_filenode(t.oid),
+                  (SELECT string_agg(attnum || quote_ident(attname), ' ' ORDER BY attnum) FROM pg_attribute WHERE attrelid = t.oid AND attnum > 0),
+                  (SELECT min(xmin::text) FROM pg_rewrite WHERE ev_class = t.oid)), ',' ORDER BY t.oid) AS storage,
                 bool_or(kind = 'v') OR NOT current_setting('track_counts')::boolean AS is_uncounted, bool_or(kind = 'f') AS is_far
               FROM t LEFT JOIN pg_stat_all_tables s ON s.relid = t.oid GROUP BY place)
             SELECT place::bigint AS place, mark::text AS mark, (is_uncounted OR is_far OR pg_is_in_recovery())::boolean AS is_blind,
               CASE WHEN is_far OR is_uncounted AND EXISTS (SELECT 1 FROM pg_class WHERE relkind = 'f' OR relpersistence = 'u') THEN clock_timestamp()::text
-                WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()::text WHEN is_uncounted THEN pg_current_wal_lsn()::text END AS log
+                WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()::text WHEN is_uncounted THEN pg_current_wal_lsn()::text END AS log,
+              storage::text AS storage
             FROM m
             """, connection)
         var polls: [Int64: SourcePoll] = [:]
         for row in rows {
             let isBlind = row[2] == .boolean(true)
-            polls[row[0].int64 ?? 0] = SourcePoll(mark: "typed/\(row[1].text ?? "")" + (isBlind ? "/\(row[3].text ?? "")" : ""), isCertain: !isBlind)
+            let changes: String = (row[1].text ?? "") + (isBlind ? "/\(row[3].text ?? "")" : "")
+            polls[row[0].int64 ?? 0] = SourcePoll(
+                mark: Self.mark(storage: row[4].text ?? "", changes: changes), isCertain: !isBlind)
         }
         return polls
     }

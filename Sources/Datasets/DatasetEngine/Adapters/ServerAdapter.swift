@@ -106,6 +106,14 @@ struct ServerAdapter: SourceAdapter {
         }
     }
 
+    /// `storage` changes when the table is truncated, rewritten or replaced, and `changes` with any of its rows.
+    static func mark(storage: String, changes: String) -> String { "\(MarkHash.of([storage]))/\(changes)" }
+
+    /// This is false for the marks of releases before 0.6, whose comparison of epochs could miss a change.
+    static func hasSameStorage(_ mark: String, as earlier: String?) -> Bool {
+        mark.prefix { $0 != "/" } == earlier?.prefix { $0 != "/" }
+    }
+
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
         let (schema, name) = parts(table)
         let relation = SQLText.names([attached, schema, name])

@@ -15,6 +15,7 @@ enum SourceAdapters {
                 ? RESTAdapter(catalog: catalog, lakes: lakes) : IcebergAdapter(catalog: catalog, lakes: lakes)
         case .delta: DeltaAdapter(catalog: catalog, lakes: lakes)
         case .ducklake: DuckLakeAdapter(catalog: catalog, lakes: lakes)
+        case .unity, .glue: MetastoreAdapter(catalog: catalog, lakes: lakes)
         case .postgres: ServerAdapter(catalog: catalog, dialect: .postgres)
         case .starrocks where catalog.tenant == TenantRecord.defaultName:
             ServerAdapter(catalog: catalog, dialect: .mysql, flightDriverDirectory: configuration.extensionDirectory)
@@ -29,6 +30,7 @@ enum SourceAdapters {
     static func pollsTogether(_ catalog: CatalogSpec) -> Bool {
         switch catalog.type {
         case .postgres, .mysql, .starrocks, .flightsql, .trino, .jdbc, .ducklake: true
+        case .unity, .glue: false
         case .parquet, .files, .iceberg, .delta:
             isLocal(path(catalog["warehouse"] ?? "/")) && isLocal(path(catalog["uri"] ?? ""))
         }

@@ -111,7 +111,7 @@ struct SourceUse: Sendable {
     }
 }
 
-struct SourcePoll: Sendable, Equatable {
+struct SourcePoll: Sendable {
     /// Equal marks: nothing to load (as far as `marksAreExact` goes).
     var mark: String
     /// The snapshot as the source names it, for leibrix.epochs.
@@ -127,7 +127,9 @@ struct SourcePoll: Sendable, Equatable {
     var isSettled = true
     /// What a REST catalog answered: the metadata, and how to reach the files.
     var response: JSON?
-    /// The format of a table that a catalog of files has found.
+    /// The definition and the partitions of a Hive-style table.
+    var hive: HiveSnapshot?
+    /// The format of a table that a catalog of files or a metastore has found.
     var format: CatalogType?
     /// Of a table that is one sheet of a workbook.
     var sheet: String?
@@ -158,6 +160,8 @@ struct SourceFile: Sendable, Equatable {
     var mark: String
     /// Larger for files that came later, as far as the source tells.
     var age: Int64 = 0
+    /// The ETag of an object, where its store has given one.
+    var entityTag: String?
 }
 
 /// One table at one snapshot.

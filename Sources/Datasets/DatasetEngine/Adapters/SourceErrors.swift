@@ -27,6 +27,18 @@ extension LeibrixError {
     /// From the database that lists a lake's tables. DuckDB quotes its URI, which may have a password.
     func ofDatabase(of catalog: CatalogSpec) -> LeibrixError {
         guard code != .cancelled else { return self }
+        // The extension advises a migration, which would lock the lake's other programs out.
+        if message.contains("DuckLake catalog version mismatch") || message.contains("Only DuckLake versions") {
+            let version: Substring? = message.firstRange(of: "catalog version is ").map {
+                message[$0.upperBound...].prefix { $0 != "," }
+            }
+            return LeibrixError(
+                .notSupported,
+                "catalog \"\(catalog.name)\" is a DuckLake of \(version.map { "version \($0)" } ?? "another version"), and only version 1.0 is read",
+                hint:
+                    "Leibrix never migrates a source. Export its tables as Parquet, or read it once its writers use version 1.0."
+            )
+        }
         let text = catalog.metadataDatabase.map { message.replacing($0, with: "postgresql://…") } ?? message
         return SourceAdapters.unavailable(catalog, text)
     }

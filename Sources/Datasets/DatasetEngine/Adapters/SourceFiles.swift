@@ -38,21 +38,8 @@ enum SourceFiles {
         try file.truncate(to: file.append(bytes, at: 0))
     }
 
-    /// Size and time of the last change.
-    static func mark(_ path: String, _ connection: Connection) throws(LeibrixError) -> String {
-        if SourceAdapters.isLocal(path) { return Files.status(path).map { "\($0.size)|\($0.modifiedNanos)" } ?? "" }
-        return try connection.rows("SELECT concat(size, '|', epoch_us(last_modified)) FROM read_blob(\(SQLText.files([path])))").first?.first?.text ?? ""
-    }
-
     static func missing(_ path: String) -> LeibrixError {
         LeibrixError(.sourceUnavailable, "\(path) is not there", hint: "Was the table or the warehouse moved?")
-    }
-
-    static func exists(_ path: String, _ connection: Connection) throws(LeibrixError) -> Bool {
-        if SourceAdapters.isLocal(path) { return Files.exists(path) }
-        // A pattern makes DuckDB list; a plain path is taken for there. The last character as a set matches itself alone.
-        let pattern = SQLText.pattern(String(path.dropLast())) + "[" + path.suffix(1) + "]"
-        return try !connection.rows("SELECT 1 FROM glob(\(sqlString(pattern))) LIMIT 1").isEmpty
     }
 
     /// Names directly below a folder that match the suffix.

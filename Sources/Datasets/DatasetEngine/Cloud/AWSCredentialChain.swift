@@ -5,6 +5,7 @@ internal import Columnar
 internal import Confinement
 internal import DuckDBKit
 package import Platform
+internal import ProcessLink
 
 package final class AWSCredentialChain: Sendable {
     /// Temporary credentials are handed out with five minutes left at least.
@@ -56,13 +57,19 @@ package final class AWSCredentialChain: Sendable {
     private static func find(_ profile: String?, for user: String, _ connection: Connection) throws(LeibrixError)
         -> [String: String]
     {
-        let chosen = profile.map { ", CHAIN 'config;sso;process', PROFILE \(sqlString($0))" } ?? ""
         do throws(LeibrixError) {
             // The chain asks the services that the operator has configured, which are not among a tenant's hosts.
-            try AddressGuard.unrestricted { () throws(LeibrixError) in
-                try connection.execute("CREATE SECRET own (TYPE s3, PROVIDER credential_chain\(chosen))")
+            return try AddressGuard.unrestricted { () throws(LeibrixError) in
+                try AWSProfiles(environment: ChildProcess.environment).credentials(of: profile) {
+                    (parameters) throws(LeibrixError) in try lookUp(parameters, connection)
+                }
             }
         } catch { throw missing(for: user, error.message) }
+    }
+
+    private static func lookUp(_ parameters: String, _ connection: Connection) throws(LeibrixError) -> [String: String]
+    {
+        try connection.execute("CREATE SECRET own (TYPE s3, PROVIDER credential_chain\(parameters))")
         let secret = try connection.rows("SELECT secret_string FROM duckdb_secrets(redact = false)").first?.first?.text
         try connection.execute("DROP SECRET own")
         var settings: [String: String] = [:]
@@ -70,7 +77,9 @@ package final class AWSCredentialChain: Sendable {
             if pair.count == 2, let option = options[pair[0]] { settings[option] = String(pair[1]) }
         }
         // The extension leaves such keys out, and requests would go unsigned.
-        guard settings["key"] != nil else { throw missing(for: user, "Those that were found have expired.") }
+        guard settings["key"] != nil else {
+            throw LeibrixError(.sourceUnavailable, "Those that were found have expired.")
+        }
         return settings
     }
 

@@ -19,6 +19,18 @@ struct AzureBlobAPI: StoreAPI {
     var startsAfterKey: Bool { false }
     private var account: String { settings["account"] ?? "" }
 
+    /// Returns ACCOUNT.DOMAIN, where a path names it.
+    static func host(of path: String) -> String? {
+        let authority: String = StoreKey(ObjectStore.withoutScheme(path)).bucket
+        return authority.contains(".") ? authority.parts(between: "@").last : nil
+    }
+
+    /// Returns the form in which DuckDB opens a wasbs:// path, without a scheme.
+    static func hostFirst(_ path: String) -> String {
+        let place: StoreKey = StoreKey(path)
+        return place.bucket.parts(between: "@").reversed().joined(separator: "/") + "/" + place.key
+    }
+
     /// A path begins with CONTAINER, CONTAINER@ACCOUNT.DOMAIN or ACCOUNT.DOMAIN/CONTAINER.
     func locate(_ path: String) -> StoreKey? {
         var place = StoreKey(ObjectStore.withoutScheme(path))
@@ -38,32 +50,32 @@ struct AzureBlobAPI: StoreAPI {
     }
 
     func listing(_ body: [UInt8], answering query: [String: String]) -> StoreListing? {
-        var (listing, isWhole, isDirectory) = (StoreListing(), false, false)
-        var object: (key: String, bytes: Int64, micros: Int64) = ("", 0, 0)
-        for (tag, text) in ListingXML.tags(in: body) {
-            switch tag {
-            case "Blob", "BlobPrefix": (object, isDirectory) = (("", 0, 0), false)
-            case "Name", #"Name Encoded="false""#: object.key = ListingXML.unescaped(text)
-            case #"Name Encoded="true""#: object.key = Place.unescaped(ListingXML.unescaped(text))
-            case "Content-Length": object.bytes = Int64(ListingXML.unescaped(text)) ?? 0
-            case "Last-Modified": object.micros = Self.micros(ofDate: ListingXML.unescaped(text)) ?? 0
-            case "ResourceType": isDirectory = ListingXML.unescaped(text) == "directory"
-            case "/Blob" where !isDirectory: listing.objects.append(object)
-            case "/BlobPrefix": listing.prefixes.append(object.key)
-            case "NextMarker" where !text.isEmpty:
-                let next = query.merging(["marker": ListingXML.unescaped(text)]) { $1 }
-                (listing.isTruncated, listing.next) = (true, next == query ? nil : next)
-            case "/EnumerationResults": isWhole = true
-            default: break
-            }
+        guard let root = XMLNode.parse(body), root.name == "EnumerationResults" else { return nil }
+        func name(_ entry: XMLNode) -> String {
+            let text: String = entry["Name"]?.text ?? ""
+            return entry["Name"]?.attributes["Encoded"] == "true" ? PercentEncoding.lenientlyDecoded(text) : text
         }
-        return isWhole ? listing : nil
+        var listing: StoreListing = StoreListing(prefixes: (root["Blobs"]?.all("BlobPrefix") ?? []).map(name))
+        for blob in root["Blobs"]?.all("Blob") ?? [] {
+            func property(_ name: String) -> String { blob["Properties"]?[name]?.text ?? "" }
+            guard property("ResourceType") != "directory" else { continue }
+            let micros: Int64 = Self.micros(ofDate: property("Last-Modified")) ?? 0
+            listing.objects.append((name(blob), Int64(property("Content-Length")) ?? 0, micros, property("Etag")))
+        }
+        if let marker = root["NextMarker"]?.text, !marker.isEmpty {
+            let next: [String: String] = query.merging(["marker": marker]) { $1 }
+            (listing.isTruncated, listing.next) = (true, next == query ? nil : next)
+        }
+        return listing
     }
 
-    func request(_ place: StoreKey, query: [String: String], region: String?) throws(LeibrixError) -> StoreRequest {
+    func request(_ method: String, _ place: StoreKey, query: [String: String], region: String?) throws(LeibrixError)
+        -> StoreRequest
+    {
         let endpoint = settings["endpoint"] ?? "https://\(account).blob.core.windows.net"
         let service = try HTTPService(endpoint.replacing(".dfs.", with: ".blob.", maxReplacements: 1))
-        let path = "/" + HTTPService.escaped(place.bucket + (place.key.isEmpty ? "" : "/" + place.key), keeping: "/")
+        let path =
+            "/" + PercentEncoding.encoded(place.bucket + (place.key.isEmpty ? "" : "/" + place.key), keeping: "/")
         let token = settings["sas_token"].map { String($0.drop { $0 == "?" }) } ?? ""
         let parameters = [AWSSigner.query(query), token].filter { !$0.isEmpty }.joined(separator: "&")
         var fields = ["x-ms-date:" + Self.date(micros: Clock.system.wallMicros()), "x-ms-version:" + Self.version]
@@ -71,7 +83,7 @@ struct AzureBlobAPI: StoreAPI {
             // The empty lines are those of the standard header fields, none of which is sent.
             let resource =
                 ["/" + account + service.basePath + path] + query.sorted { $0.key < $1.key }.map { "\($0):\($1)" }
-            let text = (["GET"] + [String](repeating: "", count: 11) + fields + resource).joined(separator: "\n")
+            let text = ([method] + [String](repeating: "", count: 11) + fields + resource).joined(separator: "\n")
             let signature = Base64.encode(Digest.hmacSHA256(key: key, Array(text.utf8)))
             fields.append("Authorization: SharedKey \(account):\(signature)")
         }

@@ -1,5 +1,6 @@
 // The requests to an object store that DuckDB cannot make: a listing of one level or from a key on, and a GET without a
 // HEAD before it. Rows are read by DuckDB alone.
+internal import AWSSigning
 internal import Base
 internal import Catalog
 internal import HTTPClient
@@ -10,7 +11,7 @@ struct BucketClient: Sendable {
     /// What a loader's clients share from one request to the next.
     final class Session: Sendable {
         let connections = HTTPConnections()
-        /// By bucket, where the store has corrected the catalog's.
+        /// By endpoint and bucket, where the store has corrected the catalog's.
         let regions = Lock<[String: String]>([:])
     }
 
@@ -46,6 +47,9 @@ struct BucketClient: Sendable {
         let place = try locate(folder + "/")
         let response = try get(StoreKey(place.bucket), query, for: folder)
         guard response.status == 200, let listed = api.listing(response.body, answering: query) else {
+            if response.status == 200, api is S3API, let encoded = S3ListPage.queryWithEncodedKeys(query) {
+                return try self.page(in: folder, encoded)
+            }
             throw Self.failure(folder, response)
         }
         func relative(_ key: String) -> String {
@@ -55,7 +59,9 @@ struct BucketClient: Sendable {
         // Some writers make an empty object for each folder.
         for object in listed.objects where !object.key.hasSuffix("/") {
             page.files.append(
-                SourceFile(object: "\(folder)/\(relative(object.key))", bytes: object.bytes, micros: object.micros))
+                SourceFile(
+                    object: "\(folder)/\(relative(object.key))", bytes: object.bytes, micros: object.micros,
+                    entityTag: object.entityTag))
         }
         // Some stores name the folder itself among those in it.
         page.folders = listed.prefixes.map(relative).filter { !$0.isEmpty }.map { String($0.dropLast()) }
@@ -92,12 +98,38 @@ struct BucketClient: Sendable {
         return response.status == 200 ? response.body : nil
     }
 
+    /// Returns nil where there is no such object. One that exists is found without the permission to list.
+    func file(_ path: String) throws(LeibrixError) -> SourceFile? {
+        let response: HTTPService.Response = try get(try locate(path), [:], for: path, method: "HEAD")
+        if response.status == 404 { return nil }
+        if response.status == 200, let bytes = response.contentLength, bytes > 0 {
+            let micros: Int64 = response.lastModified.flatMap(AzureBlobAPI.micros) ?? 0
+            return SourceFile(object: path, bytes: bytes, micros: micros, entityTag: response.entityTag)
+        }
+        guard response.status < 500 else { throw Self.failure(path, response) }
+        // Some stores answer for a folder as for an empty object, and S3 may answer 403 for a missing key.
+        return try listedFile(path)
+    }
+
+    func listedFile(_ path: String) throws(LeibrixError) -> SourceFile? {
+        let name: String = path.fileName
+        return try files(in: String(path.dropLast(name.count + 1)), prefix: name).first { $0.name == name }
+    }
+
+    /// The region that the store has named for a path's bucket, in place of the catalog's.
+    func correctedRegion(at path: String) -> String? { session.regions.withLock { $0[regionKey(path)] } }
+
+    private func regionKey(_ path: String) -> String {
+        "\(api.settings["endpoint"] ?? "") \(StoreKey(ObjectStore.withoutScheme(path)).bucket)"
+    }
+
     private func locate(_ path: String) throws(LeibrixError) -> StoreKey {
         guard let place = api.locate(path) else { throw SourceFiles.missing(path) }
         return place
     }
 
-    private func get(_ place: StoreKey, _ query: [String: String], for path: String) throws(LeibrixError)
+    private func get(_ place: StoreKey, _ query: [String: String], for path: String, method: String = "GET")
+        throws(LeibrixError)
         -> HTTPService.Response
     {
         var pauses = Self.retryPausesMS[...]
@@ -110,25 +142,25 @@ struct BucketClient: Sendable {
             return true
         }
         while true {
-            let request = try api.request(place, query: query, region: session.regions.withLock { $0[place.bucket] })
+            let request = try api.request(method, place, query: query, region: correctedRegion(at: path))
             let response: HTTPService.Response
-            do throws(LeibrixError) { response = try attempt(request) } catch {
+            do throws(LeibrixError) { response = try attempt(method, request) } catch {
                 if error.code == .sourceUnavailable, mayRetry() { continue }
                 throw Self.unavailable("\(path): \(error.message)")
             }
             if [301, 307, 400].contains(response.status), let right = response.bucketRegion, right != request.region,
                 CatalogSpec.isHostLabel(right), mayRetry()
             {
-                session.regions.withLock { $0[place.bucket] = right }
+                session.regions.withLock { $0[regionKey(path)] = right }
             } else if ![408, 429, 500, 502, 503, 504].contains(response.status) || !mayRetry() {
                 return response
             }
         }
     }
 
-    private func attempt(_ request: StoreRequest) throws(LeibrixError) -> HTTPService.Response {
+    private func attempt(_ method: String, _ request: StoreRequest) throws(LeibrixError) -> HTTPService.Response {
         var service = request.service
-        var response = try send(to: service, request.target, fields: request.fields)
+        var response = try send(method, to: service, request.target, fields: request.fields)
         // The signature is for the first address alone. The loader's guard checks each further host.
         for _ in 0..<Self.redirectsMax {
             guard [301, 302, 303, 307, 308].contains(response.status), let location = response.location,
@@ -137,19 +169,20 @@ struct BucketClient: Sendable {
             let address = location.hasPrefix("/") ? service.origin + location : location
             let pieces = address.split(separator: "/", maxSplits: 3, omittingEmptySubsequences: false)
             service = try HTTPService(pieces.prefix(3).joined(separator: "/"))
-            response = try send(to: service, "/" + (pieces.dropFirst(3).first ?? ""), fields: [])
+            response = try send(method, to: service, "/" + (pieces.dropFirst(3).first ?? ""), fields: [])
         }
         return response
     }
 
-    private func send(to service: HTTPService, _ target: String, fields: [String]) throws(LeibrixError)
+    private func send(_ method: String, to service: HTTPService, _ target: String, fields: [String])
+        throws(LeibrixError)
         -> HTTPService.Response
     {
         // A proxy would take a loopback address for its own machine.
         let isLocal = ["localhost", "127.0.0.1", "::1"].contains { ("." + service.host).hasSuffix("." + $0) }
         let environment = HTTPEnvironment((isLocal ? ["no_proxy=*"] : []) + ChildProcess.environment)
         return try service.response(
-            "GET", target, fields: fields, body: [], environment, connections: session.connections)
+            method, target, fields: fields, body: [], environment, connections: session.connections)
     }
 
     private static func failure(_ path: String, _ response: HTTPService.Response) -> LeibrixError {

@@ -4,6 +4,12 @@ internal import DuckDBKit
 internal import LakeFormats
 internal import Platform
 
+/// A source that says, table by table, where the files are and perhaps how to reach them.
+protocol VendingAdapter: SourceAdapter {
+    /// Installs new credentials, and returns what `VendedCredentials` reads their expiry from.
+    func renewCredentials(_ table: [String], _ connection: Connection) throws(LeibrixError) -> JSON
+}
+
 /// Replaces temporary credentials while a load runs, which may take longer than they last. DuckDB looks a secret up
 /// whenever it opens a file, and finds the newest even within a statement (live_secrets.hpp).
 final class CredentialRenewal: Sendable {
@@ -19,10 +25,9 @@ final class CredentialRenewal: Sendable {
     /// nil where the catalog's credentials do not change.
     init?(_ adapter: any SourceAdapter, _ table: [String], _ poll: SourcePoll, _ database: LoaderDatabase) {
         let (catalog, lakes, clock) = (adapter.catalog, database.lakes, database.lakes.configuration.clock)
-        let isVended = adapter is RESTAdapter && catalog["access_delegation"] != "none"
+        let isVended = (catalog.isREST || catalog.type == .unity) && catalog["access_delegation"] != "none"
         guard isVended || catalog.isLake && catalog.usesCredentialChain else { return nil }
         dueMS = Lock(Self.due(poll.response, nowMS: clock.wallMicros() / 1_000))
-        let isREST = adapter is RESTAdapter
         let started = Ticker(name: "credentials", milliseconds: Self.checkMS) { [weak self] in
             self?.dueMS.withLock { dueMS in
                 let now = clock.wallMicros() / 1_000
@@ -30,8 +35,8 @@ final class CredentialRenewal: Sendable {
                 do throws(LeibrixError) {
                     let connection = try database.sharedDatabase(of: catalog.tenant).connect()
                     var response = JSON.null
-                    if isREST {
-                        response = try RESTAdapter(catalog: catalog, lakes: lakes).renewCredentials(table, connection)
+                    if let vending = adapter as? any VendingAdapter {
+                        response = try vending.renewCredentials(table, connection)
                     } else {
                         try ObjectStore(catalog, lakes).install(connection)
                     }

@@ -5,6 +5,7 @@ internal import Catalog
 internal import Columnar
 internal import DuckDBKit
 internal import LakeFormats
+internal import Metastores
 internal import Platform
 internal import ProcessLink
 internal import Synchronization
@@ -16,7 +17,9 @@ final class LakeContext: Sendable {
     private let clients = Lock<[CatalogSpec: (settings: [String: String], client: IcebergRESTClient)]>([:])
     let chain: AWSCredentialChain
     let manifests = ManifestCopies()
-    private let bucketSession = BucketClient.Session()
+    let metadataHeads: IcebergMetadataHeads = IcebergMetadataHeads()
+    private let metastores: Lock<[CatalogSpec: (settings: [String: String], client: any Metastore)]> = Lock([:])
+    let bucketSession = BucketClient.Session()
     /// With the keys of the current request's secrets, by their scopes without a scheme.
     private let stores = Lock<[ObjectStore.Kind: [String: any StoreAPI]]>([:])
     /// What confined instances are opened with, and whether that has grown since they were.
@@ -38,6 +41,11 @@ final class LakeContext: Sendable {
     func check(endpoint: String, vendedBy catalog: CatalogSpec) throws(LeibrixError) {
         var named = catalog
         named.options["endpoint"] = endpoint
+        try check(named)
+    }
+
+    /// Throws for a catalog that names a place which its tenant may not use.
+    func check(_ named: CatalogSpec) throws(LeibrixError) {
         if let engine { try engine.ask(["check_catalog": named.json]) } else { try configuration.check(named) }
     }
 
@@ -78,7 +86,8 @@ final class LakeContext: Sendable {
 
     /// With the keys that DuckDB would use. nil for a local path, and for a place that DuckDB has to judge.
     func bucket(at path: String, tenant: String) -> BucketClient? {
-        guard let kind = ObjectStore.Kind(uri: path), !path.unicodeScalars.contains("?"),
+        let hasOptions: Bool = path.utf8.drop { $0 != UInt8(ascii: "?") }.contains("s3_".utf8)
+        guard let kind = ObjectStore.Kind(uri: path), !hasOptions,
             !path.parts(between: "/").contains(where: { $0 == "." || $0 == ".." })
         else { return nil }
         if let directories = configuration.access(tenant)?.directories,
@@ -140,6 +149,18 @@ final class LakeContext: Sendable {
         if let known = clients.withLock({ $0[catalog] }), known.settings == settings { return known.client }
         let client = try IcebergRESTClient(settings, environment: ChildProcess.environment, clock: configuration.clock)
         clients.withLock { $0[catalog] = (settings, client) }
+        return client
+    }
+
+    /// The same for Unity Catalog and Glue.
+    func metastore(_ catalog: CatalogSpec) throws(LeibrixError) -> any Metastore {
+        var settings: [String: String] = try ObjectStore(catalog, self).effectiveSettings(.s3)
+        if catalog.type == .glue { settings["uri"] = catalog.glueAddress }
+        if let known = metastores.withLock({ $0[catalog] }), known.settings == settings { return known.client }
+        let kind: any Metastore.Type = catalog.type == .glue ? GlueClient.self : UnityClient.self
+        let client: any Metastore = try kind.init(
+            settings, environment: ChildProcess.environment, clock: configuration.clock)
+        metastores.withLock { [settings] in $0[catalog] = (settings, client) }
         return client
     }
 

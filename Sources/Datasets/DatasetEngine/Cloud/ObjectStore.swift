@@ -16,7 +16,7 @@ struct ObjectStore {
             switch self {
             case .s3: ["s3://", "s3a://", "s3n://"]
             case .gcs: ["gs://", "gcs://"]
-            case .azure: ["az://", "azure://", "abfss://", "abfs://"]
+            case .azure: ["az://", "azure://", "abfss://", "abfs://", "wasbs://", "wasb://"]
             }
         }
 
@@ -71,6 +71,7 @@ struct ObjectStore {
         if let endpoint = settings["endpoint"], catalog["endpoint"] == nil {
             try context.check(endpoint: endpoint, vendedBy: catalog)
         }
+        if kind == .azure { try requireAzureEndpoint(for: place) }
         // Both speak S3's protocol, and a table's metadata may spell its files either way.
         if isDefault, kind != .azure, settings["endpoint"] != nil {
             try install(at: kind == .s3 ? "gs://" : "s3://", isDefault: false, connection)
@@ -78,18 +79,34 @@ struct ObjectStore {
         try context.load([kind == .azure ? "azure" : "httpfs"], for: catalog, connection)
         // The default transport looks for certificates only where Red Hat keeps them.
         if kind == .azure { try connection.execute("SET GLOBAL azure_transport_option_type = 'curl'") }
-        let parameters = try parameters(kind)
+        // delta_scan, unlike the other readers, does not follow a store that names another region.
+        let region: String? = api(kind).flatMap {
+            BucketClient(api: $0, session: context.bucketSession).correctedRegion(at: place)
+        }
+        let parameters = try parameters(kind, region: region)
         let path = Self.withoutScheme(place).prefix { !"*?[{".contains($0) }
         context.hasSecrets.store(true, ordering: .relaxed)
         for scope in Set(isDefault ? [path, path.prefix { $0 != "/" }, ""] : [path]) {
             if let api = api(kind) { context.use(api, for: kind, scope: String(scope)) }
-            let scopes = kind.schemes.map { $0 + scope }
+            var scopes = kind.schemes.map { $0 + scope }
+            if kind == .azure, scope.contains("@") { scopes.append("az://" + AzureBlobAPI.hostFirst(String(scope))) }
             try connection.execute(
                 """
                 CREATE OR REPLACE TEMPORARY SECRET \(Self.secretPrefix)\(MarkHash.of(scopes)) IN lbx_live
                 (\(parameters), SCOPE \(SQLText.list(scopes)))
                 """)
         }
+    }
+
+    /// Without an endpoint, requests go to Azure's public cloud, where the account's name may be somebody else's.
+    private func requireAzureEndpoint(for place: String) throws(LeibrixError) {
+        guard settings["endpoint"] == nil, let host = AzureBlobAPI.host(of: place),
+            ![".blob.core.windows.net", ".dfs.core.windows.net"].contains(host.lowercased().drop { $0 != "." })
+        else { return }
+        throw LeibrixError(
+            .invalidOption,
+            "catalog \"\(catalog.name)\" has no endpoint for \(host), which is outside Azure's public cloud",
+            hint: "If its credentials are meant for that host, give endpoint = \(sqlString("https://" + host)).")
     }
 
     /// No request is to be signed with what an earlier one left.
@@ -113,7 +130,7 @@ struct ObjectStore {
     }
 
     /// With what the environment adds. The delta extension reads the secret alone.
-    private func effectiveSettings(_ kind: Kind) -> [String: String] {
+    func effectiveSettings(_ kind: Kind) -> [String: String] {
         var settings = settings
         if let endpoint = settings["endpoint"], settings["url_style"] == nil, Self.lacksSubdomains(endpoint) {
             settings["url_style"] = "path"
@@ -153,10 +170,10 @@ struct ObjectStore {
     }
 
     /// Of CREATE SECRET.
-    private func parameters(_ kind: Kind) throws(LeibrixError) -> String {
+    private func parameters(_ kind: Kind, region: String?) throws(LeibrixError) -> String {
         if kind == .azure { return "TYPE azure, CONNECTION_STRING \(sqlString(try azureConnection()))" }
         let settings = effectiveSettings(kind)
-        var values = ["REGION": settings["region"], "URL_STYLE": settings["url_style"]]
+        var values = ["REGION": region ?? settings["region"], "URL_STYLE": settings["url_style"]]
         // DuckDB takes from the environment whatever a secret leaves out: the server's session token, for one.
         if settings["key"] != nil || kind == .gcs || catalog.tenant != TenantRecord.defaultName {
             for (option, name) in Self.keyOptions { values[name] = settings[option] ?? "" }

@@ -10,10 +10,14 @@ struct S3API: StoreAPI {
 
     var startsAfterKey: Bool { true }
 
+    static func isDirectoryBucket(_ path: String) -> Bool {
+        StoreKey(ObjectStore.withoutScheme(path)).bucket.hasSuffix("--x-s3")
+    }
+
     func locate(_ path: String) -> StoreKey? {
         let place = StoreKey(ObjectStore.withoutScheme(path))
         // Directory buckets list in no order, and only whole folders.
-        return place.bucket.hasSuffix("--x-s3") ? nil : place
+        return Self.isDirectoryBucket(path) ? nil : place
     }
 
     func query(prefix: String, after start: String?, isRecursive: Bool, count: Int?) -> [String: String] {
@@ -26,16 +30,18 @@ struct S3API: StoreAPI {
     func listing(_ body: [UInt8], answering query: [String: String]) -> StoreListing? {
         guard let page = S3ListPage(body) else { return nil }
         return StoreListing(
-            objects: page.objects.map { ($0.key, $0.bytes, Instant.parseMicros($0.modified) ?? 0) },
+            objects: page.objects.map { ($0.key, $0.bytes, Instant.parseMicros($0.modified) ?? 0, $0.entityTag) },
             prefixes: page.prefixes, isTruncated: page.isTruncated, next: page.query(after: query))
     }
 
-    func request(_ place: StoreKey, query: [String: String], region: String?) throws(LeibrixError) -> StoreRequest {
+    func request(_ method: String, _ place: StoreKey, query: [String: String], region: String?) throws(LeibrixError)
+        -> StoreRequest
+    {
         let region = region ?? settings["region"] ?? "us-east-1"
         let scheme = settings["use_ssl"] == "false" ? "http" : "https"
         var service = try HTTPService(settings["endpoint"] ?? "\(scheme)://s3.\(region).amazonaws.com")
-        let (name, query) = (HTTPService.escaped(place.bucket), AWSSigner.query(query))
-        var path = "/" + HTTPService.escaped(place.key, keeping: "/")
+        let (name, query) = (PercentEncoding.encoded(place.bucket), AWSSigner.query(query))
+        var path = "/" + PercentEncoding.encoded(place.key, keeping: "/")
         // Amazon's certificates do not cover a bucket with a dot in its name.
         if settings["url_style"] == "path" || settings["endpoint"] == nil && place.bucket.contains(".") {
             path = "/" + name + path
@@ -51,7 +57,7 @@ struct S3API: StoreAPI {
                 service: "s3", region: region, key: key, secret: settings["secret"] ?? "",
                 sessionToken: settings["session_token"].flatMap { $0.isEmpty ? nil : $0 })
             request.fields = signer.fields(
-                "GET", host: service.hostField, path: service.basePath + path, query: query, body: [])
+                method, host: service.hostField, path: service.basePath + path, query: query, body: [])
         }
         return request
     }

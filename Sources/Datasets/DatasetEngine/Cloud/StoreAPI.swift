@@ -3,6 +3,8 @@ internal import HTTPClient
 
 /// How one kind of object store is asked for a listing or an object. It sends nothing; `BucketClient` does.
 protocol StoreAPI: Sendable {
+    /// By the names of a catalog's options.
+    var settings: [String: String] { get }
     /// Whether a listing can begin after a key.
     var startsAfterKey: Bool { get }
     /// nil for a path that only DuckDB can reach.
@@ -11,8 +13,9 @@ protocol StoreAPI: Sendable {
     func query(prefix: String, after start: String?, isRecursive: Bool, count: Int?) -> [String: String]
     /// nil for a body that is no whole listing.
     func listing(_ body: [UInt8], answering query: [String: String]) -> StoreListing?
-    /// A signed GET. `region` is given where the store has corrected the catalog's.
-    func request(_ place: StoreKey, query: [String: String], region: String?) throws(LeibrixError) -> StoreRequest
+    /// A signed GET or HEAD. `region` is given where the store has corrected the catalog's.
+    func request(_ method: String, _ place: StoreKey, query: [String: String], region: String?) throws(LeibrixError)
+        -> StoreRequest
 }
 
 struct StoreKey: Sendable {
@@ -37,7 +40,7 @@ struct StoreRequest {
 
 /// One page.
 struct StoreListing {
-    var objects: [(key: String, bytes: Int64, micros: Int64)] = []
+    var objects: [(key: String, bytes: Int64, micros: Int64, entityTag: String?)] = []
     /// Each ends in a slash.
     var prefixes: [String] = []
     var isTruncated = false

@@ -1,6 +1,7 @@
 // A bucket is listed level by level, many folders side by side, and not below a table's folder. Where folders are small,
 // as partitions often are, a recursive listing has several on each page, and is used for as long as that holds.
 internal import Base
+internal import Catalog
 
 /// What one folder of a bucket adds to a listing.
 struct BucketLevel: Sendable {
@@ -62,7 +63,7 @@ struct BucketLevel: Sendable {
                 last = steps.count > 1 ? steps[0] : nil
                 guard let name = last else { continue }
                 found.append(file)
-                onPage.insert(name)
+                onPage.insert(name.bytewise)
             }
             names.formUnion(onPage)
             guard let next = page.next, onPage.count >= Self.foldersPerPageMin else { break }
@@ -73,10 +74,10 @@ struct BucketLevel: Sendable {
         guard isOrdered || page.next == nil else { return }
         // The folder that a page ends in is listed again by itself.
         if page.next != nil, let last {
-            names.remove(last)
-            found.removeAll { $0.uri.hasPrefix("\(folder)/\(last)/") }
+            names.remove(last.bytewise)
+            found.removeAll { $0.uri.utf8.starts(with: "\(folder)/\(last)/".utf8) }
         }
         files += found
-        rest.removeAll(where: names.contains)
+        rest.removeAll { names.contains($0.bytewise) }
     }
 }

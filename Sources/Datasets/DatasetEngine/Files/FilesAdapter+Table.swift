@@ -66,11 +66,11 @@ extension FilesAdapter {
 
     /// `x.csv.gz` beside `x.csv` has the same rows, or is being made of them.
     private func dropPackedTwins(_ files: inout [SourceFile], _ notes: inout [FileNote]) {
-        var kept = Dictionary(files.map { ($0.uri, $0.name) }) { first, _ in first }
+        var kept = Dictionary(files.map { ($0.uri.bytewise, $0.name) }) { first, _ in first }
         files.removeAll { file in
             guard let codec = DataFileName(file.name).codec else { return false }
-            guard let twin = kept[String(file.uri.dropLast(codec.count + 1))] else {
-                kept[String(file.uri.dropLast(codec.count + 1))] = file.name
+            guard let twin = kept[String(file.uri.dropLast(codec.count + 1)).bytewise] else {
+                kept[String(file.uri.dropLast(codec.count + 1)).bytewise] = file.name
                 return false
             }
             notes.append(FileNote(.leftOut, "it is taken for a compressed copy of \(twin)", file: file.uri))
@@ -98,11 +98,11 @@ extension FilesAdapter {
         var (poll, notes): (SourcePoll, [FileNote]) = (poll, [])
         if poll.files.count > 1, !options.unitesFiles {
             let names = try ParquetFooters(poll.files, connection).columnNames()
-            let files = poll.files.compactMap { file in names[file.uri].map { (member(file, of: table), $0) } }
+            let files = poll.files.compactMap { file in names[file.uri.bytewise].map { (member(file, of: table), $0) } }
             let membership = try TableMembership(files, served: served, options)
             guard !membership.isDivided else { throw Self.severalTables(table, catalog) }
-            notes = membership.notes + poll.files.compactMap { membership.strangers[$0.uri] }
-            poll.files.removeAll { membership.strangers[$0.uri] != nil }
+            notes = membership.notes + poll.files.compactMap { membership.strangers[$0.uri.bytewise] }
+            poll.files.removeAll { membership.strangers[$0.uri.bytewise] != nil }
         }
         var found = try ParquetAdapter(catalog: catalog, lakes: lakes).describe(table, poll, for: use, connection)
         found.fileNotes = notes
@@ -162,7 +162,7 @@ extension FilesAdapter {
             throw Self.severalTables(table, catalog)
         }
         let time = use.timeColumn.map(ColumnDefinition.folded)
-        let files = poll.files.filter { !text.strangers.contains($0.uri) }.map { file in
+        let files = poll.files.filter { !text.strangers.contains($0.uri.bytewise) }.map { file in
             var file = file
             file.rows = text.rows(of: file.uri)
             file.mark += MarkHash.of(text.interpretation(of: file.uri))

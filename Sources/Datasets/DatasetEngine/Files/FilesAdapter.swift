@@ -87,7 +87,7 @@ struct FilesAdapter: SourceAdapter {
     /// nil where the catalog names a folder.
     private func rootFile(_ connection: Connection) throws(LeibrixError) -> SourceFile? {
         guard SourceAdapters.isLocal(root) || DataFileName(root.fileName).format != nil,
-            var file = try SourceFiles.file(root, connection)
+            var file = try LoaderFiles(catalog, lakes, connection).file(root)
         else {
             try SourceAdapters.requireFolder(root, catalog)
             return nil

@@ -4,7 +4,7 @@ internal import Base
 internal import DuckDBKit
 internal import Platform
 
-struct FolderListing {
+struct FolderListing: Sendable {
     static let depthMax = 32
 
     let folder: String
@@ -27,6 +27,13 @@ struct FolderListing {
         } else {
             for file in try SourceFiles.matching(SQLText.pattern(folder) + "/**", lake.connection()) { add(file) }
         }
+        dropContentsOfTables()
+    }
+
+    /// This needs no connection, so many folders can be listed side by side.
+    init(below folder: String, _ bucket: BucketClient) throws(LeibrixError) {
+        (self.folder, includesHidden) = (folder, false)
+        try addLevels(of: bucket)
         dropContentsOfTables()
     }
 

@@ -1,5 +1,6 @@
 // Files with their sizes and times. At S3 these come with the listing, so a poll makes no request for each file.
 internal import Base
+internal import Catalog
 internal import Columnar
 internal import DuckDBKit
 internal import Platform
@@ -8,8 +9,12 @@ extension SourceFile {
     var name: String { uri.fileName }
     var isWorkbook: Bool { format == "xlsx" }
 
-    init(object uri: String, bytes: Int64, micros: Int64) {
-        self.init(uri: uri, bytes: bytes, mark: "\(uri)|\(bytes)|\(micros)", age: micros)
+    /// Stores keep times in whole seconds, so only the ETag tells two quick writes of one size apart. A listing and a
+    /// HEAD give the same mark, though they differ in the time's precision and in the tag's quotes.
+    init(object uri: String, bytes: Int64, micros: Int64, entityTag: String? = nil) {
+        let tag: String? = entityTag.flatMap { $0.isEmpty ? nil : $0.filter { $0 != "\"" } }
+        let version: String = tag.map { "\(micros / 1_000_000)|\($0)" } ?? "\(micros)"
+        self.init(uri: uri, bytes: bytes, mark: "\(uri.bytewise)|\(bytes)|\(version)", age: micros, entityTag: tag)
     }
 
     fileprivate init(_ path: String, _ status: Files.Status) {
@@ -55,7 +60,7 @@ extension SourceFiles {
     /// By path, each once: a store may repeat a key or a folder on its next page.
     static func ordered(_ files: [SourceFile]) -> [SourceFile] {
         var result: [SourceFile] = []
-        for file in files.sorted(by: { $0.uri < $1.uri })
+        for file in files.sorted(by: { $0.uri == $1.uri ? $0.mark < $1.mark : $0.uri < $1.uri })
         where result.last?.uri.utf8.elementsEqual(file.uri.utf8) != true {
             result.append(file)
         }

@@ -36,7 +36,7 @@ struct SparkStreamLog {
         }
         for line in lines.dropFirst() {
             let entry = try JSON.parse(utf8: Array(line))
-            guard let file = entry["path"]?.string.map(Place.unescaped) else { continue }
+            guard let file = entry["path"]?.string.map(PercentEncoding.lenientlyDecoded) else { continue }
             if entry["action"]?.string == "delete" { paths.remove(file) } else { paths.insert(file) }
         }
     }
@@ -54,7 +54,7 @@ struct SparkStreamLog {
         var kept = files.filter { !TenantPlaces.isBelow($0.uri, folder) || wanted.remove($0.uri) != nil }
         // These were committed after the listing.
         for path in wanted.sorted() {
-            guard let file = try SourceFiles.file(path, lake.connection()) else { throw SourceFiles.missing(path) }
+            guard let file = try lake.file(path) else { throw SourceFiles.missing(path) }
             kept.append(file)
         }
         return kept

@@ -12,7 +12,7 @@ struct JDBCSecrets: Sendable {
     init(_ catalog: CatalogSpec) {
         let url = catalog["uri"] ?? ""
         let found = [url, catalog["password"] ?? ""] + Self.parameters(of: url) + Self.logins(of: url)
-        secrets = Set(found + found.map(Place.unescaped)).filter { !$0.isEmpty }
+        secrets = Set(found + found.map(PercentEncoding.lenientlyDecoded)).filter { !$0.isEmpty }
             .sorted { $0.utf8.count > $1.utf8.count }
     }
 

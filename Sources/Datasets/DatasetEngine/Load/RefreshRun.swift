@@ -86,7 +86,9 @@ struct RefreshRun: Sendable {
         do throws(LeibrixError) {
             // A database's rows are compared instead, where one worker has them all.
             let isExact = SourceAdapters.make(catalog, engine.configuration).marksAreExact
-            let reloadsAll = isExact ? dataset.needsFullRefresh : isForced && dataset.spec.sharding != nil
+            let reloadsAll = dataset.needsFullRefresh || !isExact && isForced && dataset.spec.sharding != nil
+            // Loaders remember footers and manifests, which a full refresh must not rely on.
+            if dataset.needsFullRefresh { engine.loader.forget(tenant: key.tenant) }
             if try !load(dataset, loadID, reloadsAll: reloadsAll || isRedefined, &planned) {
                 // An epoch that was kept may hold what an older version misread.
                 _ = try load(dataset, loadID, reloadsAll: true, &planned)

@@ -6,6 +6,7 @@ internal import Columnar
 internal import DuckDBKit
 internal import Platform
 internal import ProcessLink
+internal import TextFiles
 
 struct LoadWork {
     let service: LoaderService
@@ -14,12 +15,16 @@ struct LoadWork {
     let table: [String]
     let connection: Connection
 
+    private var isFull: Bool { request["full"]?.bool == true }
+
     func run() throws(LeibrixError) -> JSON {
         guard let record = request["dataset"].flatMap({ DatasetRecord(json: $0) }), let nowMS = request["now_ms"]?.integer,
             let ready = request["ready"]?.all({ EpochRecord(json: $0) })
         else { throw LoaderService.unknown(request) }
+        if isFull { TextTable.forgetFiles() }
         let poll = try adapter.poll(
-            table, pinned: record.spec.snapshot, wanted: request["wanted"]?.string, last: record.polledMark, connection)
+            table, pinned: record.spec.snapshot, wanted: request["wanted"]?.string,
+            last: isFull ? nil : record.polledMark, connection)
         let renewal = CredentialRenewal(adapter, table, poll, service.database)
         defer { renewal?.stop() }
         if adapter.readsInTransaction { try connection.execute("BEGIN TRANSACTION READ ONLY") }
@@ -31,8 +36,8 @@ struct LoadWork {
         var planner = LoadPlanner(
             record: record, ready: ready, nowMS: nowMS, reloadsAll: request["all"]?.bool ?? false, dataDirectory: service.configuration.dataDirectory)
         planner.mayAppend = request["partial"]?.bool != true
-        planner.isFull = request["full"]?.bool == true
-        planner.trustsMarks = adapter.marksAreExact || request["forced"]?.bool != true && !planner.isFull
+        planner.usesWindow = ServerAdapter.hasSameStorage(poll.mark, as: record.polledMark)
+        planner.trustsMarks = adapter.marksAreExact || request["forced"]?.bool != true
         planner.followed = request["followed"]?.string.map { SpreadMark($0) }
         var plan = try planner.plan(found, connection)
         try service.link.send(["plan": plan.outline.json])
@@ -82,7 +87,7 @@ struct LoadWork {
             return try check.violation(inSegments: kept + files.values.joined().map(\.path))
         }
         // Epochs move in and out of memory at a snapshot that has been validated.
-        if adapter.marksAreExact, record.polledMark == plan.table.mark { return nil }
+        if adapter.marksAreExact, !isFull, record.polledMark == plan.table.mark { return nil }
         return try check.violation(atSourceOf: plan, spec, connection)
     }
 

@@ -140,8 +140,8 @@ final class LoaderDatabase: Sendable {
 
     func prepare(_ connection: Connection, for adapter: any SourceAdapter, table: [String]) throws(LeibrixError) {
         try lakes.load(adapter.extensions, for: adapter.catalog, connection)
-        // A REST catalog's store is reached only when a table is described.
-        if adapter.catalog.isLake, !adapter.catalog.isREST {
+        // The store of a REST catalog or a metastore is known only once a table is.
+        if adapter.catalog.isLake, !(adapter is any VendingAdapter) {
             try ObjectStore(adapter.catalog, lakes).install(connection)
         }
         do throws(LeibrixError) {

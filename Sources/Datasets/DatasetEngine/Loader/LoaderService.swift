@@ -92,6 +92,10 @@ final class LoaderService: Sendable {
                 if isProbe, try BucketProbe.run(catalog, LoaderFiles(catalog, database.lakes, connection)) {
                     return [:]
                 }
+                if isProbe, let named = adapter as? MetastoreAdapter {
+                    try named.probe()
+                    return [:]
+                }
                 if let files = adapter as? FilesAdapter { return try files.listingMessage(in: table, connection) }
                 // A principal that may list nothing has a use for its catalog all the same.
                 let rest = isProbe ? adapter as? RESTAdapter : nil

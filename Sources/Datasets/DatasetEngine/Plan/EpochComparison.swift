@@ -1,5 +1,5 @@
 // A database tells at best that its table changed, not where. An epoch that still has as many rows is compared with the
-// source, by the sum of a 64-bit hash of each row, and kept if they are equal: with its rollups, indexes and cached partials.
+// source, by its `RowDigest`, and kept if they are equal: with its rollups, indexes and cached partials.
 internal import Base
 internal import Catalog
 internal import ColumnStore
@@ -18,7 +18,7 @@ struct EpochComparison {
                 ?? false
         }
         guard !candidates.isEmpty else { return }
-        let (digest, filled) = (Self.digest(columns), candidates.filter { $0.expected.rows > 0 })
+        let (digest, filled) = (RowDigest().sql(columns), candidates.filter { $0.expected.rows > 0 })
         var atSource: [Int64: Value] = [:]
         if !filled.isEmpty {
             for row in try connection.rows("SELECT __lbx_key, \(digest) FROM (\(try plan.query(filled))) GROUP BY 1") {
@@ -54,17 +54,6 @@ struct EpochComparison {
         try relations.publish([
             .put(schema: "public", name: "rows", RelationSnapshot(columns: columns, rowGroups: groups))
         ])
-    }
-
-    /// `hash` is the same for values that compare as equal, such as 0 and -0, or a day and 24 hours.
-    private static func digest(_ columns: [ColumnDefinition]) -> String {
-        let cells = columns.map { column -> String in
-            let name = sqlIdentifier(column.name)
-            if [.real, .double].contains(column.type.base) { return "\(name), signbit(\(name))" }
-            return column.isIndexable ? name : "CAST(\(name) AS VARCHAR)"
-        }
-        // The outer hash mixes the last column, which the inner one only adds.
-        return "sum(hash(hash(\(cells.joined(separator: ", ")))))::VARCHAR"
     }
 }
 

@@ -16,8 +16,8 @@ struct LoadPlanner {
     var mayAppend = true
     /// False where an equal mark does not prove that the source's rows are the same.
     var trustsMarks = true
-    /// Disregard the dataset's refresh window.
-    var isFull = false
+    /// False where the periods before the dataset's refresh window must be compared too.
+    var usesWindow: Bool = true
     /// The state of a spread dataset that another worker has loaded. At that snapshot its window is this one's too.
     var followed: SpreadMark?
 
@@ -64,7 +64,7 @@ struct LoadPlanner {
 
     /// Where the refresh window begins, by the newest rows that are served; nil where every period is read.
     private var recentMS: Int64? {
-        guard let window = spec.selection.refreshWindow, !isFull, !reloadsAll,
+        guard let window = spec.selection.refreshWindow, usesWindow, !reloadsAll,
             let newest = ready.filter({ $0.rows > 0 }).compactMap({ $0.range?.endMS }).max()
         else { return nil }
         return Self.cutoff(window, granularity: spec.granularity, newestEndMS: newest, nowMS: nowMS)

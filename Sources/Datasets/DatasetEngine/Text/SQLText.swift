@@ -24,29 +24,10 @@ enum SQLText {
 
     static func pattern(_ path: String) -> String {
         guard path.utf8.contains(where: { $0 == UInt8(ascii: "*") || $0 == UInt8(ascii: "?") || $0 == UInt8(ascii: "[") }) else { return path }
+        // DuckDB takes these paths as they are: see live_secrets.hpp and blob_scheme.hpp.
+        let isS3: Bool = [.s3, .gcs].contains(ObjectStore.Kind(uri: path))
+        let isLiteral: Bool = isS3 ? path.utf8.contains(where: "?\\".utf8.contains) : path.hasPrefix("wasb")
+        if isLiteral { return path }
         return path.map { "*?[".contains($0) ? "[\($0)]" : String($0) }.joined()
-    }
-}
-
-/// A 64-bit hash that is the same on every machine (FNV-1a), as 16 hexadecimal digits: for marks, not for security.
-struct MarkHash {
-    private var hash: UInt64 = 0xCBF2_9CE4_8422_2325
-
-    mutating func add(_ text: String) {
-        for byte in text.utf8 { mix(byte) }
-        mix(0xFF)
-    }
-
-    private mutating func mix(_ byte: UInt8) { hash = (hash ^ UInt64(byte)) &* 0x0000_0100_0000_01B3 }
-
-    var text: String {
-        let digits = String(hash, radix: 16)
-        return String(repeating: "0", count: 16 - digits.count) + digits
-    }
-
-    static func of(_ texts: [String]) -> String {
-        var hash = MarkHash()
-        for text in texts { hash.add(text) }
-        return hash.text
     }
 }

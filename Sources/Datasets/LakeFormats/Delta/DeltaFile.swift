@@ -26,7 +26,7 @@ package struct DeltaFile: Sendable {
 
     /// The path as files are named: whole, and without escapes.
     package func location(in folder: String) -> String {
-        let name = Place.unescaped(path)
+        let name = PercentEncoding.lenientlyDecoded(path)
         return Place.isWhole(name) ? name : "\(folder)/\(name)"
     }
 
@@ -43,7 +43,7 @@ extension DeltaFile {
         let offset = Int(vector["offset"]?.integer ?? 1)
         switch vector["storageType"]?.string {
         case "i": return .inline(try z85(text[...]))
-        case "p": return .file(Place.unescaped(text), offset: offset)
+        case "p": return .file(PercentEncoding.lenientlyDecoded(text), offset: offset)
         default:
             let digits = try z85(text.suffix(20)).enumerated().map {
                 ([4, 6, 8, 10].contains($0) ? "-" : "") + String(Int($1) + 256, radix: 16).dropFirst()

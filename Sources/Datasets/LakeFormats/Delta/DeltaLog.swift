@@ -62,7 +62,7 @@ package struct DeltaLog {
         }
         state.apply(actions)
         // Sidecars hold only the actions on files.
-        let sidecars = actions.compactMap { $0["sidecar"]?["path"]?.string }.map(Place.unescaped)
+        let sidecars = actions.compactMap { $0["sidecar"]?["path"]?.string }.map(PercentEncoding.lenientlyDecoded)
         if !sidecars.isEmpty, !kinds.isDisjoint(with: [.add, .remove]) {
             let paths = sidecars.map { $0.contains("/") ? $0 : "\(folder)/_sidecars/\($0)" }
             state.apply(try rows(paths, names, actionsMax))

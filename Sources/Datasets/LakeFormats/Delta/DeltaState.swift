@@ -1,4 +1,5 @@
 package import Base
+internal import Catalog
 
 /// The actions that are in force at a version ("Action Reconciliation" of the Delta protocol).
 package struct DeltaState {
@@ -42,6 +43,13 @@ package struct DeltaState {
         }
     }
 
+    /// Whether a catalog decides on the table's commits, so that the log may lack the newest ones.
+    package var isCatalogManaged: Bool {
+        let features: [JSON] = requirements["readerFeatures"]?.array ?? []
+        return features.contains("catalogManaged") || features.contains("catalogOwned-preview")
+            || metadata["configuration"]?["delta.coordinatedCommits.commitCoordinator-preview"]?.string != nil
+    }
+
     package func transactionVersion(of application: String) -> Int64? {
         others["txn " + application]?["txn"]?["version"]?.integer
     }
@@ -76,7 +84,7 @@ package struct DeltaState {
     }
 
     private static func key(_ file: JSON) -> String {
-        let (path, vector) = (file["path"]?.string ?? "", file["deletionVector"])
+        let (path, vector) = (file["path"]?.string?.bytewise ?? "", file["deletionVector"])
         guard let place = vector?["pathOrInlineDv"]?.string else { return path + "|" }
         return "\(path)|\(place)@\(vector?["offset"]?.integer ?? 0)"
     }

@@ -115,7 +115,7 @@ package final class IcebergRESTClient: Sendable {
 
     package func hasView(_ view: [String]) -> Bool {
         guard let tables = try? tablesPath(view.dropLast()) else { return false }
-        let path = String(tables.dropLast("tables".count)) + "views/" + HTTPService.escaped(view.last ?? "")
+        let path = String(tables.dropLast("tables".count)) + "views/" + PercentEncoding.encoded(view.last ?? "")
         return (try? transport.request(path))?["metadata"]?["view-uuid"]?.string != nil
     }
 
@@ -146,24 +146,26 @@ package final class IcebergRESTClient: Sendable {
         if let known = routes.withLock({ $0 }) { return known }
         let config = try transport.request("/v1/config", query: warehouse.map { ["warehouse": $0] } ?? [:])
         func value(_ name: String) -> String? { (config?["overrides"]?[name] ?? config?["defaults"]?[name])?.string }
-        let prefix = HTTPService.escaped(value("prefix") ?? "", keeping: "/%")
+        let prefix = PercentEncoding.encoded(value("prefix") ?? "", keeping: "/%")
         let storage = ((config?["defaults"] ?? [:]).merging(config?["overrides"] ?? [:]).members ?? []).filter {
             Self.addressSettings.contains($0.name) || !hasOwnKeys && $0.name.hasPrefix("s3.")
         }
         let found = Routes(
             root: prefix.isEmpty ? "/v1" : "/v1/" + prefix,
-            separator: Place.unescaped(value("namespace-separator") ?? "%1F"), storage: .object(storage))
+            separator: PercentEncoding.lenientlyDecoded(value("namespace-separator") ?? "%1F"),
+            storage: .object(storage))
         routes.withLock { $0 = found }
         return found
     }
 
     private func tablesPath(_ namespace: [String]) throws(LeibrixError) -> String {
         let routes = try configured()
-        return "\(routes.root)/namespaces/\(HTTPService.escaped(namespace.joined(separator: routes.separator)))/tables"
+        return
+            "\(routes.root)/namespaces/\(PercentEncoding.encoded(namespace.joined(separator: routes.separator)))/tables"
     }
 
     private func path(of table: [String]) throws(LeibrixError) -> String {
-        try tablesPath(table.dropLast()) + "/" + HTTPService.escaped(table.last ?? "")
+        try tablesPath(table.dropLast()) + "/" + PercentEncoding.encoded(table.last ?? "")
     }
 
     /// A list's items from all of its pages. A namespace that was dropped meanwhile has none. nil: forbidden.

@@ -1,16 +1,16 @@
 internal import AWSSigning
-internal import Base
-internal import HTTPClient
-internal import Platform
+package import Base
+package import HTTPClient
+package import Platform
 
 /// Sends a REST catalog's requests: signs in, follows redirects, and repeats reads that a busy server turns away.
-final class RESTTransport: Sendable {
+package final class RESTTransport: Sendable {
     private enum Authorization {
         case none
         case bearer(String)
         /// OAuth 2's client credentials grant. `logins` are the id and secret for HTTP Basic: form-encoded as RFC 6749
-        /// says, then as they are, for servers that do not decode them.
-        case oauth(server: String, logins: [String], scope: String)
+        /// says, then as they are, for servers that do not decode them. A secret without an id is in the `form` instead.
+        case oauth(server: String, logins: [String], form: [String: String])
         case aws(AWSSigner)
     }
 
@@ -21,6 +21,8 @@ final class RESTTransport: Sendable {
     private static let reconnectNanos: UInt64 = 4_000_000_000
     private static let busyStatuses = [408, 429, 500, 502, 503, 504]
 
+    /// What errors call the server.
+    private let title: String
     private let service: HTTPService
     private let authorization: Authorization
     private let environment: HTTPEnvironment
@@ -28,7 +30,11 @@ final class RESTTransport: Sendable {
     private let connections = HTTPConnections()
     private let granted = Lock<(token: String, untilNanos: UInt64)?>(nil)
 
-    init(_ settings: [String: String], _ environment: HTTPEnvironment, _ clock: Clock) throws(LeibrixError) {
+    package init(
+        _ settings: [String: String], _ environment: HTTPEnvironment, _ clock: Clock,
+        title: String = "the Iceberg catalog"
+    ) throws(LeibrixError) {
+        self.title = title
         (service, self.environment, self.clock) = (try HTTPService(settings["uri"] ?? ""), environment, clock)
         if let name = settings["sigv4_service"] {
             authorization = .aws(
@@ -36,12 +42,22 @@ final class RESTTransport: Sendable {
                     service: name, region: settings["region"] ?? "", key: settings["key"] ?? "",
                     secret: settings["secret"] ?? "",
                     sessionToken: settings["session_token"].flatMap { $0.isEmpty ? nil : $0 }))
-        } else if let id = settings["client_id"], let secret = settings["client_secret"] {
-            let (encoded, plain) = ("\(HTTPService.escaped(id)):\(HTTPService.escaped(secret))", "\(id):\(secret)")
+        } else if let secret = settings["client_secret"], settings["client_id"] != nil || settings["token"] == nil {
+            var form: [String: String] = [
+                "grant_type": "client_credentials", "scope": settings["oauth2_scope"] ?? "PRINCIPAL_ROLE:ALL",
+            ]
+            var logins: [String] = []
+            if let id = settings["client_id"] {
+                let (encoded, plain) = (
+                    "\(PercentEncoding.encoded(id)):\(PercentEncoding.encoded(secret))", "\(id):\(secret)"
+                )
+                logins = (encoded == plain ? [plain] : [encoded, plain]).map { Base64.encode(Array($0.utf8)) }
+            } else {
+                form["client_secret"] = secret
+            }
             authorization = .oauth(
                 server: settings["oauth2_server_uri"] ?? service.origin + service.basePath + "/v1/oauth/tokens",
-                logins: (encoded == plain ? [plain] : [encoded, plain]).map { Base64.encode(Array($0.utf8)) },
-                scope: settings["oauth2_scope"] ?? "PRINCIPAL_ROLE:ALL")
+                logins: logins, form: form)
         } else {
             authorization = settings["token"].map(Authorization.bearer) ?? .none
         }
@@ -55,36 +71,48 @@ final class RESTTransport: Sendable {
         return response.status == 200 ? try JSON.parse(utf8: response.body) : .none
     }
 
-    /// The same, for the status 200 and those in `expecting`.
-    func response(
-        _ path: String, query: [String: String] = [:], fields: [String] = [], post: JSON = .null, expecting: [Int]
+    /// The same, for the status 200 and those in `expecting`. A POST that `isRead` changes nothing, and may be
+    /// repeated. `operation` names one of an AWS service that speaks JSON.
+    package func response(
+        _ path: String, query: [String: String] = [:], fields: [String] = [], post: JSON = .null, isRead: Bool = false,
+        operation: String? = nil, expecting: [Int]
     ) throws(LeibrixError) -> HTTPService.Response {
         let (method, body) = post.isNull ? ("GET", []) : ("POST", Array(post.text().utf8))
         let query = AWSSigner.query(query)
         let target = service.origin + service.basePath + path + (query.isEmpty ? "" : "?" + query)
         // A commit that got no clear answer may have happened, so only its caller can repeat it.
-        var (pauses, hasRenewed) = (post.isNull ? Self.retryPausesMS[...] : [], false)
+        let isRead: Bool = isRead || post.isNull
+        let type: String = operation == nil ? "application/json" : "application/x-amz-json-1.1"
+        var (pauses, hasRenewed) = (isRead ? Self.retryPausesMS[...] : [], false)
         while true {
-            let response = try send(method, target, fields + ["Content-Type: application/json"], body) {
-                (path, query) throws(LeibrixError) in try credentials(method, path, query, body)
+            let response = try send(method, target, fields + ["Content-Type: " + type], body, isRead: isRead) {
+                (path, query) throws(LeibrixError) in try credentials(method, path, query, body, operation)
             }
-            if response.status == 200 || expecting.contains(response.status) { return response }
+            let isThrottled: Bool = response.status == 400 && Self.errorType(of: response) == "ThrottlingException"
+            if response.status == 200 || expecting.contains(response.status) && !isThrottled { return response }
             if case .oauth = authorization, [401, 419].contains(response.status), !hasRenewed {
                 granted.withLock { $0 = nil }
                 hasRenewed = true
-            } else if Self.busyStatuses.contains(response.status), let pause = pauses.popFirst(),
+            } else if isThrottled || Self.busyStatuses.contains(response.status), let pause = pauses.popFirst(),
                 case let asked = response.retryAfterSeconds ?? 0, asked <= Self.retryAfterSecondsMax
             {
                 Pause.milliseconds(max(pause, max(asked, 0) * 1_000))
             } else {
-                throw Self.refusal("the Iceberg catalog", response)
+                throw Self.refusal(title, response)
             }
         }
     }
 
-    private static func refusal(_ server: String, _ response: HTTPService.Response) -> LeibrixError {
+    /// The name of an AWS service's error, without its namespace.
+    package static func errorType(of response: HTTPService.Response) -> String? {
+        (try? JSON.parse(utf8: response.body))?["__type"]?.string?.parts(between: "#").last
+    }
+
+    package static func refusal(_ server: String, _ response: HTTPService.Response) -> LeibrixError {
         let body = try? JSON.parse(utf8: response.body)
-        let reason = (body?["error"]?["message"] ?? body?["error"] ?? body?["message"])?.string ?? ""
+        let reason =
+            [body?["error"]?["message"], body?["error"], body?["message"], body?["Message"], body?["__type"]].compactMap
+        { $0?.string }.first ?? ""
         return LeibrixError(
             .sourceUnavailable, "\(server) answered \(response.status) \(reason.prefix(500))",
             hint: "Check the address, the credentials, and that the namespace exists.")
@@ -92,8 +120,8 @@ final class RESTTransport: Sendable {
 
     /// Credentials go only to the first address's origin, whatever it redirects to.
     private func send(
-        _ method: String, _ address: String, _ fields: [String], _ body: [UInt8],
-        credentials: (_ path: String, _ query: String) throws(LeibrixError) -> [String]
+        _ method: String, _ address: String, _ fields: [String], _ body: [UInt8], isRead: Bool = false,
+        hasSecretBody: Bool = false, credentials: (_ path: String, _ query: String) throws(LeibrixError) -> [String]
     ) throws(LeibrixError) -> HTTPService.Response {
         var (address, home) = (address, String?.none)
         for _ in 0...Self.redirectsMax {
@@ -101,26 +129,31 @@ final class RESTTransport: Sendable {
             let server = try HTTPService(pieces.prefix(3).joined(separator: "/"))
             let target = "/" + (pieces.dropFirst(3).first ?? "")
             home = home ?? server.origin
+            guard server.origin == home || !hasSecretBody else {
+                throw LeibrixError(
+                    .sourceUnavailable, "the OAuth server redirects to \(server.origin), where the secret is not sent",
+                    hint: "If it is meant for that server, name it in oauth2_server_uri.")
+            }
             let path = String(target.prefix { $0 != "?" })
             let own = server.origin == home ? try credentials(path, String(target.dropFirst(path.count + 1))) : []
-            let response = try exchange(server, method, target, fields + own, body)
+            let response = try exchange(server, method, target, fields + own, body, isRead: isRead)
             let statuses = method == "GET" ? [301, 302, 303, 307, 308] : [307, 308]
             guard statuses.contains(response.status), let location = response.location else { return response }
             address = location.hasPrefix("/") ? server.origin + location : location
         }
         throw LeibrixError(
-            .sourceUnavailable, "the Iceberg catalog redirects more than \(Self.redirectsMax) times",
+            .sourceUnavailable, "\(title) redirects more than \(Self.redirectsMax) times",
             hint: "Check its address.")
     }
 
     /// A read is repeated when its connection breaks. Anything else gets a new connection, since libcurl sends a request
     /// again when a kept one turns out to be closed.
     private func exchange(
-        _ server: HTTPService, _ method: String, _ target: String, _ fields: [String], _ body: [UInt8]
+        _ server: HTTPService, _ method: String, _ target: String, _ fields: [String], _ body: [UInt8], isRead: Bool
     )
         throws(LeibrixError) -> HTTPService.Response
     {
-        let (isRead, begun) = (method == "GET", clock.monotonicNanos())
+        let begun: UInt64 = clock.monotonicNanos()
         var pauses = isRead ? Self.retryPausesMS[...] : []
         while true {
             do throws(LeibrixError) {
@@ -135,26 +168,30 @@ final class RESTTransport: Sendable {
         }
     }
 
-    private func credentials(_ method: String, _ path: String, _ query: String, _ body: [UInt8]) throws(LeibrixError)
+    private func credentials(_ method: String, _ path: String, _ query: String, _ body: [UInt8], _ operation: String?)
+        throws(LeibrixError)
         -> [String]
     {
         switch authorization {
         case .none: []
         case .bearer(let token): ["Authorization: Bearer " + token]
-        case .oauth(let server, let logins, let scope): ["Authorization: Bearer " + (try token(server, logins, scope))]
-        case .aws(let signer): signer.fields(method, host: service.hostField, path: path, query: query, body: body)
+        case .oauth(let server, let logins, let form): ["Authorization: Bearer " + (try token(server, logins, form))]
+        case .aws(let signer):
+            signer.fields(method, host: service.hostField, path: path, query: query, body: body, operation: operation)
         }
     }
 
-    private func token(_ server: String, _ logins: [String], _ scope: String) throws(LeibrixError) -> String {
+    private func token(_ server: String, _ logins: [String], _ form: [String: String]) throws(LeibrixError) -> String {
         let now = clock.monotonicNanos()
         if let known = granted.withLock({ $0 }), now < known.untilNanos { return known.token }
-        let form = Array(AWSSigner.query(["grant_type": "client_credentials", "scope": scope]).utf8)
-        let response = try send("POST", server, ["Content-Type: application/x-www-form-urlencoded"], form) { _, _ in
-            ["Authorization: Basic " + logins[0]]
+        let body: [UInt8] = Array(AWSSigner.query(form).utf8)
+        let response = try send(
+            "POST", server, ["Content-Type: application/x-www-form-urlencoded"], body, hasSecretBody: logins.isEmpty
+        ) { _, _ in
+            logins.prefix(1).map { "Authorization: Basic " + $0 }
         }
         if [400, 401].contains(response.status), logins.count > 1 {
-            return try token(server, Array(logins.dropFirst()), scope)
+            return try token(server, Array(logins.dropFirst()), form)
         }
         let grant = try? JSON.parse(utf8: response.body)
         guard response.status == 200, let token = grant?["access_token"]?.string else {

@@ -12,6 +12,8 @@ struct FileProfile: Sendable {
 
     private static let cache = Lock<(profiles: [Key: FileProfile], columns: Int)>(([:], 0))
 
+    static func forgetAll() { cache.withLock { $0 = ([:], 0) } }
+
     let file: TextFile
     let layout: FileLayout
     /// The file's own columns, then those of its partition folders.
@@ -145,7 +147,7 @@ struct FileProfile: Sendable {
             guard !names.contains(where: { ColumnDefinition.folded($0) == name }) else { continue }
             let written = String(folder.dropFirst(key.count + 1))
             let isNull = written.uppercased() == "NULL" || written == "__HIVE_DEFAULT_PARTITION__"
-            partitions.append(isNull ? "" : Place.unescaped(written))
+            partitions.append(isNull ? "" : PercentEncoding.lenientlyDecoded(written))
             var column = ColumnProfile()
             column.add(partitions.cells[partitions.cells.count - 1], in: partitions.bytes, line: 0, context)
             names.append(name)

@@ -45,7 +45,7 @@ struct TableFiles {
             }
             leaveOut(FileNote(.leftOut, cause, file: page.file.path))
         }
-        profiles.removeAll { $0.names.isEmpty || strangers.contains($0.file.path) }
+        profiles.removeAll { $0.names.isEmpty || strangers.contains($0.file.path.bytewise) }
         dropRowless(&profiles)
         nameKeys(&profiles)
         profiles.alignRepeatedNames(with: served)
@@ -55,7 +55,11 @@ struct TableFiles {
             given)
         notes += membership.notes
         for profile in profiles {
-            if let note = membership.strangers[profile.file.path] { leaveOut(note) } else { members.append(profile) }
+            if let note = membership.strangers[profile.file.path.bytewise] {
+                leaveOut(note)
+            } else {
+                members.append(profile)
+            }
         }
         isDivided = membership.isDivided
         // Parts without a header differ in what was taken for one.
@@ -71,7 +75,7 @@ struct TableFiles {
     }
 
     private mutating func leaveOut(_ note: FileNote) {
-        strangers.insert(note.file ?? "")
+        strangers.insert(note.file?.bytewise ?? "")
         notes.append(note)
     }
 

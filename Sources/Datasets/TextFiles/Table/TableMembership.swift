@@ -102,7 +102,7 @@ public struct TableMembership {
         }
         isDivided = served.columns.isEmpty && !left.isEmpty && !(kept.allSatisfy(\.isPart) && kept.count >= left.count)
         for file in left {
-            strangers[file.path] = FileNote(
+            strangers[file.path.bytewise] = FileNote(
                 .leftOut, "its name and columns do not fit the table's other files", file: file.path,
                 option: "union_files = true")
         }

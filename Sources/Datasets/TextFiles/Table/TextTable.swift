@@ -9,7 +9,7 @@ public final class TextTable: Sendable {
     public let columns: [ColumnDefinition]
     /// What was guessed, skipped and left out.
     public let notes: [FileNote]
-    /// Paths of the files that do not belong to the table.
+    /// The `bytewise` paths of the files that do not belong to the table.
     public let strangers: Set<String>
 
     /// By path.
@@ -38,22 +38,28 @@ public final class TextTable: Sendable {
         columns = schema.columns
         notes = found.notes + schema.notes
         strangers = found.strangers
-        readings = Dictionary(schema.readings.map { ($0.profile.file.path, $0) }) { first, _ in first }
+        readings = Dictionary(schema.readings.map { ($0.profile.file.path.bytewise, $0) }) { first, _ in first }
         self.context = context
         self.scratch = scratch
         self.connection = connection
     }
 
-    public func rows(of path: String) -> Int64 { readings[path]?.profile.rows ?? 0 }
+    /// Makes this process read every file again, whatever its version says.
+    package static func forgetFiles() {
+        FileProfile.forgetAll()
+        Workbook.forgetAll()
+    }
+
+    public func rows(of path: String) -> Int64 { readings[path.bytewise]?.profile.rows ?? 0 }
 
     /// Folded names of the columns that a file has from its folders alone.
     public func partitions(of path: String) -> [String] {
-        readings[path].map { Array($0.profile.names[$0.profile.ownCount...]) } ?? []
+        readings[path.bytewise].map { Array($0.profile.names[$0.profile.ownCount...]) } ?? []
     }
 
     /// Changes when a file is read differently, which another file's values may cause.
     public func interpretation(of path: String) -> [String] {
-        guard let reading = readings[path] else { return [] }
+        guard let reading = readings[path.bytewise] else { return [] }
         let sheet = reading.profile.file.format == .workbook ? [reading.profile.file.sheet] : []
         return [reading.profile.layout.options.fingerprint] + sheet + reading.profile.names
             + reading.rules.map { "\($0.hasDecimalComma ? "," : ".")\($0.order.rawValue)" }
@@ -62,7 +68,7 @@ public final class TextTable: Sendable {
     /// A FROM item with the rows of some of the files.
     public func relation(_ paths: [String]) throws(LeibrixError) -> String {
         var (direct, copied): ([DirectScan: [String]], [String]) = ([:], [])
-        for case let reading? in paths.map({ readings[$0] }) where reading.profile.rows > 0 {
+        for case let reading? in paths.map({ readings[$0.bytewise] }) where reading.profile.rows > 0 {
             if let scan = DirectScan(reading, columns) {
                 direct[scan, default: []].append(reading.profile.file.pattern)
             } else {
@@ -79,15 +85,15 @@ public final class TextTable: Sendable {
     }
 
     private func copy(_ paths: [String]) throws(LeibrixError) -> String {
-        if let known = copies.withLock({ $0[paths] }) { return known }
+        if let known = copies.withLock({ $0[paths.map(\.bytewise)] }) { return known }
         var copy = try RowCopy(to: "\(scratch)/\(Random.integer(UInt64.self)).csv", columns, context)
-        for case let reading? in paths.map({ readings[$0] }) {
+        for case let reading? in paths.map({ readings[$0.bytewise] }) {
             do throws(LeibrixError) { try copy.add(reading, connection) } catch {
                 throw error.located(in: reading.profile.file.path)
             }
         }
         let query = try copy.finish()
-        copies.withLock { $0[paths] = query }
+        copies.withLock { $0[paths.map(\.bytewise)] = query }
         return query
     }
 

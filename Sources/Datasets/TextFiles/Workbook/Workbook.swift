@@ -16,6 +16,8 @@ public struct Workbook {
     /// A sheet with more different texts than this is taken to have one that is not blank.
     private static let blankTextsMax = 8
 
+    static func forgetAll() { sheetNames.withLock { $0 = [:] } }
+
     private let archive: WorkbookArchive
     private let links: [WorkbookArchive.Relationship]
     private var sheets: [(name: String, part: String)] = []

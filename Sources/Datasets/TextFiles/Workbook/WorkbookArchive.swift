@@ -75,7 +75,9 @@ final class WorkbookArchive {
         return steps.joined(separator: "/")
     }
 
-    private static func key(_ path: String) -> String { Place.unescaped(normalized(path)).lowercased() }
+    private static func key(_ path: String) -> String {
+        PercentEncoding.lenientlyDecoded(normalized(path)).lowercased()
+    }
 }
 
 /// libzip asks for a few kilobytes at a time, and each read of an object is a request.

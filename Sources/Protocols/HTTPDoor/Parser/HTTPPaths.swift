@@ -1,4 +1,4 @@
-internal import Publishing
+internal import Base
 
 /// The paths that are not answered at once from the process's state.
 enum HTTPPaths {

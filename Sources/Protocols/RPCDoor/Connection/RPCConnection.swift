@@ -208,14 +208,6 @@ final class RPCConnection {
 
     /// Percent-encoded, as the protocol wants it.
     private static func escaped(_ text: String) -> String {
-        var out = ""
-        for byte in text.utf8.prefix(4_096) {
-            if (0x20...0x7E).contains(byte), byte != UInt8(ascii: "%") {
-                out.unicodeScalars.append(Unicode.Scalar(byte))
-            } else {
-                out += "%" + (byte < 16 ? "0" : "") + String(byte, radix: 16, uppercase: true)
-            }
-        }
-        return out
+        PercentEncoding.encoded(text.utf8.prefix(4_096)) { (0x20...0x7E).contains($0) && $0 != UInt8(ascii: "%") }
     }
 }

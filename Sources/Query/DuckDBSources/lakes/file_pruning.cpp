@@ -80,6 +80,8 @@ void lbx_file_pruning_install(duckdb_connection connection) {
 	OptimizerExtension::Register(DBConfig::GetConfig(lbx::ContextOf(connection)), std::move(extension));
 	// Every instance that reads a lake comes through here once.
 	SecretManager::Get(lbx::ContextOf(connection)).LoadSecretStorage(duckdb::make_uniq<LiveSecrets>());
+	auto &files = *DBConfig::GetConfig(lbx::ContextOf(connection)).file_system;
+	files.RegisterSubSystem(duckdb::make_uniq<BlobScheme>(files));
 }
 
 void lbx_file_pruning_add(duckdb_connection connection, const char *path, const char *column, int64_t low,

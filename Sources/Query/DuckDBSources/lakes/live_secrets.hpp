@@ -1,6 +1,7 @@
 // DuckDB keeps secrets in its catalog, so a statement sees them as they were when it began, and fails when those keys
 // expire. Secrets that are created IN lbx_live belong to no transaction: each file is opened with the newest.
 #pragma once
+#include "../../DuckDBSources/lakes/blob_scheme.hpp"
 #include "duckdb/main/secret/secret_manager.hpp"
 #include "duckdb/main/secret/secret_storage.hpp"
 
@@ -44,6 +45,13 @@ public:
 			if (StringUtil::CIEquals(entry.second->secret->GetType(), type)) {
 				best = SelectBestMatch(*entry.second, path, tie_break_offset, best);
 			}
+		}
+		// httpfs takes "?" for the start of options and "\" for a pattern, and has no escape for them. Its
+		// compatibility mode reads a key as it is, but turns listing off, so only such paths get it.
+		if (best.HasMatch() && path.find_first_of("?\\") != string::npos) {
+			auto literal = make_uniq<KeyValueSecret>(static_cast<const KeyValueSecret &>(best.GetSecret()));
+			literal->secret_map["s3_url_compatibility_mode"] = Value::BOOLEAN(true);
+			best.secret_entry->secret = std::move(literal);
 		}
 		return best;
 	}

@@ -3,12 +3,19 @@ internal import Columnar
 
 extension CatalogSpec {
     /// Whether its tables are files in a folder or an object store.
-    public var isLake: Bool { [.iceberg, .delta, .parquet, .files, .ducklake].contains(type) }
+    public var isLake: Bool { [.iceberg, .delta, .parquet, .files, .ducklake, .unity, .glue].contains(type) }
     public var isREST: Bool { type == .iceberg && self["uri"]?.hasPrefix("http") == true }
     /// Of a lake whose tables are listed in PostgreSQL: that database's URI.
     package var metadataDatabase: String? { isLake ? secrets["uri"] : nil }
     /// Whether it signs with the server's own AWS identity.
     public var usesCredentialChain: Bool { options["credential_chain"] == "true" }
+
+    /// Where a catalog of type glue sends its requests.
+    package var glueAddress: String { self["uri"] ?? Self.awsAddress(of: "glue", region: self["region"] ?? "") }
+
+    package static func awsAddress(of service: String, region: String) -> String {
+        "https://\(service).\(region).amazonaws.com" + (region.hasPrefix("cn-") ? ".cn" : "")
+    }
 
     /// This catalog with what ALTER CATALOG … SET (…) asks for. A NULL removes an option.
     public func altered(by changes: [SpecOption]) throws(LeibrixError) -> CatalogSpec {
@@ -48,9 +55,10 @@ extension CatalogSpec {
         let needs = [
             ("credential_chain", !usesCredentialChain || self["key"] == nil, "a catalog without \"key\""),
             ("profile", usesCredentialChain, "credential_chain = true"),
-            ("oauth2_scope", self["client_id"] != nil, "\"client_id\""),
+            ("oauth2_scope", self["client_id"] != nil || self["client_secret"] != nil, "\"client_secret\""),
             ("sigv4_service", isREST && canSign, "a REST catalog, \"region\", and keys or credential_chain = true"),
-            ("access_delegation", isREST, "a REST catalog"), ("nested_namespaces", isREST, "a REST catalog"),
+            ("access_delegation", isREST || type == .unity, "a REST catalog"),
+            ("nested_namespaces", isREST, "a REST catalog"),
             ("account", hasAzureSecret, "either \"account_key\" or \"sas_token\""),
             ("account_key", self["account"] != nil, "\"account\""),
             ("sas_token", self["account"] != nil, "\"account\""),

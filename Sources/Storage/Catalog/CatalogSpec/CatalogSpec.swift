@@ -3,7 +3,7 @@ internal import Columnar
 
 /// Where a catalog's tables lie. MySQL and StarRocks speak one protocol and share an adapter.
 public enum CatalogType: String, Sendable, Hashable, CaseIterable {
-    case iceberg, delta, parquet, files, postgres, mysql, starrocks, flightsql, trino, jdbc, ducklake
+    case iceberg, delta, parquet, files, postgres, mysql, starrocks, flightsql, trino, jdbc, ducklake, unity, glue
 }
 
 /// A named source of tables, as CREATE CATALOG made it.
@@ -55,6 +55,16 @@ extension CatalogSpec {
         case .iceberg: return [("uri", true, false), ("catalog_name", false, false)] + rest + objectStore
         case .ducklake:
             return [("uri", true, false), ("metadata_schema", false, false), ("data_path", false, false)] + objectStore
+        case .unity:
+            let login: [KnownOption] = rest.filter {
+                !["warehouse", "sigv4_service", "nested_namespaces"].contains($0.name)
+            }
+            return [("uri", true, false), ("catalog_name", false, false)] + login + objectStore
+        case .glue:
+            let s3: [KnownOption] = objectStore.filter {
+                !["region", "account", "account_key", "sas_token"].contains($0.name)
+            }
+            return [("region", true, false), ("uri", false, false), ("catalog_id", false, false)] + s3
         case .delta, .parquet: return [("uri", true, false)] + objectStore
         case .files: return [("uri", true, false)] + objectStore + FileOptions.names.map { ($0, false, false) }
         case .postgres, .mysql: return server
@@ -85,6 +95,10 @@ extension CatalogSpec {
         if [.iceberg, .ducklake].contains(type), let uri = spec.options["uri"], uri.hasPrefix("sqlite:///") {
             spec.options["uri"] = "file:///" + uri.dropFirst("sqlite:".count).drop { $0 == "/" }
         }
+        // Hadoop has schemes of its own for S3.
+        if let uri = spec.options["uri"], uri.hasPrefix("s3a://") || uri.hasPrefix("s3n://") {
+            spec.options["uri"] = "s3" + uri.dropFirst("s3a".count)
+        }
         spec.hideDatabaseURI()
         try spec.checkCloudOptions()
         try FileOptions(spec.options).check()
@@ -107,10 +121,15 @@ extension CatalogSpec {
         let examples: [CatalogType: String] = [
             .flightsql: "'grpc+tls://host:port'", .trino: "'https://host:port', catalog_name = 'hive'",
             .jdbc: "'jdbc:sqlserver://host:1433;databaseName=shop'",
+            .unity: "'https://host', catalog_name = 'main', token = '…'",
         ]
+        let example: String =
+            type == .glue
+            ? "region = 'eu-west-1', credential_chain = true"
+            : "uri = \(examples[type] ?? "'file:///path/to/the/tables'")"
         return LeibrixError(
             .invalidOption, "a catalog of type \(type.rawValue) needs option \"\(option)\"",
-            hint: "For example: WITH (type = '\(type.rawValue)', uri = \(examples[type] ?? "'file:///path/to/the/tables'")).")
+            hint: "For example: WITH (type = '\(type.rawValue)', \(example)).")
     }
 
     private func check() throws(LeibrixError) {
@@ -145,7 +164,12 @@ extension CatalogSpec {
             throw LeibrixError(
                 .invalidOption, "option \"uri\" does not take '\(uri)'", hint: "It takes https://host:port, or http://host:port without a password or token.")
         }
-        let schemes = ["file://", "s3://", "http://", "https://", "/", "gs://", "az://", "abfss://"]
+        if [.unity, .glue].contains(type), !uri.hasPrefix("https://"), !uri.hasPrefix("http://") {
+            throw LeibrixError(
+                .invalidOption, "option \"uri\" does not take '\(uri)'",
+                hint: "It takes the http(s) address of the service.")
+        }
+        let schemes = ["file://", "s3://", "http://", "https://", "/", "gs://", "az://", "abfss://", "wasbs://"]
         guard schemes.contains(where: uri.hasPrefix) else {
             throw LeibrixError(
                 .invalidOption, "option \"uri\" does not take '\(uri)'",

@@ -11,7 +11,9 @@ public enum Place: Sendable, Hashable {
     case host(String, port: String?)
 
     /// Schemes of object stores; other URLs are hosts'.
-    static let stores: Set<String> = ["s3", "s3a", "s3n", "gs", "gcs", "r2", "az", "azure", "abfs", "abfss", "hf"]
+    static let stores: Set<String> = [
+        "s3", "s3a", "s3n", "gs", "gcs", "r2", "az", "azure", "abfs", "abfss", "wasb", "wasbs", "hf",
+    ]
 
     /// What a path or URL names. Text without a scheme is a path.
     public init(_ text: String) {
@@ -71,7 +73,9 @@ extension Place {
             var found = hosts.filter { $0 != .host("", port: nil) }
             guard let question = rest.firstIndex(of: "?") else { return found.isEmpty ? nil : found }
             for pair in rest[rest.index(after: question)...].split(separator: "&") {
-                let parts = pair.split(separator: "=", maxSplits: 1).map { unescaped(String($0)) }
+                let parts = pair.split(separator: "=", maxSplits: 1).map {
+                    PercentEncoding.lenientlyDecoded(String($0))
+                }
                 guard parts.count == 2, let named = redirected(parts[0], parts[1]) else { return nil }
                 found += named
             }
@@ -96,22 +100,6 @@ extension Place {
         case "service", "servicefile": nil
         default: []
         }
-    }
-
-    /// %XX as the bytes they stand for in URLs.
-    public static func unescaped(_ text: String) -> String {
-        guard text.unicodeScalars.contains("%") else { return text }
-        var bytes: [UInt8] = []
-        var rest = Array(text.utf8)[...]
-        while let byte = rest.popFirst() {
-            if byte == UInt8(ascii: "%"), rest.count > 1, let value = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16) {
-                bytes.append(value)
-                rest = rest.dropFirst(2)
-            } else {
-                bytes.append(byte)
-            }
-        }
-        return String(decoding: bytes, as: UTF8.self)
     }
 
     /// name = value, values in single or double quotes with a backslash before what is meant as it is. nil where it is not that.
@@ -147,8 +135,9 @@ extension CatalogSpec {
     /// The places that a catalog's options name. Throws `invalidOption` for a server that is left to the machine's own settings.
     public func places() throws(LeibrixError) -> [Place] {
         switch type {
-        case .iceberg, .delta, .parquet, .files, .ducklake:
+        case .iceberg, .delta, .parquet, .files, .ducklake, .unity, .glue:
             var found = ["uri", "oauth2_server_uri", "data_path"].compactMap { options[$0].map { Place($0) } }
+            if type == .glue, options["uri"] == nil { found.append(Place(glueAddress)) }
             if let metadataDatabase {
                 found += try CatalogSpec(
                     tenant: tenant, name: name, type: .postgres, options: ["uri": metadataDatabase]

@@ -112,7 +112,9 @@ package struct PostgresParameters: Sendable, Hashable {
         if !encoded.isEmpty { values[name] = Self.decoded(encoded) }
     }
 
-    private static func decoded(_ bytes: Bytes) -> String { Place.unescaped(String(decoding: bytes, as: UTF8.self)) }
+    private static func decoded(_ bytes: Bytes) -> String {
+        PercentEncoding.lenientlyDecoded(String(decoding: bytes, as: UTF8.self))
+    }
 
     private static func isOfName(_ byte: UInt8) -> Bool {
         byte == UInt8(ascii: "_") || (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte)

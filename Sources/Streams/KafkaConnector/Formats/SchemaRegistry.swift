@@ -49,14 +49,14 @@ final class SchemaRegistry {
 
     /// nil also where it cannot be read: the first record that it wrote will say so.
     func latest(subject: String) throws(LeibrixError) -> AvroSchema? {
-        let found = try schema(at: "/subjects/\(HTTPService.escaped(subject))/versions/latest")
+        let found = try schema(at: "/subjects/\(PercentEncoding.encoded(subject))/versions/latest")
         return try? found?.get()
     }
 
     /// Returns the bytes that messages of this schema start with.
     func register(_ schema: JSON, subject: String) throws(LeibrixError) -> [UInt8] {
         let answer = try request(
-            "POST", "/subjects/\(HTTPService.escaped(subject))/versions", body: ["schema": .string(schema.text())])
+            "POST", "/subjects/\(PercentEncoding.encoded(subject))/versions", body: ["schema": .string(schema.text())])
         guard let id = answer?["id"]?.integer else {
             throw LeibrixError(.sourceUnavailable, "the schema registry returned no id")
         }
@@ -85,7 +85,7 @@ final class SchemaRegistry {
         throws(LeibrixError)
     {
         for reference in entry["references"]?.array ?? [] {
-            let subject = HTTPService.escaped(reference["subject"]?.string ?? "")
+            let subject = PercentEncoding.encoded(reference["subject"]?.string ?? "")
             let path = "/subjects/\(subject)/versions/\(reference["version"]?.integer ?? -1)"
             guard visited.count < KafkaLimits.referencesMax, visited.insert(reference["name"]?.string ?? path).inserted
             else { continue }

@@ -1,0 +1,3 @@
+// Expat, for the answers of object stores.
+#pragma once
+#include <expat.h>
