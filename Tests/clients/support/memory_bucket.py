@@ -63,11 +63,14 @@ class MemoryBucket(Service):
         if key not in self.objects:
             return 404, {}, b"<Error><Code>NoSuchKey</Code></Error>"
         body, written = self.objects[key], self.times[key]
-        headers = {"Last-Modified": email.utils.formatdate(written, usegmt=True), "ETag": f'"{written}"'}
+        headers = {"Last-Modified": email.utils.formatdate(written, usegmt=True), "ETag": self.tag(key)}
         if not (part := re.match(r"bytes=(\d+)-(\d+)", request.headers.get("Range", ""))):
             return 200, headers, body
         first, last = int(part[1]), min(int(part[2]), len(body) - 1)
         return 206, headers | {"Content-Range": f"bytes {first}-{last}/{len(body)}"}, body[first : last + 1]
+
+    def tag(self, key):
+        return f'"{hashlib.md5(self.objects[key]).hexdigest()}"'
 
     def write(self, key, request):
         checksum = base64.b64encode(hashlib.sha256(request.body).digest()).decode()
@@ -81,6 +84,7 @@ class MemoryBucket(Service):
 
     def page(self, query):
         keys, prefix, items = self.keys, query.get("prefix", ""), []
+        spelled = (lambda key: urllib.parse.quote_plus(key, "/")) if "encoding-type" in query else escape
         token, most = query.get("continuation-token"), min(int(query.get("max-keys", 1000)), self.page_keys)
         start = bytes.fromhex(token[1:]).decode() if token else max(prefix, query.get("start-after", "") + "\0")
         if self.has_empty_pages and not token:
@@ -90,13 +94,14 @@ class MemoryBucket(Service):
             last = place
             name, slash, _ = keys[place][len(prefix) :].partition("/")
             if slash and query.get("delimiter"):
-                items.append(f"<CommonPrefixes><Prefix>{escape(prefix + name)}/</Prefix></CommonPrefixes>")
+                items.append(f"<CommonPrefixes><Prefix>{spelled(prefix + name)}/</Prefix></CommonPrefixes>")
                 place = bisect.bisect_left(keys, prefix + name + "0")
             else:
                 modified = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(self.times[keys[place]]))
                 items.append(
-                    f"<Contents><Key>{escape(keys[place])}</Key><LastModified>{modified}"
-                    f"</LastModified><Size>{len(self.objects[keys[place]])}</Size></Contents>"
+                    f"<Contents><Key>{spelled(keys[place])}</Key><LastModified>{modified}"
+                    f"</LastModified><Size>{len(self.objects[keys[place]])}</Size>"
+                    f"<ETag>{self.tag(keys[place])}</ETag></Contents>"
                 )
                 place += 1
         rest = "<IsTruncated>false</IsTruncated>"
@@ -108,4 +113,5 @@ class MemoryBucket(Service):
                 f"<IsTruncated>true</IsTruncated><NextContinuationToken>t{keys[place].encode().hex()}"
                 "</NextContinuationToken>"
             )
-        return f"<ListBucketResult><Prefix>{escape(prefix)}</Prefix>{rest}{''.join(items)}</ListBucketResult>"
+        rest += "<EncodingType>url</EncodingType>" * ("encoding-type" in query)
+        return f"<ListBucketResult><Prefix>{spelled(prefix)}</Prefix>{rest}{''.join(items)}</ListBucketResult>"
