@@ -105,6 +105,8 @@ with Server(program, f"{folder}/server") as server:
                 refused(server, f"REFRESH DATASET {name}", words)
             else:
                 equal(refreshed(name), 2)
+            # A dataset that has failed asks again by itself, which later checks would count.
+            server.execute(f"DROP DATASET {name}")
 
     @checked
     def _():

@@ -121,7 +121,8 @@ with postgres() as (database, options), Server(program, folder) as server:
     def _():
         """in PostgreSQL's dialect too; FULL writes every epoch, and a window does not outlast a TRUNCATE"""
         database.execute(
-            "ALTER TABLE t " + ", ".join(f"DROP c{list(VALUES).index(kind)}" for kind in ["oid", "pair", "point", "int[][]"])
+            "ALTER TABLE t "
+            + ", ".join(f"DROP c{list(VALUES).index(kind)}" for kind in ["oid", "pair", "point", "int[][]"])
         )
         name = load(server, "pg.t", time_column="day", granularity="day", refresh_window="1 day", dialect="postgres")
         before = versions(name)
