@@ -1,5 +1,6 @@
 """A page over a view whose rows are stored for all customers. usage: page_reports.py LEIBRIX FOLDER"""
 
+import itertools
 import sys
 
 from check import checked, done, equal
@@ -52,16 +53,22 @@ with Server(program, folder, *flags) as server:
 
     @checked
     def _():
-        """with them it reads none, and no expression of the visitor meets another customer's row"""
+        """with them it does too, once they have the locked column, and no expression of the visitor meets another customer's row"""
         publish(admin, "Report", locked=["customer"])
-        before = stored_hits()
         trap = """CAST(CASE WHEN "note" = 'of-2' THEN 'x' ELSE '1' END AS integer) = 1"""
         filters = {"customer": 1}
         user = Client(server, token=issuer.token(sub="portal", leibrix_page="Report", leibrix_filters=filters))
+
+        def reads_stored_rows():
+            before = stored_hits()
+            user.rows(tile(f'"n" >= {next(starts)} AND {trap}'))
+            return before is not None and (stored_hits() or 0) > before
+
+        starts = itertools.count(10)
+        eventually(reads_stored_rows)
         for start, client in enumerate([visitor(server, "Report", filters), user]):
             for condition in f'"n" >= {start}', f'"n" >= {start} AND {trap}':
                 equal([row[:3] for row in client.rows(tile(condition))], [["of-1", ROWS // 3, 5]])
-        equal(stored_hits(), before)
         assert not visitor(server, "Report", {"customer": 2}).query(tile(trap)).ok
 
 

@@ -51,7 +51,7 @@ private:
 	// Whether the cast of a sum is the sum of the casts, and keeps the order.
 	static bool IsExact(const LogicalType &from, const LogicalType &to) {
 		auto is_decimal = [](const LogicalType &type) { return type.id() == LogicalTypeId::DECIMAL; };
-		if (is_decimal(from) && is_decimal(to)) {
+		if (is_decimal(from) && is_decimal(to) && from != to) {
 			return DecimalType::GetScale(from) <= DecimalType::GetScale(to) &&
 			       DecimalType::GetWidth(to) == Decimal::MAX_WIDTH_DECIMAL;
 		}
