@@ -1,9 +1,9 @@
 // Runs the checks that close a locked page while the key of a join repeats.
 //
-// A check must see the rows that the visitor's statement sees. A dataset is checked once for each version, and the
-// statement starts again if that has changed by the time it has its snapshot. Any other relation, and a dataset at
-// that second attempt, is checked in one REPEATABLE READ transaction with the statement. A check that needs an
-// administrator has its own session, so over a table it only precedes the statement.
+// A check must see the rows that the visitor's statement sees. A table or dataset is checked once for each version, and
+// the statement starts again if that has changed by the time it has its snapshot. At that second attempt, and for a
+// relation without versions, the check runs in one REPEATABLE READ transaction with the statement. A check that needs
+// an administrator has its own session, so without a version it only precedes the statement.
 internal import Base
 internal import Doorway
 internal import Publishing

@@ -34,8 +34,11 @@ extension SQLServer: RelationInspector {
         return first
     }
 
-    /// Only a dataset has one. It also changes when another dataset is published.
+    /// Only tables and datasets have one. A dataset's also changes when another dataset is published.
     public func contentVersion(schema: String, name: String) -> String? {
+        if let tables, let numbers = tables.contentVersion(schema: schema, name: name) {
+            return "\(tables.catalogVersion) \(numbers)"
+        }
         guard tables?.catalog.lookup(schema: schema, name: name) == nil,
             let dataset = datasets?.directory.dataset(schema: schema, name: name)
         else { return nil }

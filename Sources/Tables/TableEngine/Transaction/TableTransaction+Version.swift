@@ -1,4 +1,5 @@
 internal import Catalog
+internal import Platform
 
 extension TableTransaction {
     /// Numbers that are equal for all statements that see the same rows of a table. nil if the table has commits behind
@@ -20,5 +21,17 @@ extension TableTransaction {
     package func liveRows(schema: String, engineName: String) -> Int {
         catalog.lookup(schema: schema, engineName: engineName).flatMap { current.stores[$0.id] }?.locked { $0.liveRows }
             ?? 0
+    }
+}
+
+extension TableEngine {
+    /// The same numbers for a statement that begins now. nil while a commit to the table is not yet visible.
+    package func contentVersion(schema: String, name: String) -> [UInt64]? {
+        let current: CatalogVersion = published.withLock { $0 }
+        guard let id = current.catalog.lookup(schema: schema, name: name)?.id, let store = current.stores[id] else {
+            return nil
+        }
+        let newest: UInt64 = store.locked { $0.newestCommit }
+        return newest <= snapshot ? [store.generation, newest] : nil
     }
 }
