@@ -32,6 +32,7 @@ test("a column has one number of decimals, and German thousands are not rounded"
   const column = (format, ...figures) => figures.map(columnText({ format }, figures));
   assert.deepEqual(column("EUR", 1038.2, 972.93), ["€1,038", "€973"]);
   assert.deepEqual(column("EUR", 1038.2, 0.4, null), ["€1,038.20", "€0.40", "–"]);
+  assert.deepEqual(column("EUR", 2_910_000, 94_407), ["€2.91M", "€94.4K"]);
   assert.deepEqual(column(undefined, 12, 3), ["12", "3"]);
   setLocale("de-DE");
   const texts = [amount(123_456, 1_000), amount(2_500_000), percent(0.025)];

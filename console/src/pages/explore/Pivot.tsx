@@ -37,7 +37,7 @@ function PivotTable({ scope, rowField, columnField }: { scope: Scope; rowField: 
   if (error || !data) return error ? <ErrorNote error={error} /> : <Note>Loading…</Note>;
   const { rank, rows, columns, cells, largest, total } = data.value;
   if (!rows.entries.length) return <Note>No rows match.</Note>;
-  const text = columnText(rank, [...cells.values(), total]);
+  const text = columnText(rank, [...cells.values()]);
   const cell = (key: string, number: number | null | undefined, isShaded = false) => (
     <td key={key} className={isShaded ? "number shaded" : "number total"} title={String(number ?? "")}>
       {isShaded && <i style={{ opacity: largest && (0.4 * Math.abs(number ?? 0)) / largest }} />}
