@@ -39,9 +39,12 @@ struct AWSProfiles {
                 separator: " ")
         }
         var section: String = ""
-        for line in String(decoding: (try? Files.read(path)) ?? [], as: UTF8.self).split(whereSeparator: \.isNewline)
-            .map(trimmed)
-        {
+        // Settings that are indented below a line such as "s3 =" are that service's. Its endpoint is not STS's.
+        var groupIndent: Int = .max
+        for text in String(decoding: (try? Files.read(path)) ?? [], as: UTF8.self).split(whereSeparator: \.isNewline) {
+            let (line, indent): (String, Int) = (trimmed(text), text.prefix(while: \.isWhitespace).count)
+            guard !line.isEmpty, indent <= groupIndent || line.hasPrefix("[") else { continue }
+            groupIndent = line.drop { $0 != "=" } == "=" ? indent : .max
             if line.hasPrefix("[") {
                 section = String(trimmed(line.dropFirst().prefix { $0 != "]" }).trimmingPrefix("profile "))
             } else if let sign = line.firstIndex(of: "=") {

@@ -35,7 +35,24 @@ struct HiveReader: Sendable {
                         "Columns are matched by name. A catalog of type 'files' reads the files with their own columns."
                 )
             }
+            try refuseAmbiguous(columns, of: form.path, connection)
             written[form.schema] = columns.map { DataType.Field($0.name, $0.type) }
+        }
+    }
+
+    /// Of a file's "ID" and "id", DuckDB calls the second "id_1", and the first would pass for the table's column.
+    private func refuseAmbiguous(_ found: [ColumnDefinition], of path: String, _ connection: Connection)
+        throws(LeibrixError)
+    {
+        let renamed: Set<String> = Set(stored.map { $0.foldedName + "_1" })
+        for column in found where renamed.contains(column.foldedName) {
+            let schema: String = "parquet_schema(\(SQLText.files(try footers.readable([path]))))"
+            guard try connection.rows("SELECT 1 FROM \(schema) WHERE name = \(sqlString(column.name))").isEmpty else {
+                continue
+            }
+            throw LeibrixError(
+                .incompatibleSchema, "\(path) has several columns named \"\(column.name.dropLast(2))\"",
+                hint: "Columns are matched whatever their case. A catalog of type 'files' reads all of them.")
         }
     }
 

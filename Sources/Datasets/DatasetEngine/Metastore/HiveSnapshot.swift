@@ -42,7 +42,7 @@ struct HiveSnapshot: Sendable {
             {
                 found = [file]
             }
-            files += snapshot.assign(found.filter { $0.bytes != 0 }, to: group)
+            files += try snapshot.assign(found.filter { $0.bytes != 0 }, to: group)
         }
         files.sort { $0.mark < $1.mark }
         try TableFormat.refuseByNames(files)
@@ -51,9 +51,14 @@ struct HiveSnapshot: Sendable {
     }
 
     /// Returns each file once for every partition that it is in.
-    private mutating func assign(_ files: [SourceFile], to partitions: [HivePartition]) -> [SourceFile] {
+    private mutating func assign(_ files: [SourceFile], to partitions: [HivePartition]) throws(LeibrixError)
+        -> [SourceFile]
+    {
         let byLocation: [[UInt8]: [HivePartition]] = Dictionary(grouping: partitions) { Array($0.location.utf8) }
         var assigned: [SourceFile] = []
+        // Hadoop's writers take "//" for "/" and S3 does not, so such a location may only seem to be empty.
+        var doubtful: Set<String> = Set(
+            partitions.map(\.location).filter { ObjectStore.withoutScheme($0).contains("//") })
         for file in files {
             var path: [UInt8] = Array(file.uri.utf8)
             while let slash = path.lastIndex(of: UInt8(ascii: "/")) {
@@ -62,9 +67,15 @@ struct HiveSnapshot: Sendable {
                     member.mark += JSON.array(partition.values.map { .optional($0) }).text().bytewise
                     values[member.mark] = partition.values
                     assigned.append(member)
+                    doubtful.remove(partition.location)
                 }
                 path.removeSubrange(slash...)
             }
+        }
+        if let location = doubtful.min() {
+            throw LeibrixError(
+                .notSupported, "the location \(location) has a doubled slash, and no files under that exact name",
+                hint: "Correct the location in the catalog, or drop the partition if it is empty.")
         }
         return assigned
     }

@@ -50,6 +50,9 @@ enum GlueTable {
         // A partition that states no format has its table's.
         let isStated: Bool = !input(storage).isEmpty || storage["SerdeInfo"]?["SerializationLibrary"]?.string != nil
         var reason: String? = isStated ? obstacle(inStorage: storage) : nil
+        for (key, value) in zip(schema.partitionKeys, values) where value != nullValue && key.wouldAlter(value) {
+            reason = "the value of \"\(key.name)\" does not fit its type \(key.typeName)"
+        }
         if values.count != schema.partitionKeys.count { reason = "its values do not match the partition keys" }
         if let reason {
             throw MetastoreTable.refusal(
