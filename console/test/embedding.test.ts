@@ -6,6 +6,7 @@ import { columnField } from "../src/pages/explore/fields";
 import { parseFrameOptions } from "../src/pages/explore/frameOptions";
 import { formatHostFilters, parseHostFilters } from "../src/pages/explore/hostMessages";
 import { columnText } from "../src/pages/explore/measures";
+import { diagnose } from "../src/pages/performance/statements";
 
 test("the frame takes a colour, fonts, a locale and a zone, and nothing else in their place", () => {
   const given = "?accent=%230a5&font='Open Sans',serif&locale=de-de&timezone=europe/berlin";
@@ -16,6 +17,21 @@ test("the frame takes a colour, fonts, a locale and a zone, and nothing else in 
       assert.throws(() => parseFrameOptions(`?${new URLSearchParams({ [name]: value })}`), new RegExp(name));
     }
   }
+});
+
+test("a browser that does not know its zone gets UTC", () => {
+  const before = process.env.TZ;
+  for (const [system, zone] of [["Asia/Tokyo", "Asia/Tokyo"], ["Etc/Unknown", "UTC"], ["", "UTC"]]) {
+    process.env.TZ = system;
+    assert.equal(parseFrameOptions("?timezone=auto").zone, zone);
+  }
+  process.env.TZ = before ?? "UTC";
+});
+
+test("a statement that mostly waited is not blamed on its obstacle", () => {
+  const run = { route: "local", obstacle: "dataset t has fewer than 50000 rows", calls: 1, mean_elapsed_ms: 520 };
+  assert.equal(diagnose({ ...run, cpu_ms: 12 }).cause, "it mostly waited");
+  assert.equal(diagnose({ ...run, cpu_ms: 500 }).cause, run.obstacle);
 });
 
 test("a host can send back the filters that it was told", () => {

@@ -34,8 +34,12 @@ const parseLocale = (text: string): string | undefined =>
 
 /** Browsers also take offsets such as +01:00, whose sign SQL reads the other way round. */
 function parseZone(text: string): string | undefined {
+  if (text === "auto") {
+    // A browser that cannot tell its zone reports none, or Etc/Unknown, which it then refuses itself.
+    return attempt(() => parseZone(new Intl.DateTimeFormat().resolvedOptions().timeZone ?? "")).value ?? "UTC";
+  }
   if (!/^[a-z][\w/+-]*$/i.test(text)) return undefined;
-  return new Intl.DateTimeFormat("en-US", text === "auto" ? {} : { timeZone: text }).resolvedOptions().timeZone;
+  return new Intl.DateTimeFormat("en-US", { timeZone: text }).resolvedOptions().timeZone;
 }
 
 /** From the frame's URL: `?theme=dark&accent=0a7d55&locale=de-DE`. Other parameters may be a proxy's. */

@@ -72,7 +72,7 @@ const CURES: [obstacle: RegExp, cure: string][] = [
   [/volatile/, "Use now() or current_date instead of clock_timestamp(), and do not sample with random()."],
   [/cannot be merged/, "Build the figure from sums, counts, minima and maxima, which are kept for each epoch."],
   [/many (groups|values)/, "Group by coarser keys, such as a day instead of a timestamp."],
-  [/has fewer/, "None is needed for this relation: its scan is fast."],
+  [/has fewer/, "Its scan is fast, so it needs no rollup."],
   [
     /could fail|policy|restricted/,
     "Compute the expression as a column at the source. Work that could fail on other customers' rows is not shared.",
@@ -98,12 +98,13 @@ export function diagnose(statement: Statement): { cause: string; cure?: string }
   if (route === "source" || route === "split") {
     return { cause: "it read the source", cure: "Raise dataset_memory, load fewer columns, or set retain." };
   }
+  // An obstacle costs CPU time, so its cure would not help a statement that used little.
+  if (cpu_ms !== null && mean_elapsed_ms > WAIT_MS_MIN + (4 * cpu_ms) / calls) {
+    return { cause: "it mostly waited", cure: "See under Tenants what else runs, and whether a quota is used up." };
+  }
   if (obstacle) {
     const cure = CURES.find(([pattern]) => pattern.test(obstacle))?.[1];
     return { cause: obstacle, cure: cure ?? "Open the statement, and explain other spellings of it." };
-  }
-  if (cpu_ms !== null && mean_elapsed_ms > WAIT_MS_MIN + (4 * cpu_ms) / calls) {
-    return { cause: "it mostly waited", cure: "See under Tenants what else runs, and whether a quota is used up." };
   }
   if (REUSING_ROUTES.includes(route)) return { cause: "its latest run reused earlier work" };
   if (/percentile_|median\(|count\(DISTINCT/i.test(query ?? "")) {
