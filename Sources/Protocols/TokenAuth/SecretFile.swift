@@ -55,7 +55,9 @@ final class SecretFile: Sendable {
                 hint: "openssl rand -hex 32 makes one.")
         }
         let lines: [[UInt8]] = whole.split(separator: UInt8(ascii: "\n")).map(trimmed).filter { !$0.isEmpty }
-        return lines.count == 2 && lines.allSatisfy { $0.count >= secretBytesMin } ? lines + [whole] : [whole]
+        guard lines.count == 2, lines.allSatisfy({ $0.count >= secretBytesMin }) else { return [whole] }
+        // A comment, or a leaked secret that was commented out, is a text that others can know.
+        return lines.filter { $0.first != UInt8(ascii: "#") } + [whole]
     }
 
     private static func trimmed(_ text: ArraySlice<UInt8>) -> [UInt8] {

@@ -33,19 +33,21 @@ extension Publication {
     /// The checks of those joins of a locked page whose keys no constraint keeps unique.
     public func keyChecks(_ inspector: any RelationInspector) -> [KeyCheck] { keyChecks(facts(inspector), inspector) }
 
-    func keyChecks(_ current: [RelationFacts?], _ inspector: any RelationInspector) -> [KeyCheck] {
+    /// `filters` are those of the token that is about to read, if there is one.
+    func keyChecks(_ current: [RelationFacts?], _ inspector: any RelationInspector, filters: LockedFilters? = nil)
+        -> [KeyCheck]
+    {
         guard !locks.isEmpty else { return [] }
         func facts(of alias: String?) -> RelationFacts? {
             relations.firstIndex { $0.name == page.relation(of: alias) }.flatMap { current[$0] }
         }
         return page.relations.joins.compactMap { join in
-            let key: [String] = join.referenced + columnsLockedOnBothSides(of: join)
+            let key: [String] = join.referenced + columnsLockedOnBothSides(of: join, filters)
             guard let joined = facts(of: join.alias), !joined.uniqueKeys.contains(where: { $0.isSubset(of: key) })
             else { return nil }
             var scope: KeyCheck.Scope = joined.protections.isEmpty ? .shared : .reader
-            if joined.hasReaderPolicies, hasLock(atOrBelow: join.alias), facts(of: join.parent)?.protections == [] {
-                scope = .administrator
-            }
+            // The parent's own policies are no safeguard, since they may have nothing to do with customers.
+            if joined.hasReaderPolicies, hasLock(atOrBelow: join.alias) { scope = .administrator }
             let names: [String] = key.map(sqlIdentifier)
             let sql: String = """
                 SELECT 1 AS "repeated key" FROM \(join.relation.sql) \
@@ -59,11 +61,14 @@ extension Publication {
         }
     }
 
-    /// Such a column separates customers as if it were a part of the join's key.
-    private func columnsLockedOnBothSides(of join: PageRelations.Join) -> [String] {
-        locks.filter { $0.join == join.alias }.map(\.column.name).filter { name in
+    /// Such a column separates customers as if it were a part of the join's key. With several values in a token,
+    /// rows of one value also match those of another, which is a way around any further lock.
+    private func columnsLockedOnBothSides(of join: PageRelations.Join, _ filters: LockedFilters?) -> [String] {
+        let paired: [String] = locks.filter { $0.join == join.alias }.map(\.column.name).filter { name in
             locks.contains { $0.join == join.parent && $0.column.name == name }
         }
+        guard let filters, locks.contains(where: { !paired.contains($0.column.name) }) else { return paired }
+        return paired.filter { filters.hasOneValue(for: $0, in: [join.parent, join.alias]) }
     }
 
     private func hasLock(atOrBelow alias: String) -> Bool {

@@ -54,6 +54,13 @@ struct LockedFilters {
     /// The locked fields that have one value in all of the token's rows.
     var constantFields: [String] { filters.filter { $0.literals.count == 1 }.map { $0.lock.field } }
 
+    /// Whether the locks on that column of these joins all have the same single value.
+    func hasOneValue(for column: String, in joins: [String?]) -> Bool {
+        let literals: [String] = filters.filter { $0.lock.column.name == column && joins.contains($0.lock.join) }
+            .flatMap { $0.literals }
+        return Set(literals).count == 1
+    }
+
     private static func text(_ value: JSON) -> String? {
         switch value {
         case .string(let text): text.utf8.contains(0) ? nil : text

@@ -66,7 +66,7 @@ public struct PageVisit {
     }
 
     /// They must pass before the statement runs. Their versions are those of this moment.
-    public func keyChecks() -> [KeyCheck] { publication.keyChecks(facts, inspector) }
+    public func keyChecks() -> [KeyCheck] { publication.keyChecks(facts, inspector, filters: filters) }
 
     /// Makes `confirm` fail once the rows that passed these checks are no longer the current ones.
     public mutating func rely(on checks: [KeyCheck]) { checkedVersions = checks.map(\.version) }

@@ -63,7 +63,8 @@ import Visitors
         let record = try publish("", model())
         #expect(record.keyChecks(shop).map { $0.problem } == [#""public"."orders" has several rows with the same id"#])
         #expect(record.keyChecks(shop.protecting("orders")).map { $0.scope } == [.administrator])
-        #expect(record.keyChecks(shop.protecting("orders").protecting("lines")).map { $0.scope } == [.reader])
+        let both = shop.protecting("orders").protecting("lines")
+        #expect(record.keyChecks(both).map { $0.scope } == [.administrator])
         #expect(try publish("", model(), locked: []).keyChecks(shop).isEmpty)
     }
 }

@@ -201,6 +201,30 @@ with Server(program, folder, *flags) as server:
 
     @checked
     def _():
+        """neither a token with several regions nor an unrelated row policy gets past a repeated key"""
+        server.execute("""
+            CREATE TABLE trips (id int, region text, customer int); INSERT INTO trips VALUES (7, 'a', 1), (7, 'b', 2);
+            CREATE TABLE legs (trip_id int, region text, n int); INSERT INTO legs VALUES (7, 'a', 10), (7, 'b', 20)""")
+        numbers = 'SELECT "n" FROM "public"."legs"'
+
+        def within(regions):
+            return visitor(server, "Legs", {"region": regions, "trip.region": regions, "trip.customer": 1})
+
+        save(admin, "Legs", "legs", ("join", ["trip", "public", "trips", "", "trip_id", "id"]))
+        publish(admin, "Legs", locked=["region", "trip.region", "trip.customer"])
+        equal(within("a").rows(numbers), [[10]])
+        assert "not unique" in refusal(within(["a", "b"]), numbers)
+        server.execute(f"""
+            ALTER TABLE trips ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON trips USING ({MINE});
+            ALTER TABLE legs ENABLE ROW LEVEL SECURITY; CREATE POLICY driven ON legs USING (n > 0)""")
+        assert "same id" in publish(admin, "Legs", locked=["trip.customer"], role="guests")["problem"]
+        client = visitor(server, "Legs", {"trip.customer": 1}, customer=1)
+        assert "not unique" in refusal(client, numbers)
+        server.execute("UPDATE trips SET id = 8 WHERE region = 'b'; UPDATE legs SET trip_id = 8 WHERE region = 'b'")
+        equal(client.rows(numbers), [[10]])
+
+    @checked
+    def _():
         """an administrator finds a tile's page and visitor, and explains it as that visitor; nobody else does"""
         sql = "SELECT visitor, slowest_query FROM leibrix.query_shapes WHERE page = 'orders' AND query LIKE '%#0%'"
         claims, text = admin.rows(sql)[0]
@@ -228,6 +252,9 @@ with Server(program, folder, *flags) as server:
         ):
             path.write_text(text)
             equal([client.query(f"SELECT 1 FROM {BILLS}").status_code for client in clients], statuses)
+        path.write_text(f"#{SECRET}\n{new}\n")
+        clients.append(visitor(server, "Bills", {"customer": 1}, secret=f"#{SECRET}"))
+        equal([client.query(f"SELECT 1 FROM {BILLS}").status_code for client in clients], [401, 200, 401])
 
 
 done()
