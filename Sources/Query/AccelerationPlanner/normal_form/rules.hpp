@@ -44,6 +44,7 @@ void InlineSingleItems(RuleContext &context);
 void InlineListSubqueries(RuleContext &context);
 void UnnestWithoutJoins(RuleContext &context);
 void DropInnerSorts(RuleContext &context);
+void DropDistinctOverKeys(RuleContext &context);
 void ReadNestedPaths(RuleContext &context);
 void SimplifyNullSafeJoins(RuleContext &context);
 void DropUnread(RuleContext &context);

@@ -84,6 +84,9 @@ constexpr Rewrite REWRITES[] = {
 	{Phase::WRITTEN, FAST_PATH, "stored subquery", PlanStoredSubqueries, MOVES,
      "Stored rows are read in the place of a view, a subquery or a block of joins."},
 
+	// A DISTINCT reads all of its columns, which would hide the unread ones from the rules that follow.
+	{Phase::BOUND, RULE, "no DISTINCT over a key", DropDistinctOverKeys, KEEPS,
+     "A `DISTINCT` is dropped if its columns include a proven key, such as a dataset's id or all keys of `GROUP BY`."},
 	{Phase::BOUND, RULE, "nested path as a column", ReadNestedPaths, KEEPS,
      "A struct's field is read as a column, and all spellings of a map's key or a list's entry become one."},
 	{Phase::BOUND, RULE, "null-safe join as equality", SimplifyNullSafeJoins, KEEPS,

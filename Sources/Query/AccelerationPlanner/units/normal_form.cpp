@@ -3,6 +3,7 @@
 #include "../normal_form/constant_relations.cpp"
 #include "../normal_form/current_date.cpp"
 #include "../normal_form/determined_keys.cpp"
+#include "../normal_form/distinct_keys.cpp"
 #include "../normal_form/filters.cpp"
 #include "../normal_form/inner_sorts.cpp"
 #include "../normal_form/key_ranges.cpp"
