@@ -106,7 +106,7 @@ public final class SQLServer: Sendable {
             for macro in FunctionMacros(name, functions).statements(replacing: &names) { try connection.makeDialectMacro(macro) }
         }
         ownFunctions = Lock(names)
-        let facts = try EngineFacts(database)
+        let facts = try EngineFacts(database, watching: Privileges.readersByText + Privileges.ofAdministrators)
         volatileNames = facts.volatileNames
         defaults = SettingsDefaults(configuration, zones: facts.zones)
         results = ResultCache(

@@ -1,26 +1,26 @@
-internal import Base
+package import Base
 internal import Columnar
-internal import DuckDBKit
+package import DuckDBKit
 
 /// What the server learns of its engine when it starts, and the locks it puts on it.
-struct EngineFacts {
-    let zones: TimeZoneNames
+package struct EngineFacts {
+    package let zones: TimeZoneNames
     /// Functions, in lower case, whose answer may change while nothing else does.
-    let volatileNames: Set<String>
+    package let volatileNames: Set<String>
 
     /// What stays open of the engine's settings: what executors apply, and a tenant's bounds. Statements of clients reach none.
     private static let open = [
         "search_path", "schema", "TimeZone", "memory_limit", "threads", "enable_progress_bar", "enable_progress_bar_print", "progress_bar_time",
     ]
 
-    init(_ database: Database) throws(LeibrixError) {
+    package init(_ database: Database, watching watched: some Sequence<String>) throws(LeibrixError) {
         let connection = try database.connect()
         zones = TimeZoneNames(try connection.rows("SELECT name FROM pg_timezone_names()").compactMap(\.first?.text))
         let functions = try connection.rows(
             "SELECT DISTINCT function_name FROM duckdb_functions() WHERE stability IS DISTINCT FROM 'CONSISTENT' AND function_type = 'scalar'")
         volatileNames = Set(functions.compactMap(\.first?.text).map { $0.lowercased() }).union(Self.knownVolatile)
         try connection.hidePaths()
-        for name in Privileges.readersByText + Privileges.ofAdministrators { try connection.watch(function: name) }
+        for name in watched { try connection.watch(function: name) }
         try Self.lock(connection)
     }
 
