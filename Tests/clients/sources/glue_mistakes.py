@@ -67,6 +67,14 @@ with Server(program, f"{folder}/server") as server:
 
     @checked
     def _():
+        """a table may be one file without an extension"""
+        storage = {"InputFormat": "MapredParquetInputFormat", "Location": "s3://lake/t/a/file"}
+        storage["Columns"] = [{"Name": "id", "Type": "bigint"}]
+        glue.answer = lambda request: (200, {}, {"Table": {"StorageDescriptor": storage}})
+        equal(loaded("id"), [0])
+
+    @checked
+    def _():
         """a doubled slash does not hide a partition's rows"""
         define(place="/a")
         refused(server, f"CREATE DATASET x FROM {source}", "doubled slash")

@@ -37,9 +37,7 @@ struct HiveSnapshot: Sendable {
             if let table = listing.firstTable { throw table.format.refusal(table.folder) }
             var found: [SourceFile] = try listing.committedFiles(lake)
             // A crawler makes a table of a single file.
-            if found.isEmpty, DataFileName(listing.folder.fileName).format != nil,
-                let file = try lake.file(listing.folder)
-            {
+            if found.isEmpty, let file = try lake.file(listing.folder) {
                 found = [file]
             }
             files += try snapshot.assign(found.filter { $0.bytes != 0 }, to: group)
