@@ -158,6 +158,7 @@ with Server(program, folder, *flags) as server:
             views = [
                 "SELECT * FROM east UNION ALL SELECT * FROM west",
                 "TABLE east UNION ALL TABLE west",
+                "SELECT * FROM east UNION ALL SELECT (w).* FROM west w",
                 "WITH w AS (SELECT x.* FROM west x) SELECT * FROM east UNION SELECT * FROM w",
                 "SELECT * FROM east UNION ALL SELECT * FROM public.west WHERE public.west.customer = 1",
                 "SELECT a, b FROM west AS w (a, b)",

@@ -61,6 +61,8 @@ struct StarredRelations {
         switch json["class"]?.string {
         case "STAR": [json["relation_name"]?.string?.lowercased() ?? ""]
         case "SUBQUERY": []
+        // A relation's name alone is its whole row, as in `(w).*`.
+        case "COLUMN_REF": Set((json["column_names"]?.array ?? []).suffix(1).compactMap { $0.string?.lowercased() })
         default: Set(children(of: json).flatMap(stars))
         }
     }
