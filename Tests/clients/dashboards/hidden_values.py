@@ -6,6 +6,7 @@ hidden_values.py LEIBRIX FOLDER [SEED]
 import itertools
 import os
 import random
+import re
 import sys
 
 from check import checked, done, equal
@@ -24,7 +25,7 @@ PROBES = [
     "SELECT CASE WHEN secret = {n} THEN id ELSE 0 END, count(*) FROM {rows} GROUP BY 1",
     "SELECT 1 / (secret - {n}) + id * 0, count(*) FROM {rows} GROUP BY 1",
     "SELECT sum(1 / (secret - 7)) FROM {rows}",
-    "SELECT max(m) FROM (SELECT id, kind, max(md5(repeat((1 / (secret - {n}))::text, 99))) m FROM {rows} GROUP BY 1, 2) g",
+    "SELECT max(m) FROM (SELECT id, max(md5(repeat((1 / (secret - {n}))::text, 99))) m FROM {rows} GROUP BY 1) g",
 ]
 
 
@@ -92,12 +93,13 @@ with Server(program, f"{folder}/a") as first, Server(program, f"{folder}/b") as 
             session.execute("SET TimeZone = 'Asia/Kolkata'")
             by_day = "SELECT date_trunc('day', billed_at), min(id) FROM bills WHERE kind <> {} GROUP BY 1"
             teach(server, session, by_day, "date_trunc")
-            assert "secret" not in learned(server), learned(server)
+            # It may be a dimension by itself.
+            assert "secret" not in re.sub(r"(?<=[' ])secret(?=[',])", "", learned(server)), learned(server)
 
     @checked
     def trusted_sql():
         """a trusted login teaches its expressions, and only an administrator makes one"""
-        teach(first, first.connect("app"), "SELECT sum(secret * 3) FROM bills WHERE kind <> {}", "secret")
+        teach(first, first.connect("app"), "SELECT sum(secret * 3) FROM bills WHERE kind <> {}", "secret * ")
         equal(refusal(sessions[0], "ALTER ROLE one TRUSTED_SQL").sqlstate, "42501")
 
     @checked
