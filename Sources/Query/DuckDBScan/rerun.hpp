@@ -1,4 +1,4 @@
-// How a scan tells that its statement runs again in the background (AccelerationPlanner/reruns).
+// How a scan tells that its statement runs again in the background (AccelerationRuntime/reruns).
 #pragma once
 #include "engine.hpp"
 

@@ -55,7 +55,11 @@ package final class ExecutorPool: Sendable {
         throws(LeibrixError) -> Executor
     {
         let busyMax: Int = executorsMax + (lane == .reserve ? ExecutionLimits.reservedExecutors : 0)
-        enum Found { case idle(Executor), make(Int), none }
+        enum Found {
+            case idle(Executor)
+            case make(Int)
+            case none
+        }
         let found = state.withLock { state -> Found in
             guard state.busy < busyMax else { return .none }
             if state.busy > 0 { state.overlaps &+= 1 }

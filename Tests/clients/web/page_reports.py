@@ -53,7 +53,7 @@ with Server(program, folder, *flags) as server:
 
     @checked
     def _():
-        """with them it does too, once they have the locked column, and no expression of the visitor meets another customer's row"""
+        """with them it does too, and no expression of the visitor meets another customer's row"""
         publish(admin, "Report", locked=["customer"])
         trap = """CAST(CASE WHEN "note" = 'of-2' THEN 'x' ELSE '1' END AS integer) = 1"""
         filters = {"customer": 1}

@@ -31,7 +31,6 @@ public:
 	bool is_complete = true;
 
 private:
-
 	string bytes;
 };
 

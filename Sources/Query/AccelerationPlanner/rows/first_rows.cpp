@@ -97,7 +97,6 @@ public:
 	}
 
 private:
-
 	void AddKeys(const Expression &inlined) {
 		EachColumn(inlined, [&](auto &column) {
 			if (column.binding.table_index == get.table_index) {

@@ -1,5 +1,5 @@
 // A plan may hold templates of its per-epoch aggregates, of which each execution has instances
-// (AccelerationPlanner/aggregates/templates.cpp).
+// (AccelerationBasics/terms/templates.cpp).
 package import Base
 internal import CDuckDB
 

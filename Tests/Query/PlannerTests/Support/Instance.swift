@@ -166,10 +166,10 @@ final class Instance: @unchecked Sendable {
         do throws(LeibrixError) {
             columns = try statement.run(on: accelerated, admission: admission) { bound in
                 (facts, plans) = (bound, bound.aggregates.map(accelerator.plan))
-            plans.forEach(accelerator.start)
-        } consume: { batch, _ in
-            rows += Self.lines(of: batch)
-        }
+                plans.forEach(accelerator.start)
+            } consume: { batch, _ in
+                rows += Self.lines(of: batch)
+            }
         } catch {
             guard "\(error.sqlState)" == retriedState else { throw error }
             accelerated.setAdmission(nil)
