@@ -85,10 +85,13 @@ with cluster:
         groups = """SELECT body, store, sum(qty) AS n FROM sales JOIN essays e ON e.id = product
             WHERE body > '0' GROUP BY 1, 2"""
         sql = f"SELECT sum(n), max(body) FROM ({groups}) g"
+        # Merged, the aggregates would have a small answer.
+        admin.execute("SET disabled_rewrites = 'aggregates merged'")
         equal(
             visits.value(admin, sql), visits.value(admin, "SELECT sum(qty) FROM sales WHERE product BETWEEN 0 AND 299")
         )
         assert "just failed" in visits.explain(admin, sql)["no join index"]
+        admin.execute("RESET disabled_rewrites")
 
     @checked
     def random_statements():
