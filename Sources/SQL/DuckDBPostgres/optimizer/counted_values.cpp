@@ -32,7 +32,7 @@ void CountBySortKeys(ClientContext &context, AggregateFunction &function, vector
 
 void GuardCountedValues(Optimization &run, RuleBody *) {
 	auto &context = run.optimizer.context;
-	ForEachOperator(*run.plan, [&](LogicalOperator &op) {
+	EachOperator(*run.plan, [&](LogicalOperator &op) {
 		for (auto &expression : op.expressions) {
 			if (expression->GetExpressionClass() == ExpressionClass::BOUND_AGGREGATE) {
 				auto &call = expression->Cast<BoundAggregateExpression>();

@@ -89,7 +89,7 @@ void GuardJoinFilters(Optimization &run, RuleBody *rule) {
 }
 
 void RemoveWrongJoinFilters(LogicalOperator &plan) {
-	ForEachOperator(plan, [](LogicalOperator &op) {
+	EachOperator(plan, [](LogicalOperator &op) {
 		if (op.type == Op::LOGICAL_COMPARISON_JOIN && op.Cast<LogicalComparisonJoin>().filter_pushdown) {
 			auto &filters = op.Cast<LogicalComparisonJoin>().filter_pushdown->probe_info;
 			auto is_wrong = [&](auto &filter) { return !MaySendKeys(*op.children[0], filter); };
@@ -104,7 +104,7 @@ void GuardTopN(Optimization &run, RuleBody *rule) {
 	}
 	// 1. The operators are made while no scan takes a filter.
 	vector<LogicalGet *> scans;
-	ForEachOperator(*run.plan, [&](LogicalOperator &op) {
+	EachOperator(*run.plan, [&](LogicalOperator &op) {
 		if (op.type == Op::LOGICAL_GET && std::exchange(op.Cast<LogicalGet>().function.filter_pushdown, false)) {
 			scans.push_back(&op.Cast<LogicalGet>());
 		}
@@ -115,7 +115,7 @@ void GuardTopN(Optimization &run, RuleBody *rule) {
 	}
 	// 2. The rule sends a boundary from each operator that seems to have none yet.
 	vector<LogicalTopN *> held_back;
-	ForEachOperator(*run.plan, [&](LogicalOperator &op) {
+	EachOperator(*run.plan, [&](LogicalOperator &op) {
 		auto top = op.type == Op::LOGICAL_TOP_N ? &op.Cast<LogicalTopN>() : nullptr;
 		if (top && !top->dynamic_filter && !MaySendBoundary(*top)) {
 			top->dynamic_filter = make_shared_ptr<DynamicFilterData>();

@@ -90,7 +90,7 @@ void ReplaceExpressionRules(Optimizer &optimizer, LogicalOperator &plan) {
 	auto is_it = [](auto &rule) { return dynamic_cast<EqualOrNullSimplification *>(rule.get()) != nullptr; };
 	rules.erase(std::remove_if(rules.begin(), rules.end(), is_it), rules.end());
 	EqualOrNullSimplification rule(optimizer.rewriter);
-	ForEachOperator(plan, [&](LogicalOperator &op) {
+	EachOperator(plan, [&](LogicalOperator &op) {
 		if (op.type == Op::LOGICAL_FILTER ||
 		    (op.type == Op::LOGICAL_ANY_JOIN && op.Cast<LogicalJoin>().join_type != JoinType::MARK)) {
 			LogicalOperatorVisitor::EnumerateExpressions(op, [&](auto own) { SimplifyConjuncts(rule, op, *own); });
@@ -101,7 +101,7 @@ void ReplaceExpressionRules(Optimizer &optimizer, LogicalOperator &plan) {
 // The rule moves no filter below an aggregate that has a grand total, so one is added meanwhile.
 void GuardVolatileGroups(Optimization &run, RuleBody *rule) {
 	std::set<idx_t> marked;
-	ForEachOperator(*run.plan, [&](LogicalOperator &op) {
+	EachOperator(*run.plan, [&](LogicalOperator &op) {
 		auto aggregate = AggregateOf(op);
 		auto is_volatile = [](auto &key) { return key->IsVolatile(); };
 		if (aggregate && std::any_of(aggregate->groups.begin(), aggregate->groups.end(), is_volatile)) {
@@ -110,7 +110,7 @@ void GuardVolatileGroups(Optimization &run, RuleBody *rule) {
 		}
 	});
 	rule(run);
-	ForEachOperator(*run.plan, [&](LogicalOperator &op) {
+	EachOperator(*run.plan, [&](LogicalOperator &op) {
 		if (auto aggregate = AggregateOf(op); aggregate && marked.count(aggregate->group_index)) {
 			aggregate->grouping_sets.pop_back();
 		}

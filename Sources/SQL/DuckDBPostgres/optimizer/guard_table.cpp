@@ -22,7 +22,7 @@ void GuardRewriter(Optimization &run, RuleBody *rule) {
 
 void GuardStatistics(Optimization &run, RuleBody *rule) {
 	// It answers only aggregates without a key, so these get one that is in no set.
-	ForEachOperator(*run.plan, [](LogicalOperator &op) {
+	EachOperator(*run.plan, [](LogicalOperator &op) {
 		auto aggregate = AggregateOf(op);
 		if (aggregate && aggregate->groups.empty() && aggregate->grouping_sets.size() > 1) {
 			aggregate->groups.push_back(make_uniq<BoundConstantExpression>(Value::BOOLEAN(true)));

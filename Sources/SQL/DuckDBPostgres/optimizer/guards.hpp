@@ -45,15 +45,6 @@ GuardBody GuardCountedValues;
 GuardBody GuardVolatileGroups, GuardVolatileCTEFilters, GuardVolatileOffsets, GuardExtractedFields;
 void ReplaceExpressionRules(Optimizer &optimizer, LogicalOperator &plan);
 
-// Parents before their children.
-template <class Visit>
-void ForEachOperator(LogicalOperator &plan, const Visit &visit) {
-	visit(plan);
-	for (auto &child : plan.children) {
-		ForEachOperator(*child, visit);
-	}
-}
-
 inline bool Contains(LogicalOperator &plan, std::initializer_list<Op> types) {
 	return AnyOperator(plan, [&](auto &op) { return std::count(types.begin(), types.end(), op.type) > 0; });
 }

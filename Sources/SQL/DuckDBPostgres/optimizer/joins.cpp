@@ -108,7 +108,7 @@ void GuardJoinElimination(Optimization &run, RuleBody *rule) {
 // NULL, so that is added meanwhile, and stays if no other is left.
 void GuardAntiJoinStatistics(Optimization &run, RuleBody *rule) {
 	std::set<const Expression *> added;
-	ForEachOperator(*run.plan, [&](LogicalOperator &op) {
+	EachOperator(*run.plan, [&](LogicalOperator &op) {
 		if (auto join = AntiJoinOf(op)) {
 			auto &condition = join->conditions.emplace_back();
 			condition.comparison = ExpressionType::COMPARE_NOT_DISTINCT_FROM;
@@ -118,7 +118,7 @@ void GuardAntiJoinStatistics(Optimization &run, RuleBody *rule) {
 		}
 	});
 	rule(run);
-	ForEachOperator(*run.plan, [&](LogicalOperator &op) {
+	EachOperator(*run.plan, [&](LogicalOperator &op) {
 		auto join = AntiJoinOf(op);
 		if (join && join->conditions.size() > 1 && added.count(join->conditions.back().left.get())) {
 			join->conditions.pop_back();

@@ -7,7 +7,7 @@ namespace {
 
 template <class Visit>
 void ForEachWindowCall(LogicalOperator &plan, const Visit &visit) {
-	ForEachOperator(plan, [&](LogicalOperator &op) {
+	EachOperator(plan, [&](LogicalOperator &op) {
 		for (idx_t i = 0; op.type == Op::LOGICAL_WINDOW && i < op.expressions.size(); i++) {
 			visit(op.expressions[i]->Cast<BoundWindowExpression>());
 		}
@@ -116,12 +116,12 @@ void GuardTopNWindows(Optimization &run, RuleBody *rule) {
 	ForEachWindowCall(*run.plan, RemoveRepeatedPartitions);
 	vector<LogicalOperator *> unsuitable;
 	bool has_suitable = false;
-	ForEachOperator(*run.plan, [&](LogicalOperator &op) {
+	EachOperator(*run.plan, [&](LogicalOperator &op) {
 		auto window = op.expressions.size() == 1 ? FilteredWindow(op) : nullptr;
 		if (window && SuitsAggregate(run.optimizer.context, op, *window)) {
 			has_suitable = true;
 			// Its way to fetch the other columns by row id confuses them.
-			ForEachOperator(*window, [](LogicalOperator &below) {
+			EachOperator(*window, [](LogicalOperator &below) {
 				if (below.type == Op::LOGICAL_GET) {
 					below.Cast<LogicalGet>().function.late_materialization = false;
 				}

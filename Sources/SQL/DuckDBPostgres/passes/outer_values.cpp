@@ -2,6 +2,7 @@
 #include "../dialect.hpp"
 #include "../functions/functions.hpp"
 #include "../functions/numeric/open_type.hpp"
+#include "Query/DuckDBScan/walks.hpp"
 #include "unnesting.hpp"
 
 #include "duckdb/main/config.hpp"
@@ -46,12 +47,8 @@ static bool ComputesWith(const Expression &expression, ColumnBinding value, bool
 	return does;
 }
 
-static bool HasOperator(LogicalOperator &plan, const std::function<bool(LogicalOperator &)> &is_wanted) {
-	return is_wanted(plan) || std::any_of(plan.children.begin(), plan.children.end(), [&](auto &child) { return HasOperator(*child, is_wanted); });
-}
-
 static bool HasExpression(LogicalOperator &plan, const std::function<bool(const Expression &)> &is_wanted) {
-	return HasOperator(plan, [&](LogicalOperator &part) {
+	return AnyOperator(plan, [&](LogicalOperator &part) {
 		bool has = false;
 		LogicalOperatorVisitor::EnumerateExpressions(part, [&](Bound *expression) { has = has || is_wanted(**expression); });
 		return has;
@@ -86,7 +83,7 @@ static bool IsOtherCount(const Bound &call) {
 }
 
 static bool ReadsTotal(LogicalOperator &join, const PlanColumns &outer) {
-	return HasOperator(*join.children[0], [&](LogicalOperator &plan) {
+	return AnyOperator(*join.children[0], [&](LogicalOperator &plan) {
 		auto is_its = [&](const PlanColumn &column) { return column.binding.table_index == plan.Cast<LogicalAggregate>().aggregate_index; };
 		return IsGrandTotal(plan) && std::any_of(outer.begin(), outer.end(), is_its);
 	});
@@ -128,7 +125,8 @@ static bool ShowsTotalsAlone(LogicalOperator &subquery) {
 		ExpressionIterator::VisitExpression<BoundColumnRefExpression>(*item, [&](auto &column) { does |= column.binding.table_index == aggregate.aggregate_index; });
 		return does;
 	};
-	return std::all_of(subquery.expressions.begin(), subquery.expressions.end(), shows_total) && !HasOperator(*aggregate.children[0], IsGrandTotal);
+	return std::all_of(subquery.expressions.begin(), subquery.expressions.end(), shows_total) &&
+	       !AnyOperator(*aggregate.children[0], IsGrandTotal);
 }
 
 static void PrepareSubqueries(PlannerExtensionInput &input, LogicalOperator &plan) {
@@ -137,7 +135,7 @@ static void PrepareSubqueries(PlannerExtensionInput &input, LogicalOperator &pla
 	} else if (plan.type == LogicalOperatorType::LOGICAL_DEPENDENT_JOIN) {
 		auto &join = plan.Cast<LogicalDependentJoin>();
 		join.any_join |= !ShowsTotalsAlone(*join.children[1]);
-		if (IsBeyondEngine(join) || HasOperator(*join.children[1], IsBeyondEngine)) {
+		if (IsBeyondEngine(join) || AnyOperator(*join.children[1], IsBeyondEngine)) {
 			UnnestSubquery(input.binder, join);
 		}
 	}
