@@ -10,7 +10,10 @@ enum KernelLimits {
     static let comparedValuesMax: Int = 8
 
     /// A set of more integers is not looked up in an index.
-    static let indexedValuesMax: Int = 2_048
+    static let indexedValuesMax: Int = 1_024
+    /// A set of integers is a bitmap if its range needs at most the first number of bits, or few for each member.
+    static let memberBitsMin: Int = 1 << 21
+    static let memberBitsMax: Int = 1 << 27
 
     /// The bits of an index into a virtual column's memo: of one operand, and of several together.
     static let memoBitsMax: Int = 25

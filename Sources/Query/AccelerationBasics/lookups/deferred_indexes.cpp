@@ -39,6 +39,9 @@ bool CanWarmUp(ClientContext &context, const QueryFacts &facts) {
 } // namespace
 
 bool JoinIndex::IsDeferred(ClientContext &context, const Dimension &dimension, idx_t fact_rows) {
+	if (dimension.unfiltered) {
+		return IsDeferred(context, *dimension.unfiltered, fact_rows);
+	}
 	auto state = FactsState::Of(context);
 	// The next statement may need another index: of a table's next version, or with other constants.
 	if (!state || !state->defers_join_indexes || dimension.is_table || !IsFixed(dimension) || !state->looked_up ||

@@ -1,5 +1,4 @@
 #include "dimension.hpp"
-#include "../plan/long_lists.hpp"
 #include "join_conditions.hpp"
 #include "lookups.hpp"
 
@@ -75,85 +74,6 @@ private:
 	XXH3_state_t state;
 };
 
-// Some expressions over a relation's columns, for any of its rows.
-class RowEvaluator {
-public:
-	RowEvaluator(ClientContext &context, const Snapshot &rows, const vector<const Expression *> &given)
-		: executor(context), rows(rows) {
-		vector<LogicalType> types, result_types;
-		for (auto expression : given) {
-			ReplaceColumns(expressions.emplace_back(WithHashedLists(expression->Copy())), [&](auto &column) -> Bound {
-				idx_t slot = std::find(columns.begin(), columns.end(), column.binding.column_index) - columns.begin();
-				if (slot == columns.size()) {
-					columns.push_back(column.binding.column_index);
-					types.push_back(rows.types[columns.back()]);
-				}
-				return make_uniq<BoundReferenceExpression>(column.return_type, slot);
-			});
-			executor.AddExpression(*expressions.back());
-			result_types.push_back(expression->return_type);
-		}
-		if (!types.empty()) {
-			input.Initialize(context, types);
-		}
-		output.Initialize(context, result_types);
-	}
-
-	// Keeps the rows that pass its only expression, and returns how many they are.
-	idx_t Select(idx_t group, sel_t *selected, idx_t count) {
-		sel_t passing[STANDARD_VECTOR_SIZE];
-		SelectionVector selection(passing);
-		auto found = executor.SelectExpression(Read(group, selected, count), selection);
-		std::sort(passing, passing + (found < count && !std::is_sorted(passing, passing + found) ? found : 0));
-		for (idx_t i = 0; found < count && i < found; i++) {
-			selected[i] = selected[passing[i]];
-		}
-		return found;
-	}
-
-	DataChunk &Evaluate(idx_t group, const sel_t *selected, idx_t count) {
-		output.Reset();
-		executor.Execute(Read(group, selected, count), output);
-		return output;
-	}
-
-private:
-	DataChunk &Read(idx_t group, const sel_t *selected, idx_t count) {
-		rows.Verify(group, columns);
-		input.Reset();
-		bool is_dense = selected[0] % 64 == 0 && selected[count - 1] - selected[0] + 1 == count;
-		for (idx_t i = 0; i < columns.size(); i++) {
-			Decode(rows, group, columns[i], {selected[0], is_dense ? nullptr : selected, count}, input.data[i]);
-		}
-		input.SetCardinality(count);
-		return input;
-	}
-
-	vector<Bound> expressions;
-	ExpressionExecutor executor;
-	const Snapshot &rows;
-	vector<column_t> columns;
-	DataChunk input, output;
-};
-
-vector<idx_t> GroupsThatMayPass(const Snapshot &rows, const vector<const Expression *> &conditions) {
-	vector<Bound> parts;
-	for (auto condition : conditions) {
-		parts.push_back(condition->Copy());
-	}
-	Normalize(parts);
-	vector<idx_t> groups(rows.GroupCount());
-	std::iota(groups.begin(), groups.end(), 0);
-	for (auto &part : parts) {
-		lbx_time_range range;
-		if (auto column = RangeOf(*part, false, range); column.IsValid()) {
-			auto fails = [&](idx_t group) { return !ZoneOf(rows.Group(group), column.GetIndex()).Overlaps(range); };
-			groups.erase(std::remove_if(groups.begin(), groups.end(), fails), groups.end());
-		}
-	}
-	return groups;
-}
-
 } // namespace
 
 uint64_t ProcessNonce() {
@@ -195,7 +115,7 @@ unique_ptr<Dimension> Dimension::Copy() const {
 	auto copy = make_uniq<Dimension>();
 	std::tie(copy->relation, copy->is_table, copy->table, copy->distinct, copy->matches_null, copy->allows_duplicates) =
 		std::tie(relation, is_table, table, distinct, matches_null, allows_duplicates);
-	copy->derived = derived;
+	std::tie(copy->derived, copy->facts, copy->shares_index) = std::tie(derived, facts, shares_index);
 	for (auto &key : keys) {
 		copy->keys.push_back(key->Copy());
 	}
@@ -253,6 +173,13 @@ bool Dimension::Seal(const shared_ptr<Snapshot> &snapshot, const ExpressionSetti
 		has_nested_table |= LooksUpTable(*expression);
 	});
 	version = is_complete ? VersionOf(*snapshot, columns) : "";
+	if (shares_index) {
+		auto all = Copy();
+		all->shares_index = false;
+		all->conditions.clear();
+		all->Seal(snapshot, settings);
+		unfiltered = shared_ptr<const Dimension>(all.release());
+	}
 	return is_complete;
 }
 
@@ -265,66 +192,6 @@ shared_ptr<Snapshot> Dimension::Rows() const {
 		return held;
 	}
 	throw BinderException("lbx:replan relation \"%s\" was replaced after the statement was planned", relation);
-}
-
-idx_t Dimension::ScannedRows(const vector<const Expression *> &more) const {
-	auto snapshot = Rows();
-	idx_t count = 0;
-	for (auto group : GroupsThatMayPass(*snapshot, more)) {
-		count += snapshot->Group(group).rows;
-	}
-	return MinValue<idx_t>(count, snapshot->RowCount());
-}
-
-std::pair<int64_t, int64_t> Dimension::ScannedRange(const vector<const Expression *> &more, column_t column) const {
-	auto snapshot = Rows();
-	std::pair range(INT64_MAX, INT64_MIN);
-	for (auto group : GroupsThatMayPass(*snapshot, more)) {
-		auto zone = ZoneOf(snapshot->Group(group), column);
-		range = {MinValue(range.first, zone.min), MaxValue(range.second, zone.max)};
-	}
-	return range;
-}
-
-void Dimension::Scan(ClientContext &context, const vector<const Expression *> &more,
-                     const vector<const Expression *> &outputs, const Visitor &visit) const {
-	ScanGroups(context, GroupsThatMayPass(*Rows(), more), more, outputs, visit);
-}
-
-void Dimension::ScanGroups(ClientContext &context, const vector<idx_t> &groups, const vector<const Expression *> &more,
-                           const vector<const Expression *> &outputs, const Visitor &visit) const {
-	auto snapshot = Rows();
-	std::deque<RowEvaluator> filters;
-	for (auto &condition : conditions) {
-		filters.emplace_back(context, *snapshot, vector<const Expression *>{condition.get()});
-	}
-	for (auto condition : more) {
-		filters.emplace_back(context, *snapshot, vector<const Expression *>{condition});
-	}
-	RowEvaluator results(context, *snapshot, outputs);
-	sel_t selected[STANDARD_VECTOR_SIZE], places[STANDARD_VECTOR_SIZE];
-	for (auto group : groups) {
-		auto &own = snapshot->Group(group);
-		for (idx_t start = 0; start < own.rows; start += STANDARD_VECTOR_SIZE) {
-			if (context.interrupted) {
-				throw InterruptException();
-			}
-			idx_t count = 0;
-			for (idx_t row = start; row < MinValue<idx_t>(start + STANDARD_VECTOR_SIZE, own.rows); row++) {
-				selected[count] = row;
-				count += !own.visible || own.visible[row / 64] >> row % 64 & 1;
-			}
-			for (auto &filter : filters) {
-				count = count > 0 ? filter.Select(group, selected, count) : 0;
-			}
-			std::transform(selected, selected + count, places, [&](sel_t row) { return group * GROUP_PLACES + row; });
-			bool goes_on = count == 0 || visit(results.Evaluate(group, selected, count), places);
-			snapshot->CheckMemory(group);
-			if (!goes_on) {
-				return;
-			}
-		}
-	}
 }
 
 } // namespace lbx

@@ -2,6 +2,7 @@
 // Its expressions are over that relation's columns, as terms are over the fact's.
 #pragma once
 #include "../facts/facts.hpp"
+#include "Query/DuckDBScan/layers.hpp"
 
 namespace lbx {
 
@@ -34,6 +35,19 @@ struct ValidityBound {
 
 class JoinIndex;
 
+// The rows of a relation that neither the bounds of its row groups nor its indexes rule out.
+struct CandidateRows {
+	vector<idx_t> groups;
+	// Of those groups in which an index has found them.
+	FoundRows found;
+	idx_t count = 0;
+};
+
+// Set by AccelerationRuntime. `facts` are those of a table, and the conditions only compare columns with constants.
+inline FoundRows (*find_dimension_rows)(ClientContext &, const shared_ptr<Snapshot> &rows,
+                                        const shared_ptr<Snapshot> &facts, vector<Bound> conditions,
+                                        const vector<idx_t> &groups) = nullptr;
+
 struct Dimension {
 	// Without its rows, and not sealed.
 	unique_ptr<Dimension> Copy() const;
@@ -48,22 +62,30 @@ struct Dimension {
 	// The keys, and then the ends of the validity range.
 	vector<const Expression *> IndexedValues() const;
 
-	// Gives the values of `outputs`, and the places, of the rows that pass the conditions and then `more`. A place is
-	// the row group times GROUP_PLACES plus the row. Stops when `visit` returns false.
+	// dimension_scans.cpp. `more` are conditions besides its own, and see only the rows that pass those.
+	using Conditions = vector<const Expression *>;
+	// Gives the values of `outputs`, and the places, of the rows that pass. A place is the row group times GROUP_PLACES
+	// plus the row. Stops when `visit` returns false.
 	static constexpr uint32_t GROUP_PLACES = 1 << 17;
 	using Visitor = std::function<bool(DataChunk &values, const uint32_t *places)>;
-	void Scan(ClientContext &context, const vector<const Expression *> &more, const vector<const Expression *> &outputs,
+	void Scan(ClientContext &context, const Conditions &more, const vector<const Expression *> &outputs,
 	          const Visitor &visit) const;
-	void ScanGroups(ClientContext &context, const vector<idx_t> &groups, const vector<const Expression *> &more,
-	                const vector<const Expression *> &outputs, const Visitor &visit) const;
-	// The rows that Scan reads: those of the row groups whose bounds do not rule out `more`.
-	idx_t ScannedRows(const vector<const Expression *> &more) const;
+	void ScanCandidates(ClientContext &context, const CandidateRows &candidates, const Conditions &more,
+	                    const vector<const Expression *> &outputs, const Visitor &visit) const;
+	// Among these row groups, or among all.
+	CandidateRows FindCandidates(ClientContext &context, const Conditions &more,
+	                             const vector<idx_t> *groups = nullptr) const;
+	// The rows of the row groups whose bounds do not rule out the conditions.
+	idx_t ScannedRows(const Conditions &more) const;
 	// The least and greatest value of an integer column in those row groups.
-	std::pair<int64_t, int64_t> ScannedRange(const vector<const Expression *> &more, column_t column) const;
+	std::pair<int64_t, int64_t> ScannedRange(const Conditions &more, column_t column) const;
+	// Whether a condition picks values, so that few rows are expected to pass, and finding them reads at most so many.
+	bool IsSelective(ClientContext &context, const Conditions &more, idx_t scanned_rows_max) const;
 
 	string relation;
 	bool is_table = false;
 	weak_ptr<LiveRows> table;
+	shared_ptr<Snapshot> facts;
 	// Of a derived relation: its number. No cache has its index, which is null while it has no rows yet.
 	duckdb::optional_idx derived;
 	shared_ptr<JoinIndex> index;
@@ -80,15 +102,22 @@ struct Dimension {
 	vector<Bound> conditions;
 	// It is only asked whether there is a partner.
 	bool allows_duplicates = false;
+	// Its index is that of all rows, which other users have too. A lookup applies the conditions to what that finds.
+	bool shares_index = false;
 
 	// Set by Seal. Equal definitions and versions mean equal partners.
 	string definition, version;
 	bool has_nested_table = false;
+	// The dimension whose index it shares.
+	shared_ptr<const Dimension> unfiltered;
 
 private:
 	weak_ptr<Snapshot> rows;
 	shared_ptr<Snapshot> held_rows;
 };
+
+// The rows of the row groups whose bounds do not rule out the conditions.
+idx_t RowsThatMayPass(const Snapshot &rows, const Dimension::Conditions &conditions);
 
 // Random. With it the versions of one process differ from those of all others.
 uint64_t ProcessNonce();

@@ -121,6 +121,9 @@ shared_ptr<JoinIndex> JoinIndex::Of(ClientContext &context, const Dimension &dim
 	if (dimension.index) {
 		return dimension.index;
 	}
+	if (dimension.unfiltered) {
+		return Of(context, *dimension.unfiltered);
+	}
 	if (dimension.derived.IsValid()) {
 		auto index = make_shared_ptr<JoinIndex>();
 		// Its keys were proven unique, so it is too large or an expression has failed. The plain plan is tried next.
@@ -181,20 +184,18 @@ optional_idx JoinIndex::GetEstimatedCacheMemory() const {
 	       key_ends.capacity() * sizeof(uint64_t) + key_bytes.capacity() + periods.capacity() * sizeof(Period);
 }
 
-void JoinIndex::Allocate(const Dimension &dimension, const vector<idx_t> &indexed, idx_t bytes_max) {
+void JoinIndex::Allocate(const Dimension &dimension, const CandidateRows &indexed, idx_t bytes_max) {
 	auto rows = dimension.Rows();
 	auto column = dimension.keys.size() == 1 ? ColumnOf(WithoutIntegerWidening(*dimension.keys[0])) : nullptr;
 	if (column && KindOf(dimension.keys[0]->return_type) == LBX_VALUE_INTEGER && !has_validity && !matches_null[0]) {
 		int64_t last_key = INT64_MIN;
-		idx_t row_count = 0;
 		first_key = INT64_MAX;
-		for (auto group : indexed) {
+		for (auto group : indexed.groups) {
 			auto zone = ZoneOf(rows->Group(group), column->binding.column_index);
 			std::tie(first_key, last_key) = std::tuple(MinValue(first_key, zone.min), MaxValue(last_key, zone.max));
-			row_count += rows->Group(group).rows;
 		}
 		auto count = __int128(last_key) - first_key + 1;
-		auto slots_max = row_count * (base ? DENSE_SLOTS_PER_CHANGED_ROW : DENSE_SLOTS_PER_ROW);
+		auto slots_max = indexed.count * (base ? DENSE_SLOTS_PER_CHANGED_ROW : DENSE_SLOTS_PER_ROW);
 		is_dense = count > 0 && count <= MaxValue(DENSE_SLOTS_MIN, slots_max) && count * sizeof(uint32_t) <= bytes_max;
 		key_places.assign(is_dense ? count : 0, NO_PLACE);
 	}
@@ -210,8 +211,9 @@ bool JoinIndex::Build(ClientContext &context, const Dimension &dimension, shared
 	NoteGroups(dimension);
 	// Near the limit, the keys that a base has lost must not make the join lose its index.
 	bool has_room = earlier && 2 * earlier->GetEstimatedCacheMemory().GetIndex() <= bytes_max;
-	auto indexed = Inherit(*rows, has_room && IsEnabled(context, parts::INDEX_OF_CHANGES) ? earlier : nullptr);
+	auto changed = Inherit(*rows, has_room && IsEnabled(context, parts::INDEX_OF_CHANGES) ? earlier : nullptr);
 	earlier = nullptr;
+	auto indexed = dimension.FindCandidates(context, {}, &changed);
 	Allocate(dimension, indexed, bytes_max);
 	memory.emplace(context);
 	bool fits = rows->GroupCount() < NO_PLACE / Dimension::GROUP_PLACES;
@@ -226,7 +228,7 @@ bool JoinIndex::Build(ClientContext &context, const Dimension &dimension, shared
 		return fits;
 	};
 	try {
-		dimension.ScanGroups(context, indexed, {}, dimension.IndexedValues(), add);
+		dimension.ScanCandidates(context, indexed, {}, dimension.IndexedValues(), add);
 	} catch (const std::exception &error) {
 		// The plain plan reports it, if it evaluates that row at all.
 		RethrowUnlessOfValue(error);

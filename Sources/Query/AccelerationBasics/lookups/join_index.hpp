@@ -17,7 +17,7 @@ public:
 	static constexpr lbx_cached_kind KIND = LBX_CACHED_JOIN_INDEX;
 
 	// Builds it unless it is cached. Null if the join is not to-one, an expression of the dimension fails, or there is
-	// no memory for it.
+	// no memory for it. One that the dimension shares also finds the rows that its conditions reject.
 	static shared_ptr<JoinIndex> Of(ClientContext &context, const Dimension &dimension);
 	// Whether the plan is to do without it for now, since building it would take much longer than the plain plan. The
 	// plan then holds until it is built.
@@ -71,7 +71,7 @@ private:
 	bool Build(ClientContext &context, const Dimension &dimension, shared_ptr<JoinIndex> earlier);
 	// Counts its present size against the memory limit, or throws.
 	void Reserve();
-	void Allocate(const Dimension &dimension, const vector<idx_t> &indexed, idx_t bytes_max);
+	void Allocate(const Dimension &dimension, const CandidateRows &indexed, idx_t bytes_max);
 	void FindInOwn(DataChunk &arguments, uint32_t *places) const;
 	bool Add(const Dimension &dimension, DataChunk &values, const uint32_t *places);
 	bool AddDense(const Dimension &dimension, DataChunk &values, const uint32_t *places);

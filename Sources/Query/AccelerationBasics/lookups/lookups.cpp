@@ -1,6 +1,7 @@
 #include "lookups.hpp"
 #include "join_index.hpp"
 #include "calendar_steps.hpp"
+#include "row_evaluator.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -13,12 +14,34 @@ struct LookupState final : FunctionLocalState {
 	shared_ptr<Snapshot> rows;
 	optional_idx column;
 	bool numbers_key;
+	// The dimension's conditions, where its index lacks them.
+	std::deque<RowEvaluator> filters;
 };
+
+// Before any column is fetched, so a partner that a row policy hides is no partner to any expression.
+void DropRejectedPartners(std::deque<RowEvaluator> &filters, uint32_t *places, idx_t count) {
+	uint32_t found[STANDARD_VECTOR_SIZE];
+	sel_t rows[STANDARD_VECTOR_SIZE];
+	idx_t left = 0;
+	for (idx_t row = 0; row < count; row++) {
+		std::tie(found[left], rows[left]) = std::tuple(std::exchange(places[row], JoinIndex::NO_PLACE), row);
+		left += found[left] != JoinIndex::NO_PLACE;
+	}
+	for (auto &filter : filters) {
+		left = left > 0 ? filter.SelectPlaces(found, rows, left) : 0;
+	}
+	for (idx_t i = 0; i < left; i++) {
+		places[rows[i]] = found[i];
+	}
+}
 
 void LookUp(DataChunk &arguments, ExpressionState &state, Vector &result) {
 	auto &own = ExecuteFunctionState::GetFunctionState(state)->Cast<LookupState>();
 	uint32_t places[STANDARD_VECTOR_SIZE];
 	own.numbers_key ? own.index->FindKeys(arguments, places) : own.index->Find(arguments, places);
+	if (!own.filters.empty()) {
+		DropRejectedPartners(own.filters, places, arguments.size());
+	}
 	result.SetVectorType(VectorType::FLAT_VECTOR);
 	FlatVector::Validity(result).Reset();
 	if (own.numbers_key) {
@@ -46,6 +69,10 @@ unique_ptr<FunctionLocalState> StartLookup(ExpressionState &state, const BoundFu
 	// It was usable when the plan was made, but the memory limit may have been lowered since.
 	if (!(local->index = JoinIndex::Of(state.GetContext(), *lookup.dimension))) {
 		throw BinderException("lbx:replan the join with \"%s\" has no index", lookup.dimension->relation);
+	}
+	for (idx_t i = 0; lookup.dimension->shares_index && i < lookup.dimension->conditions.size(); i++) {
+		local->filters.emplace_back(state.GetContext(), *local->rows,
+		                            Dimension::Conditions{lookup.dimension->conditions[i].get()});
 	}
 	return std::move(local);
 }

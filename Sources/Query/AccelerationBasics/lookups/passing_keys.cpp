@@ -1,5 +1,6 @@
 #include "passing_keys.hpp"
 #include "join_index.hpp"
+#include "lbx_reruns.h"
 
 namespace lbx {
 using namespace duckdb;
@@ -8,7 +9,20 @@ namespace {
 
 // A dimension is scanned while a statement is planned, so the rows read must be few, also beside the fact's.
 constexpr idx_t SCANNED_ROWS_MAX = 250'000, TINY_DIMENSION_ROWS = 16'384, FACT_ROWS_PER_SCANNED_ROW = 3;
-constexpr idx_t LISTED_KEYS_MAX = 64;
+constexpr idx_t LISTED_KEYS_MAX = 64, FOUND_KEYS_MAX = 1'000'000;
+// Each customer has other keys, so all of them share so many entries of the cache.
+constexpr idx_t KEY_SETS_MAX = 256;
+
+// The tiles of a page have the same filter on a large dimension, which only the first then evaluates.
+struct KeySet final : CachedObject {
+	static constexpr lbx_cached_kind KIND = LBX_CACHED_JOIN_INDEX;
+	static string ObjectType() { return "lbx_key_set"; }
+	string GetObjectType() override { return ObjectType(); }
+	optional_idx GetEstimatedCacheMemory() const override { return 256 + name.size() + keys.size() * sizeof(int64_t); }
+
+	// Ascending.
+	std::vector<int64_t> keys;
+};
 
 // Conditions that read nothing but one dimension, by one column of the fact.
 struct DimensionFilter {
@@ -65,8 +79,9 @@ bool NeedsPartner(ClientContext &context, const Expression &condition) {
 
 class KeyFinder {
 public:
-	KeyFinder(ClientContext &context, const Snapshot &fact, DimensionFilter &filter)
-		: context(context), fact(fact), filter(filter), column(*ColumnOf(*filter.key)),
+	// `fact_rows` are those that the fact's own filters may leave.
+	KeyFinder(ClientContext &context, const Snapshot &fact, idx_t fact_rows, DimensionFilter &filter)
+		: context(context), fact(fact), fact_rows(fact_rows), filter(filter), column(*ColumnOf(*filter.key)),
 		  is_integer(KindOf(column.return_type) == LBX_VALUE_INTEGER) {}
 
 	void AddTo(vector<FactFilter> &filters) {
@@ -81,16 +96,21 @@ public:
 		if (conditions.empty()) {
 			return;
 		}
+		vector<Bound> over_dimension;
+		for (auto &condition : conditions) {
+			ReplaceLookups(over_dimension.emplace_back(condition->Copy()), true);
+			own.push_back(over_dimension.back().get());
+		}
+		// Comparisons are cheap, and cannot fail.
+		std::stable_partition(own.begin(), own.end(), [](auto condition) { return ComparesColumns(*condition); });
 		FactFilter whole{AllOf(std::move(conditions))};
-		auto own = whole.condition->Copy();
-		ReplaceLookups(own, true);
-		if (needs_partner && IsTooLargeToScan(*own)) {
-			bool has_range = AddRangeOfRowGroups(filters, *own);
+		if (needs_partner && IsTooLargeToScan()) {
+			bool has_range = AddRangeOfRowGroups(filters);
 			NoteRewrite(context, parts::KEY_FILTER,
 			            has_range ? Obstacle() : Obstacle(Obstacle::LARGE_DIMENSION, filter.dimension->relation));
 			return filters.push_back(std::move(whole));
 		}
-		if (!needs_partner || !Find(*own) || Count() == 0) {
+		if (!needs_partner || !FindCached(*whole.condition) || Count() == 0) {
 			return filters.push_back(std::move(whole));
 		}
 		NoteRewrite(context, parts::KEY_FILTER);
@@ -109,22 +129,25 @@ private:
 	idx_t Count() const { return is_integer ? integers.size() : others.size(); }
 
 	bool HasAllKeys() const {
-		auto index = is_integer && !fact.is_partial ? JoinIndex::Of(context, *filter.dimension) : nullptr;
+		bool may_have_all = is_integer && !fact.is_partial && !filter.dimension->shares_index;
+		auto index = may_have_all ? JoinIndex::Of(context, *filter.dimension) : nullptr;
 		return index && index->HasAll(PlannedZone(fact, column.binding.column_index));
 	}
 
-	bool IsTooLargeToScan(const Expression &condition) const {
-		return filter.dimension->ScannedRows({&condition}) >
-		       std::clamp(fact.RowCount() / FACT_ROWS_PER_SCANNED_ROW, TINY_DIMENSION_ROWS, SCANNED_ROWS_MAX);
+	// A customer's rows of a large one are worth finding if that reads fewer rows than would be looked up.
+	bool IsTooLargeToScan() const {
+		auto rows_max = std::clamp(fact.RowCount() / FACT_ROWS_PER_SCANNED_ROW, TINY_DIMENSION_ROWS, SCANNED_ROWS_MAX);
+		return filter.dimension->ScannedRows(own) > rows_max &&
+		       !(is_integer && filter.dimension->IsSelective(context, own, MaxValue(rows_max, 2 * fact_rows)));
 	}
 
 	// Headers are numbered in the order of their dates, so the statistics of their row groups bound the keys.
-	bool AddRangeOfRowGroups(vector<FactFilter> &filters, const Expression &condition) const {
+	bool AddRangeOfRowGroups(vector<FactFilter> &filters) const {
 		auto key = ColumnOf(WithoutIntegerWidening(*filter.dimension->keys[0]));
 		if (!is_integer || !key || filter.dimension->is_table || !column.return_type.IsIntegral()) {
 			return false;
 		}
-		auto [first, last] = filter.dimension->ScannedRange({&condition}, key->binding.column_index);
+		auto [first, last] = filter.dimension->ScannedRange(own, key->binding.column_index);
 		if (!FitsColumn(first) || !FitsColumn(last) || first > last || !Narrows(first, last)) {
 			return false;
 		}
@@ -137,20 +160,53 @@ private:
 		return key >> (8 * GetTypeIdSize(column.return_type.InternalType()) - 1) == key >> 63;
 	}
 
+	// The lookups of `condition` name the versions of all that it reads.
+	bool FindCached(const Expression &condition) {
+		auto &dimension = *filter.dimension;
+		auto rows = dimension.Rows();
+		bool is_kept =
+			is_integer && !ReadsDerived(condition) && !dimension.is_extract && rows->RowCount() > TINY_DIMENSION_ROWS;
+		auto name = is_kept ? Signature(condition, ExpressionSettings::Of(context)) : "";
+		if (name.empty()) {
+			return Find();
+		}
+		auto &cache = CachedObjects::Of(context);
+		auto slot = std::to_string(Hash(name.data(), name.size()) % KEY_SETS_MAX);
+		if (auto known = cache.Get<KeySet>(slot); known && known->name == name) {
+			known->hits++;
+			return integers = known->keys, true;
+		}
+		auto began = lbx_thread_cpu_nanos();
+		if (!Find()) {
+			return false;
+		}
+		auto set = make_shared_ptr<KeySet>();
+		std::tie(set->name, set->relation, set->keys) = std::tie(name, dimension.relation, integers);
+		set->source = rows;
+		set->build_nanos = lbx_thread_cpu_nanos() - began;
+		cache.Put(slot, set);
+		return true;
+	}
+
+	bool HasRoom() const { return others.size() <= LISTED_KEYS_MAX && integers.size() <= FOUND_KEYS_MAX; }
+
 	// False if the keys are too many, or the condition fails on a row, which the fact may not refer to.
-	bool Find(const Expression &condition) {
+	bool Find() {
 		try {
-			filter.dimension->Scan(context, {&condition}, {filter.dimension->keys[0].get()},
+			filter.dimension->Scan(context, own, {filter.dimension->keys[0].get()},
 			                       [&](DataChunk &keys, const uint32_t *) { return Note(keys.data[0], keys.size()); });
 		} catch (const std::exception &error) {
 			RethrowUnlessOfValue(error);
+			return false;
+		}
+		if (!HasRoom()) {
 			return false;
 		}
 		if (!std::is_sorted(integers.begin(), integers.end())) {
 			std::sort(integers.begin(), integers.end());
 		}
 		integers.erase(std::unique(integers.begin(), integers.end()), integers.end());
-		return others.size() <= LISTED_KEYS_MAX;
+		return true;
 	}
 
 	bool Note(Vector &keys, idx_t count) {
@@ -167,7 +223,7 @@ private:
 				others.push_back(std::move(key));
 			}
 		}
-		return others.size() <= LISTED_KEYS_MAX;
+		return HasRoom();
 	}
 
 	Bound Constant(int64_t key) const {
@@ -220,7 +276,10 @@ private:
 
 	ClientContext &context;
 	const Snapshot &fact;
+	const idx_t fact_rows;
 	DimensionFilter &filter;
+	// The filter's conditions over the dimension's columns, while AddTo runs.
+	Dimension::Conditions own;
 	const BoundColumnRefExpression &column;
 	const bool is_integer;
 	std::vector<int64_t> integers;
@@ -243,8 +302,13 @@ vector<FactFilter> MoveFiltersToKeys(ClientContext &context, vector<Bound> condi
 		(known == dimensions.end() ? dimensions.emplace_back(std::move(own)) : *known)
 			.conditions.push_back(std::move(condition));
 	}
+	Dimension::Conditions of_fact;
+	for (auto &filter : filters) {
+		of_fact.push_back(filter.condition.get());
+	}
+	auto fact_rows = dimensions.empty() ? 0 : RowsThatMayPass(fact, of_fact);
 	for (auto &dimension : dimensions) {
-		KeyFinder(context, fact, dimension).AddTo(filters);
+		KeyFinder(context, fact, fact_rows, dimension).AddTo(filters);
 	}
 	return filters;
 }

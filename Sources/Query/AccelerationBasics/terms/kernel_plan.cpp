@@ -53,7 +53,10 @@ public:
 			}
 		}
 		SharePaths(plan);
-		NoteRewrite(context, parts::KERNELS);
+		// A lookup in an index is no fast path of its own.
+		if (!aggregate.outputs.empty() || aggregate.ordering) {
+			NoteRewrite(context, parts::KERNELS);
+		}
 		return true;
 	}
 

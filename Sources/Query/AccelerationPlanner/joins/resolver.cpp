@@ -11,6 +11,8 @@ namespace {
 
 // An index with conditions may serve one statement only, so it must cost little beside the fact.
 constexpr idx_t CHEAP_DIMENSION_ROWS = 250'000, FACT_ROWS_PER_FILTERED_ROW = 8;
+// Of a larger dimension a filter must leave few rows. Without an index it may read so many, or as many as the fact has.
+constexpr idx_t FILTERED_SCAN_ROWS = 4'000'000;
 
 // To each scan whose rows pass, repeat or are dropped by their own values, and are never filled in.
 void CollectPaths(unique_ptr<LogicalOperator> &plan, vector<Path> &paths) {
@@ -64,8 +66,9 @@ private:
 		Bound inlined;
 		std::optional<JoinComparison> comparison;
 	};
-	// Which conditions the index has: none, those inside the input, or also the join's on the input alone.
-	enum class Filters { NONE, INSIDE, ALL };
+	// Which conditions a lookup applies: none, those inside the input, or also the join's on the input alone. SHARED
+	// is INSIDE over the index of all rows.
+	enum class Filters { NONE, SHARED, INSIDE, ALL };
 	struct Choice {
 		vector<Part *> keys;
 		Part *from = nullptr, *until = nullptr;
@@ -202,15 +205,11 @@ private:
 
 	bool TryIndexes() {
 		bool has_own = std::any_of(parts.begin(), parts.end(), [&](auto &part) { return IsOfInput(*part.inlined); });
-		// A policy stays in the index, so that no expression sees a hidden row. Its constants seldom change.
-		bool is_restricted = search.has_policies && !inside.empty();
-		bool may_filter = derived || rows->RowCount() <= MaxValue(CHEAP_DIMENSION_ROWS,
-		                                                          fact.rows->RowCount() / FACT_ROWS_PER_FILTERED_ROW);
-		vector<Filters> levels{is_restricted ? Filters::INSIDE : Filters::NONE};
-		if (may_filter && !is_restricted && !inside.empty()) {
+		vector<Filters> levels{IsRestricted() ? Filters::SHARED : Filters::NONE};
+		if (!inside.empty()) {
 			levels.push_back(Filters::INSIDE);
 		}
-		if (may_filter && has_own) {
+		if (has_own) {
 			levels.push_back(Filters::ALL);
 		}
 		auto choices = KeyChoices();
@@ -221,9 +220,27 @@ private:
 				}
 			}
 		}
-		bool is_filtered = has_own || !inside.empty();
-		return (IsSemi() || (input.kind == Input::INNER && derived && fact.ignores_duplicates)) &&
-		       (may_filter || !is_filtered) && TryAnyPartner();
+		return (IsSemi() || (input.kind == Input::INNER && derived && fact.ignores_duplicates)) && TryAnyPartner();
+	}
+
+	// A policy stays in the lookup, so that no expression sees a hidden row.
+	bool IsRestricted() const { return search.has_policies && !inside.empty(); }
+
+	// A key that the user wrote must not be computed for hidden rows.
+	static bool MayShareIndex(const Dimension &dimension) {
+		auto is_column = [](const Bound &key) { return ColumnOf(WithoutIntegerWidening(*key)); };
+		return !dimension.HasValidity() && std::all_of(dimension.keys.begin(), dimension.keys.end(), is_column);
+	}
+
+	bool IsWorthIndex(const Dimension &dimension, Filters filters) const {
+		if (filters == Filters::SHARED) {
+			return MayShareIndex(dimension);
+		}
+		auto fact_rows = fact.rows->RowCount();
+		// The constants of a policy seldom change.
+		return dimension.conditions.empty() || derived || (filters == Filters::INSIDE && IsRestricted()) ||
+		       rows->RowCount() <= MaxValue(CHEAP_DIMENSION_ROWS, fact_rows / FACT_ROWS_PER_FILTERED_ROW) ||
+		       dimension.IsSelective(search.context, {}, MaxValue(FILTERED_SCAN_ROWS, fact_rows));
 	}
 
 	// A semi join may have any number of partners, if the index decides alone which rows they are. Their validity
@@ -282,9 +299,11 @@ private:
 			dimension->relation = "result " + std::to_string((dimension->derived = derived->number).GetIndex());
 		} else {
 			dimension->relation = scan->schema + "." + scan->name;
-			std::tie(dimension->is_table, dimension->table) = std::tuple(scan->facts != nullptr, scan->live);
+			std::tie(dimension->is_table, dimension->table, dimension->facts) =
+				std::tuple(scan->facts != nullptr, scan->live, scan->facts);
 		}
 		dimension->allows_duplicates = choice.allows_duplicates;
+		dimension->shares_index = choice.filters == Filters::SHARED;
 		for (idx_t column = 0; column < rows->ColumnCount(); column++) {
 			dimension->distinct.push_back(DistinctOf(column));
 		}
@@ -325,7 +344,8 @@ private:
 		for (auto &condition : inside) {
 			EachColumn(*condition, [&](auto &column) { is_readable &= !column.return_type.IsNested(); });
 		}
-		if (!is_readable || !dimension->Seal(rows, search.settings) || !HasIndex(*dimension)) {
+		if (!is_readable || !dimension->Seal(rows, search.settings) || !IsWorthIndex(*dimension, choice.filters) ||
+		    !HasIndex(*dimension)) {
 			return false;
 		}
 		input.dimension = shared_ptr<const Dimension>(dimension.release());

@@ -208,10 +208,12 @@ lbx_kernel_chunk ChunkOf(const lbx_row_group &group, column_t index, const Logic
 
 class KernelHost {
 public:
-	KernelHost(ClientContext &context, const EpochAggregate &aggregate)
+	// The rows of a derived relation were counted where they came from.
+	KernelHost(ClientContext &context, const EpochAggregate &aggregate, bool counts_rows = true)
 		: context(context), aggregate(aggregate), plan(*aggregate.kernel), dataset(aggregate.Dataset()),
-		  budget(ScanBudget::Of(context)), workers(TaskScheduler::GetScheduler(context).NumberOfThreads()),
-		  documents(context, plan, *dataset), evaluators(workers * plan.computed.size()) {}
+		  budget(counts_rows && !aggregate.dataset.empty() ? ScanBudget::Of(context) : nullptr),
+		  workers(TaskScheduler::GetScheduler(context).NumberOfThreads()), documents(context, plan, *dataset),
+		  evaluators(workers * plan.computed.size()) {}
 
 	~KernelHost() { BufferManager::GetBufferManager(context).FreeReservedMemory(reserved); }
 
@@ -409,8 +411,9 @@ private:
 			dataset->Verify(groups[scan], plan.read);
 			are_verified[scan].store(true, std::memory_order_release);
 		}
-		// The rows of a derived relation were counted where they came from.
-		budget->Spend(aggregate.dataset.empty() ? 0 : rows);
+		if (budget) {
+			budget->Spend(rows);
+		}
 		return true;
 	}
 
@@ -547,8 +550,9 @@ private:
 
 } // namespace
 
-FoundRows LookUpRows(ClientContext &context, const EpochAggregate &aggregate, const vector<idx_t> &groups) {
-	return KernelHost(context, aggregate).LookUp(groups);
+FoundRows LookUpRows(ClientContext &context, const EpochAggregate &aggregate, const vector<idx_t> &groups,
+                     bool counts_rows) {
+	return KernelHost(context, aggregate, counts_rows).LookUp(groups);
 }
 
 void OrderRows(ClientContext &context, const EpochAggregate &aggregate, std::vector<uint32_t> &places,

@@ -29,20 +29,14 @@ static void CollectConditions(const TableFilter &filter, const Expression &colum
 	}
 }
 
-static FoundRows FindRowsByIndex(ClientContext &context, const ScanBindData &scan, const shared_ptr<Snapshot> &rows,
-                                 const vector<column_t> &columns, const TableFilterSet &filters,
-                                 const vector<idx_t> &groups) {
+static bool MayHaveIndex(ClientContext &context, const Snapshot &rows) {
 	auto state = FactsState::Of(context);
-	if (rows->dataset.id.empty() || !state || rows->RowCount() < state->options.lookup_rows_min ||
-	    !context.registered_state->Get<Kernels>(Kernels::KEY)) {
-		return {};
-	}
-	vector<Bound> conditions;
-	for (auto &[slot, filter] : filters.filters) {
-		if (auto column = columns[slot]; column < rows->ColumnCount()) {
-			CollectConditions(*filter, BoundColumnRefExpression(rows->types[column], {0, column}), conditions);
-		}
-	}
+	return !rows.dataset.id.empty() && state && rows.RowCount() >= state->options.lookup_rows_min &&
+	       context.registered_state->Get<Kernels>(Kernels::KEY);
+}
+
+static FoundRows FindRows(ClientContext &context, const shared_ptr<Snapshot> &rows, const shared_ptr<Snapshot> &facts,
+                          vector<Bound> conditions, const vector<idx_t> &groups, bool counts_rows) {
 	auto picks_values = [](const Bound &condition) {
 		auto kind = condition->GetExpressionType();
 		return kind == ExpressionType::COMPARE_EQUAL || kind == ExpressionType::COMPARE_IN;
@@ -50,7 +44,7 @@ static FoundRows FindRowsByIndex(ClientContext &context, const ScanBindData &sca
 	if (std::none_of(conditions.begin(), conditions.end(), picks_values)) {
 		return {};
 	}
-	auto dataset = scan.facts ? Snapshot::WithFacts(rows, scan.facts) : rows;
+	auto dataset = facts ? Snapshot::WithFacts(rows, facts) : rows;
 	EpochAggregate selection(dataset, ExpressionSettings::Of(context));
 	for (auto &condition : conditions) {
 		// An aggregate's selection is of all times, and is found by its other filters.
@@ -62,9 +56,33 @@ static FoundRows FindRowsByIndex(ClientContext &context, const ScanBindData &sca
 	}
 	selection.Finish();
 	selection.kernel = KernelPlan::Of(context, selection);
-	return selection.kernel ? LookUpRows(context, selection, groups) : FoundRows();
+	return selection.kernel ? LookUpRows(context, selection, groups, counts_rows) : FoundRows();
 }
 
-static const bool is_index_lookup_linked = (Layers::Get().find_rows_by_index = FindRowsByIndex);
+static FoundRows FindRowsOfScan(ClientContext &context, const ScanBindData &scan, const shared_ptr<Snapshot> &rows,
+                                const vector<column_t> &columns, const TableFilterSet &filters,
+                                const vector<idx_t> &groups) {
+	if (!MayHaveIndex(context, *rows)) {
+		return {};
+	}
+	vector<Bound> conditions;
+	for (auto &[slot, filter] : filters.filters) {
+		if (auto column = columns[slot]; column < rows->ColumnCount()) {
+			CollectConditions(*filter, BoundColumnRefExpression(rows->types[column], {0, column}), conditions);
+		}
+	}
+	return FindRows(context, rows, scan.facts, std::move(conditions), groups, true);
+}
+
+// This runs while a statement is planned, when the count of scanned rows is still that of the one before.
+static FoundRows FindRowsOfDimension(ClientContext &context, const shared_ptr<Snapshot> &rows,
+                                     const shared_ptr<Snapshot> &facts, vector<Bound> conditions,
+                                     const vector<idx_t> &groups) {
+	return MayHaveIndex(context, *rows) ? FindRows(context, rows, facts, std::move(conditions), groups, false)
+	                                    : FoundRows();
+}
+
+static const bool is_index_lookup_linked =
+	(Layers::Get().find_rows_by_index = FindRowsOfScan, find_dimension_rows = FindRowsOfDimension);
 
 } // namespace lbx

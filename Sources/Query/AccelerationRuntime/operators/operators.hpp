@@ -6,7 +6,9 @@ namespace lbx {
 
 // host.cpp
 // For each row group in which an index finds them, the rows that pass the aggregate's filters. It has no outputs.
-FoundRows LookUpRows(ClientContext &context, const EpochAggregate &aggregate, const vector<idx_t> &groups);
+// With `counts_rows` those that are read count against the statement's limit.
+FoundRows LookUpRows(ClientContext &context, const EpochAggregate &aggregate, const vector<idx_t> &groups,
+                     bool counts_rows);
 // For an aggregate with an ordering: the places (joins/dimension.hpp) and the marks of its rows.
 void OrderRows(ClientContext &context, const EpochAggregate &aggregate, std::vector<uint32_t> &places,
                std::vector<uint8_t> &marks);

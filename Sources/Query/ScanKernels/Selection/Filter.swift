@@ -30,7 +30,7 @@ struct Filter {
     var hashes: [UInt64]? {
         guard !isNegated else { return nil }
         switch test {
-        case .integers(let set): return set.keys.map(\.hash)
+        case .integers(let set): return set.keys.count <= KernelLimits.indexedValuesMax ? set.keys.map(\.hash) : nil
         case .wide(let set): return set.keys.map(\.hash)
         case .texts(let set): return set.keys.map(\.hash)
         case .members(let table):

@@ -2,23 +2,26 @@
 struct IntegerTable {
     let keys: [Int64]
     private let first: Int64
-    /// One more than the range has integers: the last stands for all others.
-    private let members: Storage<Bool>
+    /// A bit for each integer of the range, and one more that stands for all others.
+    private let members: Storage<UInt64>
+    private let outside: UInt64
 
     /// nil if the keys are few or far apart.
     init?(_ keys: [Int64]) {
+        let rangeMax: Int = min(max(512 * keys.count, KernelLimits.memberBitsMin), KernelLimits.memberBitsMax)
         guard keys.count > KernelLimits.comparedValuesMax, let least = keys.min(), let greatest = keys.max(),
-            Int128(greatest) - Int128(least) < min(max(64 * keys.count, 1 << 18), 1 << 24)
+            Int128(greatest) - Int128(least) < rangeMax
         else { return nil }
-        (self.keys, first, members) = (keys, least, Storage(count: Int(greatest - least) + 2, zeroed: true))
-        for key in keys { members.buffer[Int(key - least)] = true }
+        let count: Int = Int(greatest - least) + 1
+        (self.keys, first, outside) = (keys, least, UInt64(count))
+        members = Storage(count: wordCount(bits: count + 1), zeroed: true)
+        for key in keys { members.buffer.set(Int(key - least)) }
     }
 
     func test(_ block: Block, of chunk: Chunk, into passing: Buffer<Bool>) {
-        let (table, first) = (members.buffer, first)
-        let outside = UInt64(table.count - 1)
+        let (table, first, outside) = (members.buffer, first, outside)
         chunk.mapIntegers(block, into: passing) {
-            table[Int(truncatingIfNeeded: min(UInt64(bitPattern: $0 &- first), outside))]
+            table.has(Int(truncatingIfNeeded: min(UInt64(bitPattern: $0 &- first), outside)))
         }
     }
 }
