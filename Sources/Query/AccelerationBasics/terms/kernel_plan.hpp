@@ -83,6 +83,8 @@ struct Statistic {
 	// A list has only its direction.
 	lbx_kernel_quantile quantile{};
 	bool has_nulls_first = false;
+	// Of a quantile of intervals, which the kernels read as microseconds: see IntervalOfSpan.
+	bool has_days = false;
 };
 
 // Narrows `range` to the times between `all`'s bounds that can pass a condition on the time column alone. Returns
@@ -167,6 +169,10 @@ void WriteDistinctLists(ClientContext &context, const Statistic &statistic, cons
 vector<lbx_kernel_quantile> ReadQuantiles(const duckdb::BoundAggregateExpression &call);
 void WriteQuantiles(ClientContext &context, const lbx_kernel_result &column, idx_t count, const LogicalType &input,
                     Vector &result);
+
+// percentile_cont of intervals. Nothing for another call.
+std::optional<lbx_kernel_quantile> ReadIntervalQuantile(const duckdb::BoundAggregateExpression &call);
+void WriteIntervalQuantiles(const lbx_kernel_result &column, idx_t count, bool has_days, Vector &result);
 
 // sets.cpp: the results of LBX_MEASURE_SET as serialized bitmaps.
 void WriteSets(const lbx_kernel_result &column, idx_t count, Vector &result);

@@ -299,7 +299,8 @@ Bound MakeMerge(MergeOptions options, vector<Bound> arguments, const LogicalType
 }
 
 Bound FinishCall(const BoundAggregateExpression &call) {
-	static const unordered_set<string> of_one_value{"min", "max", "first", "any_value", "bool_and", "bool_or"};
+	static const unordered_set<string> of_one_value{
+		"min", "max", "first", "any_value", "bool_and", "bool_or", "lbx_interval_min", "lbx_interval_max"};
 	if (call.filter || call.children.empty()) {
 		return nullptr;
 	}

@@ -1,5 +1,6 @@
 // median, quantile_cont and quantile_disc. The kernels find the two values that decide; the arithmetic on them is
 // DuckDB's, to the last bit.
+#include "SQL/DuckDBPostgres/functions/time/spans.hpp"
 #include "kernel_plan.hpp"
 
 #include "duckdb/common/serializer/binary_deserializer.hpp"
@@ -110,6 +111,31 @@ void WriteQuantiles(ClientContext &context, const lbx_kernel_result &column, idx
 		Interpolate(low, high, column.extras + start, size, part);
 		FlatVector::SetValidity(part, FlatVector::Validity(low));
 		VectorOperations::Copy(part, result, size, 0, start);
+	}
+}
+
+std::optional<lbx_kernel_quantile> ReadIntervalQuantile(const BoundAggregateExpression &call) {
+	bool is_percentile = call.function.name == "quantile_cont" && call.return_type == LogicalType::INTERVAL &&
+	                     call.children.size() == 2 && !call.IsDistinct() && !call.order_bys;
+	auto given = is_percentile ? ConstantOf(*call.children[1]) : nullptr;
+	if (!given || given->IsNull() || !(std::abs(given->GetValue<double>()) <= 1)) {
+		return {};
+	}
+	lbx_kernel_quantile quantile{};
+	quantile.fraction = std::abs(given->GetValue<double>());
+	quantile.is_descending = std::signbit(given->GetValue<double>());
+	return quantile;
+}
+
+void WriteIntervalQuantiles(const lbx_kernel_result &column, idx_t count, bool has_days, Vector &result) {
+	for (idx_t row = 0; row < count; row++) {
+		if (column.nulls[row]) {
+			FlatVector::SetNull(result, row, true);
+			continue;
+		}
+		auto &values = column.values[row];
+		FlatVector::GetData<interval_t>(result)[row] = IntervalBetween(
+			IntervalOfSpan(values.low, has_days), IntervalOfSpan(values.high, has_days), column.extras[row]);
 	}
 }
 

@@ -408,6 +408,8 @@ void TermSplitter::SplitCall(Bound &expression) {
 	auto &type = call.children.empty() ? call.return_type : call.children[0]->return_type;
 	bool is_plain = !call.IsDistinct() && !call.order_bys;
 	bool is_single = call.children.size() == 1 && !call.order_bys && IsOfDataset(call);
+	bool is_least = name == "min" || name == "lbx_interval_min",
+		 is_greatest = name == "max" || name == "lbx_interval_max";
 	auto argument = [&] {
 		return OnlyWhere(call.filter, call.children.empty() ? EveryRow() : call.children[0]->Copy());
 	};
@@ -432,9 +434,8 @@ void TermSplitter::SplitCall(Bound &expression) {
 			Reference(aggregate.Add(name == "min" || name == "bool_and" ? LBX_MIN : LBX_MAX, argument()));
 		call.filter = nullptr;
 	} else if (auto surrogate =
-	               is_single && (name == "min" || name == "max") ? OrderedSurrogate(*call.children[0]) : std::nullopt) {
-		auto term =
-			aggregate.Add(name == "min" ? LBX_MIN : LBX_MAX, OnlyWhere(call.filter, std::move(surrogate->value)));
+	               is_single && (is_least || is_greatest) ? OrderedSurrogate(*call.children[0]) : std::nullopt) {
+		auto term = aggregate.Add(is_least ? LBX_MIN : LBX_MAX, OnlyWhere(call.filter, std::move(surrogate->value)));
 		call.children[0] = surrogate->restore(Reference(term));
 		call.filter = nullptr;
 	} else if (is_single && name == "count" && FitsBitmap(*call.children[0])) {
@@ -450,7 +451,7 @@ void TermSplitter::SplitCall(Bound &expression) {
 	}
 }
 
-bool TermSplitter::NeedsSet(const Expression &expression) const {
+bool TermSplitter::NeedsSet(const Expression &expression) {
 	auto &call = expression.Cast<BoundAggregateExpression>();
 	if (!IsOfDataset(call) || (call.IsDistinct() && call.children.size() != 1)) {
 		return false;
@@ -461,7 +462,11 @@ bool TermSplitter::NeedsSet(const Expression &expression) const {
 			return false;
 		}
 	}
-	return (call.IsDistinct() && call.function.name == "count") || !StatisticsOf(call).first.empty();
+	// Whether a surrogate fits is tried on a sample of all rows.
+	splits_private = IsPrivate(call);
+	bool needs_set = (call.IsDistinct() && call.function.name == "count") || !StatisticsOf(call).first.empty();
+	splits_private = false;
+	return needs_set;
 }
 
 // The kernels finish each group, so the call above them only passes a value on.

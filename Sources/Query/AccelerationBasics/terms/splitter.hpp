@@ -17,7 +17,7 @@ public:
 
 	// Whether the call is a quantile, a variance or a regression, or counts or lists more distinct values than are
 	// worth grouping by.
-	bool NeedsSet(const Expression &call) const;
+	bool NeedsSet(const Expression &call);
 	// In the place of Split, for all groups and calls of an aggregate with such a call. The groups become the keys as
 	// they are, so that the kernels can finish each group's measures.
 	void SplitExactly(Bound &expression);
@@ -71,6 +71,8 @@ private:
 	std::optional<Surrogate> DecimalOf(const Expression &numeric, bool may_guess) const;
 	std::optional<Surrogate> OrderedSurrogate(const Expression &value) const;
 	std::optional<Surrogate> QuantileSurrogate(const duckdb::BoundAggregateExpression &call) const;
+	// The microseconds of intervals. `has_days` says how they become intervals again.
+	std::optional<Surrogate> SpanOf(const Expression &interval, bool has_days) const;
 	// The statistics of a call, and the surrogate that they are computed over, if any.
 	std::pair<vector<Statistic>, std::optional<Surrogate>>
 	StatisticsOf(const duckdb::BoundAggregateExpression &call) const;

@@ -106,11 +106,14 @@ vector<Statistic> Statistic::Of(const Snapshot &dataset, const BoundAggregateExp
 string Statistic::Signature() const {
 	return StringUtil::Format(" %s %d %s %d/%d %d", function, int(is_postgres),
 	                          Value::DOUBLE(quantile.fraction).ToString(), quantile.numerator, quantile.denominator,
-	                          quantile.is_descending + 2 * has_nulls_first);
+	                          quantile.is_descending + 2 * has_nulls_first + 4 * has_days);
 }
 
 void Statistic::Write(ClientContext &context, const lbx_kernel_result *columns, idx_t count, const LogicalType &input,
                       Vector &result) const {
+	if (kind == QUANTILE && type == LogicalType::INTERVAL) {
+		return WriteIntervalQuantiles(columns[0], count, has_days, result);
+	}
 	if (kind == QUANTILE) {
 		return WriteQuantiles(context, columns[0], count, input, result);
 	}

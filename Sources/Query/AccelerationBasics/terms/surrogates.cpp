@@ -1,9 +1,10 @@
-// The kernels order integers, doubles and bytes. A numeric without a precision is none of these, so they get a
-// surrogate that sorts as it does, and the numeric is made again from each group's result:
+// The kernels order integers, doubles and bytes. An interval, or a numeric without a precision, is none of these. So
+// they get a surrogate that sorts as it does, and the value is made again from each group's result:
 //
 //   percentile_disc(0.9) … (ORDER BY extract(epoch FROM wait))   =>   that of a DECIMAL(18, 6), cast to numeric
 //   percentile_disc(0.9) … (ORDER BY x / 60)                     =>   that of x, divided by 60
 //   max(quotient)                                                =>   the greatest of its sort keys, with its text
+//   max(closed_at - opened_at)                                    =>   that of its microseconds, as days and hours
 #include "SQL/DuckDBPostgres/functions/numeric/fixed_point.hpp"
 #include "splitter.hpp"
 
@@ -36,11 +37,36 @@ std::optional<TermSplitter::Surrogate> TermSplitter::DecimalOf(const Expression 
 	                 [this](Bound result) { return CastTo(context, std::move(result), OpenType()); }};
 }
 
+// Only PostgreSQL's difference of two instants ignores the zone's calendar.
+static bool IsElapsedTime(const Expression &value) {
+	if (FunctionName(value) != "-" || value.return_type != LogicalType::INTERVAL) {
+		return false;
+	}
+	auto &call = value.Cast<BoundFunctionExpression>();
+	auto type = call.children[0]->return_type.id();
+	return type == LogicalTypeId::TIMESTAMP ||
+	       (type == LogicalTypeId::TIMESTAMP_TZ && call.function.schema_name == "pg_catalog");
+}
+
+// Of other intervals the form is a guess: that of the sample. A wrong one fails the aggregate.
+std::optional<TermSplitter::Surrogate> TermSplitter::SpanOf(const Expression &interval, bool has_days) const {
+	Bound form = make_uniq<BoundConstantExpression>(Value::BOOLEAN(has_days));
+	auto span = OwnCall(context, "lbx_interval_span", Arguments(interval.Copy(), std::move(form)));
+	Vector tried(span->return_type);
+	bool fits = IsElapsedTime(interval) ? has_days : HasSample() && EvaluateSample(span->Copy(), tried) > 0;
+	return fits ? std::optional(Surrogate{std::move(span), [](Bound result) { return result; }}) : std::nullopt;
+}
+
 // For min and max. A numeric with few values is grouped by instead, and so is one that other operators must compute.
 std::optional<TermSplitter::Surrogate> TermSplitter::OrderedSurrogate(const Expression &value) const {
-	if (!IsOpen(value.return_type) || dataset->sharding || aggregate.is_computed_elsewhere ||
+	if (!(IsOpen(value.return_type) || IsElapsedTime(value)) || dataset->sharding || aggregate.is_computed_elsewhere ||
 	    aggregate.is_declaration || is_null_filled || !(splits_exactly || IsOpaque(value, false))) {
 		return std::nullopt;
+	}
+	if (IsElapsedTime(value)) {
+		return Surrogate{std::move(SpanOf(value, true)->value), [this](Bound result) {
+							 return OwnCall(context, "lbx_interval_of_span", Arguments(std::move(result)));
+						 }};
 	}
 	if (auto decimal = DecimalOf(value, false)) {
 		return decimal;
@@ -87,6 +113,15 @@ std::optional<TermSplitter::Surrogate> TermSplitter::QuantileSurrogate(const Bou
 
 std::pair<vector<Statistic>, std::optional<TermSplitter::Surrogate>>
 TermSplitter::StatisticsOf(const BoundAggregateExpression &call) const {
+	if (auto quantile = dataset->sharding ? std::nullopt : ReadIntervalQuantile(call)) {
+		for (bool has_days : {true, false}) {
+			if (auto span = SpanOf(*call.children[0], has_days)) {
+				Statistic statistic{Statistic::QUANTILE, call.function.name, call.return_type, true, *quantile};
+				statistic.has_days = has_days;
+				return {vector<Statistic>{statistic}, std::move(span)};
+			}
+		}
+	}
 	auto surrogate = QuantileSurrogate(call);
 	if (!surrogate) {
 		return {Statistic::Of(*dataset, call), std::nullopt};

@@ -2,6 +2,7 @@
 // own algorithm keeps (Youngs and Cramer), whose last digits clients compare. And sums of intervals, which the engine lacks.
 #include "open_type.hpp"
 #include "../rows.hpp"
+#include "../time/spans.hpp"
 
 #include <cmath>
 
@@ -238,24 +239,7 @@ struct IntervalSum {
 		if (state.count == 0) {
 			return data.ReturnNull();
 		}
-		auto months = state.months;
-		auto days = state.days;
-		Wide micros = state.micros;
-		if (IS_MEAN) {
-			// What is left of months goes to the days, what is left of those to the time.
-			auto more_days = months % state.count * Interval::DAYS_PER_MONTH;
-			auto rest = Wide(more_days % state.count + days % state.count) * Interval::MICROS_PER_DAY;
-			months /= state.count;
-			days = days / state.count + more_days / state.count;
-			micros = (micros + rest) / state.count;
-		}
-		bool fits = months == static_cast<int32_t>(months) && days == static_cast<int32_t>(days) && micros == static_cast<int64_t>(micros);
-		if (!fits) {
-			Fail(failures::OUT_OF_RANGE, "22008", "interval out of range");
-		}
-		target.months = static_cast<int32_t>(months);
-		target.days = static_cast<int32_t>(days);
-		target.micros = static_cast<int64_t>(micros);
+		target = MeanInterval(state.months, state.days, state.micros, IS_MEAN ? state.count : 1);
 	}
 };
 

@@ -1,4 +1,5 @@
 // Dates, times and intervals as PostgreSQL computes and writes them.
+#include "spans.hpp"
 #include "../../dialect.hpp"
 #include "../binding.hpp"
 #include "../formatting/format.hpp"
@@ -50,7 +51,7 @@ static interval_t Elapsed(const Row &row) {
 	if (!Timestamp::IsFinite(row.Get<timestamp_t>(0)) || !Timestamp::IsFinite(row.Get<timestamp_t>(1))) {
 		Fail(failures::OUT_OF_RANGE, "22008", "cannot subtract infinite timestamps");
 	}
-	return JustifiedHours(Checked(0, 0, Wide(row.Get<int64_t>(0)) - row.Get<int64_t>(1)));
+	return IntervalOfSpan(Checked(0, 0, Wide(row.Get<int64_t>(0)) - row.Get<int64_t>(1)).micros, true);
 }
 
 static interval_t MadeInterval(const Row &row) {

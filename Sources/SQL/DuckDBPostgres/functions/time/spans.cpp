@@ -146,11 +146,61 @@ struct IntervalPercentile {
 		auto end = state.values + state.count;
 		std::nth_element(state.values, lower, end, is_before);
 		auto upper = part > 0 ? std::min_element(lower + 1, end, is_before) : lower;
-		target = Moved(*lower, Scaled(Moved(*upper, *lower, -1), part), 1);
+		target = IntervalBetween(*lower, *upper, part);
 	}
 };
 
+// The planner aggregates intervals as the numbers that these give, and makes the result an interval again.
+void AddIntervalParts(Functions &functions) {
+	const LogicalType type = LogicalType::INTERVAL, number = LogicalType::BIGINT, sum = LogicalType::HUGEINT;
+	functions.Add(Each("lbx_interval_months", {type}, number,
+	                   [](const Row &row) { return int64_t(row.Get<interval_t>(0).months); }));
+	functions.Add(
+		Each("lbx_interval_days", {type}, number, [](const Row &row) { return int64_t(row.Get<interval_t>(0).days); }));
+	functions.Add(
+		Each("lbx_interval_micros", {type}, number, [](const Row &row) { return row.Get<interval_t>(0).micros; }));
+	functions.Add(Each("lbx_interval_mean", {sum, sum, sum, number}, type, [](const Row &row) {
+		auto part = [&](idx_t i) { return __int128(row.Get<hugeint_t>(i).upper) << 64 | row.Get<hugeint_t>(i).lower; };
+		auto count = row.Get<int64_t>(3);
+		return count > 0 ? ChosenInterval(MeanInterval(part(0), part(1), part(2), count)) : std::nullopt;
+	}));
+	functions.Add(Each("lbx_interval_of_span", {number}, type,
+	                   [](const Row &row) { return IntervalOfSpan(row.Get<int64_t>(0), true); }));
+	// It fails unless IntervalOfSpan gives the same interval back.
+	functions.Add(Each("lbx_interval_span", {type, LogicalType::BOOLEAN}, number, [](const Row &row) {
+		auto value = row.Get<interval_t>(0);
+		auto span = static_cast<int64_t>(SpanOf(value));
+		auto again = IntervalOfSpan(span, row.Get<bool>(1));
+		if (value.months != 0 || again.days != value.days || again.micros != value.micros) {
+			Fail(failures::OUT_OF_RANGE, "22008", "interval out of range");
+		}
+		return span;
+	}));
+}
+
 } // namespace
+
+interval_t MeanInterval(__int128 months, __int128 days, __int128 micros, int64_t count) {
+	// What is left of months goes to the days, what is left of those to the time.
+	auto more_days = months % count * Interval::DAYS_PER_MONTH;
+	auto rest = (more_days % count + days % count) * Interval::MICROS_PER_DAY;
+	interval_t mean;
+	if (__builtin_add_overflow(months / count, 0, &mean.months) ||
+	    __builtin_add_overflow(days / count, more_days / count, &mean.days) ||
+	    __builtin_add_overflow(micros, rest, &micros) || __builtin_add_overflow(micros / count, 0, &mean.micros)) {
+		Fail(failures::OUT_OF_RANGE, "22008", "interval out of range");
+	}
+	return mean;
+}
+
+interval_t IntervalBetween(interval_t first, interval_t second, double part) {
+	return Moved(first, Scaled(Moved(second, first, -1), part), 1);
+}
+
+interval_t IntervalOfSpan(int64_t micros, bool has_days) {
+	auto days = has_days ? micros / Interval::MICROS_PER_DAY : 0;
+	return {0, static_cast<int32_t>(days), micros - days * Interval::MICROS_PER_DAY};
+}
 
 AggregateFunction ExtremeInterval(bool is_greatest) {
 	return is_greatest ? IntervalChoice<1>::Aggregate("lbx_interval_max") : IntervalChoice<-1>::Aggregate("lbx_interval_min");
@@ -165,6 +215,7 @@ void AddIntervalChoices(Functions &functions) {
 	auto percentile = AggregateFunction::BinaryAggregate<GatheredIntervals, interval_t, double, interval_t, IntervalPercentile>(type, LogicalType::DOUBLE, type);
 	percentile.name = "quantile_cont";
 	functions.Overload(percentile);
+	AddIntervalParts(functions);
 }
 
 } // namespace lbx
