@@ -46,6 +46,20 @@ import Testing
         {
             "SELECT * FROM (SELECT store AS k, sold_at AS at, qty AS v, id AS w FROM sales ORDER BY customer, id LIMIT \(600 + $0)) x"
         },
+        // With an id that can become one more key.
+        {
+            "SELECT clerk AS k, issued_on AS at, (SELECT count(*) FROM sales WHERE receipt = r.id AND product = \($0 + 7)) AS v, id AS w FROM receipts r"
+        },
+        {
+            "SELECT clerk AS k, issued_on AS at, n AS v, m AS w FROM receipts r LEFT JOIN LATERAL (SELECT count(*) + 1 AS n, max(amount) AS m FROM sales s JOIN products p ON p.id = product WHERE receipt = r.id AND p.id = \($0 + 7) GROUP BY receipt HAVING sum(qty) > 1) s ON true"
+        },
+        {
+            "SELECT clerk AS k, issued_on AS at, qty AS v, s.id AS w FROM receipts r, LATERAL (SELECT qty, id FROM sales WHERE store = r.clerk AND product = \($0 + 7) ORDER BY amount, id LIMIT 1) s"
+        },
+        {
+            "SELECT store AS k, sold_at AS at, qty AS v, lag(id) OVER (PARTITION BY store ORDER BY id) AS w FROM sales WHERE product = \($0 + 7)"
+        },
+        { "SELECT DISTINCT store AS k, sold_at::date AS at, qty AS v, 1 AS w FROM sales WHERE product = \($0 + 7)" },
         { _ in "SELECT * FROM report" },
     ]
     private static let lists = ["count(*)", "sum(v)", "k, sum(v), max(w)", "at::date, count(w)", "min(w), avg(v)"]

@@ -199,6 +199,40 @@ struct DigestFormat {
 	}
 };
 
+void AddDirections(DigestWriter &out, const vector<BoundOrderByNode> &orders) {
+	out.Add(uint64_t(orders.size()));
+	for (auto &order : orders) {
+		out.Add(uint64_t(order.type)).Add(uint64_t(order.null_order));
+	}
+}
+
+void AddJoinOptions(DigestWriter &out, LogicalOperator &op) {
+	out.Add(uint64_t(JoinTypeOf(op)));
+	if (op.type == LogicalOperatorType::LOGICAL_CROSS_PRODUCT || op.type == LogicalOperatorType::LOGICAL_ANY_JOIN) {
+		return;
+	}
+	auto &join = op.Cast<LogicalComparisonJoin>();
+	out.Add(uint64_t(join.conditions.size())).Add(uint64_t(!join.predicate)).Add(uint64_t(join.delim_flipped));
+	for (auto &condition : join.conditions) {
+		out.Add(uint64_t(condition.comparison));
+	}
+	if (op.type == LogicalOperatorType::LOGICAL_DEPENDENT_JOIN) {
+		auto &subquery = op.Cast<LogicalDependentJoin>();
+		out.Add(uint64_t(subquery.subquery_type)).Add(uint64_t(subquery.arbitrary_expressions.size()));
+		out.Add(subquery.subquery_type == SubqueryType::ANY ? uint64_t(subquery.comparison_type) : 0);
+	}
+}
+
+void AddGroupingOptions(DigestWriter &out, const LogicalAggregate &aggregate) {
+	out.Add(uint64_t(aggregate.groups.size())).Add(uint64_t(aggregate.grouping_sets.size()));
+	auto add = [&](auto &groups) {
+		out.Add(uint64_t(groups.size()));
+		std::for_each(groups.begin(), groups.end(), [&](idx_t group) { out.Add(uint64_t(group)); });
+	};
+	std::for_each(aggregate.grouping_sets.begin(), aggregate.grouping_sets.end(), add);
+	std::for_each(aggregate.grouping_functions.begin(), aggregate.grouping_functions.end(), add);
+}
+
 } // namespace
 
 string Signature(const Expression &expression, const ExpressionSettings &settings) {
@@ -270,6 +304,46 @@ DigestWriter &DigestWriter::Add(const vector<BoundOrderByNode> &orders, const Co
 		Add(uint64_t(order.type)).Add(uint64_t(order.null_order)).Add(*order.expression, columns);
 	}
 	return *this;
+}
+
+DigestWriter &DigestWriter::AddOptions(LogicalOperator &op) {
+	using Op = LogicalOperatorType;
+	switch (op.type) {
+	case Op::LOGICAL_AGGREGATE_AND_GROUP_BY:
+		return AddGroupingOptions(*this, op.Cast<LogicalAggregate>()), *this;
+	case Op::LOGICAL_EXPRESSION_GET:
+		return Add(uint64_t(op.Cast<LogicalExpressionGet>().expressions.size()));
+	case Op::LOGICAL_ORDER_BY:
+		return AddDirections(*this, op.Cast<LogicalOrder>().orders), *this;
+	case Op::LOGICAL_LIMIT:
+		for (auto bound : {&op.Cast<LogicalLimit>().limit_val, &op.Cast<LogicalLimit>().offset_val}) {
+			bool is_constant = bound->Type() == LimitNodeType::CONSTANT_VALUE;
+			Add(uint64_t(bound->Type())).Add(uint64_t(is_constant ? bound->GetConstantValue() : 0));
+			is_complete &= is_constant || bound->Type() == LimitNodeType::UNSET;
+		}
+		return *this;
+	case Op::LOGICAL_DISTINCT: {
+		auto &distinct = op.Cast<LogicalDistinct>();
+		Add(uint64_t(distinct.distinct_type));
+		return distinct.order_by ? (AddDirections(*this, distinct.order_by->orders), *this) : Add(uint64_t(0));
+	}
+	case Op::LOGICAL_UNION:
+	case Op::LOGICAL_EXCEPT:
+	case Op::LOGICAL_INTERSECT:
+		return Add(uint64_t(op.Cast<LogicalSetOperation>().setop_all));
+	case Op::LOGICAL_RECURSIVE_CTE:
+		return Add(uint64_t(op.Cast<LogicalRecursiveCTE>().union_all));
+	case Op::LOGICAL_PROJECTION:
+	case Op::LOGICAL_FILTER:
+	case Op::LOGICAL_WINDOW:
+	case Op::LOGICAL_UNNEST:
+	case Op::LOGICAL_DUMMY_SCAN:
+	case Op::LOGICAL_DELIM_GET:
+		return *this;
+	default:
+		is_complete &= JoinTypeOf(op) != JoinType::INVALID;
+		return is_complete ? (AddJoinOptions(*this, op), *this) : *this;
+	}
 }
 
 DigestWriter &DigestWriter::AddSet(vector<std::optional<Digest>> digests) {

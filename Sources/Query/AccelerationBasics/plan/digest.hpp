@@ -1,6 +1,6 @@
 // Digests of plans and expressions. Stored rows are served wherever two digests are equal, so they are cryptographic.
 #pragma once
-#include "expressions.hpp"
+#include "plan_walks.hpp"
 #include "lbx_planner.h"
 
 namespace lbx {
@@ -23,10 +23,13 @@ public:
 	DigestWriter &Add(const duckdb::Value &value);
 	DigestWriter &Add(const Expression &expression, const ColumnDigests &columns);
 	DigestWriter &Add(const vector<duckdb::BoundOrderByNode> &orders, const ColumnDigests &columns);
+	// What an operator other than a scan or the reader of a WITH item has besides its inputs and expressions.
+	DigestWriter &AddOptions(duckdb::LogicalOperator &op);
 	// In any order.
 	DigestWriter &AddSet(vector<std::optional<Digest>> digests);
 	// Nothing if something was added whose value depends on more than was written.
 	std::optional<Digest> Finish() const;
+	bool HasSameBytes(const DigestWriter &other) const { return bytes == other.bytes; }
 
 	bool is_complete = true;
 

@@ -10,6 +10,8 @@ public:
 
 	// Whether something outside the operator reads this column of it.
 	bool IsRead(const duckdb::LogicalOperator &op, const duckdb::ColumnBinding &column) const;
+	// For a column that a rule has added since.
+	void NoteRead(const duckdb::ColumnBinding &column) { marked_at[column] = 0; }
 	// The only input that counts, of a join that gives each row once, a window or a WITH item, if nobody reads the
 	// rest. Otherwise null.
 	LogicalPlan *NeededInput(duckdb::LogicalOperator &op) const;
@@ -36,5 +38,11 @@ private:
 	// By WITH item.
 	std::map<idx_t, vector<idx_t>> readers;
 };
+
+// row_bounds.cpp
+// How many of an operator's expressions are needed, and are not cheap.
+idx_t CountCostly(const Liveness &liveness, duckdb::LogicalOperator &op);
+// An estimate, in rows that the needed operators read.
+double WorkOf(PlanKnowledge &plans, const Liveness &liveness, duckdb::LogicalOperator &plan);
 
 } // namespace lbx

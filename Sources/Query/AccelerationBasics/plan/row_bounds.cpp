@@ -1,4 +1,4 @@
-#include "knowledge.hpp"
+#include "liveness.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -50,6 +50,33 @@ idx_t RowsAtMost(PlanKnowledge &search, LogicalOperator &plan) {
 		rows = MaxValue(rows, RowsAtMost(search, *plan.children[i]));
 	}
 	return rows;
+}
+
+idx_t CountCostly(const Liveness &liveness, LogicalOperator &op) {
+	idx_t count = 0;
+	for (idx_t i = 0; i < op.expressions.size(); i++) {
+		bool is_read = op.type != Op::LOGICAL_PROJECTION || liveness.IsRead(op, {op.GetTableIndex()[0], i});
+		count += is_read && !IsCheap(*op.expressions[i]);
+	}
+	return count;
+}
+
+// A correlated subquery or a costly expression takes several times as long for each.
+double WorkOf(PlanKnowledge &plans, const Liveness &liveness, LogicalOperator &op) {
+	if (auto input = liveness.NeededInput(op)) {
+		return WorkOf(plans, liveness, **input);
+	}
+	double weight = op.type == Op::LOGICAL_DEPENDENT_JOIN || op.type == Op::LOGICAL_DELIM_JOIN ? 8 : 1;
+	if (op.type == Op::LOGICAL_PROJECTION || op.type == Op::LOGICAL_FILTER || op.type == Op::LOGICAL_MATERIALIZED_CTE) {
+		weight = 4 * CountCostly(liveness, op);
+	} else if (op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY) {
+		weight += op.Cast<LogicalAggregate>().groups.size() / 4.0;
+	}
+	double work = 0;
+	for (auto &child : op.children) {
+		work += WorkOf(plans, liveness, *child) + (weight > 0 ? weight * RowsAtMost(plans, *child) : 0);
+	}
+	return work;
 }
 
 } // namespace lbx

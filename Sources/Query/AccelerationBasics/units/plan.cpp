@@ -3,6 +3,7 @@
 #include "../facts/rewrite_notes.cpp"
 #include "../plan/column_values.cpp"
 #include "../plan/digest.cpp"
+#include "../plan/equal_plans.cpp"
 #include "../plan/expressions.cpp"
 #include "../plan/failures.cpp"
 #include "../plan/inspection.cpp"

@@ -44,6 +44,8 @@ void InlineSingleItems(RuleContext &context);
 void InlineListSubqueries(RuleContext &context);
 void UnnestWithoutJoins(RuleContext &context);
 void DropInnerSorts(RuleContext &context);
+void DropLimitsOfExists(RuleContext &context);
+void ShareCorrelatedSubqueries(RuleContext &context);
 void DropDistinctOverKeys(RuleContext &context);
 void ReadNestedPaths(RuleContext &context);
 void SimplifyNullSafeJoins(RuleContext &context);
@@ -59,6 +61,8 @@ void AggregateBeforeOuterJoins(RuleContext &context);
 void MoveFiltersDown(RuleContext &context);
 void AddKeyRanges(RuleContext &context);
 void MergeAggregates(RuleContext &context);
+void ShareBlocks(RuleContext &context);
+void SumIntervalsByParts(RuleContext &context);
 
 // A copy with the same column ids under a new table index.
 LogicalPlan CopyScan(duckdb::Binder &binder, const duckdb::LogicalGet &scan);

@@ -81,6 +81,11 @@ constexpr Rewrite REWRITES[] = {
      "`unnest` of the row's own list in `FROM` repeats the row, after the filters on that row."},
 	{Phase::WRITTEN, RULE, "no inner sort", DropInnerSorts, KEEPS,
      "An `ORDER BY` whose order nothing can observe is dropped."},
+	{Phase::WRITTEN, RULE, "no LIMIT in EXISTS", DropLimitsOfExists, KEEPS,
+     "The `LIMIT` that ORMs put into a correlated `EXISTS` is dropped, so that it can become a lookup."},
+	{Phase::WRITTEN, RULE, "repeated subquery once", ShareCorrelatedSubqueries, KEEPS,
+     "A correlated subquery, an aggregate, a `DISTINCT` or a window that is written out several times is computed "
+     "once."},
 	{Phase::WRITTEN, FAST_PATH, "stored subquery", PlanStoredSubqueries, MOVES,
      "Stored rows are read in the place of a view, a subquery or a block of joins."},
 
@@ -141,6 +146,9 @@ constexpr Rewrite REWRITES[] = {
 	{Phase::MATCHED, RULE, "aggregates merged", MergeAggregates, MOVES,
      "A sum of sums or counts, or an extreme of extremes, is computed from the rows, unless something filters or "
      "groups by the inner results. Sums of floats may round differently."},
+	{Phase::MATCHED, RULE, "repeated subquery once", ShareBlocks, MOVES},
+	{Phase::MATCHED, RULE, "intervals summed by parts", SumIntervalsByParts, KEEPS,
+     "`sum` and `avg` of intervals are computed from the sums of their months, days and microseconds."},
 	// One walk from the scans upwards chooses them, since each may read the result of another.
 	{Phase::MATCHED, STEP, "aggregates and rankings", MatchFastPaths, KEEPS,
      "Chooses among the ten fast paths that follow."},

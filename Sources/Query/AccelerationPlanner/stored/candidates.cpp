@@ -1,6 +1,6 @@
 // Which parts of a plan could be stored: views, WITH items and subqueries, and the joins of a block. Never the
 // statement's own select list or aggregate: those change from tile to tile, and rollups serve them.
-#include "../normal_form/rules.hpp"
+#include "../normal_form/subquery_joins.hpp"
 #include "stored.hpp"
 #include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 
@@ -62,6 +62,14 @@ bool IsSubqueryWithLookups(RuleContext &context, LogicalOperator &plan) {
 	return op != top && op->type == Op::LOGICAL_PROJECTION && DoesWork(*context.liveness, *op);
 }
 
+// Whether a condition in it picks one customer's rows.
+bool NamesCustomer(LogicalOperator &subquery) {
+	return AnyOperator(subquery, [](LogicalOperator &op) {
+		auto picks = [&](const Bound &own) { return IsCallOf(*own, POLICY_MARKER) || PicksID(op, *own); };
+		return op.type == Op::LOGICAL_FILTER && std::any_of(op.expressions.begin(), op.expressions.end(), picks);
+	});
+}
+
 class CandidateFinder {
 public:
 	CandidateFinder(RuleContext &context, const CandidateVisitor &visit)
@@ -105,25 +113,57 @@ private:
 		return side == 1 || !ScanOf(*op.children[1]);
 	}
 
+	// Returns whether the visitor has taken the place. Otherwise `parent` may have become its index.
+	bool Offer(LogicalPlan &plan, int32_t &parent) {
+		// A page's locked filter would be lifted like any other, to where the visitor's conditions stand.
+		if ((is_visit && !IsInTrustedView(*plan)) || plan->type == Op::LOGICAL_MATERIALIZED_CTE ||
+		    !DoesWork(*context.liveness, *plan) || GivesOrder(context, *plan) || !HasLargeScan(*plan) ||
+		    IsSubqueryWithLookups(context, *plan)) {
+			return false;
+		}
+		descriptions++;
+		Description description(context, *plan, settings);
+		if (!description.key || (parent >= 0 && keys[parent] == *description.key)) {
+			return false;
+		}
+		bool may_build = !context.state.facts->is_untrusted || !description.HasPolicy() || IsInTrustedView(*plan);
+		// A view below the user's filter has the same key, and may be built.
+		keys.push_back(may_build ? *description.key : Digest());
+		bool is_taken = !visit(plan, description, std::exchange(parent, keys.size() - 1), may_build);
+		is_extracted = is_taken && context.state.extraction;
+		return is_taken;
+	}
+
+	// With a customer's id inside, a correlated subquery keeps all around it from being stored. But its own rows for
+	// all outer values can be, with the id as one more key. It stays correlated unless those are there.
+	bool OfferCorrelated(LogicalPlan &plan, int32_t parent) {
+		if (plan->type != Op::LOGICAL_DEPENDENT_JOIN || context.liveness->NeededInput(*plan) ||
+		    !NamesCustomer(*plan->children[1])) {
+			return false;
+		}
+		SubqueryJoin subquery(context, plan);
+		if (!subquery.HasShape() || !subquery.FindEqualities()) {
+			return false;
+		}
+		if (!Offer(subquery.Group(), parent)) {
+			return subquery.Ungroup(), false;
+		}
+		if (!is_extracted) {
+			subquery.Join();
+			context.FindLiveness();
+		}
+		return true;
+	}
+
 	void Visit(LogicalPlan &plan, bool may_store, int32_t parent) {
-		if (keys.size() >= CANDIDATES_MAX || descriptions >= DESCRIPTIONS_MAX) {
+		if (keys.size() >= CANDIDATES_MAX || descriptions >= DESCRIPTIONS_MAX || is_extracted ||
+		    (may_store && Offer(plan, parent))) {
 			return;
 		}
-		// A page's locked filter would be lifted like any other, to where the visitor's conditions stand.
-		may_store = may_store && (!is_visit || IsInTrustedView(*plan));
-		if (may_store && plan->type != Op::LOGICAL_MATERIALIZED_CTE && DoesWork(*context.liveness, *plan) &&
-		    !GivesOrder(context, *plan) && HasLargeScan(*plan) && !IsSubqueryWithLookups(context, *plan)) {
-			descriptions++;
-			Description description(context, *plan, settings);
-			if (description.key && (parent < 0 || !(keys[parent] == *description.key))) {
-				bool may_build =
-					!context.state.facts->is_untrusted || !description.HasPolicy() || IsInTrustedView(*plan);
-				// A view below the user's filter has the same key, and may be built.
-				keys.push_back(may_build ? *description.key : Digest());
-				if (!visit(plan, description, std::exchange(parent, keys.size() - 1), may_build)) {
-					return;
-				}
-			}
+		if (OfferCorrelated(plan, parent)) {
+			// The outer rows are the left input of the join that it has become.
+			auto &join = plan->type == Op::LOGICAL_PROJECTION ? *plan->children[0] : *plan;
+			return Visit(join.children[0], true, parent);
 		}
 		if (plan->type == Op::LOGICAL_MATERIALIZED_CTE) {
 			Visit(plan->children[1], may_store, parent);
@@ -158,18 +198,11 @@ private:
 	const bool is_visit = HasLockedFilters(context.context);
 	vector<Digest> keys;
 	idx_t descriptions = 0;
+	// A build has cut the plan down to one place, and nothing else of it is of use.
+	bool is_extracted = false;
 };
 
 } // namespace
-
-idx_t CountCostly(const Liveness &liveness, LogicalOperator &op) {
-	idx_t count = 0;
-	for (idx_t i = 0; i < op.expressions.size(); i++) {
-		bool is_read = op.type != Op::LOGICAL_PROJECTION || liveness.IsRead(op, {op.GetTableIndex()[0], i});
-		count += is_read && !IsCheap(*op.expressions[i]);
-	}
-	return count;
-}
 
 void EachCandidate(RuleContext &context, const CandidateVisitor &visit) {
 	EachOperator(*context.root, [](LogicalOperator &op) {

@@ -30,15 +30,6 @@ bool IsSorted(LogicalOperator &op) {
 	       (op.type == LogicalOperatorType::LOGICAL_PROJECTION && IsSorted(*op.children[0]));
 }
 
-// A column with fewer values is a kind or a state, of which a report may well have a subquery for each.
-bool PicksID(const LiftedCondition &condition) {
-	constexpr idx_t KINDS_MAX = 12;
-	auto &test = *condition.expression;
-	auto column = test.GetExpressionType() == ExpressionType::COMPARE_EQUAL ? ComparedColumn(test) : nullptr;
-	auto origin = column && !TicksPerDay(column->return_type) ? OriginOf(*condition.filter, *column) : ColumnOrigin();
-	return origin.scan && origin.DistinctValues() > KINDS_MAX;
-}
-
 // Whether rows that agree in these keys all pass the condition or all fail it.
 bool ReadsOnlyKeys(const LiftedCondition &condition, const vector<std::optional<Digest>> &keys) {
 	bool are_exact = true;
@@ -64,6 +55,14 @@ const BoundColumnRefExpression *ComparedColumn(const Expression &marked) {
 	auto operand = operands.size() == 1 ? operands[0] : nullptr;
 	bool is_cast = operand && operand->GetExpressionClass() == ExpressionClass::BOUND_CAST;
 	return !operand ? nullptr : ColumnOf(is_cast ? *operand->Cast<BoundCastExpression>().child : *operand);
+}
+
+// A column with fewer values is a kind or a state, of which a report may well have a subquery for each.
+bool PicksID(LogicalOperator &filter, const Expression &condition) {
+	constexpr idx_t KINDS_MAX = 12;
+	auto column = condition.GetExpressionType() == ExpressionType::COMPARE_EQUAL ? ComparedColumn(condition) : nullptr;
+	auto origin = column && !TicksPerDay(column->return_type) ? OriginOf(filter, *column) : ColumnOrigin();
+	return origin.scan && origin.DistinctValues() > KINDS_MAX;
 }
 
 Description::Description(PlanKnowledge &plans, LogicalOperator &root, const string &settings)
@@ -102,6 +101,8 @@ Description::Conditions Description::Visit(LogicalOperator &op) {
 		return VisitAggregate(op.Cast<LogicalAggregate>());
 	case Op::LOGICAL_WINDOW:
 		return VisitWindow(op);
+	case Op::LOGICAL_DISTINCT:
+		return VisitDistinct(op.Cast<LogicalDistinct>());
 	case Op::LOGICAL_UNNEST: {
 		auto own = Visit(*op.children[0]);
 		return AddExpressions(op), own;
@@ -120,7 +121,7 @@ void Description::Seal(const Conditions &own) {
 	vector<std::optional<Digest>> digests;
 	for (auto &condition : own) {
 		digests.push_back(condition.is_policy ? std::nullopt : condition.digest);
-		if (digests.back() && PicksID(condition)) {
+		if (digests.back() && PicksID(*condition.filter, *condition.expression)) {
 			DigestWriter place;
 			for (auto scan : inputs) {
 				place.Add(scan->schema).Add(scan->name);
@@ -170,32 +171,18 @@ Description::Conditions Description::VisitJoin(LogicalOperator &join) {
 			own.push_back(std::move(condition));
 		}
 	}
-	writer.Add(uint64_t(JoinTypeOf(join)));
-	if (join.type == Op::LOGICAL_CROSS_PRODUCT || join.type == Op::LOGICAL_ANY_JOIN) {
-		return AddExpressions(join), own;
-	}
-	auto &pairs = join.Cast<LogicalComparisonJoin>();
-	writer.Add(uint64_t(pairs.conditions.size()));
-	for (auto &pair : pairs.conditions) {
-		writer.Add(uint64_t(pair.comparison)).Add(*pair.left, columns).Add(*pair.right, columns);
-	}
-	writer.is_complete &= !pairs.predicate && !pairs.delim_flipped;
+	writer.AddOptions(join);
 	// DuckDB finds the outer values of a dependent join again, and may number the rows for it.
-	for (idx_t i = 0; join.type == Op::LOGICAL_DELIM_JOIN && i < pairs.duplicate_eliminated_columns.size(); i++) {
-		writer.Add(*pairs.duplicate_eliminated_columns[i], columns);
-	}
-	if (join.type == Op::LOGICAL_DEPENDENT_JOIN) {
-		auto &subquery = join.Cast<LogicalDependentJoin>();
-		writer.Add(uint64_t(subquery.subquery_type)).Add(uint64_t(subquery.arbitrary_expressions.size()));
-		for (auto list : {&subquery.arbitrary_expressions, &subquery.expression_children}) {
-			for (auto &expression : *list) {
-				writer.Add(*expression, columns);
-			}
+	bool is_dependent = join.type == Op::LOGICAL_DEPENDENT_JOIN;
+	idx_t skipped = is_dependent ? join.Cast<LogicalDependentJoin>().duplicate_eliminated_columns.size() : 0, seen = 0;
+	LogicalOperatorVisitor::EnumerateExpressions(join, [&](Bound *expression) {
+		if (seen++ >= skipped) {
+			writer.Add(**expression, columns);
 		}
-		if (subquery.subquery_type == SubqueryType::ANY) {
-			writer.Add(uint64_t(subquery.comparison_type));
-			AddColumns(*join.children[1]);
-		}
+	});
+	writer.Add(UINT64_MAX);
+	if (is_dependent && join.Cast<LogicalDependentJoin>().subquery_type == SubqueryType::ANY) {
+		AddColumns(*join.children[1]);
 	}
 	return own;
 }
@@ -205,23 +192,49 @@ Description::Conditions Description::VisitAggregate(LogicalAggregate &aggregate)
 	auto own = Visit(*aggregate.children[0]);
 	if (!HasPlainGroups(aggregate)) {
 		Seal(own);
-		writer.Add(uint64_t(aggregate.groups.size())).Add(uint64_t(aggregate.grouping_sets.size()));
+		writer.AddOptions(aggregate);
 		for (auto &group : aggregate.groups) {
 			writer.Add(*group, columns);
 		}
-		for (auto &set : aggregate.grouping_sets) {
-			writer.Add(uint64_t(set.size()));
-			std::for_each(set.begin(), set.end(), [&](idx_t group) { writer.Add(uint64_t(group)); });
-		}
 		return {};
 	}
-	vector<std::optional<Digest>> keys;
-	for (auto &group : aggregate.groups) {
-		keys.push_back(OfValue(*group, number));
+	return KeepByKeys(aggregate, std::move(own), {KeysOf(aggregate.groups, number)}, true);
+}
+
+Description::Conditions Description::VisitWindow(LogicalOperator &window) {
+	auto number = operator_count;
+	auto own = Visit(*window.children[0]);
+	vector<Keys> partitions;
+	for (auto &call : window.expressions) {
+		partitions.push_back(KeysOf(call->Cast<BoundWindowExpression>().partitions, number));
 	}
-	auto written = keys;
+	return KeepByKeys(window, std::move(own), partitions, false);
+}
+
+Description::Conditions Description::VisitDistinct(LogicalDistinct &distinct) {
+	auto number = operator_count;
+	auto own = Visit(*distinct.children[0]);
+	writer.AddOptions(distinct);
+	if (distinct.order_by) {
+		writer.Add(distinct.order_by->orders, columns);
+	}
+	writer.is_complete &= distinct.order_by || distinct.distinct_type == DistinctType::DISTINCT;
+	return KeepByKeys(distinct, std::move(own), {KeysOf(distinct.distinct_targets, number)}, true);
+}
+
+Description::Keys Description::KeysOf(const vector<Bound> &values, idx_t number) {
+	Keys keys;
+	for (auto &value : values) {
+		keys.push_back(OfValue(*value, number));
+	}
+	return keys;
+}
+
+Description::Conditions Description::KeepByKeys(LogicalOperator &op, Conditions own, const vector<Keys> &written,
+                                                bool is_in_key) {
+	Keys keys = is_in_key ? written[0] : Keys();
 	own = Keep(std::move(own), [&](LiftedCondition &condition) {
-		if (ReadsOnlyKeys(condition, written)) {
+		if (std::all_of(written.begin(), written.end(), [&](auto &list) { return ReadsOnlyKeys(condition, list); })) {
 			return true;
 		}
 		// One value of the column leaves the same groups as there were.
@@ -231,27 +244,17 @@ Description::Conditions Description::VisitAggregate(LogicalAggregate &aggregate)
 		ExpressionIterator::EnumerateChildren(test, [&](const Expression &side) {
 			is_key |= column && &WithoutIntegerWidening(side) == column && EqualsByBytes(side.return_type);
 		});
+		// A window keeps each row, so it would be stored for all kinds and states where one is asked for.
+		is_key = is_key && (op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY || condition.is_policy ||
+		                    PicksID(*condition.filter, test));
 		if (is_key) {
 			keys.push_back(condition.columns[0]);
-			condition.grouped_in.push_back(&aggregate);
+			condition.grouped_in.push_back(&op);
 		}
 		return is_key;
 	});
 	writer.Add(UINT64_MAX).AddSet(std::move(keys));
 	return own;
-}
-
-Description::Conditions Description::VisitWindow(LogicalOperator &window) {
-	auto number = operator_count;
-	return Keep(Visit(*window.children[0]), [&](LiftedCondition &condition) {
-		return std::all_of(window.expressions.begin(), window.expressions.end(), [&](const Bound &call) {
-			vector<std::optional<Digest>> keys;
-			for (auto &key : call->Cast<BoundWindowExpression>().partitions) {
-				keys.push_back(OfValue(*key, number));
-			}
-			return ReadsOnlyKeys(condition, keys);
-		});
-	});
 }
 
 void Description::VisitGet(LogicalGet &get) {
@@ -292,44 +295,17 @@ void Description::VisitOther(LogicalOperator &op) {
 		VisitSealed(*child);
 	}
 	AddExpressions(op);
-	switch (op.type) {
-	case Op::LOGICAL_GET:
+	if (op.type == Op::LOGICAL_GET) {
 		return VisitGet(op.Cast<LogicalGet>());
-	case Op::LOGICAL_CTE_REF:
+	}
+	if (op.type == Op::LOGICAL_CTE_REF) {
 		writer.Add(uint64_t(op.Cast<LogicalCTERef>().is_recurring));
 		return VisitItem(op.Cast<LogicalCTERef>().cte_index);
-	case Op::LOGICAL_EXPRESSION_GET:
-		writer.Add(uint64_t(op.Cast<LogicalExpressionGet>().expressions.size()));
-		return;
-	case Op::LOGICAL_ORDER_BY:
-		writer.Add(op.Cast<LogicalOrder>().orders, columns);
-		return;
-	case Op::LOGICAL_LIMIT:
-		for (auto bound : {&op.Cast<LogicalLimit>().limit_val, &op.Cast<LogicalLimit>().offset_val}) {
-			bool is_constant = bound->Type() == LimitNodeType::CONSTANT_VALUE;
-			writer.Add(uint64_t(bound->Type())).Add(uint64_t(is_constant ? bound->GetConstantValue() : 0));
-			writer.is_complete &= (is_constant || bound->Type() == LimitNodeType::UNSET) && IsSorted(*op.children[0]);
-		}
-		return;
-	case Op::LOGICAL_DISTINCT: {
-		auto &distinct = op.Cast<LogicalDistinct>();
-		writer.Add(uint64_t(distinct.distinct_type)).Add(uint64_t(distinct.distinct_targets.size()));
-		distinct.order_by ? writer.Add(distinct.order_by->orders, columns) : writer.Add(uint64_t(0));
-		writer.is_complete &= distinct.order_by || distinct.distinct_type == DistinctType::DISTINCT;
-		return;
 	}
-	case Op::LOGICAL_UNION:
-	case Op::LOGICAL_EXCEPT:
-	case Op::LOGICAL_INTERSECT:
-	case Op::LOGICAL_RECURSIVE_CTE:
-		writer.Add(uint64_t(op.type == Op::LOGICAL_RECURSIVE_CTE ? op.Cast<LogicalRecursiveCTE>().union_all
-		                                                         : op.Cast<LogicalSetOperation>().setop_all));
-		for (idx_t i = 0; !IsUnionAll(op) && i < op.children.size(); i++) {
-			AddColumns(*op.children[i]);
-		}
-		return;
-	default:
-		writer.is_complete &= op.type == Op::LOGICAL_DUMMY_SCAN || op.type == Op::LOGICAL_DELIM_GET;
+	writer.AddOptions(op).is_complete &= op.type != Op::LOGICAL_LIMIT || IsSorted(*op.children[0]);
+	// The other set operations compare all columns.
+	for (idx_t i = 0; op.children.size() > 1 && !IsUnionAll(op) && i < op.children.size(); i++) {
+		AddColumns(*op.children[i]);
 	}
 }
 

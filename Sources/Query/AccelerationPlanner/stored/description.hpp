@@ -25,12 +25,14 @@ struct LiftedCondition {
 	std::optional<Digest> digest;
 	vector<Digest> columns;
 	bool is_policy;
-	// The aggregates that it passes only if its column becomes one more of their keys.
+	// The aggregates, windows and DISTINCTs that it passes only if its column becomes one more of their keys.
 	vector<duckdb::LogicalOperator *> grouped_in;
 };
 
 // The column of a condition that compares just that with constants; else null.
 const BoundColumnRefExpression *ComparedColumn(const Expression &condition);
+// Whether a condition of the filter is an equality of an id with a literal.
+bool PicksID(duckdb::LogicalOperator &filter, const Expression &condition);
 
 class Description {
 public:
@@ -56,6 +58,7 @@ public:
 
 private:
 	using Conditions = vector<LiftedCondition>;
+	using Keys = vector<std::optional<Digest>>;
 	using Op = duckdb::LogicalOperatorType;
 	struct Definition {
 		duckdb::LogicalOperator *op;
@@ -74,6 +77,11 @@ private:
 	Conditions VisitJoin(duckdb::LogicalOperator &join);
 	Conditions VisitAggregate(duckdb::LogicalAggregate &aggregate);
 	Conditions VisitWindow(duckdb::LogicalOperator &window);
+	Conditions VisitDistinct(duckdb::LogicalDistinct &distinct);
+	Keys KeysOf(const vector<Bound> &values, idx_t number);
+	// Keeps those that read only keys of each list, or can become one more. `is_in_key`: the only list is part of the
+	// subquery's key. A window's lists are part of its columns instead.
+	Conditions KeepByKeys(duckdb::LogicalOperator &op, Conditions own, const vector<Keys> &written, bool is_in_key);
 	void VisitGet(duckdb::LogicalGet &get);
 	void VisitItem(idx_t item);
 	void VisitOther(duckdb::LogicalOperator &op);

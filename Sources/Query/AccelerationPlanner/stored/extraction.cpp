@@ -29,10 +29,16 @@ public:
 			}
 			lifted.insert(condition.expression);
 			wanted.insert(condition.columns.begin(), condition.columns.end());
-			for (auto aggregate : condition.grouped_in) {
-				added_keys[aggregate].insert(condition.columns[0]);
+			for (auto op : condition.grouped_in) {
+				added_keys[op].insert(condition.columns[0]);
 			}
 		}
+		// The digest of a window's call has its partitions as they were written.
+		EachOperator(*plan, [&](LogicalOperator &op) {
+			for (idx_t i = 0; op.type == Op::LOGICAL_WINDOW && i < op.expressions.size(); i++) {
+				description.OfColumn({op.GetTableIndex()[0], i});
+			}
+		});
 		return Expose(plan);
 	}
 
@@ -50,13 +56,14 @@ private:
 			return Expose(op.children[1]);
 		} else if (ScanOf(op)) {
 			AddScanColumns(op.Cast<LogicalGet>());
-		} else if (op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY) {
-			AddKeys(op.Cast<LogicalAggregate>());
+		} else if (op.type == Op::LOGICAL_WINDOW || op.type == Op::LOGICAL_DISTINCT ||
+		           (op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY && HasPlainGroups(op))) {
+			AddKeys(op);
 		} else if (op.type == Op::LOGICAL_PROJECTION) {
 			for (auto &[digest, column] : Expose(op.children[0])) {
 				op.expressions.push_back(std::move(column));
 			}
-		} else if (op.type == Op::LOGICAL_FILTER || op.type == Op::LOGICAL_WINDOW || op.type == Op::LOGICAL_UNNEST ||
+		} else if (op.type == Op::LOGICAL_FILTER || op.type == Op::LOGICAL_UNNEST ||
 		           JoinTypeOf(op) != JoinType::INVALID) {
 			// The columns of a subquery that reads an outer row have their places.
 			bool is_correlated = op.type == Op::LOGICAL_DEPENDENT_JOIN || op.type == Op::LOGICAL_DELIM_JOIN;
@@ -88,19 +95,28 @@ private:
 		}
 	}
 
-	void AddKeys(LogicalAggregate &aggregate) {
-		if (!HasPlainGroups(aggregate)) {
-			return;
-		}
-		auto columns = Expose(aggregate.children[0]);
-		auto groups = std::move(aggregate.groups);
-		for (auto &key : added_keys[&aggregate]) {
+	void AddKeys(LogicalOperator &op) {
+		auto columns = Expose(op.children[0]);
+		for (auto &key : added_keys[&op]) {
 			if (!columns.count(key)) {
-				throw InternalException("the key of a lifted condition is not among the aggregate's inputs");
+				throw InternalException("the key of a lifted condition is not among the operator's inputs");
 			}
-			groups.push_back(std::move(columns[key]));
+			AddKey(op, *columns[key]);
 		}
-		SetGroups(aggregate, std::move(groups));
+	}
+
+	static void AddKey(LogicalOperator &op, const Expression &key) {
+		if (op.type == Op::LOGICAL_DISTINCT) {
+			op.Cast<LogicalDistinct>().distinct_targets.push_back(key.Copy());
+		} else if (op.type == Op::LOGICAL_WINDOW) {
+			for (auto &call : op.expressions) {
+				call->Cast<BoundWindowExpression>().partitions.push_back(key.Copy());
+			}
+		} else {
+			auto groups = std::move(op.Cast<LogicalAggregate>().groups);
+			groups.push_back(key.Copy());
+			SetGroups(op.Cast<LogicalAggregate>(), std::move(groups));
+		}
 	}
 
 	const Extraction &extraction;

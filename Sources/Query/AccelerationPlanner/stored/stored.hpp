@@ -4,7 +4,6 @@
 
 namespace lbx {
 
-class Liveness;
 class RuleContext;
 
 // What a statement says of one of its subqueries; see lbx_subquery.
@@ -138,8 +137,6 @@ struct Extraction {
 using CandidateVisitor =
 	std::function<bool(LogicalPlan &place, Description &description, int32_t parent, bool may_build)>;
 void EachCandidate(RuleContext &context, const CandidateVisitor &visit);
-// How many of its expressions are needed, and are not cheap.
-idx_t CountCostly(const Liveness &liveness, duckdb::LogicalOperator &op);
 
 // substitution.cpp. Notes the statement's subqueries in its facts, and replaces those that are stored.
 void UseStoredSubqueries(RuleContext &context, const StoredSet &set);

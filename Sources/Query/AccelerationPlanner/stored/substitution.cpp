@@ -14,22 +14,27 @@ namespace {
 
 using Op = LogicalOperatorType;
 
-// In rows that operators read. A correlated subquery or a costly expression takes several times as long for each.
-double WorkOf(RuleContext &context, LogicalOperator &op) {
-	if (auto input = context.liveness->NeededInput(op)) {
-		return WorkOf(context, **input);
-	}
-	double weight = op.type == Op::LOGICAL_DEPENDENT_JOIN || op.type == Op::LOGICAL_DELIM_JOIN ? 8 : 1;
-	if (op.type == Op::LOGICAL_PROJECTION || op.type == Op::LOGICAL_FILTER || op.type == Op::LOGICAL_MATERIALIZED_CTE) {
-		weight = 4 * CountCostly(*context.liveness, op);
-	} else if (op.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY) {
-		weight += op.Cast<LogicalAggregate>().groups.size() / 4.0;
-	}
-	double work = 0;
-	for (auto &child : op.children) {
-		work += WorkOf(context, *child) + (weight > 0 ? weight * RowsAtMost(context, *child) : 0);
-	}
-	return work;
+// Scans that are joined by a key of one side, with nothing costly computed from them.
+bool HasOnlyLookups(const Liveness &liveness, LogicalOperator &plan) {
+	return !AnyOperator(plan, [&](LogicalOperator &op) {
+		if (op.type != Op::LOGICAL_COMPARISON_JOIN) {
+			bool passes = op.type == Op::LOGICAL_PROJECTION || op.type == Op::LOGICAL_FILTER;
+			return !ScanOf(op) && (!passes || (op.type == Op::LOGICAL_PROJECTION && CountCostly(liveness, op) > 0));
+		}
+		auto &conditions = op.Cast<LogicalComparisonJoin>().conditions;
+		return std::none_of(conditions.begin(), conditions.end(), [&](const JoinCondition &own) {
+			return own.comparison == ExpressionType::COMPARE_EQUAL &&
+			       (OriginOf(op, *own.left).LooksUnique() || OriginOf(op, *own.right).LooksUnique());
+		});
+	});
+}
+
+// The kernels do such joins in passing, so a copy of all their rows saves little and costs much.
+double WorthStoring(RuleContext &context, LogicalOperator &plan) {
+	constexpr double CHEAP_COPY_ROWS = 250'000, WORTH_MIN = 1.0 / 8;
+	return HasOnlyLookups(*context.liveness, plan)
+	           ? std::clamp(CHEAP_COPY_ROWS / MaxValue<idx_t>(RowsAtMost(context, plan), 1), WORTH_MIN, 1.0)
+	           : 1;
 }
 
 class Substitution {
@@ -272,9 +277,12 @@ void UseStoredSubqueries(RuleContext &context, const StoredSet &set) {
 	if (found.empty()) {
 		return;
 	}
-	auto all = WorkOf(context, *context.root) + 1;
+	auto all = WorkOf(context, *context.liveness, *context.root) + 1;
 	for (idx_t i = 0; i < found.size(); i++) {
-		found[i].share = WorkOf(context, **places[i]) / all;
+		// The place of one that is served may have left the plan.
+		if (!found[i].is_served) {
+			found[i].share = WorthStoring(context, **places[i]) * WorkOf(context, *context.liveness, **places[i]) / all;
+		}
 	}
 	facts.subqueries = make_shared_ptr<const vector<SubqueryFacts>>(std::move(found));
 	if (auto &dependencies = context.state.looked_up) {
