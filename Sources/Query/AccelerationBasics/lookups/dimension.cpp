@@ -115,7 +115,8 @@ unique_ptr<Dimension> Dimension::Copy() const {
 	auto copy = make_uniq<Dimension>();
 	std::tie(copy->relation, copy->is_table, copy->table, copy->distinct, copy->matches_null, copy->allows_duplicates) =
 		std::tie(relation, is_table, table, distinct, matches_null, allows_duplicates);
-	std::tie(copy->derived, copy->facts, copy->shares_index) = std::tie(derived, facts, shares_index);
+	std::tie(copy->derived, copy->facts, copy->shares_index, copy->hides_rows) =
+		std::tie(derived, facts, shares_index, hides_rows);
 	for (auto &key : keys) {
 		copy->keys.push_back(key->Copy());
 	}

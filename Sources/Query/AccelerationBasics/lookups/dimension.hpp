@@ -104,6 +104,8 @@ struct Dimension {
 	bool allows_duplicates = false;
 	// Its index is that of all rows, which other users have too. A lookup applies the conditions to what that finds.
 	bool shares_index = false;
+	// The statement is under a row policy, so no choice of its plan may depend on how often a value occurs.
+	bool hides_rows = false;
 
 	// Set by Seal. Equal definitions and versions mean equal partners.
 	string definition, version;

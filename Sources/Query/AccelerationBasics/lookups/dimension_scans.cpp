@@ -97,8 +97,11 @@ bool Dimension::IsSelective(ClientContext &context, const Conditions &more, idx_
 	for (auto &comparison : comparisons) {
 		share *= ShareOfPicked(*comparison, distinct);
 	}
-	return share < 1 && share * scanned <= SELECTED_ROWS_MAX &&
-	       (scanned <= scanned_rows_max || FindCandidates(context, more).count <= scanned_rows_max);
+	if (share == 1 || share * scanned > SELECTED_ROWS_MAX) {
+		return false;
+	}
+	return scanned <= scanned_rows_max ||
+	       (hides_rows ? idx_t(share * scanned) : FindCandidates(context, more).count) <= scanned_rows_max;
 }
 
 CandidateRows Dimension::FindCandidates(ClientContext &context, const Conditions &more,

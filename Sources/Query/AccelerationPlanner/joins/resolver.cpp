@@ -304,6 +304,7 @@ private:
 		}
 		dimension->allows_duplicates = choice.allows_duplicates;
 		dimension->shares_index = choice.filters == Filters::SHARED;
+		dimension->hides_rows = search.has_policies;
 		for (idx_t column = 0; column < rows->ColumnCount(); column++) {
 			dimension->distinct.push_back(DistinctOf(column));
 		}
