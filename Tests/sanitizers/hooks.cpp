@@ -1,8 +1,6 @@
 // What a program needs to run under a sanitizer. scripts/sanitize links this file with `--wrap` for each `__wrap_`
-// symbol below, so that the product has no code for sanitizers and no new lock or DuckDB instance can be forgotten.
-#include "duckdb.h"
-#include "duckdb/main/config.hpp"
-
+// symbol below, so that the product has no code for sanitizers and no new lock can be forgotten.
+#include <cstdint>
 #include <cstdlib>
 #include <sanitizer/tsan_interface.h>
 #include <sys/resource.h>
@@ -14,18 +12,6 @@ extern "C" {
 int __real_setrlimit(int resource, const rlimit *limit);
 __attribute__((disable_sanitizer_instrumentation)) int __wrap_setrlimit(int resource, const rlimit *limit) {
 	return resource == RLIMIT_DATA ? 0 : __real_setrlimit(resource, limit);
-}
-
-// DuckDB's own jemalloc would hide a write past a vector, and make reused memory look like a race.
-duckdb_state __real_duckdb_open_ext(const char *path, duckdb_database *database, duckdb_config config, char **error);
-duckdb_state __wrap_duckdb_open_ext(const char *path, duckdb_database *database, duckdb_config config, char **error) {
-	using namespace duckdb;
-	reinterpret_cast<DBConfig *>(config)->allocator = make_uniq<Allocator>(
-		[](PrivateAllocatorData *, idx_t size) { return data_ptr_t(malloc(size)); },
-		[](PrivateAllocatorData *, data_ptr_t block, idx_t) { free(block); },
-		[](PrivateAllocatorData *, data_ptr_t block, idx_t, idx_t size) { return data_ptr_t(realloc(block, size)); },
-		nullptr);
-	return __real_duckdb_open_ext(path, database, config, error);
 }
 
 // An uncontended Mutex of Swift is an inlined atomic, which ThreadSanitizer sees. A contended one changes hands in the
@@ -46,9 +32,54 @@ SWIFT_METHOD void __wrap_$s15Synchronization12_MutexHandleV11_unlockSlowyyF(SELF
 	__real_$s15Synchronization12_MutexHandleV11_unlockSlowyyF(mutex);
 }
 
+// Whoever resumes a continuation releases its task, but the runtime acquires it only if the task had been suspended by
+// then. Otherwise the task goes straight on, through one of these two functions.
+#define ASYNC_FUNCTION __attribute__((swiftasynccall, disable_sanitizer_instrumentation))
+#define ASYNC_CONTEXT __attribute__((swift_async_context)) void *context
+
+SWIFT_METHOD void *swift_task_getCurrent();
+
+ASYNC_FUNCTION void __real_swift_task_switch(ASYNC_CONTEXT, void *resume, void *executor, void *witness);
+ASYNC_FUNCTION void __wrap_swift_task_switch(ASYNC_CONTEXT, void *resume, void *executor, void *witness) {
+	__tsan_acquire(swift_task_getCurrent());
+	return __real_swift_task_switch(context, resume, executor, witness);
+}
+
+SWIFT_METHOD void __real_swift_task_dealloc(void *block);
+SWIFT_METHOD void __wrap_swift_task_dealloc(void *block) {
+	__tsan_acquire(swift_task_getCurrent());
+	__real_swift_task_dealloc(block);
+}
+
 // DuckDB is not instrumented, so the atomics that order the end of a failed statement's states are not seen.
 __attribute__((disable_sanitizer_instrumentation)) const char *__tsan_default_suppressions() {
 	return "race:duckdb::*State::~*State\n";
 }
 #endif
 }
+
+// DuckDB's own jemalloc would hide a write past a vector, and make reused memory look like a race. These take the place
+// of the functions behind both an instance's allocator and that of temporary vectors.
+namespace duckdb {
+
+struct PrivateAllocatorData;
+
+struct Allocator {
+	static unsigned char *DefaultAllocate(PrivateAllocatorData *, size_t size);
+	static void DefaultFree(PrivateAllocatorData *, unsigned char *block, size_t);
+	static unsigned char *DefaultReallocate(PrivateAllocatorData *, unsigned char *block, size_t, size_t size);
+};
+
+unsigned char *Allocator::DefaultAllocate(PrivateAllocatorData *, size_t size) {
+	return static_cast<unsigned char *>(malloc(size));
+}
+
+void Allocator::DefaultFree(PrivateAllocatorData *, unsigned char *block, size_t) {
+	free(block);
+}
+
+unsigned char *Allocator::DefaultReallocate(PrivateAllocatorData *, unsigned char *block, size_t, size_t size) {
+	return static_cast<unsigned char *>(realloc(block, size));
+}
+
+} // namespace duckdb
