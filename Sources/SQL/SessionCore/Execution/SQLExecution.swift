@@ -71,6 +71,7 @@ public final class SQLExecution: DoorExecution {
     private let feed: SubscriptionFeed?
     /// The tenant's max_result_rows.
     private let rowsMax: Int?
+    private let willRead: (@Sendable () -> Void)?
     private let state: Lock<State>
 
     /// A result that is all there.
@@ -83,7 +84,7 @@ public final class SQLExecution: DoorExecution {
         stream = nil
         engine = nil
         givenControl = nil
-        rowsMax = nil
+        (rowsMax, willRead) = (nil, nil)
         copy = nil
         feed = nil
         state = Lock(State(ready: batches, isFinished: true, notices: notices, onEnd: onEnd))
@@ -96,7 +97,7 @@ public final class SQLExecution: DoorExecution {
         stream = nil
         engine = nil
         givenControl = nil
-        rowsMax = nil
+        (rowsMax, willRead) = (nil, nil)
         self.copy = copy
         feed = nil
         state = Lock(State(ready: [], isFinished: true, notices: []))
@@ -112,7 +113,7 @@ public final class SQLExecution: DoorExecution {
         stream = nil
         engine = nil
         givenControl = control
-        rowsMax = nil
+        (rowsMax, willRead) = (nil, nil)
         copy = nil
         self.feed = feed
         state = Lock(State(ready: [], isFinished: true, notices: [], onEnd: onEnd))
@@ -125,6 +126,8 @@ public final class SQLExecution: DoorExecution {
         get { state.withLock { $0.replanned } }
         set { state.withLock { $0.replanned = newValue } }
     }
+
+    var hasRowsInEngine: Bool { state.withLock { !$0.isFinished && !$0.isClosed } }
 
     public var mayWait: Bool { feed.map { !$0.polls } ?? false }
 
@@ -153,7 +156,8 @@ public final class SQLExecution: DoorExecution {
     /// A result of the engine's, from its first rows on.
     init(
         columns: [ResultColumn], _ started: Engine.Started, tag: Tag, engine: Engine, control: StatementControl,
-        rowsMax: Int? = nil, notices: [LeibrixError] = [], onEnd: @escaping @Sendable (End) -> Void
+        rowsMax: Int? = nil, notices: [LeibrixError] = [], willRead: (@Sendable () -> Void)? = nil,
+        onEnd: @escaping @Sendable (End) -> Void
     ) {
         self.columns = columns
         self.tag = tag
@@ -162,7 +166,7 @@ public final class SQLExecution: DoorExecution {
         givenControl = control
         copy = nil
         feed = nil
-        self.rowsMax = rowsMax
+        (self.rowsMax, self.willRead) = (rowsMax, willRead)
         state = Lock(State(ready: started.batches, isFinished: started.isFinished, notices: notices, onEnd: onEnd))
         guard !started.isFinished else { return }
         watchForStop()
@@ -176,6 +180,7 @@ public final class SQLExecution: DoorExecution {
 
     public func next() async throws(LeibrixError) -> Batch? {
         if let feed { return try await next(feed) }
+        if let willRead, hasRowsInEngine { willRead() }
         while true {
             enum Step { case batch(Batch, fetch: Bool), wait, end, failed(LeibrixError) }
             let step = state.withLock { state -> Step in
@@ -221,7 +226,7 @@ public final class SQLExecution: DoorExecution {
         await withCheckedContinuation { continuation in
             enum Action { case resume, fetch, none }
             let action = state.withLock { state -> Action in
-                if !state.ready.isEmpty || state.isFinished || state.failure != nil { return .resume }
+                if !state.ready.isEmpty || state.isFinished || state.isClosed || state.failure != nil { return .resume }
                 state.waiters.append(continuation)
                 if state.isFetching { return .none }
                 state.isFetching = true

@@ -14,9 +14,14 @@ extension SQLSession {
             name: name.name, text: plan.parsed.sql, createdMicros: server.clock.wallMicros(), columns: plan.columns, isHold: isHold,
             isScroll: isScroll, execution: execution)
         if transaction.isBlock { cursor.origin = CursorOrigin(plan, parameters, isScroll: isScroll, in: self) }
-        if isScroll == true { try await cursor.takeAll(bytesMax: server.configuration.heldRowsBytesMax) }
+        if isScroll == true {
+            try await reading(from: execution) { () async throws(LeibrixError) in
+                try await cursor.takeAll(bytesMax: server.configuration.heldRowsBytesMax)
+            }
+        }
         // Outside a block the transaction ends with this statement: the rows must outlive it.
-        if isHold && !transaction.isBlock { try await execution.materialize(bytesMax: server.configuration.heldRowsBytesMax) }
+        if isHold && !transaction.isBlock { try await materialize(execution) }
+        if nesting.depth == 0 { suspend(execution.control) }
         cursors[name.name] = cursor
         return SQLExecution(tag: .fixed("DECLARE CURSOR"))
     }
@@ -74,17 +79,11 @@ extension SQLSession {
         }
     }
 
-    /// Cancel requests and statement_timeout reach the cursor's query while it is fetched from.
     private func fetch(_ cursor: Cursor, _ direction: CursorDirection) async throws(LeibrixError) -> [Batch] {
         let cursor = try await cursor.followingRole(of: self)
-        let control = cursor.execution.control
-        let deadline = arm(control)
-        expose(control)
-        defer {
-            deadline.map(server.deadlines.disarm)
-            _ = status.withLock { $0.control.take() }
+        return try await reading(from: cursor.execution) { () async throws(LeibrixError) in
+            try await cursor.fetch(direction, bytesMax: server.configuration.heldRowsBytesMax)
         }
-        return try await cursor.fetch(direction, bytesMax: server.configuration.heldRowsBytesMax)
     }
 
     public func movement(_ statement: PreparedStatement) -> (cursor: String, rows: Int?)? {
@@ -111,7 +110,7 @@ extension SQLSession {
             }
             do throws(LeibrixError) {
                 let current = try await cursor.followingRole(of: self)
-                try await current.execution.materialize(bytesMax: server.configuration.heldRowsBytesMax)
+                try await materialize(current.execution)
             } catch {
                 await closeCursors([cursor.name])
                 throw error

@@ -182,9 +182,11 @@ extension SQLSession {
             let isHit = started.stream.isPlanHit
             record?.update { $0.isPlanCached = isHit }
             if started.isFinished, !started.isOfSource, !hasAsked { routed.store(plan.columns, started.batches) }
+            let isPortal: Bool = transaction.isBlock && !isInner && !isCursor && nesting.depth == 0
+            let willRead: (@Sendable () -> Void)? = isPortal ? openPortal(control, deadline: deadline) : nil
             let execution = SQLExecution(
                 columns: plan.columns, started, tag: tag, engine: server.engine, control: control,
-                rowsMax: tenant?.maxResultRows.map { Int($0) }, notices: notices,
+                rowsMax: tenant?.maxResultRows.map { Int($0) }, notices: notices, willRead: willRead,
                 onEnd: finish)
             if held != nil && !started.isFinished { openOnHeld = execution }
             return execution
@@ -214,7 +216,7 @@ extension SQLSession {
         transaction.hasRead = true
         if let open = openOnHeld {
             // One query at a time on a connection: what an open cursor has left goes to memory.
-            try await open.materialize(bytesMax: server.configuration.heldRowsBytesMax)
+            try await materialize(open)
             openOnHeld = nil
         }
         expose(control)

@@ -41,7 +41,7 @@ extension SQLSession {
 
     public var lastRoute: String? { status.withLock { $0.point == nil ? $0.route : "point" } }
 
-    private var idleState: String {
+    var idleState: String {
         transaction.isBlock ? (transaction.isFailed ? "idle in transaction (aborted)" : "idle in transaction") : "idle"
     }
 

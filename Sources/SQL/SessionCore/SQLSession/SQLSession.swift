@@ -55,6 +55,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     var lastExecutor: Int?
     /// The execution on the held executor that may still be reading.
     var openOnHeld: SQLExecution?
+    var portalRead: PortalRead?
     var recentQuery: RecentQuery?
     /// Set while a statement is planned.
     var planning: PlanningMeter?
@@ -179,6 +180,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     private func endRoundTrip(failed: Bool) -> Step<Void> {
         notBusy()
         if failed { transaction.fail() }
+        suspendPortal()
         if transaction.isBlock { return .done }
         guard !failed, endReading() else {
             return .goesOn { [self] () async throws(LeibrixError) in try await endImplicitWork(failed: failed) }
