@@ -34,8 +34,12 @@ package enum CheckLimits {
     static let plainNanosPerReportNano: Int = 10
     /// One report counts for at most so many runs.
     static let reportedRunsMax: Int = 16
-    /// A rerun does not start with less.
+    /// A rerun is not ordered with less. So much is set aside for it, or all that wait would count on one balance.
     static let rerunNanosMin: Int = 10_000_000
+    /// A rerun that is stopped has spent its time for nothing, so it may overdraw by what accrues in this time.
+    static let overdraftSeconds: Int = 10
+    /// How often a check is started that has to give way for memory.
+    package static let attemptsMax: Int = 3
     /// Of a larger answer only the number of rows is compared.
     package static let answerBytesMax: Int = 2 << 20
     package static let answerCellsMax: Int = 200_000

@@ -1,6 +1,5 @@
-/// The CPU time that reruns may use. It accrues from nothing, so apart from loans at no moment have they had more than
-/// their share, but for the few milliseconds that stopping one takes. Loans are repaid from half of what accrues, so
-/// that they do not stop the checks.
+/// The CPU time that reruns may use. It accrues from nothing, so apart from loans they are never ahead of their share
+/// by more than the overdraft. Loans are repaid from half of what accrues, so that they do not stop the checks.
 package struct RerunBudget: Sendable {
     package private(set) var nanosPerSecond: Int
     private var savedNanos: Int = 0
@@ -19,6 +18,9 @@ package struct RerunBudget: Sendable {
 
     /// Negative after an overdraft.
     package func balance(at now: UInt64) -> Int { accounts(at: now).saved }
+
+    /// What a rerun that was ordered may spend.
+    package func spendable(at now: UInt64) -> Int { balance(at: now) + nanosPerSecond * CheckLimits.overdraftSeconds }
 
     /// Never with a rate of 0.
     func lends(at now: UInt64) -> Bool { accounts(at: now).owed < nanosPerSecond * CheckLimits.borrowedSecondsMax }

@@ -13,6 +13,9 @@ package struct RerunOrder: Sendable {
     package let acceleratedNanos: Int?
     /// What it may spend whatever the budget's balance. Such an order is urgent.
     package let borrowedNanos: Int
+
+    /// What is taken from the balance until it has ended.
+    var reservedNanos: Int { borrowedNanos > 0 ? 0 : CheckLimits.rerunNanosMin }
 }
 
 package struct RerunOutcome: Sendable {
@@ -81,6 +84,7 @@ package struct ShapeTable: Sendable {
         let ordered = isKept ? order(statement, route, record, acceleratedNanos: warmNanos, at: now) : nil
         (record.runs, record.route) = (record.runs + 1, route)
         if let ordered, ordered.borrowedNanos > 0 { budget.borrow(ordered.borrowedNanos, at: now) }
+        if let ordered { budget.spend(ordered.reservedNanos, at: now) }
         if let warmNanos, ordered?.acceleratedNanos == nil { record.judgeByLastCheck(statement, warmNanos: warmNanos) }
         if ordered?.checks == true { record.isChecking = true }
         if ordered?.acceleratedNanos != nil { record.isMeasuring = true }
@@ -128,7 +132,7 @@ package struct ShapeTable: Sendable {
         let shape = order.statement.shape
         let onLoan = min(outcome.spentNanos, order.borrowedNanos)
         budget.borrow(onLoan - order.borrowedNanos, at: now)
-        budget.spend(outcome.spentNanos - onLoan, at: now)
+        budget.spend(outcome.spentNanos - onLoan - order.reservedNanos, at: now)
         update(shape) { $0.rerunEnded(order, outcome) }
         guard outcome.verdict == .mismatch else { return false }
         let before = distrusted.value(for: shape) ?? []

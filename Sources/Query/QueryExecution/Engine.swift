@@ -41,9 +41,10 @@ package final class Engine: Sendable {
         let queueFull: LeibrixError = LeibrixError(
             .queueFull, "\(limits.queued) statements are waiting already",
             hint: "Try again later, or raise max_queued_statements.")
+        // A statement waits for a thread, but fails without an executor.
+        let runningMax: Int = min(limits.running, limits.executors)
         let admission: Admission = Admission(
-            name: "engine", priority: .queries, runningMax: limits.running, queueMax: limits.queued,
-            queueFull: queueFull)
+            name: "engine", priority: .queries, runningMax: runningMax, queueMax: limits.queued, queueFull: queueFull)
         self.admission = admission
         (self.background, ledger) = (background, MemoryLedger(tenant: background.tenant))
         let runner: BackgroundRunner = BackgroundRunner(
@@ -315,7 +316,7 @@ package final class Engine: Sendable {
         _ control: StatementControl,
         _ body: (Executor) throws(LeibrixError) -> T
     ) throws(LeibrixError) -> T {
-        let executor = try executors.checkOut(preferring: nil, profile, lane: control.lane)
+        let executor = try executors.checkOut(preferring: nil, profile, isBorrowed: true)
         defer { executors.giveBack(executor) }
         do throws(LeibrixError) {
             try control.enter(executor.connection)

@@ -40,6 +40,7 @@ struct PlanCaches: MemoryHolder {
 
     /// An executor that is in use keeps to its share by itself.
     func tidy(_ database: MemoryLedger.Database) {
+        executors.sweep()
         executors.planBudget.resize(to: database.textCacheBytes)
         if executors.planBudget.isExceeded { executors.trimIdlePlans() }
     }

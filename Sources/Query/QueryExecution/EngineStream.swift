@@ -40,10 +40,11 @@ package final class EngineStream: @unchecked Sendable {
         guard let executor else { return ([], true) }
         do throws(LeibrixError) {
             try control.enter(executor.connection)
-            defer { control.leave() }
             let group = try fetch(wholeBytesMax)
             guard MappedFile.damageCount == damageBefore else { throw Self.lostPage }
             control.sampleMemory(executor.connection)
+            // Before the executor is given back, or a late cancel would interrupt its next user.
+            control.leave()
             observed?.fetched(group.batches)
             if group.isFinished {
                 release()
@@ -51,6 +52,7 @@ package final class EngineStream: @unchecked Sendable {
             }
             return group
         } catch {
+            control.leave()
             release()
             throw control.translated(error)
         }

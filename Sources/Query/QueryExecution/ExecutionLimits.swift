@@ -26,7 +26,7 @@ package enum ExecutionLimits {
     static let reservedThreads: Int = 2
     static let reservedExecutors: Int = 4
     /// How long an executor stays unused before it is closed, unless it is among those that are always kept.
-    package static let executorIdleMS: Int = 10_000
+    package static let executorIdleSeconds: Int = 10
     /// Batches fetched in one hop, and the bytes after which a hop ends earlier.
     package static let groupBatchesMax = 16
     package static let groupBytesMax = 2 << 20

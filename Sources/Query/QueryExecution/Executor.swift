@@ -17,6 +17,8 @@ package final class Executor: @unchecked Sendable {
     private var filters: LRUCache<PlanKey, CachedPlan> = LRUCache(countMax: ExecutionLimits.filtersPerExecutorMax)
 
     private var macroVersion = 0
+    /// When it was last given back, by the count of its pool's sweeps.
+    var usedAtSweep: Int = 0
 
     /// Plans that may hold the memory of their last run.
     private var ran: [CachedPlan] = []

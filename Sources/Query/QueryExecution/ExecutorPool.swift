@@ -8,20 +8,18 @@ package final class ExecutorPool: Sendable {
     private struct State {
         /// The one that was used last is at the end.
         var idle: [Executor] = []
+        /// Idle ones that are out of `idle` to give up plans. They count against no limit.
+        var trimmed: Int = 0
         var made = 0
         var lastNumber: Int = 0
         var overlaps: Int = 0
-        /// While a sweep is due: the numbers of the executors that nobody has used since it was scheduled.
-        var unused: Set<Int>?
+        var sweeps: Int = 0
 
-        var busy: Int { made - idle.count }
+        var busy: Int { made - idle.count - trimmed }
     }
-
-    private static let timer: Deadlines = Deadlines()
 
     package let executorsMax: Int
     private let keptMax: Int
-    private let idleMS: Int
     private let database: Database
     private let admission: AggregateAdmission
     private let defersJoinIndexes: Bool
@@ -29,12 +27,12 @@ package final class ExecutorPool: Sendable {
     let planBudget: SharedBudget = SharedBudget()
     private let state = Lock(State())
 
-    /// Idle executors beyond `keptMax` are closed after one to two times `idleMS`.
+    /// `keptMax` executors, one for each thread, are never closed.
     package init(
-        database: Database, executorsMax: Int, keptMax: Int, idleMS: Int = ExecutionLimits.executorIdleMS,
-        admission: AggregateAdmission, defersJoinIndexes: Bool, binds: Counter
+        database: Database, executorsMax: Int, keptMax: Int, admission: AggregateAdmission, defersJoinIndexes: Bool,
+        binds: Counter
     ) {
-        (self.keptMax, self.idleMS) = (keptMax, idleMS)
+        self.keptMax = keptMax
         (self.admission, self.defersJoinIndexes, self.binds) = (admission, defersJoinIndexes, binds)
         self.database = database
         self.executorsMax = executorsMax
@@ -45,16 +43,20 @@ package final class ExecutorPool: Sendable {
         "SET enable_progress_bar_print = false; SET progress_bar_time = 0; SET enable_progress_bar = true"
 
     /// Executors there are, and how many of them nobody uses.
-    package var counts: (made: Int, idle: Int) { state.withLock { ($0.made, $0.idle.count) } }
+    package var counts: (made: Int, idle: Int) { state.withLock { ($0.made, $0.made - $0.busy) } }
 
     /// Changes during every statement that shares the engine with another.
     package var overlaps: Int { state.withLock { $0.overlaps } }
 
     /// The preferred executor if it is idle, or one that has the profile applied, or any, or a new one.
-    package func checkOut(preferring number: Int?, _ profile: ExecutionProfile, lane: Admission.Lane = .statements)
-        throws(LeibrixError) -> Executor
-    {
-        let busyMax: Int = executorsMax + (lane == .reserve ? ExecutionLimits.reservedExecutors : 0)
+    /// One that `isBorrowed` comes back within its turn, so the threads limit those. A block that holds an executor
+    /// borrows another to plan its next statement, and must not fail when all are held.
+    package func checkOut(
+        preferring number: Int?, _ profile: ExecutionProfile, lane: Admission.Lane = .statements,
+        isBorrowed: Bool = false
+    ) throws(LeibrixError) -> Executor {
+        let busyMax: Int =
+            isBorrowed ? .max : executorsMax + (lane == .reserve ? keptMax + ExecutionLimits.reservedExecutors : 0)
         enum Found {
             case idle(Executor)
             case make(Int)
@@ -97,17 +99,19 @@ package final class ExecutorPool: Sendable {
             let place: Int? = state.withLock { state in
                 guard let place = state.idle.firstIndex(where: { $0 === executor }) else { return nil }
                 state.idle.remove(at: place)
+                state.trimmed += 1
                 return place
             }
             guard let place else { continue }
             executor.trimPlans()
-            state.withLock { $0.idle.insert(executor, at: min(place, $0.idle.count)) }
+            putBack([executor], at: place)
         }
     }
 
     /// Has idle executors forget their plans, with what these hold. Whether that was worth something.
     package func giveUpMemory() -> Bool {
         let idle = state.withLock { state in
+            state.trimmed += state.idle.count
             defer { state.idle = [] }
             return state.idle
         }
@@ -115,41 +119,38 @@ package final class ExecutorPool: Sendable {
         let before = first.connection.instanceMemoryBytes
         for executor in idle { executor.forgetPlans() }
         let freed = before - min(before, first.connection.instanceMemoryBytes)
-        state.withLock { $0.idle += idle }
+        putBack(idle, at: 0)
         return freed >= ExecutionLimits.memoryWorthGivingUp
+    }
+
+    private func putBack(_ trimmed: [Executor], at place: Int) {
+        state.withLock { state in
+            state.idle.insert(contentsOf: trimmed, at: min(place, state.idle.count))
+            state.trimmed -= trimmed.count
+        }
     }
 
     package func giveBack(_ executor: Executor) {
         executor.settle()
         executor.connection.deferJoinIndexes(defersJoinIndexes)
         binds.add(executor.connection.takeBinds())
-        let hasSurplus: Bool = state.withLock { state in
+        state.withLock { state in
+            executor.usedAtSweep = state.sweeps
             state.idle.append(executor)
-            state.unused?.remove(executor.number)
-            return state.idle.count > keptMax
         }
-        if hasSurplus { scheduleSweep() }
     }
 
-    private func scheduleSweep() {
-        let isNeeded: Bool = state.withLock { state in
-            guard state.unused == nil, state.idle.count > keptMax else { return false }
-            state.unused = Set(state.idle.map(\.number))
-            return true
-        }
-        if isNeeded { _ = Self.timer.arm(milliseconds: idleMS) { [weak self] in self?.closeUnused() } }
-    }
-
-    private func closeUnused() {
+    /// It is called once a second, and closes the executors that have long been idle.
+    package func sweep() {
         // The connections close after the lock is released.
         let closed: [Executor] = state.withLock { state in
-            let surplus: Set<Int> = Set(state.idle.dropLast(keptMax).map(\.number))
-            let numbers: Set<Int> = surplus.intersection(state.unused.take() ?? [])
-            defer { state.idle.removeAll { numbers.contains($0.number) } }
-            state.made -= numbers.count
-            return state.idle.filter { numbers.contains($0.number) }
+            state.sweeps += 1
+            let oldest: Int = state.sweeps - ExecutionLimits.executorIdleSeconds
+            let unused: [Executor] = Array(state.idle.dropLast(keptMax).prefix { $0.usedAtSweep < oldest })
+            state.idle.removeFirst(unused.count)
+            state.made -= unused.count
+            return unused
         }
         extendLifetime(closed)
-        scheduleSweep()
     }
 }

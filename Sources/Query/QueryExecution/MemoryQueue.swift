@@ -41,7 +41,6 @@ package final class MemoryQueue: Sendable {
         }
     }
 
-    private static let timer: Deadlines = Deadlines()
     private static let sampleMS: Int = 20
 
     /// In order of arrival. A statement stays in it until its second run has ended.
@@ -62,7 +61,7 @@ package final class MemoryQueue: Sendable {
         let began: UInt64 = Clock.system.monotonicNanos()
         var lull: Lull = Lull()
         while true {
-            try await control.suspend { wake in _ = Self.timer.arm(milliseconds: Self.sampleMS, wake) }
+            try await control.suspend { wake in _ = StatementControl.reminders.arm(milliseconds: Self.sampleMS, wake) }
             let waitedMS: Int = Int((Clock.system.monotonicNanos() - began) / 1_000_000)
             let isFirst: Bool = queue.withLock { $0.first == ObjectIdentifier(control) }
             if waitedMS >= milliseconds || (isFirst && lull.hasCome(load(), atMS: waitedMS)) { return }

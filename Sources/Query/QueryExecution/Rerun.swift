@@ -57,8 +57,8 @@ struct Rerun: Sendable {
     /// How it has ended, for the log.
     func summary(of outcome: RerunOutcome, gaveWay: Bool) -> String {
         if order.checks ? outcome.verdict != nil : outcome.plainNanos != nil { return "complete" }
-        if !input.facts.dependencies.hold { return "outdated" }
-        return outcome.hasOverdrawn ? "over budget" : gaveWay ? "no memory" : "failed"
+        if outcome.hasOverdrawn || gaveWay { return gaveWay ? "no memory" : "over budget" }
+        return input.facts.dependencies.hold ? "failed" : "outdated"
     }
 
     /// The answer is empty unless it is to be checked.
@@ -86,9 +86,10 @@ struct Rerun: Sendable {
         return (answer, planningNanos + connection.takeTaskNanos())
     }
 
-    /// The connection holds the catalog as this bind found it.
+    /// The connection holds the catalog as this bind found it. A join index or stored subquery that was built meanwhile
+    /// outdates the client's plan, but not its answer.
     private func readsTheSame(_ facts: QueryFacts) -> Bool {
-        input.facts.dependencies.hold && facts.volatility != .volatile
+        input.facts.dependencies.keepDefinitions && facts.volatility != .volatile
             && Set(facts.relations.map(\.version)) == Set(input.facts.relations.map(\.version))
             && !facts.relations.contains(where: \.readsEvicted.possibly)
     }

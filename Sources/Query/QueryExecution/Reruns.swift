@@ -58,19 +58,19 @@ package final class Reruns: Sendable {
     static var deadlineNanos: UInt64 { now + UInt64(CheckLimits.rerunLifeMS) * 1_000_000 }
 
     /// Runs a client's statement again, from within a job. It is stopped at the deadline, and soon after
-    /// `dependencies` have failed. The result is nil then, and after an error.
+    /// one of `dependencies` is defined anew. The result is nil then, and after an error.
     func runAgain<Result>(
         _ job: BackgroundJob, over tables: PinnedTables, until deadlineNanos: UInt64, dependencies: Dependencies? = nil,
         hasSpentEnough: @escaping @Sendable (Int) -> Bool = { _ in false },
         _ body: (Connection) throws(LeibrixError) -> Result
     ) -> BackgroundRunner.Run<Result> {
-        guard Self.now < deadlineNanos, dependencies?.hold ?? true else { return BackgroundRunner.Run() }
+        guard Self.now < deadlineNanos, dependencies?.keepDefinitions ?? true else { return BackgroundRunner.Run() }
         let published: UInt64 = options.publications()
         let deadline: Atomic<UInt64> = Atomic(deadlineNanos)
         let isOver: @Sendable (Int) -> Bool = { [options] nanos in
             // Its snapshot keeps the epochs of all datasets mapped, also of those that it does not read.
             let isInTheWay: Bool = options.publications() != published && !options.hasRoomForRetiredEpochs()
-            if isInTheWay || dependencies?.hold == false {
+            if isInTheWay || dependencies?.keepDefinitions == false {
                 deadline.min(Self.now + UInt64(CheckLimits.outdatedMS) * 1_000_000, ordering: .relaxed)
             }
             return Self.now >= deadline.load(ordering: .relaxed) || hasSpentEnough(nanos)
@@ -122,12 +122,21 @@ package final class Reruns: Sendable {
         shapes.withLock { _ = $0.rerunEnded(order, RerunOutcome(), at: now) }
     }
 
-    private func perform(_ rerun: Rerun, _ job: BackgroundJob) {
+    private func perform(_ rerun: Rerun, _ job: BackgroundJob, attempt: Int = 1) {
         let (outcome, gaveWay) = outcome(of: rerun, job)
+        // The scheduler holds it back until memory is no longer short.
+        if gaveWay, outcome.verdict == nil, rerun.order.checks, rerun.order.borrowedNanos == 0,
+            attempt < CheckLimits.attemptsMax,
+            runner.submit(.check, { self.perform(rerun, $0, attempt: attempt + 1) })
+        {
+            shapes.withLock { $0.budget.spend(outcome.spentNanos, at: Self.now) }
+            return counters.count(outcome, isCheck: false)
+        }
         Log.debug(
             "rerun.ended", .text("fingerprint", rerun.run.origin.fingerprint),
             .number("accelerated_us", (rerun.order.acceleratedNanos ?? 0) / 1_000),
             .number("plain_us", (outcome.plainNanos ?? 0) / 1_000),
+            .number("cpu_us", outcome.spentNanos / 1_000),
             .text("outcome", rerun.summary(of: outcome, gaveWay: gaveWay)))
         let hasLostTrust = shapes.withLock { $0.rerunEnded(rerun.order, outcome, at: Self.now) }
         let isWrong: Bool = outcome.verdict == .mismatch && outcome.ruling != .accelerated
@@ -148,11 +157,11 @@ package final class Reruns: Sendable {
 
     private func outcome(of rerun: Rerun, _ job: BackgroundJob) -> (RerunOutcome, gaveWay: Bool) {
         let order = rerun.order
-        guard order.borrowedNanos > 0 || balanceNanos > 0 else { return (RerunOutcome(hasOverdrawn: true), false) }
+        guard order.borrowedNanos > 0 || spendableNanos > 0 else { return (RerunOutcome(hasOverdrawn: true), false) }
         // Without a check it is enough to know that the plain plan is no cheaper.
         let enoughNanos = order.acceleratedNanos.map { $0 + Self.setupNanos } ?? .max
         let loanNanos = order.borrowedNanos > 0 ? enoughNanos : 0
-        let hasOverdrawn: @Sendable (Int) -> Bool = { [self] in $0 > loanNanos + max(balanceNanos, 0) }
+        let hasOverdrawn: @Sendable (Int) -> Bool = { [self] in $0 > loanNanos + max(spendableNanos, 0) }
         let run: BackgroundRunner.Run<RerunOutcome> = runAgain(
             job, over: rerun.input.tables, until: rerun.deadlineNanos, dependencies: rerun.input.facts.dependencies,
             hasSpentEnough: { hasOverdrawn($0) || !order.checks && $0 > enoughNanos }, rerun.perform)
@@ -163,7 +172,7 @@ package final class Reruns: Sendable {
         return (outcome, run.gaveWay)
     }
 
-    private var balanceNanos: Int { shapes.withLock { $0.budget.balance(at: Self.now) } }
+    private var spendableNanos: Int { shapes.withLock { $0.budget.spendable(at: Self.now) } }
 }
 
 private struct RerunCounters: Sendable {

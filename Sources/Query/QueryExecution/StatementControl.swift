@@ -170,7 +170,7 @@ package final class StatementControl: Sendable {
         if works { remind() }
     }
 
-    private static let reminders = Deadlines()
+    static let reminders = Deadlines()
     private static let reminderMS = 20
 
     /// The engine forgets an interrupt when it goes from planning to running, so it is told again as long as it works for the statement.

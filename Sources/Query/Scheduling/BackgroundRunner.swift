@@ -61,6 +61,8 @@ package final class BackgroundRunner: Sendable {
         guard let connection = try? database.connect() else { return run }
         run.gaveWay = job.isStopped || connection.isMemoryShort
         guard !run.gaveWay else { return run }
+        // A client soon needs its result, which one thread might not deliver in time.
+        if job.ticket.isUrgent { try? connection.execute("SET VARIABLE lbx_uses_workers = true") }
         if let tables { connection.beginRerun(over: tables) } else { connection.beginBackgroundWork() }
         defer { connection.endRerun() }
         connection.collectFacts()
@@ -78,8 +80,7 @@ package final class BackgroundRunner: Sendable {
         }
         run.result = job.watching(watcher) { body(connection) }
         run.gaveWay = !hasEnded.load(ordering: .relaxed) && (job.isStopped || connection.isMemoryShort)
-        // DuckDB frees an interrupted query's memory when the next begins.
-        try? connection.execute("SELECT 1")
+        connection.endQuery()
         run.nanos = connection.rerunCPUNanos
         job.noteSpent(totalNanos: run.nanos)
         return run

@@ -76,6 +76,14 @@ struct JobQueue<Job: AnyObject & Sendable>: Sendable {
             && !waiting.contains { $0.ticket.isUrgent && $0.ticket.sharesLane(with: ticket) }
     }
 
+    /// Whether a job that starts now has the priority of statements. Where they saturate the processors, a thread of
+    /// low priority gets a few percent of one. Checks would then queue until their datasets are replaced, and a build
+    /// would not get its budget.
+    func runsPromptly(_ ticket: JobTicket) -> Bool {
+        ticket.isUrgent || ticket.kind.isPrepaid
+            || ticket.kind == .storedSubquery && now >= idleAt + SchedulingLimits.saturatedNanos
+    }
+
     /// The working memory of all of a tenant's databases.
     func memoryBytes(of tenant: String) -> Int {
         sum(\.memoryBytes, of: tenant) ?? loads.map(\.memoryBytes).max() ?? SchedulingLimits.defaultMemoryBytes

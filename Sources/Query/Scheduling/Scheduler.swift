@@ -1,4 +1,4 @@
-// Runs all background work of a process: it drives a `JobQueue` with one timer and a few threads of low priority.
+// Runs all background work of a process: it drives a `JobQueue` with one timer and a few threads.
 // Only the timer starts jobs, so a statement that submits one pays for a lock and a wake-up.
 package import Base
 internal import Platform
@@ -28,6 +28,8 @@ package final class Scheduler: Sendable {
     private let timer: BlockingPool = BlockingPool(name: "scheduler", threads: 1)
     private let pool: BlockingPool = BlockingPool(
         name: "background", threads: SchedulingLimits.threads, priority: .rollups)
+    private let promptPool: BlockingPool = BlockingPool(
+        name: "prompt", threads: SchedulingLimits.threads, priority: .queries)
 
     package init() {
         timer.start { [weak self, bell] in
@@ -119,19 +121,19 @@ package final class Scheduler: Sendable {
         let databases: [any ScheduledDatabase] = state.withLock { $0.attached }.compactMap(\.database)
         let (now, loads): (UInt64, [DatabaseLoad]) = (Self.now, databases.map(\.load))
         for job in running { job.watch() }
-        let (started, hasJobs, tidies) = state.withLock { state -> ([BackgroundJob], Bool, Bool) in
+        let (started, hasJobs, tidies) = state.withLock { state -> ([(BackgroundJob, Bool)], Bool, Bool) in
             state.queue.advance(to: now, loads: loads)
             for entry in state.queue.running {
                 state.queue.charge(entry.job, totalNanos: entry.job.spentNanos)
                 entry.job.mustPause.store(state.queue.mustPause(entry.ticket), ordering: .relaxed)
             }
-            var started: [BackgroundJob] = []
-            while let job = state.queue.startNext() { started.append(job) }
+            var started: [(BackgroundJob, Bool)] = []
+            while let job = state.queue.startNext() { started.append((job, state.queue.runsPromptly(job.ticket))) }
             let tidies: Bool = now >= state.tidiedAt + UInt64(SchedulingLimits.tidyMS) * 1_000_000
             if tidies { state.tidiedAt = now }
             return (started, !state.queue.running.isEmpty || !state.queue.waiting.isEmpty, tidies)
         }
-        for job in started { pool.start { self.run(job) } }
+        for (job, isPrompt) in started { (isPrompt ? promptPool : pool).start { self.run(job) } }
         if tidies { for database in databases { database.tidy() } }
         return hasJobs ? SchedulingLimits.tickMS : SchedulingLimits.tidyMS
     }

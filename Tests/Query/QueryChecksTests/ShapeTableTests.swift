@@ -119,6 +119,20 @@ private struct Driver {
         }
     }
 
+    @Test func checksThatWaitTogetherDoNotCountOnTheSameBalance() {
+        var table = ShapeTable(budget: RerunBudget(nanosPerSecond: 20 * millisecond, now: 0), choosesPlans: false)
+        let orders = (0..<16).compactMap { number in
+            let shape = Shape(text: "select $1", role: "\(number)", settings: "")
+            let statement = ShapedStatement(shape: shape, constants: 0)
+            return table.ranAccelerated(statement, route: "local", nanos: 1, isKept: true, at: 2 * second)
+        }
+        #expect(orders.count == 4 && table.budget.spendable(at: 2 * second) == 200 * millisecond)
+        for order in orders {
+            table.rerunEnded(order, RerunOutcome(verdict: .equal, spentNanos: millisecond), at: 2 * second)
+        }
+        #expect(table.budget.balance(at: 2 * second) == 36 * millisecond)
+    }
+
     @Test func aRerunThatOverdrewWaitsForTwiceAsMuch() throws {
         var driver = Driver(choosesPlans: false)
         driver.now = 0

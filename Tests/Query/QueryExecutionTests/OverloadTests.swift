@@ -1,9 +1,9 @@
 import Base
 import Columnar
 import DuckDBKit
+import Platform
 import QueryExecution
 import Testing
-import Waiting
 
 @Suite struct OverloadTests {
     private let profile = ExecutionProfile(searchPath: "", timeZone: "UTC")
@@ -13,7 +13,7 @@ import Waiting
     init() throws {
         database = try Database(DatabaseConfiguration(threads: 2))
         pool = ExecutorPool(
-            database: database, executorsMax: 4, keptMax: 1, idleMS: 5, admission: .declaration,
+            database: database, executorsMax: 4, keptMax: 1, admission: .declaration,
             defersJoinIndexes: false, binds: MetricsRegistry().counter("binds", "Binds."))
     }
 
@@ -25,10 +25,13 @@ import Waiting
         #expect(try pool.checkOut(preferring: nil, profile) === taken[0])
     }
 
-    @Test func idleExecutorsAreClosedButForTheLastUsed() async throws {
+    @Test func idleExecutorsAreClosedButForTheLastUsed() throws {
         let taken = try (0..<4).map { _ in try pool.checkOut(preferring: nil, profile) }
         for executor in taken { pool.giveBack(executor) }
-        try await eventually(awaiting: { pool.counts.made == 1 })
+        for _ in 0..<ExecutionLimits.executorIdleSeconds { pool.sweep() }
+        #expect(pool.counts.made == 4)
+        pool.sweep()
+        #expect(pool.counts.made == 1)
         #expect(try (0..<2).map { _ in try pool.checkOut(preferring: nil, profile).number } == [4, 5])
     }
 
@@ -41,6 +44,19 @@ import Waiting
         }
         pool.giveBack(executor)
         #expect(database.memoryUse.usedBytes < 1 << 20)
+    }
+
+    @Test func aCancelCannotReachAnExecutorThatWasGivenBack() throws {
+        let (executor, control) = (try pool.checkOut(preferring: nil, profile), StatementControl())
+        let wasReachable: Lock<[Bool]> = Lock([])
+        let result: QueryResult = try executor.plan("SELECT 1").plan.prepared.execute()
+        let stream = EngineStream(consume result, isPlanHit: false, on: executor, damageBefore: MappedFile.damageCount)
+        { _ in
+            let isReachable: Bool = control.isInEngine
+            wasReachable.withLock { $0.append(isReachable) }
+        }
+        _ = try stream.fetchGroup(control)
+        #expect(wasReachable.withLock { $0 } == [false])
     }
 
     /// Percentages of memory in use, sampled every 300 ms, and the first sample after which a read runs again.

@@ -54,6 +54,25 @@ import Waiting
         #expect(try firstEvents(3) == ["gave way", "started", "complete"])
     }
 
+    @Test(arguments: [false, true]) func onlyAnUrgentJobUsesDuckDBsWorkers(isUrgent: Bool) throws {
+        let parallel = try Database(DatabaseConfiguration(threads: 4))
+        let runner = BackgroundRunner(Scheduler(), database: parallel, tenant: "a")
+        let branches = (0..<8).map { "SELECT max(md5(i::text)) FROM range(\(200_000 + $0)) r(i)" }
+        let share = Lock<Double?>(nil)
+        runner.submit(.check, isUrgent: isUrgent) { job in
+            let before = CPUClock.threadNanos()
+            let isOver: @Sendable (Int) -> Bool = { _ in false }
+            let run = runner.run(job, over: nil, isOver: isOver) { connection -> Bool? in
+                (try? connection.execute(branches.joined(separator: " UNION "))) != nil
+            }
+            let own = CPUClock.threadNanos() - before
+            share.withLock { $0 = run.result == true ? Double(own) / Double(run.nanos) : .nan }
+        }
+        try eventually { share.withLock { $0 != nil } }
+        let own: Double = share.withLock { $0 } ?? .nan
+        #expect(isUrgent ? own < 1 : own >= 1)
+    }
+
     @Test func nothingRunsAfterClosing() throws {
         #expect(submit() && submit())
         _ = try firstEvents(1)

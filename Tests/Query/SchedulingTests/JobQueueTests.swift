@@ -112,6 +112,15 @@ import Testing
         #expect(!queue.mustPause(job.ticket))
     }
 
+    @Test mutating func aStoredSubqueryIsBuiltWithLowPriorityUnlessThatWouldStarveIt() {
+        let tickets = JobKind.allCases.map { JobTicket($0, owner: owners[0], tenant: "a") }
+        tick()
+        let quiet = tickets.filter(queue.runsPromptly).map(\.kind)
+        tick(ms: 5_000, busy: true)
+        let saturated = tickets.filter(queue.runsPromptly).map(\.kind)
+        #expect(quiet == [.measurement, .check] && saturated == [.measurement, .check, .storedSubquery])
+    }
+
     @Test mutating func eachOwnerHasABoundedQueue() {
         let accepted = (0..<20).count { _ in add(.check) != nil }
         let other = add(.check, owner: 1)

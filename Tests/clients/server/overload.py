@@ -116,12 +116,13 @@ with Server(program, f"{folder}/server", *OPTIONS) as server:
 
     @checked
     def no_executor():
-        """and so when idle blocks hold all executors"""
+        """and so when idle blocks hold all executors; those blocks can go on"""
         blocks = [server.connect("reports") for _ in range(EXECUTORS)]
         for block in blocks:
             block.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT random()")
         try:
             only_monitoring_works("max_executors")
+            equal(value(blocks[0], "SELECT max(n) FROM generate_series(1, 77) g(n)"), 77)
         finally:
             admin.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'reports'")
         left = "SELECT count(*) FROM pg_stat_activity WHERE usename = 'reports'"
@@ -185,5 +186,14 @@ with Server(program, f"{folder}/server", *OPTIONS) as server:
         admin.execute("INSERT INTO clicks SELECT generate_series(1, 40000)")
         equal(refusal(server.connect(), "SET statement_timeout = 200; SELECT * FROM slow").sqlstate, "57014")
         assert value(admin, "SELECT max(backlog_rows) FROM leibrix.operators")
+
+with Server(program, f"{folder}/server-2", "--threads=4", "--max-executors=2") as server:
+
+    @checked
+    def few_executors():
+        """with fewer executors than threads, reads wait for their turn"""
+        server.execute(parquet_lake(f"{folder}/lake-2"))
+        with readers(server, 8, "SELECT max(md5(h::text || {})) FROM t WHERE i < 20000") as reads:
+            wait_until(lambda: len(reads) >= 40, "all have read")
 
 done()

@@ -2,6 +2,7 @@
 #include "reruns.hpp"
 #include "Query/DuckDBScan/rerun.hpp"
 #include "SQL/DuckDBPostgres/functions/time/statement_start.hpp"
+#include "own_tasks.hpp"
 
 #include <pthread.h>
 #include <thread>
@@ -63,9 +64,8 @@ struct ThreadTimer {
 	int depth = 0;
 };
 
-// DuckDB's workers may take its tasks, and no queue can be kept from them: they spin while any task waits that they
-// cannot get. So its scans are serial, which leaves the other workers to clients, and its time is read from each
-// thread's clock while the task is running.
+// DuckDB's workers may take the tasks of a stage or an urgent job (own_tasks.cpp). So its scans are serial, which
+// leaves the other workers to clients, and its time is read from each thread's clock while the task is running.
 struct RerunState final : ClientContextState {
 	static constexpr const char *KEY = RERUN_STATE_KEY;
 	static shared_ptr<RerunState> Of(ClientContext &context) { return context.registered_state->Get<RerunState>(KEY); }
@@ -239,6 +239,7 @@ void lbx_table_rows_release(lbx_table_rows *rows) {
 
 void lbx_rerun_begin(duckdb_connection connection, const lbx_table_rows *rows) {
 	auto &context = ContextOf(connection);
+	KeepTasksOnOwnThread(context);
 	ScanContext::Of(context)->Pin(rows ? rows->snapshots : ScanContext::Snapshots());
 	auto state = context.registered_state->GetOrCreate<RerunState>(RerunState::KEY);
 	std::lock_guard<std::mutex> guard(AllReruns::Get().lock);

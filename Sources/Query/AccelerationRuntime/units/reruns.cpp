@@ -1,5 +1,6 @@
 // These files are compiled as one translation unit.
 #include "../reruns/certainty.cpp"
+#include "../reruns/own_tasks.cpp"
 #include "../reruns/reruns.cpp"
 #include "../small_results/grouping.cpp"
 #include "../small_results/planning.cpp"
