@@ -82,6 +82,20 @@ class Server:
         names = "^leibrix_(rollup|[a-z_]*(cache|index|ids?))_bytes$"
         return int(self._execute(f"SELECT sum(value) FROM leibrix.metrics WHERE name ~ '{names}'")[0][0])
 
+    def background_ms(self) -> float:
+        """Of the background jobs that have ended."""
+        name = "leibrix_background_cpu_microseconds_total"
+        return float(self._execute(f"SELECT sum(value) FROM leibrix.metrics WHERE name = '{name}'")[0][0]) / 1e3
+
+    def unread_builds(self) -> dict[tuple[str, str], float]:
+        """By kind and name, the CPU milliseconds of builds that nothing has read. An evicted rollup is not listed."""
+        rows = self._execute(
+            """SELECT 'stored subqueries', id::text, unread_ms FROM leibrix.stored_subqueries
+            UNION ALL SELECT 'rollups', relation || '.' || name, CASE WHEN hits = 0 THEN spent_ms ELSE 0 END
+            FROM leibrix.memory WHERE kind = 'rollup'"""
+        )
+        return {(kind, name): float(milliseconds or 0) for kind, name, milliseconds in rows}
+
     @contextlib.contextmanager
     def one_snapshot(self) -> Iterator[None]:
         self._execute("BEGIN ISOLATION LEVEL REPEATABLE READ")

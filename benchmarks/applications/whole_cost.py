@@ -26,8 +26,13 @@ def measure(workload: Workload, options: Options, loads: int) -> bool:
     ):
         server.load(workload, lake, as_tables=storage == TABLES)
         start_ms, peer_ms = server.cpu_ms(), 0.0
+        loading_ms, all_background_ms = server.background_ms(), 0.0
+        unread: dict[tuple[str, str], float] = {}
         for page in pages:
             runs = [server.run(step.query.sql) for step in page.measured]
+            # Before the pause: what is built after the last load has had no chance of being read.
+            unread |= server.unread_builds()
+            all_background_ms = server.background_ms() - loading_ms
             background_ms, _ = server.wait_for_background_work(PAUSE_S)
             ratios = []
             for step, (timing, answer) in zip(page.measured, runs):
@@ -43,4 +48,12 @@ def measure(workload: Workload, options: Options, loads: int) -> bool:
                 f"{geometric_mean(ratios):.3f}, whole cost {(server.cpu_ms() - start_ms) / peer_ms:.3f}",
                 flush=True,
             )
+    print(f"{workload.name} on {storage}: {unread_summary(unread, all_background_ms)}", flush=True)
     return is_right
+
+
+def unread_summary(unread: dict[tuple[str, str], float], background_ms: float) -> str:
+    kinds = ["stored subqueries", "rollups"]
+    parts = [f"{kind} {sum(ms for (own, _), ms in unread.items() if own == kind):.0f} ms" for kind in kinds]
+    share = sum(unread.values()) / max(background_ms, 1)
+    return f"builds that were never read took {share:.2f} of {background_ms:.0f} ms in the background ({', '.join(parts)})"

@@ -103,6 +103,9 @@ package final class Engine: Sendable {
         }
     }
 
+    /// `shape` is the hash of a statement's shape.
+    package func isSlowerWithStoredSubqueries(_ shape: Int) -> Bool { subqueries?.isHarmed(shape) == true }
+
     func startNow(
         _ request: EngineRequest, _ held: HeldExecutor?, _ number: Int?, _ control: StatementControl
     ) throws(LeibrixError) -> Started {
@@ -110,6 +113,12 @@ package final class Engine: Sendable {
         request.observed = ObservedRun(request.routed, reruns, subqueries, learner)
         if let shape = request.routed?.shape, shape.plan != .accelerated {
             request.profile.setMode(accelerates: false, isReference: shape.plan == .reference)
+        }
+        if let shape = request.routed?.shape, request.profile.accelerates,
+            isSlowerWithStoredSubqueries(shape.statement.shape.hashValue)
+        {
+            request.profile.skipStoredSubqueries()
+            request.routed?.skipsStoredSubqueries = true
         }
         while true {
             do throws(LeibrixError) {

@@ -59,6 +59,11 @@ package struct ExecutionProfile: Hashable, Sendable {
         key += names.map { "\u{2}" + $0 }.joined()
     }
 
+    package mutating func skipStoredSubqueries() {
+        disabledRewrites.append(FastPaths.storedSubquery)
+        key += "\u{2}" + FastPaths.storedSubquery
+    }
+
     package mutating func traceRewrites() {
         tracesRewrites = true
         key += "\u{3}"

@@ -6,9 +6,15 @@ package struct FastPaths: Sendable {
     /// One entry for each name. A fast path that serves only a part of the query is in both lists.
     package private(set) var declined: [(name: String, obstacle: String)] = []
 
+    /// Its name in the table of rewrites.
+    package static let storedSubquery: String = "stored subquery"
+
     /// `planReason`: why the statement's shape is not accelerated at all.
-    package init(_ rewrites: [QueryFacts.Rewrite], planReason: String? = nil) {
+    package init(_ rewrites: [QueryFacts.Rewrite], planReason: String? = nil, skipsStoredSubqueries: Bool = false) {
         if let planReason { declined.append(("acceleration", planReason)) }
+        if skipsStoredSubqueries {
+            declined.append((Self.storedSubquery, "statements of its shape were slower with one"))
+        }
         for rewrite in rewrites {
             guard let obstacle = rewrite.obstacle else {
                 taken.append(rewrite.name)

@@ -12,6 +12,7 @@ package struct RouteReport: Sendable {
     package let stalenessMS: Int64?
     private let rewrites: [QueryFacts.Rewrite]
     private let shape: ShapeRun?
+    private let skipsStoredSubqueries: Bool
 
     package init(_ routed: RoutedQuery) {
         let decision = routed.decision
@@ -19,9 +20,12 @@ package struct RouteReport: Sendable {
         stalenessMS = routed.stalenessNanos.map { Int64($0 / 1_000_000) }
         relations = decision.route == .source ? [] : routed.query?.relations ?? routed.cached?.relations ?? []
         (rewrites, shape) = (routed.facts.fallback == nil ? routed.query?.rewrites ?? [] : [], routed.shape)
+        skipsStoredSubqueries = routed.skipsStoredSubqueries
     }
 
-    package var fastPaths: FastPaths { FastPaths(rewrites, planReason: decision.facts.planReason) }
+    package var fastPaths: FastPaths {
+        FastPaths(rewrites, planReason: decision.facts.planReason, skipsStoredSubqueries: skipsStoredSubqueries)
+    }
 
     /// nil for a cached result, and without any.
     package var fastPathNames: String? {
@@ -32,9 +36,13 @@ package struct RouteReport: Sendable {
     /// The verdict of its rerun, once there is one.
     package var answerCheck: String? { shape?.verdict?.rawValue }
 
-    /// The route's reason, and why each faster route was not taken.
+    /// The route's reason, why each faster route was not taken, and why no stored subquery was read.
     package var reasons: String {
-        ([decision.reason] + decision.skipped.map { "not \($0.route.rawValue): \($0.reason)" }).joined(separator: "; ")
+        let routes: [String] = decision.skipped.map { "not \($0.route.rawValue): \($0.reason)" }
+        let declined: [(name: String, obstacle: String)] = decision.route == .cache ? [] : fastPaths.declined
+        let stored: [String] = declined.filter { $0.name == FastPaths.storedSubquery }
+            .map { "no \($0.name): \($0.obstacle)" }
+        return ([decision.reason] + routes + stored).joined(separator: "; ")
     }
 
     /// The source's snapshot of each dataset.

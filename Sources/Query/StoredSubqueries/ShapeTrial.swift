@@ -13,9 +13,15 @@ struct ShapeTrial: Sendable {
 
     private var isPaying: Bool { hits > 0 && Double(savedNanos) >= StoredLimits.savedShareMin * Double(baselineNanos) }
 
+    /// Its statements should do without the rows, also while other shapes keep them.
+    var isHarmed: Bool {
+        let share: Double = hits >= StoredLimits.judgedHits ? StoredLimits.savedShareMin : 1
+        return hits >= StoredLimits.harmfulHits && Double(savedNanos) < -share * Double(baselineNanos)
+    }
+
     /// Why the rows are of no use to this shape, once that is known.
     var failure: String? {
-        if hits >= StoredLimits.harmfulHits, savedNanos < -baselineNanos { return "its statements were slower with it" }
+        if isHarmed { return "its statements were slower with it" }
         return hits >= StoredLimits.judgedHits && !isPaying ? "its statements were hardly faster with it" : nil
     }
 

@@ -24,7 +24,7 @@ package struct StoredLimits: Sendable {
     /// column, for example, is computed for each stored row, where a lookup computed it for each row of the dimension.
     static let harmfulHits: Int = 3
     /// A shape that is not judged yet keeps the rows from being dropped for so long after its last use, or the build.
-    /// One that gains keeps them for `benefitHalfLifeSeconds`.
+    /// One that gains keeps them for `benefitHalfLifeSeconds`. One that is slower with them does without them for so long.
     static let unjudgedSeconds: Double = 600
     /// What was dropped needs so many times the credit.
     static let retryCreditFactor: Int = 2

@@ -57,6 +57,8 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
     private var upkeepNanos: Int = 0
     private var quietAt: Double = 0
     private var recordCount: Int = 0
+    /// Shapes that are slower with rows which others gain from, and until when they do without them.
+    private var harmedUntil: [Int: Double] = [:]
     /// Of the build that is running: when it was ordered, and whether the upkeep pays for it.
     private var running: (orderedAt: Double, isUpkeep: Bool) = (0, false)
 
@@ -78,6 +80,9 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         return useless
     }
 
+    /// Whether statements of the shape should read no stored subquery.
+    func isHarmed(_ shape: Int, at now: Double) -> Bool { harmedUntil[shape].map { now < $0 } ?? false }
+
     private mutating func earn(_ nanos: Int) { upkeepNanos = min(upkeepNanos + nanos, StoredLimits.balanceNanosMax) }
 
     /// Returns whether it still pays for any shape.
@@ -86,6 +91,7 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         guard var record = records[key], record.size != nil else { return true }
         defer { records[key] = record }
         (record.hits, record.isInUse) = (record.hits + 1, true)
+        record.unreadNanos -= exchange(&record.awaitedNanos, with: 0)
         record.tolerate(use.maxStalenessSeconds, at: now)
         let baseline = record.baselines[use.shape]
         let saved = baseline.map { ($0 - use.nanos) / count } ?? 0
@@ -95,9 +101,14 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         guard let baseline, record.state == .ready || record.state == .stale else { return true }
         record.trials[use.shape, default: ShapeTrial(at: now)].add(
             baselineNanos: baseline / count, savedNanos: saved, at: now)
-        guard let failure = record.trials[use.shape]?.failure,
-            !record.trials.values.contains(where: { $0.needsRows(at: now) })
-        else { return true }
+        guard let trial = record.trials[use.shape], let failure = trial.failure else { return true }
+        if record.trials.values.contains(where: { $0.needsRows(at: now) }) {
+            if trial.isHarmed {
+                harmedUntil = harmedUntil.filter { now < $0.value }
+                harmedUntil[use.shape] = now + StoredLimits.unjudgedSeconds
+            }
+            return true
+        }
         Self.drop(&record, failure, at: now)
         return false
     }
@@ -220,6 +231,7 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         guard var record = records[key] else { return }
         defer { records[key] = record }
         record.spentNanos += nanos
+        record.unreadNanos += nanos
         if running.isUpkeep { upkeepNanos -= nanos }
         switch outcome {
         case .built(let rows, let bytes, let isWhole):
@@ -231,7 +243,7 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
             (record.state, record.reason, record.size) = (.ready, nil, (rows, bytes))
             if isWhole { (record.buildNanos, record.buildSeconds) = (nanos, now - running.orderedAt) }
             (record.currentAt, record.change) = (running.orderedAt, .current)
-            (record.isInUse, record.hasFailed) = (false, false)
+            (record.isInUse, record.hasFailed, record.awaitedNanos) = (false, false, nanos)
             record.tolerances = record.tolerances.filter { [record] in record.isWorthTolerating($0.key) }
             record.trials = record.baselines.mapValues { _ in ShapeTrial(at: now) }
             record.forgetCredit()

@@ -53,6 +53,9 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
     var buildNanos: Int = 0
     var buildSeconds: Double = 0
     var spentNanos: Int = 0
+    /// The part of it whose rows no statement has read, and the part of that whose rows one still may read.
+    var unreadNanos: Int = 0
+    var awaitedNanos: Int = 0
     /// How often current rows were replaced for other columns or conditions.
     var replacements: Int = 0
 

@@ -19,6 +19,7 @@ extension SubqueryStore: MemoryHolder {
         .init("id", .bigInt), .init("state", .varchar), .init("datasets", .varchar), .init("query", .varchar),
         .init("rows", .bigInt), .init("bytes", .bigInt), .init("hits", .bigInt), .init("saved_ms", .double),
         .init("spent_ms", .double), .init("statement", .varchar), .init("reason", .varchar),
+        .init("unread_ms", .double),
     ]
 
     /// Those that were built or tried. Most of the others differ from each other in a literal.
@@ -33,7 +34,9 @@ extension SubqueryStore: MemoryHolder {
             }
             let times: [Value] = [record.savedNanos, record.spentNanos].map { .double(Double($0) / 1e6) }
             let last: [Value] = [.string(record.statement.sql), record.reason.map(Value.string) ?? .null]
-            return [Value.integer(Int64(record.number))] + texts + counts + times + last
+            let unread: [Value] = [.double(Double(record.unreadNanos) / 1e6)]
+            let first: [Value] = [Value.integer(Int64(record.number))] + texts
+            return first + counts + times + last + unread
         }
     }
 }

@@ -61,6 +61,12 @@ package final class SubqueryStore: StoredRelations {
         facts.readsStoredSubquery || nanos >= state.withLock { $0.advisor.limits.statementNanosMin }
     }
 
+    /// Whether statements of the shape have been slower with stored subqueries, and should read none for now.
+    package func isHarmed(_ shape: Int) -> Bool {
+        let now: Double = Self.now
+        return state.withLock { $0.advisor.isHarmed(shape, at: now) }
+    }
+
     package func observe(_ use: SubqueryUse, of statement: any SampleStatement) {
         guard statement.sql.utf8.count <= StoredLimits.statementBytesMax else { return }
         let now = Self.now

@@ -101,7 +101,7 @@ struct CaseFile {
         instance.options.traces = true
         let sql = head.filter { line in !labels.contains(where: line.hasPrefix) }.joined(separator: "\n")
         let (answer, reference) = (try instance.run(sql), try instance.referenceRows(sql))
-        let reasons = instance.store.rows.compactMap(\.last).filter { $0 != .null }
+        let reasons = instance.store.rows.compactMap { $0.dropLast().last }.filter { $0 != .null }
         let note: Comment =
             "\(name): \(sql)\ntaken: \(answer.taken)\ndeclined: \(answer.declined)\nnot stored: \(reasons)"
         #expect(answer.rows == reference, note)

@@ -123,6 +123,25 @@ import Testing
         #expect(beforeItsUse.isEmpty && afterItsUse.isEmpty && muchLater == [1])
     }
 
+    @Test(arguments: [(190, 6, false), (240, 5, false), (240, 6, true), (900, 2, false), (900, 3, true)])
+    mutating func aShapeThatIsSlowerDoesWithoutTheRowsForAWhile(ms: Int, uses: Int, isHarmed: Bool) {
+        observeOtherShape(served: false, ms: 46, at: 0)
+        build(1)
+        observeOtherShape(served: true, ms: 10, at: 2)
+        for _ in 0..<uses { observe(subquery(1, served: true), ms: ms, at: 2) }
+        let found: [Bool] = [advisor.isHarmed(1, at: 3), advisor.isHarmed(2, at: 3), advisor.isHarmed(1, at: 700)]
+        #expect(found == [isHarmed, false, false] && advisor.records[1]?.state == .ready)
+    }
+
+    @Test mutating func onlyBuildsThatNoStatementHasReadCountAsUnread() {
+        build(1, ms: 300)
+        build(1, ms: 500, at: 3)
+        let before: Int? = advisor.records[1]?.unreadNanos
+        for _ in 0..<2 { observe(subquery(1, served: true), ms: 10, at: 4) }
+        let after: Int? = advisor.records[1]?.unreadNanos
+        #expect(before == 800_000_000 && after == 300_000_000)
+    }
+
     @Test mutating func rowsThatHelpNoShapeAreDropped() {
         observeOtherShape(served: false, ms: 46, at: 0)
         build(1)

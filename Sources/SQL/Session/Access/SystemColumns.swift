@@ -147,7 +147,8 @@ struct SystemColumns: Sendable {
             .role, all: "tenant source task worker standby term placement state rows lag watermark bad_records owner",
             owner: "error"),
         "stored_subqueries": .init(
-            all: "id state hits saved_ms spent_ms", administrators: "datasets query statement rows bytes reason"),
+            all: "id state hits saved_ms spent_ms unread_ms",
+            administrators: "datasets query statement rows bytes reason"),
         "streams": .init(
             .role,
             all: """

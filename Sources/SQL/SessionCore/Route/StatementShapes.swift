@@ -14,7 +14,9 @@ struct StatementShapes {
     func describing(_ parsed: ParsedQuery, with profile: ExecutionProfile) -> ExecutionProfile {
         guard profile.accelerates else { return profile }
         var own = profile
-        own.accelerates = context.server.engine.reruns.plan(of: shape(parsed, profile), constants: nil) == .accelerated
+        let (engine, shape): (Engine, Shape) = (context.server.engine, self.shape(parsed, profile))
+        own.accelerates = engine.reruns.plan(of: shape, constants: nil) == .accelerated
+        if own.accelerates, engine.isSlowerWithStoredSubqueries(shape.hashValue) { own.skipStoredSubqueries() }
         return own
     }
 
