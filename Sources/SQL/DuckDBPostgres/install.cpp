@@ -7,6 +7,7 @@
 #include "functions/time/zone_shifts.hpp"
 #include "functions/time/zoned_steps.hpp"
 #include "passes/passes.hpp"
+#include "preparation.hpp"
 #include "rewrites/shapes.hpp"
 #include "Query/DuckDBScan/growth.hpp"
 #include "Query/DuckDBScan/replay.hpp"
@@ -24,6 +25,7 @@
 #include "duckdb/parser/statement/drop_statement.hpp"
 #include "duckdb/parser/tableref/emptytableref.hpp"
 #include "duckdb/planner/binder.hpp"
+#include "duckdb/planner/planner_extension.hpp"
 
 using namespace lbx;
 using namespace duckdb;
@@ -93,10 +95,37 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	AddCopyBarrier(functions);
 }
 
+unique_ptr<PreparationObserver> (*lbx::observe_preparation)(Connection &, const char *) = nullptr;
+
+namespace {
+
+struct ObservedBind final : ClientContextState {
+	static shared_ptr<ObservedBind> Of(ClientContext &context) {
+		return context.registered_state->GetOrCreate<ObservedBind>("lbx_observed_bind");
+	}
+
+	// Until the binder has ended.
+	PreparationObserver *observer = nullptr;
+};
+
+// Extensions run in the order in which they were registered, so this precedes the passes.
+void ShowBoundPlansToObservers(ClientContext &context) {
+	PlannerExtension planner;
+	planner.post_bind_function = [](PlannerExtensionInput &input, BoundStatement &statement) {
+		if (auto observer = std::exchange(ObservedBind::Of(input.context)->observer, nullptr)) {
+			observer->Bound(input.binder, statement);
+		}
+	};
+	PlannerExtension::Register(DBConfig::GetConfig(context), std::move(planner));
+}
+
+} // namespace
+
 char *lbx_dialect_install(duckdb_connection connection) {
 	auto error = InTransaction(connection, [&](ClientContext &context, Catalog &catalog) {
 		Functions functions;
 		AddAll(context, functions);
+		ShowBoundPlansToObservers(context);
 		RegisterPasses(context);
 		functions.Install(context, catalog);
 		StepByLocalTime(context);
@@ -176,13 +205,32 @@ CautiousReading CautiousReading::Of(const SQLStatement &statement) {
 	return {bool(flags & 1), bool(flags & 2), bool(flags & 4)};
 }
 
+unique_ptr<PreparedStatement> lbx::PrepareTranslated(Connection &connection, unique_ptr<SQLStatement> statement,
+                                                     bool is_postgres, CautiousReading reading,
+                                                     PreparationObserver *observer) {
+	auto state = DialectState::Of(*connection.context);
+	auto bind = ObservedBind::Of(*connection.context);
+	state->loses_digits = false;
+	state->prepares_postgres = is_postgres;
+	state->prepared_reading = reading;
+	bind->observer = observer;
+	auto planned = connection.Prepare(std::move(statement));
+	bind->observer = nullptr;
+	state->prepares_postgres.reset();
+	state->prepared_reading.reset();
+	return planned;
+}
+
 // Plans a parsed statement. Whoever cannot read it in its dialect throws: it must not be read in another one instead.
 static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectState &state,
                                              unique_ptr<SQLStatement> statement, CautiousReading reading,
-                                             bool hides_statistics = false) {
+                                             PreparationObserver *observer, bool hides_statistics = false) {
 	bool is_postgres = false;
 	state.loses_digits = state.has_guarded = false;
 	state.connection->viewed = nullptr;
+	if (observer) {
+		observer->Parsed(*statement);
+	}
 	auto translate = [&]() {
 		is_postgres = Translate(*connection.context, *statement, state.dialect, state.order);
 		state.has_guarded = is_postgres && QueryOf(*statement) && reading.guards_branches &&
@@ -196,13 +244,12 @@ static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectStat
 	if (reading.widens) {
 		WidenDecimals(*QueryOf(*statement));
 	}
-	state.prepares_postgres = is_postgres;
-	state.prepared_reading = reading;
+	if (observer) {
+		observer->Translated(*statement, is_postgres, reading);
+	}
 	state.connection->hides_statistics = hides_statistics;
-	auto planned = connection.Prepare(std::move(statement));
+	auto planned = PrepareTranslated(connection, std::move(statement), is_postgres, reading, observer);
 	state.connection->hides_statistics = false;
-	state.prepares_postgres.reset();
-	state.prepared_reading.reset();
 	if (planned->HasError()) {
 		return planned;
 	}
@@ -216,6 +263,9 @@ static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectStat
 	if (state.connection->viewed) {
 		connection.context->RunFunctionInTransaction(
 			[&]() { planned->data->properties.RegisterDBRead(*state.connection->viewed, *connection.context); }, false);
+	}
+	if (observer) {
+		observer->Planned(*planned);
 	}
 	return planned;
 }
@@ -236,53 +286,9 @@ static unique_ptr<PreparedStatement> Refusal(const std::exception &error) {
 	return make_uniq<PreparedStatement>(std::move(refusal));
 }
 
-duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_caution caution, duckdb_prepared_statement *statement) {
-	auto &own = *reinterpret_cast<Connection *>(connection);
-	auto state = DialectState::Of(*own.context);
-	vector<unique_ptr<SQLStatement>> statements;
-	try {
-		if (state->dialect != LBX_DIALECT_NONE) {
-			statements = own.ExtractStatements(sql);
-		}
-	} catch (const NotImplementedException &error) {
-		auto wrapper = make_uniq<PreparedStatementWrapper>();
-		wrapper->statement = Refusal(error);
-		*statement = reinterpret_cast<duckdb_prepared_statement>(wrapper.release());
-		return DuckDBError;
-	} catch (const std::exception &) {
-		// What cannot be parsed is told by the engine itself, below.
-	}
-	if (statements.size() != 1) {
-		return duckdb_prepare(connection, sql, statement);
-	}
+static duckdb_state HandOver(unique_ptr<PreparedStatement> planned, duckdb_prepared_statement *statement) {
 	auto wrapper = make_uniq<PreparedStatementWrapper>();
-	try {
-		CautiousReading reading{caution.widens, caution.guards, caution.guards};
-		wrapper->statement = Planned(own, *state, std::move(statements[0]), reading);
-		// A branch's condition may be one that no subquery can repeat, such as a window function.
-		if (wrapper->statement->HasError() && state->has_guarded && !state->loses_digits) {
-			reading.guards_branches = false;
-			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), reading);
-		}
-		if (state->loses_digits && !reading.widens) {
-			reading.widens = true;
-			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), reading);
-		}
-		if (wrapper->statement->HasError() && wrapper->statement->GetErrorObject().Type() == ExceptionType::INTERNAL) {
-			wrapper->statement = Planned(own, *state, std::move(own.ExtractStatements(sql)[0]), reading, true);
-		}
-	} catch (const InterruptException &error) {
-		wrapper->statement = Refusal(error);
-	} catch (const TooComplex &error) {
-		wrapper->statement = Refusal(error);
-	} catch (const std::exception &error) {
-		// The engine has the better words for what is wrong, if it finds it, too.
-		if (duckdb_prepare(connection, sql, statement) == DuckDBError) {
-			return DuckDBError;
-		}
-		duckdb_destroy_prepare(statement);
-		wrapper->statement = Refusal(error);
-	}
+	wrapper->statement = std::move(planned);
 	// The C interface asks for parameters 1 to n, while the text's numbers may have gaps.
 	std::map<idx_t, string> names;
 	for (auto &[name, number] : wrapper->statement->named_param_map) {
@@ -295,4 +301,73 @@ duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_caut
 	bool has_failed = wrapper->statement->HasError();
 	*statement = reinterpret_cast<duckdb_prepared_statement>(wrapper.release());
 	return has_failed ? DuckDBError : DuckDBSuccess;
+}
+
+static duckdb_state PrepareText(duckdb_connection connection, const char *sql, lbx_caution caution,
+                                PreparationObserver *observer, duckdb_prepared_statement *statement) {
+	auto &own = *reinterpret_cast<Connection *>(connection);
+	auto state = DialectState::Of(*own.context);
+	vector<unique_ptr<SQLStatement>> statements;
+	try {
+		if (state->dialect != LBX_DIALECT_NONE) {
+			statements = own.ExtractStatements(sql);
+		}
+	} catch (const NotImplementedException &error) {
+		return HandOver(Refusal(error), statement);
+	} catch (const std::exception &) {
+		// What cannot be parsed is told by the engine itself, below.
+	}
+	if (statements.size() != 1) {
+		return duckdb_prepare(connection, sql, statement);
+	}
+	unique_ptr<PreparedStatement> planned;
+	try {
+		CautiousReading reading{caution.widens, caution.guards, caution.guards};
+		auto parsed_again = [&] { return std::move(own.ExtractStatements(sql)[0]); };
+		planned = Planned(own, *state, std::move(statements[0]), reading, observer);
+		// A branch's condition may be one that no subquery can repeat, such as a window function.
+		if (planned->HasError() && state->has_guarded && !state->loses_digits) {
+			reading.guards_branches = false;
+			planned = Planned(own, *state, parsed_again(), reading, observer);
+		}
+		if (state->loses_digits && !reading.widens) {
+			reading.widens = true;
+			planned = Planned(own, *state, parsed_again(), reading, observer);
+		}
+		if (planned->HasError() && observer && observer->HasMovedPositions() &&
+		    planned->GetErrorObject().Type() != ExceptionType::INTERRUPT) {
+			return PrepareText(connection, sql, caution, nullptr, statement);
+		}
+		if (planned->HasError() && planned->GetErrorObject().Type() == ExceptionType::INTERNAL) {
+			planned = Planned(own, *state, parsed_again(), reading, nullptr, true);
+		}
+	} catch (const InterruptException &error) {
+		planned = Refusal(error);
+	} catch (const TooComplex &error) {
+		planned = Refusal(error);
+	} catch (const std::exception &error) {
+		// The engine has the better words for what is wrong, if it finds it, too.
+		if (duckdb_prepare(connection, sql, statement) == DuckDBError) {
+			return DuckDBError;
+		}
+		duckdb_destroy_prepare(statement);
+		planned = Refusal(error);
+	}
+	return HandOver(std::move(planned), statement);
+}
+
+duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_caution caution,
+                         duckdb_prepared_statement *statement) {
+	auto &own = *reinterpret_cast<Connection *>(connection);
+	unique_ptr<PreparationObserver> observer;
+	try {
+		observer = observe_preparation && !caution.widens && !caution.guards ? observe_preparation(own, sql) : nullptr;
+		if (auto planned = observer ? observer->Reuse() : nullptr) {
+			return HandOver(std::move(planned), statement);
+		}
+	} catch (const std::exception &) {
+		// The ordinary way meets it again, if it is the statement's own.
+		observer = nullptr;
+	}
+	return PrepareText(connection, sql, caution, observer.get(), statement);
 }

@@ -1,12 +1,14 @@
 """Random reports between writes, refreshes, DDL, settings and cancellations, against the reference mode.
 
 A REPEATABLE READ block is kept open for each recent state. An answer that says it is stale must be that of one of them,
-and any other that of the present state.
+and any other that of the present state. Customers ask under row policies: one through an administrator's views, and one
+with TRUSTED_SQL. The run must reach stored subqueries with each of them, and with a kept binding.
 
 stored_sequences.py LEIBRIX FOLDER [STEPS] [SEED]
 """
 
 import collections
+import itertools
 import os
 import random
 import sys
@@ -34,7 +36,8 @@ SUBQUERIES = {
 }
 RATES = "INSERT INTO rates SELECT g, g + {}, '2026-01-01 22:00Z'::timestamptz FROM generate_series(0, 11) g"
 SCALED = "CREATE OR REPLACE FUNCTION scaled(x int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT x + {}'"
-counts = collections.Counter()
+CUSTOMERS = ["customer", "application"]
+counts, new_limits = collections.Counter(), itertools.count(100)
 
 
 class History:
@@ -61,19 +64,30 @@ class History:
         return False
 
 
-def report(subject):
+def report(subject, name=None):
     totals = dice.choice(["sum(v), max(w), max(h)", "count(*), sum(v), min(w), max(h)"])
-    return f"SELECT owner, {totals} FROM ({SUBQUERIES[subject]}) r WHERE k >= {dice.randrange(12)} GROUP BY 1"
+    # Only a view can be stored for a customer who writes their own SQL.
+    is_view = dice.random() < (0.8 if name == "customer" else 0.2)
+    source = subject.replace(" ", "_") if is_view else f"({SUBQUERIES[subject]})"
+    # Half of the texts are new, so neither a cached result nor a whole plan serves them.
+    limit = dice.choice([99, next(new_limits)])
+    return f"SELECT owner, {totals} FROM {source} r WHERE k BETWEEN {dice.randrange(12)} AND {limit} GROUP BY 1", limit
 
 
 def judge(name, subject):
     """Returns whether a stored subquery or a cached result has answered."""
-    session, sql = sessions[name], report(subject)
+    session, (sql, limit) = sessions[name], report(subject, name)
+    binds = visits.binds(server, session)
     found = visits.answer(session, sql)
+    is_kept = limit != 99 and visits.binds(server) == binds
     last = "SELECT route, fast_paths, staleness_ms FROM leibrix.queries WHERE session = pg_backend_pid() AND query = %s"
     route, paths, staleness = session.execute(last + " ORDER BY query_id DESC LIMIT 1", [sql]).fetchone()
     source = "cached" if route == "cache" else "stored" if "stored subquery" in (paths or "") else "computed"
     counts[source if staleness is None else f"{source} and stale"] += 1
+    counts[f"{source} and kept"] += is_kept
+    if source == "stored" and name in CUSTOMERS:
+        counts[f"stored for {name}"] += 1
+        counts["stored and kept under a policy"] += is_kept
     if staleness is None:
         session.execute("SET reference_mode = on")
         visits.assert_agree(found, visits.answer(session, sql), f"{name}, {source}: {sql}")
@@ -106,9 +120,9 @@ def refresh(session):
 
 
 def redefine():
-    """Returns whether it concerns more than the customer."""
+    """Returns whether it concerns more than the customers."""
     number = counts["define"]
-    choice = dice.randrange(5)
+    choice = dice.randrange(6)
     if choice == 0:
         admin.execute(f"CREATE OR REPLACE VIEW raised AS SELECT product, rate + {number} AS rate, since FROM rates")
     elif choice == 1:
@@ -118,8 +132,10 @@ def redefine():
         admin.execute(RATES.format(number))
     elif choice == 3:
         admin.execute("ALTER TABLE rates ADD COLUMN extra int; ALTER TABLE rates DROP COLUMN extra")
-    else:
+    elif choice == 4:
         admin.execute(f"ALTER POLICY own ON visits USING (device <> '{['phone', 'desk', 'tablet'][number % 3]}')")
+    else:
+        admin.execute(f"ALTER POLICY own ON items USING (owner <> {number % 5})")
     return choice < 4
 
 
@@ -137,7 +153,7 @@ def in_block(subject):
 def cancel(subject):
     session = sessions[dice.choice(["exact", "patient"])]
     session.execute(f"SET statement_timeout = {dice.randrange(1, 12)}")
-    for sql in report(subject), "RESET statement_timeout":
+    for sql in report(subject)[0], "RESET statement_timeout":
         while sql:
             try:
                 session.execute(sql)
@@ -189,11 +205,13 @@ def run():
         elif draw < 0.13:
             cancel(subject)
         else:
-            misses += not judge(dice.choice(["exact", "exact", "patient", "patient", "customer"]), subject)
+            misses += not judge(dice.choice(["exact", "exact", "patient", "patient", *CUSTOMERS]), subject)
         if misses >= 8:
             misses = 0
             pause_for_builds()
     assert counts["stored"] and counts["stored and stale"] + counts["cached and stale"], counts
+    reached = ["stored and kept", "stored and kept under a policy", *(f"stored for {name}" for name in CUSTOMERS)]
+    assert all(counts[kind] for kind in reached), counts
     assert not visits.metric(admin, "answer_mismatches_total")
 
 
@@ -208,15 +226,18 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
         RATES.format(0),
         "CREATE VIEW raised AS SELECT product, rate + 0 AS rate, since FROM rates",
         SCALED.format(0),
-        "CREATE USER customer PASSWORD 'p'",
+        *(f"CREATE VIEW {name.replace(' ', '_')} AS {query}" for name, query in SUBQUERIES.items()),
+        *(f"CREATE USER {name} PASSWORD 'p'" for name in CUSTOMERS),
         "ALTER ROLE customer SET max_staleness = '1h'",
-        "CREATE POLICY own ON visits TO customer USING (device = 'phone')",
-        "GRANT SELECT ON items, raised TO customer",
+        "ALTER ROLE application TRUSTED_SQL",
+        "CREATE POLICY own ON visits TO customer, application USING (device = 'phone')",
+        "GRANT SELECT ON items, raised, of_tables, of_both TO customer, application",
         "ALTER TABLE items ENABLE ROW LEVEL SECURITY",
-        "CREATE POLICY own ON items TO customer USING (owner < 3)",
+        "CREATE POLICY own ON items TO customer, application USING (owner < 3)",
     ):
         admin.execute(sql)
-    sessions = {"exact": server.connect(), "patient": server.connect(), "customer": server.connect("customer")}
+    sessions = {"exact": server.connect(), "patient": server.connect()}
+    sessions |= {name: server.connect(name) for name in CUSTOMERS}
     sessions["patient"].execute("SET max_staleness = '1h'")
     history = History()
     history.add(forgets=True)

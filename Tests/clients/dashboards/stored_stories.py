@@ -15,7 +15,7 @@ from visits import last_query, wait_until
 program, folder = sys.argv[1:]
 DAYS = 10
 REPORT = """
-    SELECT v.ts, v.device, v.amount, md5(repeat(v.page, 40)) AS token, r.rate FROM visits v
+    SELECT v.ts, v.device, v.amount + v.qty AS amount, md5(repeat(v.page, 40)) AS token, r.rate FROM visits v
     LEFT JOIN LATERAL (SELECT rate FROM rates WHERE since <= v.ts ORDER BY since DESC LIMIT 1) r ON true"""
 minutes = itertools.count()
 
@@ -78,6 +78,17 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
         assert "FROM visits" in own and "md5(" in own and "sum(" not in own and "sum(" in statement, own
 
     @checked
+    def kept():
+        """a statement with a kept binding finds the stored rows that a bound one finds"""
+        for hour in range(4):
+            sql = f"SELECT sum(amount * rate) FROM report WHERE ts >= '{visits.FIRST_DAY} 0{hour}:00'"
+            binds = visits.binds(server, admin)
+            admin.execute(sql)
+            is_kept = visits.binds(server) == binds
+            assert "stored subquery" in last_query(admin, sql, "fast_paths")[0], sql
+        assert is_kept
+
+    @checked
     def access():
         """privileges are those of the statement as written, and a policy filters the shared rows"""
         admin.execute("CREATE USER web PASSWORD 'p'")
@@ -91,6 +102,18 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
             equal(set(shown), {("<insufficient privilege>", None, None)})
             shown = web.execute("SELECT state, hits, spent_ms FROM leibrix.stored_subqueries").fetchall()
             equal(set(shown), {("<insufficient privilege>", None, None)})
+
+    @checked
+    def reasons():
+        """leibrix.queries says why the stored rows were not read, as EXPLAIN does"""
+        sql = "SELECT min(token) FROM (SELECT visitor, token FROM by_visitor) r WHERE visitor > 0"
+        admin.execute(f"CREATE VIEW by_visitor AS {REPORT.replace('v.ts,', 'v.ts, v.visitor,')}")
+        # A second statement of one tile would get a template, which looks for no stored subqueries.
+        obstacle = visits.explain(admin, sql.replace("min(token)", "count(token)"))["no stored subquery"]
+        admin.execute(sql)
+        (reason,) = last_query(admin, sql, "route_reason")
+        assert "lack a column" in obstacle and reason.endswith("; no stored subquery: " + obstacle), (obstacle, reason)
+        equal(visits.value(admin, "SELECT min(unread_ms) FROM leibrix.stored_subqueries"), 0)
 
     @checked
     def refresh():

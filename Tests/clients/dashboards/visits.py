@@ -2,7 +2,9 @@
 
 import math
 import os
+import re
 import time
+import urllib.request
 from decimal import Decimal
 
 from lakes import duckdb, psycopg
@@ -128,3 +130,11 @@ def last_query(session, words, columns):
 
 def metric(session, name):
     return value(session, f"SELECT sum(value) FROM leibrix.metrics WHERE name = 'leibrix_{name}'")
+
+
+def binds(server, session=None):
+    """Over HTTP, since a query for it would be bound too. So are the SETs that bring an executor to `session`."""
+    if session:
+        session.execute("SELECT random() FROM range(1)")
+    with urllib.request.urlopen(f"http://127.0.0.1:{server.http_port}/metrics") as page:
+        return int(re.search(r"^leibrix_binds_total (\d+)", page.read().decode(), re.M)[1])

@@ -5,6 +5,7 @@ package enum KeptStatements: String {
     case parsed, analyzed, described, prepared
     case overDatasets = "prepared over datasets"
     case shapes = "without constants"
+    case analyzedShapes = "analyzed without constants"
     case policies = "row policies"
 
     /// They add up to 100.
@@ -12,9 +13,9 @@ package enum KeptStatements: String {
         switch self {
         case .prepared: 25
         case .overDatasets: 20
-        case .parsed, .analyzed: 15
-        case .described, .shapes: 10
-        case .policies: 5
+        case .parsed: 15
+        case .analyzed, .described, .shapes: 10
+        case .analyzedShapes, .policies: 5
         }
     }
 
@@ -29,7 +30,7 @@ package enum KeptStatements: String {
             switch self {
             case .described: 3
             case .parsed, .analyzed: 8
-            case .prepared, .overDatasets, .shapes, .policies: 16
+            case .prepared, .overDatasets, .shapes, .analyzedShapes, .policies: 16
             }
         return 2_048 + perByte * text.utf8.count + 2 * settings.utf8.count
     }

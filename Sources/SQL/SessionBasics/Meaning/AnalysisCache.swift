@@ -29,6 +29,10 @@ package final class AnalysisCache: Sendable {
     package let cache: VersionedCache<Key, Analysis?> = KeptStatements.analyzed.makeCache(
         countMax: SessionLimits.descriptionsMax)
 
+    /// By `ComparedLiterals.shape`.
+    package let shapes: VersionedCache<Key, AnalyzedShape> = KeptStatements.analyzedShapes.makeCache(
+        countMax: SessionLimits.descriptionsMax)
+
     /// Without a key nothing is kept.
     package func analysis(_ key: Key?, _ analyze: () -> Analysis?) -> Analysis? {
         guard let key else { return analyze() }

@@ -41,7 +41,7 @@ package struct QueryPlanner: StatementWork {
     }
 
     /// `isClients` where the columns are those of the client's query.
-    private func described(
+    func described(
         _ parsed: ParsedQuery, _ types: [DataType?], range: Range<Int>? = nil, composed: RewrittenSQL? = nil, prefix: String, suffix: String, tag: String, isClients: Bool
     ) async throws(LeibrixError) -> EnginePlan {
         let rewritten = if let composed { composed } else { try engineText(parsed, range) }

@@ -145,7 +145,7 @@ public final class SQLServer: Sendable {
     }
 
     private func registerCachesAndMetrics() {
-        let caches: [any MemoryHolder] = [descriptions.cache, analyses.cache, tablePolicies]
+        let caches: [any MemoryHolder] = [descriptions.cache, analyses.cache, analyses.shapes, tablePolicies]
         for cache in caches + statements.caches { engine.ledger.register(cache) }
         guard home == nil else { return }
         engine.ledger.register(parsed.cache)
