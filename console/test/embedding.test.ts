@@ -6,7 +6,7 @@ import { columnField } from "../src/pages/explore/fields";
 import { parseFrameOptions } from "../src/pages/explore/frameOptions";
 import { formatHostFilters, parseHostFilters } from "../src/pages/explore/hostMessages";
 import { columnText } from "../src/pages/explore/measures";
-import { diagnose } from "../src/pages/performance/statements";
+import { diagnose, tileTitle } from "../src/pages/performance/statements";
 
 test("the frame takes a colour, fonts, a locale and a zone, and nothing else in their place", () => {
   const given = "?accent=%230a5&font='Open Sans',serif&locale=de-de&timezone=europe/berlin";
@@ -32,6 +32,20 @@ test("a statement that mostly waited is not blamed on its obstacle", () => {
   const run = { route: "local", obstacle: "dataset t has fewer than 50000 rows", calls: 1, mean_elapsed_ms: 520 };
   assert.equal(diagnose({ ...run, cpu_ms: 12 }).cause, "it mostly waited");
   assert.equal(diagnose({ ...run, cpu_ms: 500 }).cause, run.obstacle);
+});
+
+test("much CPU time for few rows is blamed on what is computed for each", () => {
+  const run = { route: "local", calls: 2, cpu_ms: 616, mean_elapsed_ms: 400 };
+  assert.match(diagnose({ ...run, scanned_rows: 400_000 }).cause, /for each row/);
+  assert.equal(diagnose({ ...run, scanned_rows: 40_000_000 }).cause, "it scanned its rows");
+});
+
+test("the statements of one leaderboard have different titles", () => {
+  const rows = `FROM  (SELECT "#0"."risk" FROM "public"."sales" AS "#0" WHERE "#0"."risk" = 'low') AS "sales"`;
+  const board = (where) => `SELECT "risk",\n  sum("n") AS "Total"\n${rows}\nWHERE ${where}\nGROUP BY 1\nLIMIT 8`;
+  assert.equal(tileTitle(board(`"n" > 1`)), "Total by risk");
+  assert.equal(tileTitle(board(`"risk" IN ('low', 'high')`)), "Total by risk, for the comparison");
+  assert.match(tileTitle(`SELECT "risk" ${rows} LIMIT 1000`), /one value/);
 });
 
 test("a host can send back the filters that it was told", () => {

@@ -46,6 +46,8 @@ export function ExplainDialog({ statement, onClose }: { statement: Statement; on
   const warning =
     "it runs differently for its own user, so its time in your editor says little. " +
     "A lock or a row policy rules out work that could tell of hidden rows";
+  const isKeptNow = (first ?? second)?.get("route") === "partials" && statement.route === "local";
+  const kept = "the logged run computed these rows, and they are cached now. Change a filter above to see such a run";
   return (
     <Dialog title={tileTitle(statement.query!) ?? "Statement"} isWide onClose={onClose}>
       <div className="stack explained">
@@ -56,7 +58,7 @@ export function ExplainDialog({ statement, onClose }: { statement: Statement; on
             <button type="button" className="link" onClick={() => openInEditor(sql)}>Open in the editor</button>
           </div>
         </Form>
-        <Warnings clauses={obstacle ? [obstacle] : differs ? [warning] : []} />
+        <Warnings clauses={obstacle ? [obstacle] : differs ? [warning] : isKeptNow ? [kept] : []} />
         <ErrorNote error={theirs.error ?? own.error} />
         {theirs.isLoading || own.isLoading ? <Note>Explaining…</Note> : (
           <Table rows={properties} columns={{

@@ -14,7 +14,7 @@ const SHAPES = `
   FROM leibrix.query_shapes s ORDER BY cpu_ms DESC`;
 
 const RUNS = `
-  SELECT tenant, q."user", page, visitor, fingerprint, query, route, error, 1 AS calls, cpu_ms,
+  SELECT tenant, q."user", page, visitor, fingerprint, query, route, error, 1 AS calls, cpu_ms, scanned_rows,
          elapsed_ms AS mean_elapsed_ms, elapsed_ms AS max_elapsed_ms,
          CASE WHEN route_reason LIKE '%is volatile%' THEN 'the query is volatile' END AS obstacle
   FROM leibrix.queries q
@@ -51,7 +51,9 @@ async function loadLists(): Promise<Statement[][]> {
     const shape = byKey.get(shapeKey(run));
     // Only the shapes have obstacles, and only the runs show users the texts of their own statements.
     if (shape?.route === run.route) run.obstacle ??= shape.obstacle;
-    if (shape) shape.query ??= run.query;
+    if (!shape) continue;
+    shape.query ??= run.query;
+    shape.scanned_rows = Math.max(shape.scanned_rows ?? 0, run.scanned_rows ?? 0);
   }
   return [withUncounted(shapes, runs), runs].map((list) => list.filter(isQuery));
 }

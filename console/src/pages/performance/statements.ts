@@ -21,6 +21,8 @@ export interface Statement extends Sender {
   cpu_ms: number | null;
   mean_elapsed_ms: number;
   max_elapsed_ms: number;
+  /** Of a shape: the most that one of its recent runs read. */
+  scanned_rows?: number | null;
 }
 
 const REDACTED = "<insufficient privilege>";
@@ -51,6 +53,7 @@ const CHORES: [statement: RegExp, title: string][] = [
   [/^SELECT 1 AS "repeated key"/, "Check that a join's key is unique"],
   [/^SELECT (count\(\*\), count\(|CAST\(.* AS date\), min\().*\nFROM +["(]/, "A page's first and last dates"],
   [/^SELECT "#row"/, "A page's sample of rows"],
+  [/^SELECT [^\n]* FROM +\(SELECT "#0"[^\n]* LIMIT 1000$/, "A page's search for columns with one value"],
 ];
 
 /** The tile that a statement of Explore is for, by its form in explore/statements.ts. Undefined for any other. */
@@ -64,8 +67,12 @@ export function tileTitle(logged: string): string | undefined {
   const measures = titles.filter(Boolean).join(", ");
   if (!measures || sql.includes('"is_current"')) return undefined;
   if (sql.endsWith("\nORDER BY 1")) return `${measures} over time`;
-  const keys = items.filter((_, index) => !titles[index]).map((item) => item.replace(/["()]/g, ""));
-  return keys.length ? `${measures} by ${keys.join(" and ")}` : measures;
+  const keys = items.filter((_, index) => !titles[index]);
+  if (!keys.length) return measures;
+  // A leaderboard filters by its own values only to fetch their figures for the comparison.
+  const where = sql.split("\nWHERE ")[1] ?? "";
+  const isFollowUp = /\nLIMIT \d+$/.test(sql) && [" IN (", " = "].some((test) => where.includes(keys[0] + test));
+  return `${measures} by ${keys.join(" and ").replace(/["()]/g, "")}${isFollowUp ? ", for the comparison" : ""}`;
 }
 
 const CURES: [obstacle: RegExp, cure: string][] = [
@@ -89,11 +96,13 @@ const CURES: [obstacle: RegExp, cure: string][] = [
 ];
 
 const WAIT_MS_MIN = 100;
+/** Plain columns take about a tenth of this. Below the least time, planning would count too much. */
+const COSTLY_ROWS = { msPerMillion: 250, msMin: 100 };
 const REUSING_ROUTES = ["cache", "rollup", "partials", "point"];
 
 /** The likeliest cause of its time. */
 export function diagnose(statement: Statement): { cause: string; cure?: string } {
-  const { obstacle, route, error, calls, cpu_ms, mean_elapsed_ms, query } = statement;
+  const { obstacle, route, error, calls, cpu_ms, mean_elapsed_ms, scanned_rows, query } = statement;
   if (error) return { cause: `it failed: ${error}` };
   if (route === "source" || route === "split") {
     return { cause: "it read the source", cure: "Raise dataset_memory, load fewer columns, or set retain." };
@@ -111,6 +120,13 @@ export function diagnose(statement: Statement): { cause: string; cure?: string }
     return {
       cause: "no rollup holds a percentile or a large distinct count, so each run reads its rows",
       cure: "Shorten the time range, or show a sum or an average instead.",
+    };
+  }
+  const runMS = (cpu_ms ?? 0) / calls;
+  if (scanned_rows && runMS > Math.max(COSTLY_ROWS.msMin, (COSTLY_ROWS.msPerMillion * scanned_rows) / 1e6)) {
+    return {
+      cause: "it computes much for each row that it reads",
+      cure: "Look for a costly expression, join or window in it or in its view, and compute that at the source.",
     };
   }
   return {
