@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { signedPercent } from "../src/lib/format";
-import { findBounds } from "../src/pages/explore/bounds";
+import { boundsOfDays, findBounds } from "../src/pages/explore/bounds";
 import { bucketLabel, customRange, defaultRange, parseTime, resolveRange, timeText } from "../src/pages/explore/time";
 
 const DAY = 86_400_000;
@@ -100,4 +100,15 @@ test("many rows, and today's rows after a pause, are no outliers", () => {
 test("labels", () => {
   assert.equal(bucketLabel(parseTime("2025-03-03"), "week", "year"), "Mar 3, 2025");
   assert.deepEqual([-0.0001, 0, 0.25, -0.013].map(signedPercent), ["≈0%", "0%", "+25%", "−1.3%"]);
+});
+
+test("one list of all days gives the bounds, and counts the rows without a time", () => {
+  const days = Array.from({ length: 120 }, (_, index) => {
+    const day = new Date(Date.UTC(2020, 0, 1 + index)).toISOString().slice(0, 10);
+    return [day, `${day} 01:30:00`, `${day} 22:10:00`, "10"];
+  });
+  const fromEdges = findBounds([1_207, 1_200], days.slice(0, 50), days.slice(70).reverse(), NOW);
+  assert.deepEqual(boundsOfDays([...days, [null, null, null, "7"]], NOW), fromEdges);
+  assert.equal(fromEdges.undated, 7);
+  assert.ok(Number.isNaN(boundsOfDays([], NOW).first));
 });

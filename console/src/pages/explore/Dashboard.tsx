@@ -3,7 +3,7 @@ import { Card, Empty, ErrorNote, Note, Tabs } from "../../components/basics";
 import { ColumnProfiles } from "../../components/ColumnProfiles";
 import { relationTitle } from "../../lib/columns";
 import { attempt, useLoad } from "../../lib/hooks";
-import { findBounds } from "./bounds";
+import { boundsOfDays, findBounds } from "./bounds";
 import { Field } from "./fields";
 import { FilterBar } from "./FilterBar";
 import { loadModel, Model, ModelOrigin } from "./model";
@@ -11,7 +11,7 @@ import { Notices } from "./Notices";
 import { Pivot } from "./Pivot";
 import { resolveScope, Scope, timeField } from "./scope";
 import { exploreLink, ExploreState } from "./state";
-import { datedRowsSQL, edgeDaysSQL } from "./statements";
+import { ALL_DAYS_MAX, allDaysSQL, datedRowsSQL, edgeDaysSQL } from "./statements";
 import { EmbeddedContext } from "./tileParts";
 import { TimeColumn, TimeControls } from "./TimeControls";
 import { LIVE_MS, pageQuery, tilesSettled } from "./useTile";
@@ -20,6 +20,11 @@ import { Overview, Rows } from "./views";
 const VIEWS = ["Overview", "Pivot", "Rows", "Columns"];
 
 async function loadBounds(model: Model, field: Field, signal: AbortSignal) {
+  // One customer's rows are few, so each statement's own overhead is most of its cost.
+  if (model.isPublished) {
+    const { rows } = await pageQuery(model, allDaysSQL(model, field), signal);
+    if (rows.length < ALL_DAYS_MAX) return boundsOfDays(rows, Date.now());
+  }
   const statements = [datedRowsSQL(model, field), edgeDaysSQL(model, field, "ASC"), edgeDaysSQL(model, field, "DESC")];
   const [counts, oldest, newest] = await Promise.all(statements.map((sql) => pageQuery(model, sql, signal)));
   return findBounds(counts.rows[0], oldest.rows, newest.rows, Date.now());

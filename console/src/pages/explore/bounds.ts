@@ -1,6 +1,7 @@
 // Where a time column's rows begin and end, without the few whose dates are mistyped, stand for "open-ended", or
 // have strayed into a file from the days beside its own.
 import { sum } from "../../lib/format";
+import { EDGE_DAYS } from "./statements";
 import { Grain, parseTime, resolutionOf } from "./time";
 
 const [HOUR, DAY] = [3_600_000, 86_400_000];
@@ -72,6 +73,13 @@ export function findBounds(counts: unknown[], oldest: unknown[][], newest: unkno
   const [first, last] = [start.days[0]?.first ?? NaN, end.days[0]?.last ?? NaN];
   const leftOut = { undated: all - dated, earlier: start.rows, later: end.rows };
   return { first, last, resolution: resolution(end.days), ...leftOut, recent: end.days };
+}
+
+/** The same from the rows of `allDaysSQL`. */
+export function boundsOfDays(all: unknown[][], now: number): Bounds {
+  const dated = all.filter(([day]) => day !== null);
+  const counts = [all, dated].map((days) => sum(days.map((day) => Number(day[3]))));
+  return findBounds(counts, dated.slice(0, EDGE_DAYS), dated.slice(-EDGE_DAYS).reverse(), now);
 }
 
 /** About how many rows are this new. Before the days that are known, rows are taken to have come at their rate. */

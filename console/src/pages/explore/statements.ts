@@ -196,7 +196,7 @@ export const withText = (scope: Scope, field: Field, text?: string): Scope =>
 export const twoValuesSQL = (source: Source, field: Field) =>
   compose(source, (reference, from) => `SELECT ${reference(field)}\n${from}\nGROUP BY 1\nLIMIT 2`);
 
-const EDGE_DAYS = 50;
+export const EDGE_DAYS = 50;
 
 export const datedRowsSQL = (source: Source, field: Field) =>
   compose(source, (reference, from) => `SELECT count(*), count(${timeSQL(field, reference)})\n${from}`);
@@ -206,6 +206,16 @@ export const edgeDaysSQL = (source: Source, field: Field, order: "ASC" | "DESC")
   compose(source, (reference, from) => {
     const time = timeSQL(field, reference);
     const tail = `WHERE ${time} IS NOT NULL\nGROUP BY 1\nORDER BY 1 ${order}\nLIMIT ${EDGE_DAYS}`;
+    return `SELECT CAST(${time} AS date), min(${time}), max(${time}), count(*)\n${from}\n${tail}`;
+  });
+
+export const ALL_DAYS_MAX = 1_000;
+
+/** The rows of `edgeDaysSQL` for all days in order, and one for the rows without a time. */
+export const allDaysSQL = (source: Source, field: Field) =>
+  compose(source, (reference, from) => {
+    const time = timeSQL(field, reference);
+    const tail = `GROUP BY 1\nORDER BY 1\nLIMIT ${ALL_DAYS_MAX}`;
     return `SELECT CAST(${time} AS date), min(${time}), max(${time}), count(*)\n${from}\n${tail}`;
   });
 
