@@ -1,3 +1,4 @@
+public import Base
 public import Catalog
 public import Columnar
 
@@ -31,8 +32,8 @@ public struct RelationFacts: Sendable, Equatable {
     public var exemptRole: String?
     /// The sets of columns that a constraint keeps unique.
     public var uniqueKeys: [Set<String>] = []
-    /// The labels of each column that is an enum.
-    public var enumLabels: [String: [String]] = [:]
+    /// The types of the columns that are enums, or hold some.
+    public var enumColumns: [String: DataType] = [:]
     /// Differs after a change of the above, even one that was undone since.
     public var versions: [UInt64] = []
 
@@ -54,7 +55,9 @@ extension RelationInspector {
     public func contentVersion(schema: String, name: String) -> String? { nil }
 }
 
-/// A session that can say what its names stand for.
+/// A session that can run the statements of published pages.
 public protocol InspectingSession {
     var inspector: any RelationInspector { get }
+    /// Holds for the statements that follow.
+    func setPageTrust(_ trust: PageTrust) throws(LeibrixError)
 }

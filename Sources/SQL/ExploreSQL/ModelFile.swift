@@ -40,6 +40,13 @@ public struct ModelFile: Sendable {
         return paths.map { $0.compactMap { $0.string }.joined(separator: ".") }
     }
 
+    /// Its expression as the console sends it, with the text that `field` gives for each field.
+    public func sql(ofMeasure name: String, field: (String) -> String) -> String {
+        let parts: [JSON] = expressions[name]?["parts"]?.array ?? []
+        return parts.map { $0.string ?? field(($0.array ?? []).compactMap { $0.string }.joined(separator: ".")) }
+            .joined()
+    }
+
     /// As the model spells them.
     public var hiddenFields: [String] {
         (json["columns"]?.members ?? []).filter { $0.value["hidden"]?.bool == true }.map(\.name)

@@ -34,7 +34,7 @@ extension RestrictedParser {
 
     mutating func sortKeys() throws(LeibrixError) {
         repeat {
-            try expression()
+            if isInAggregate { try expression() } else { try term(.sortKey) }
             _ = accept(words: "asc") || accept(words: "desc")
             _ = accept(words: "nulls", "first") || accept(words: "nulls", "last")
         } while accept(.comma)
@@ -163,7 +163,7 @@ extension RestrictedParser {
 
     /// In a measure, `order.customer.country`: the whole path is later replaced, so it may begin with a keyword.
     mutating func column() throws(LeibrixError) {
-        let first = current
+        let (first, start) = (current, place)
         if first.kind == .word, following.kind != .dot, Allowed.reserved.contains(text.lowered(first)) {
             throw unexpected(first)
         }
@@ -180,6 +180,7 @@ extension RestrictedParser {
         guard isInAggregate || !isMeasure else {
             throw refusal("the column \(text.excerpt(first)) must be inside an aggregate", at: first)
         }
-        columns.append(ColumnReference(path: path, range: first.start..<text.token(at: place - 1).end))
+        let range: Range<Int> = first.start..<text.token(at: place - 1).end
+        columns.append(ColumnReference(path: path, range: range, places: start..<place))
     }
 }

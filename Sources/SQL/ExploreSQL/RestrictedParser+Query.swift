@@ -10,11 +10,13 @@ extension RestrictedParser {
     mutating func query() throws(LeibrixError) {
         try descend()
         queries += 1
+        let (number, start) = (queries, place)
         try expect(word: "select")
-        _ = accept(words: "distinct")
+        if accept(words: "distinct") { isDistinct = true }
         repeat {
-            if !accept(symbol: "*") { try item() }
-            try alias()
+            if accept(symbol: "*") { terms.append(Term(kind: .star, places: (place - 1)..<place)) } else { try item() }
+            let name: String? = try alias()
+            terms[terms.count - 1].alias = name
         } while accept(.comma)
         try expect(word: "from")
         if accept(.leftParen) {
@@ -23,28 +25,38 @@ extension RestrictedParser {
         } else {
             _ = try relation()
         }
-        try alias()
+        _ = try alias()
         while accept(words: "left", "join") { try join() }
         if accept(words: "where") { try expression() }
-        if accept(words: "group", "by") { try expressions() }
+        if accept(words: "group", "by") {
+            repeat { try term(.groupKey) } while accept(.comma)
+        }
         if accept(words: "having") { try expression() }
         if accept(words: "order", "by") { try sortKeys() }
         if accept(words: "limit") {
             wantsNoRows = depth == 1 && text.string(current) == "0"
             try expect(.integer)
         }
+        if number == queries { innermost = start..<place }
         depth -= 1
     }
 
-    private mutating func item() throws(LeibrixError) {
-        let start = current.start
+    mutating func term(_ kind: Term.Kind) throws(LeibrixError) {
+        let start: Int = place
         try expression()
-        guard columns.last?.range == start..<text.token(at: place - 1).end else { return }
+        terms.append(Term(kind: kind, places: start..<place))
+    }
+
+    private mutating func item() throws(LeibrixError) {
+        try term(.item)
+        guard columns.last?.places == terms.last?.places else { return }
         columns[columns.count - 1].isPlain = true
     }
 
-    private mutating func alias() throws(LeibrixError) {
-        if accept(words: "as") { try expect(.quotedWord) }
+    private mutating func alias() throws(LeibrixError) -> String? {
+        guard accept(words: "as") else { return nil }
+        try expect(.quotedWord)
+        return text.name(text.token(at: place - 1))
     }
 
     private mutating func join() throws(LeibrixError) {

@@ -17,8 +17,20 @@ struct RestrictedParser {
     struct ColumnReference {
         let path: [String]
         let range: Range<Int>
+        /// Its tokens.
+        let places: Range<Int>
         /// It is a whole item of a SELECT, or a key of a join, so nothing is computed from it.
         var isPlain = false
+    }
+
+    /// A whole expression in one of a query's lists.
+    struct Term {
+        enum Kind { case item, star, groupKey, sortKey }
+
+        let kind: Kind
+        /// Its tokens, without the alias.
+        let places: Range<Int>
+        var alias: String?
     }
 
     struct RelationUse {
@@ -43,7 +55,11 @@ struct RestrictedParser {
     var queries = 0
     /// The outermost query has LIMIT 0.
     var wantsNoRows = false
+    /// The tokens of the query that has no subquery.
+    var innermost: Range<Int> = 0..<0
+    var isDistinct = false
     var isInAggregate = false
+    var terms: [Term] = []
     var columns: [ColumnReference] = []
     /// In the order of the text.
     var relations: [RelationUse] = []

@@ -8,8 +8,9 @@
 // than they are checked here, so `confirm` must be called before any row is sent.
 public import Base
 internal import Catalog
+internal import Columnar
 public import Doorway
-internal import ExploreSQL
+public import ExploreSQL
 public import Visitors
 
 public struct PageVisit {
@@ -71,9 +72,22 @@ public struct PageVisit {
     /// Makes `confirm` fail once the rows that passed these checks are no longer the current ones.
     public mutating func rely(on checks: [KeyCheck]) { checkedVersions = checks.map(\.version) }
 
-    /// The statement to run for the visitor's. Throws `permissionDenied` for one that is not of the page's grammar.
-    public func statement(for sql: String) throws(LeibrixError) -> String {
-        try publication.page.relations.rewrite(query: sql, columns: readable, source: source)
+    /// The statement to run for the visitor's, and what of it is the page's own. `model` is that of the page's
+    /// relation. Throws `permissionDenied` for a statement that is not of the page's grammar.
+    public func statement(for sql: String, model: ModelFile) throws(LeibrixError) -> (sql: String, trust: PageTrust) {
+        let page: PageDefinition = publication.page
+        let query: PageQuery = try PageQuery(sql, of: page.relations, columns: readable)
+        let published: PublishedTerms = PublishedTerms { [publication] in publication.terms(model) }
+        let enums: [PageDefinition.ColumnPath] = page.paths { name in
+            enumColumns(of: name).filter { $0.value.withEnumsAsText == .varchar }.map { $0.key }
+        }
+        let confined: String = query.rewritten(enums: Set(enums.map(\.field)), published: published) {
+            source($0, keepsEnums: query.castsEnums)
+        }
+        let trust: PageTrust = PageTrust(
+            relations: publication.relations.map { (schema: $0.name.schema, name: $0.name.name) },
+            keys: published.coverKeys(of: query), measures: published.coverMeasures(of: query))
+        return (confined, trust)
     }
 
     /// Throws `serializationFailure` if a relation or the reader's roles have changed since the visit began.
@@ -89,12 +103,16 @@ public struct PageVisit {
         Set(([token.user] + token.roles).flatMap { inspector.memberships(of: $0) })
     }
 
-    private func source(_ read: PageRelations.Read) -> String {
+    /// An enum inside a list, a struct or a map is always given as text.
+    private func source(_ read: PageRelations.Read, keepsEnums: Bool) -> String {
         let alias = LockedFilters.alias(0)
-        let enums: Set<String> = lockedEnums(of: read.relation)
+        let enums: [String: DataType] = enumColumns(of: read.relation)
         let columns: [String] = columns(of: read).map { column in
             let name: String = sqlIdentifier(column)
-            return enums.contains(column) ? "CAST(\(alias).\(name) AS text) AS \(name)" : "\(alias).\(name)"
+            guard let type = enums[column]?.withEnumsAsText, type != .varchar || !keepsEnums else {
+                return "\(alias).\(name)"
+            }
+            return "CAST(\(alias).\(name) AS \(type == .varchar ? "text" : type.description)) AS \(name)"
         }
         let list = columns.isEmpty ? "1 AS \(alias)" : columns.joined(separator: ", ")
         return "(SELECT \(list) FROM \(read.relation.sql) AS \(alias)\(LockedFilters.clause(conditions(read))))"
@@ -113,16 +131,8 @@ public struct PageVisit {
         return lists[0].filter { column in lists.allSatisfy { $0.contains(column) } }
     }
 
-    /// The columns that have the enum type of a locked column. Its labels are the customers, and comparing it with a
-    /// guess would fail unless that is one of them.
-    private func lockedEnums(of relation: RelationName) -> Set<String> {
-        func labels(_ name: RelationName) -> [String: [String]] {
-            publication.relations.firstIndex { $0.name == name }.flatMap { facts[$0]?.enumLabels } ?? [:]
-        }
-        let locked: [[String]] = publication.locks.compactMap {
-            labels(publication.page.relation(of: $0.join))[$0.column.name]
-        }
-        return Set(labels(relation).filter { locked.contains($0.value) }.keys)
+    private func enumColumns(of relation: RelationName) -> [String: DataType] {
+        publication.relations.firstIndex { $0.name == relation }.flatMap { facts[$0]?.enumColumns } ?? [:]
     }
 
     private func conditions(_ read: PageRelations.Read) -> [String] {

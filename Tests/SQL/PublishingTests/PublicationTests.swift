@@ -81,7 +81,8 @@ struct Shop: RelationInspector {
 
     @Test func relatedTablesAreReadThroughTheLockedRows() throws {
         let sql = try visit(publish(), ["order.customer": ["it's", 7]]).statement(
-            for: #"SELECT * FROM "public"."items""#)
+            for: #"SELECT * FROM "public"."items""#, model: model
+        ).sql
         let expected = """
             SELECT * FROM  (SELECT "#0"."maker", "#0"."id" FROM "public"."items" AS "#0" WHERE ((EXISTS (SELECT 1 \
             FROM "public"."lines" AS "#1" WHERE "#1"."maker" = "#0"."maker" AND "#1"."item_id" = "#0"."id" \
@@ -113,7 +114,7 @@ struct Shop: RelationInspector {
     func aJoinIsConfinedUnlessItsColumnsAreOnlyShown(sql: String, isConfined: Bool) throws {
         let whole = sql.replacing("LINES", with: #""public"."lines" "# + Self.item)
             .replacing(" ITEM", with: " " + Self.item)
-        let rewritten = try visit(publish("&dimension=item.name&measure=count")).statement(for: whole)
+        let rewritten = try visit(publish("&dimension=item.name&measure=count")).statement(for: whole, model: model).sql
         #expect(rewritten.contains("EXISTS") == isConfined)
         #expect(rewritten.contains("= '7'") != rewritten.contains("WHERE false"))
     }

@@ -97,10 +97,13 @@ struct EmbeddedPage {
         return visit
     }
 
-    /// The statement to run. An administrator may also have a text of leibrix.queries explained, which is confined
+    /// The statement to run in the session. An administrator may also have a text of leibrix.queries explained, which is confined
     /// already, and which EXPLAIN ROUTE does not execute.
-    func statement(for sql: String, _ visit: PageVisit) throws(LeibrixError) -> String {
-        isPreview && sql.hasPrefix("EXPLAIN ROUTE ") ? sql : try visit.statement(for: sql)
+    func statement(for sql: String, _ visit: PageVisit, in session: some DoorSession) throws(LeibrixError) -> String {
+        if isPreview, sql.hasPrefix("EXPLAIN ROUTE ") { return sql }
+        let (confined, trust) = try visit.statement(for: sql, model: page.models.own)
+        try session.inspecting().setPageTrust(trust)
+        return confined
     }
 
     /// The page, and its relation's model.
@@ -127,10 +130,12 @@ struct EmbeddedPage {
 }
 
 extension DoorSession {
-    func relationInspector() throws(LeibrixError) -> any RelationInspector {
+    func relationInspector() throws(LeibrixError) -> any RelationInspector { try inspecting().inspector }
+
+    fileprivate func inspecting() throws(LeibrixError) -> any InspectingSession {
         guard let session = self as? any InspectingSession else {
             throw LeibrixError(.notSupported, "this process has no published pages", hint: "Ask a server or a gateway.")
         }
-        return session.inspector
+        return session
     }
 }

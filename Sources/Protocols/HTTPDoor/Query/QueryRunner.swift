@@ -211,7 +211,7 @@ final class QueryRunner<Service: HTTPService> {
                 return try await withSession(sessions, opening) { (session) throws(LeibrixError) in
                     let visit = try await page.visit(in: session, of: sessions, isRetry: attempt > 1)
                     var confined = query
-                    confined.sql = try page.statement(for: query.sql, visit)
+                    confined.sql = try page.statement(for: query.sql, visit, in: session)
                     do throws(LeibrixError) {
                         try await run(confined, session, body, hidesEnums: true) { () throws(LeibrixError) in
                             try visit.confirm()

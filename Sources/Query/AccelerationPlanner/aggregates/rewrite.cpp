@@ -441,25 +441,39 @@ private:
 			return Obstacle::FAILS_ON_HIDDEN_ROWS;
 		}
 		Normalize(filters.expressions);
-		if (aggregate->is_untrusted && !state.facts->trusted_tables.empty()) {
+		if (aggregate->is_untrusted) {
 			CollectDefined();
 		}
 		return {};
 	}
 
-	// What administrators' views compute, in the same form as the copies. Rules move conditions into a view's filters,
-	// so those do not count.
+	// What administrators' views and published pages compute, in the same form as the copies. Rules move conditions
+	// into a view's filters, so those do not count.
 	void CollectDefined() {
 		LogicalAggregate defined{0, 0, {}};
+		auto define = [&](Bound *own) {
+			if (auto copy = (*own)->IsScalar() ? nullptr : tree.Inline(**own);
+			    !std::exchange(tree.declined, {}) && copy) {
+				defined.expressions.push_back(std::move(copy));
+			}
+		};
+		auto define_published = [&](idx_t index, vector<Bound> &parts) {
+			for (idx_t i = 0; i < parts.size() && IsPublished(context, index); i++) {
+				define(&parts[i]);
+			}
+		};
+		if (top.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY) {
+			auto &own = top.Cast<LogicalAggregate>();
+			define_published(own.group_index, own.groups);
+			define_published(own.aggregate_index, own.expressions);
+		}
 		for (idx_t i = 1; i <= path.size(); i++) {
 			if (auto &op = i < path.size() ? **path[i] : top; state.facts->IsOfTrustedView(op)) {
-				LogicalOperatorVisitor::EnumerateExpressions(op, [&](Bound *own) {
-					if (auto copy = (*own)->IsScalar() ? nullptr : tree.Inline(**own);
-					    !std::exchange(tree.declined, {}) && copy) {
-						defined.expressions.push_back(std::move(copy));
-					}
-				});
+				LogicalOperatorVisitor::EnumerateExpressions(op, define);
 			}
+		}
+		if (defined.expressions.empty()) {
+			return;
 		}
 		optimizer.rewriter.VisitOperator(defined);
 		MayFailOnRows(defined.expressions, *dataset, input_table);

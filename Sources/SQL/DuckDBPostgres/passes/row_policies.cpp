@@ -23,6 +23,7 @@
 #include "duckdb/planner/binder.hpp"
 #include "duckdb/planner/expression/list.hpp"
 #include "duckdb/planner/expression_iterator.hpp"
+#include "duckdb/planner/operator/logical_aggregate.hpp"
 #include "duckdb/planner/operator/logical_get.hpp"
 #include "duckdb/planner/operator/logical_limit.hpp"
 #include "duckdb/planner/operator/logical_projection.hpp"
@@ -61,6 +62,8 @@ struct RowPolicies final : ClientContextState {
 			guards_all = true;
 		} else if (words[0] == "trusted") {
 			has_trusted_sql = true;
+		} else if (words[0] == "published") {
+			(words.at(1) == "keys" ? has_published_keys : has_published_measures) = true;
 		} else if (words[0] == "views") {
 			trusted_views = entry.substr(end) + "\n";
 		} else if (words[0] == "owner" || words[0] == "partition") {
@@ -77,9 +80,9 @@ struct RowPolicies final : ClientContextState {
 
 	bool Restricts(const string &key) const { return guards_all || conditions.count(key); }
 
-	bool guards_all = false, has_trusted_sql = false;
+	bool guards_all = false, has_trusted_sql = false, has_published_keys = false, has_published_measures = false;
 	string trusted_views;
-	unordered_set<idx_t> trusted_tables;
+	unordered_set<idx_t> trusted_tables, published_tables;
 	// By relation and scope.
 	case_insensitive_map_t<std::map<idx_t, string>> conditions;
 	case_insensitive_map_t<idx_t> view_scopes;
@@ -240,6 +243,24 @@ bool FindTrustedViews(unique_ptr<LogicalOperator> &plan, unordered_set<idx_t> &t
 	return is_view;
 }
 
+// A page's statement with such parts has one aggregate, above all its relations.
+void FindPublishedParts(LogicalOperator &plan, RowPolicies &policies) {
+	auto op = &plan;
+	while (op->type != LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY && op->children.size() == 1) {
+		op = op->children[0].get();
+	}
+	policies.published_tables.clear();
+	if (op->type != LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY) {
+		return;
+	}
+	if (policies.has_published_keys) {
+		policies.published_tables.insert(op->Cast<LogicalAggregate>().group_index);
+	}
+	if (policies.has_published_measures) {
+		policies.published_tables.insert(op->Cast<LogicalAggregate>().aggregate_index);
+	}
+}
+
 bool IsPolicy(const LogicalOperator &plan) {
 	auto is_marked = [](const Bound &condition) { return IsCallOf(*condition, POLICY); };
 	return plan.type == LogicalOperatorType::LOGICAL_FILTER &&
@@ -336,6 +357,10 @@ unordered_set<idx_t> TakeTrustedTables(ClientContext &context) {
 	return std::exchange(RowPolicies::Of(context)->trusted_tables, {});
 }
 
+bool IsPublished(ClientContext &context, idx_t table) {
+	return RowPolicies::Of(context)->published_tables.count(table) > 0;
+}
+
 bool HasRowPolicy(ClientContext &context, const ScanBindData &scan) {
 	return scan.is_restricted || RowPolicies::Of(context)->Restricts(RowPolicies::Key(scan.schema, scan.name));
 }
@@ -381,6 +406,7 @@ void ApplyRowPolicies(PlannerExtensionInput &input, BoundStatement &statement) {
 	if (statement.plan) {
 		PolicyPlacer(input.binder).Visit(statement.plan);
 		auto policies = RowPolicies::Of(input.context);
+		FindPublishedParts(*statement.plan, *policies);
 		if (policies->trusted_tables.clear(); !policies->trusted_views.empty()) {
 			FindTrustedViews(statement.plan, policies->trusted_tables);
 		}
@@ -407,6 +433,7 @@ void lbx_connection_clear_policies(duckdb_connection connection) {
 	policies->conditions.clear();
 	policies->view_scopes.clear();
 	policies->guards_all = policies->has_trusted_sql = false;
+	policies->has_published_keys = policies->has_published_measures = false;
 	policies->trusted_views.clear();
 }
 

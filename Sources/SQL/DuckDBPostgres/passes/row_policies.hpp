@@ -8,6 +8,7 @@
 //   -- guard       for no relation: the statement's own subqueries hide rows, so every scan counts as restricted
 //   -- trusted     for no relation: an application writes the statements (TRUSTED_SQL)
 //   -- views       for no relation: the quoted names of the views that administrators have defined, one on each line
+//   -- published P for no relation: P, the keys or the measures of the statement's aggregate, are a published page's
 //
 // An empty condition refuses the statement.
 #pragma once
@@ -25,6 +26,8 @@ bool HasLockedFilters(ClientContext &context);
 bool HasTrustedSQL(ClientContext &context);
 // The table indexes inside such views, in the statement that was bound last.
 duckdb::unordered_set<idx_t> TakeTrustedTables(ClientContext &context);
+// Whether that is the index of the keys, or of the measures, of such an aggregate in that statement.
+bool IsPublished(ClientContext &context, idx_t table);
 // How many different relations or views among these schemas and names have one.
 idx_t CountRestricted(ClientContext &context, const vector<std::pair<string, string>> &relations);
 

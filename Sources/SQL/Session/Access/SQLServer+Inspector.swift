@@ -1,5 +1,5 @@
 // What published pages are checked against: the newest committed definitions, with which the engine binds.
-internal import Base
+public import Base
 public import Catalog
 internal import Columnar
 internal import ControlStore
@@ -10,6 +10,10 @@ public import Visitors
 
 extension SQLSession: InspectingSession {
     public var inspector: any RelationInspector { server }
+
+    public func setPageTrust(_ trust: PageTrust) throws(LeibrixError) {
+        try settings.start(PageTrust.settingName, trust.setting)
+    }
 }
 
 extension SQLServer: RelationInspector {
@@ -45,9 +49,9 @@ extension SQLServer: RelationInspector {
         return "\(relationVersion) \(dataset.flippedMicros ?? 0) \(dataset.snapshotID ?? "")"
     }
 
-    private static func enumLabels(_ columns: [(name: String, type: DataType)]) -> [String: [String]] {
-        var found: [String: [String]] = [:]
-        for (name, type) in columns { if case .enumeration(let labels) = type.base { found[name] = labels } }
+    private static func enumColumns(_ columns: [(name: String, type: DataType)]) -> [String: DataType] {
+        var found: [String: DataType] = [:]
+        for (name, type) in columns where type.hasEnum { found[name] = type }
         return found
     }
 
@@ -55,7 +59,7 @@ extension SQLServer: RelationInspector {
         var facts = RelationFacts(
             identity: "dataset \(dataset.createdMicros)", columns: dataset.columns.map { .init($0.name, $0.type) })
         facts.versions = [UInt64(clamping: dataset.spec.access.version)]
-        facts.enumLabels = enumLabels(dataset.columns.map { ($0.name, $0.type) })
+        facts.enumColumns = enumColumns(dataset.columns.map { ($0.name, $0.type) })
         guard dataset.spec.access.filtersRows else { return facts }
         (facts.protections, facts.hasReaderPolicies) = ([facts.identity], true)
         return facts
@@ -66,7 +70,7 @@ extension SQLServer: RelationInspector {
         var facts = RelationFacts(
             identity: "stream \(object.creation.firstMicros)", columns: columns.map { .init($0.name, $0.type) })
         facts.versions = [catalog.version, UInt64(clamping: object.number)]
-        facts.enumLabels = Self.enumLabels(columns.map { ($0.name, $0.type) })
+        facts.enumColumns = Self.enumColumns(columns.map { ($0.name, $0.type) })
         Self.protect(&facts, by: SecuredRelation(hostView: object.name, object, catalog))
         return facts
     }
@@ -82,13 +86,13 @@ extension SQLServer: RelationInspector {
                 .init($0.name, $0.type, number: Int($0.attributeNumber))
             }
             if let table = catalog.table(id) {
-                facts.enumLabels = Self.enumLabels(table.columns.map { ($0.name, $0.type) })
+                facts.enumColumns = Self.enumColumns(table.columns.map { ($0.name, $0.type) })
                 facts.uniqueKeys = table.keys.map { Set(table.columnNames($0.columns)) }
             }
             return facts
         }
         facts.columns = view.columns.map { .init($0.name, $0.type) }
-        facts.enumLabels = Self.enumLabels(view.columns.map { ($0.name, $0.type) })
+        facts.enumColumns = Self.enumColumns(view.columns.map { ($0.name, $0.type) })
         let secured = SecuredRelation.all(catalog) { streams?.object($0) }
         for inner in catalog.views(from: view) where inner.partition == nil {
             // A view reads datasets with the reader's policies, and all else with its owner's.

@@ -4,6 +4,7 @@ internal import ControlStore
 internal import DuckDBKit
 internal import Reactor
 internal import SQLSyntax
+internal import TableEngine
 internal import Visitors
 
 extension AccessProfile {
@@ -12,28 +13,33 @@ extension AccessProfile {
     mutating func addTrust(_ context: StatementContext) {
         // Whoever logs in writes the statements, so neither a membership nor SET ROLE passes the attribute on.
         let isOfPage: Bool = context.session.token.map { $0.page != nil || $0.hidesRows } ?? false
-        if context.login.hasTrustedSQL, !isOfPage { return add(entry: "-- trusted\n") }
-        let catalog: TableCatalog = context.tableCatalog
-        var known: [TableID: Bool] = [:]
-        func isTrusted(_ view: ViewDefinition) -> Bool {
-            if let result = known[view.id] { return result }
-            known[view.id] = false
-            let result: Bool =
-                context.users.user(view.owner)?.isAdministrator == true
-                && view.reads.compactMap { catalog.view($0) }.allSatisfy(isTrusted)
-            known[view.id] = result
-            return result
+        if context.login.hasTrustedSQL, !isOfPage { return add(RowPolicy(entry: "-- trusted\n")) }
+        // The engine binds with the newest functions, of which an older snapshot does not know the owners.
+        let newest: UInt64? = context.server.tables?.catalogVersion
+        guard context.tables.map({ !$0.hasDefined && $0.catalogVersion == newest }) ?? true else { return }
+        let setting: String? = isOfPage ? context.settings.value(PageTrust.settingName) : nil
+        for entry in TablePolicies.trustedViews(context) { add(entry) }
+        guard let page = setting.flatMap({ PageTrust(setting: $0) }), page.hasPublishedKeys || page.hasPublishedMeasures
+        else { return }
+        // A relation's owner writes its model, and what the columns of a view compute.
+        let authorship: Authorship = Authorship(context)
+        guard page.relations.allSatisfy({ authorship.isOfAdministrators(schema: $0.schema, name: $0.name) }) else {
+            return
         }
-        let names: [String] = catalog.views.filter { $0.partition == nil && isTrusted($0) }.map {
-            sqlIdentifier($0.schema) + "." + sqlIdentifier(catalog.twins.engineName($0.name))
-        }
-        if !names.isEmpty { add(entry: "-- views\n" + names.joined(separator: "\n")) }
+        if page.hasPublishedKeys { add(RowPolicy(entry: "-- published keys\n")) }
+        if page.hasPublishedMeasures { add(RowPolicy(entry: "-- published measures\n")) }
     }
 
-    /// Templates are shared by the names of entries, so the name tells entries apart.
-    private mutating func add(entry: String) {
+    private mutating func add(_ entry: RowPolicy) {
+        policies.append(entry)
+        key += entry.name
+    }
+}
+
+extension RowPolicy {
+    /// For no relation. Templates are shared by the names of entries, so the name tells entries apart.
+    init(entry: String) {
         let name: String = Digest.sha256(Array(entry.utf8)).map { String($0) }.joined(separator: ".")
-        policies.append(RowPolicy(schema: "", name: name, condition: entry))
-        key += name
+        self.init(schema: "", name: name, condition: entry)
     }
 }

@@ -319,7 +319,9 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
 
     /// Changes whenever the user's `AccessProfile` may have. An administrator's has the policies of views' owners.
     private var accessVersion: UInt64 {
-        (user.isAdministrator ? 0 : server.datasets?.directoryVersion ?? 0) &+ server.principals.version
+        guard !user.isAdministrator else { return server.principals.version }
+        let definitions: UInt64 = server.tables?.catalogVersion ?? 0
+        return (server.datasets?.directoryVersion ?? 0) &+ server.principals.version &+ definitions
     }
 
     var profile: ExecutionProfile {

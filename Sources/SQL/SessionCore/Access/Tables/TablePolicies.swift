@@ -19,6 +19,7 @@ final class TablePolicies: Sendable {
         let versions: [UInt64]
         /// nil for an administrator.
         let roles: Set<String>?
+        var isOfTrustedViews: Bool = false
     }
 
     static let unrestricted = TablePolicies(scopes: [[]], views: [], twins: TwinNames())
@@ -28,7 +29,7 @@ final class TablePolicies: Sendable {
     }
 
     private let scopes: [[RowRules]]
-    /// The scope of each view that reads a secured relation.
+    /// Entries about views, such as the scope of each that reads a secured relation.
     private let views: [RowPolicy]
     private let twins: TwinNames
     private let byID: [TableID: RowRules]
@@ -40,14 +41,36 @@ final class TablePolicies: Sendable {
 
     /// Cached, since sessions ask again after each SET.
     static func of(_ context: StatementContext) -> TablePolicies {
-        let (server, catalog) = (context.server, context.tableCatalog)
+        let catalog = context.tableCatalog
         guard catalog.hasRowSecurity else { return unrestricted }
         let key = CacheKey(
-            versions: [catalog.version, server.datasets?.directoryVersion ?? 0, server.principals.version],
-            roles: context.user.isAdministrator ? nil : context.privileges.roles)
+            versions: versions(context), roles: context.user.isAdministrator ? nil : context.privileges.roles)
+        return cached(key, context) { make(for: key.roles, catalog, context) }
+    }
+
+    /// The entry that lists them, if there are any. It is the same for all users.
+    static func trustedViews(_ context: StatementContext) -> [RowPolicy] {
+        cached(CacheKey(versions: versions(context), roles: nil, isOfTrustedViews: true), context) {
+            let names: [String] = Authorship(context).trustedViews()
+            let entries: [RowPolicy] =
+                names.isEmpty ? [] : [RowPolicy(entry: "-- views\n" + names.joined(separator: "\n"))]
+            return TablePolicies(scopes: [[]], views: entries, twins: TwinNames())
+        }.views
+    }
+
+    private static func versions(_ context: StatementContext) -> [UInt64] {
+        [
+            context.tableCatalog.version, context.server.datasets?.directoryVersion ?? 0,
+            context.server.principals.version,
+        ]
+    }
+
+    private static func cached(_ key: CacheKey, _ context: StatementContext, make: () -> TablePolicies) -> TablePolicies
+    {
+        let server = context.server
         let isCommitted = context.tables?.hasDefined != true && context.work.userChanges.isEmpty
         if isCommitted, let known = server.tablePolicies.value(for: key) { return known }
-        let made = make(for: key.roles, catalog, context)
+        let made = make()
         if isCommitted { server.tablePolicies.insert(made, for: key, bytes: made.bytes) }
         return made
     }
@@ -80,7 +103,9 @@ final class TablePolicies: Sendable {
     }
 
     private var bytes: Int {
-        scopes.joined().reduce(512 + 128 * views.count) { $0 + KeptStatements.policies.bytes(ofText: $1.signature) }
+        scopes.joined().reduce(views.reduce(512) { $0 + 128 + $1.condition.utf8.count }) {
+            $0 + KeptStatements.policies.bytes(ofText: $1.signature)
+        }
     }
 
     /// Those of the user.

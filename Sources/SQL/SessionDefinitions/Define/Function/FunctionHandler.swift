@@ -21,6 +21,7 @@ struct FunctionHandler: StatementWork {
                 function.privileges = old.privileges
             } else {
                 function.isNamesake = try await isNamesake(function, control)
+                try refuseCapture(by: function)
                 let grants = context.tableCatalog.defaultGrants(.function, in: function.schema, of: context.user.name)
                 if !grants.isEmpty { function.privileges = function.grants + grants.filter { $0.grantee != PrivilegeGrant.everybody } }
             }
@@ -303,6 +304,7 @@ struct FunctionHandler: StatementWork {
         if function.name != old.name || function.schema != old.schema {
             _ = try replaced(by: function, orReplace: false)
             function.isNamesake = try await isNamesake(function, control)
+            try refuseCapture(by: function)
         }
         try await put(function, control)
         try await renameCalls(of: old, to: function, control)

@@ -1,6 +1,3 @@
-public import Base
-internal import SQLSyntax
-
 extension PageRelations {
     /// One place where a statement names a relation.
     public struct Read: Sendable {
@@ -18,23 +15,14 @@ extension PageRelations {
         public let reach: Reach
     }
 
-    /// Checks the query, and puts a subquery in the place of each relation. `source` makes it. `columns` are those of
-    /// each join by its alias, and under nil those of the page's relation.
-    public func rewrite(query sql: String, columns: [String?: [String]], source: (Read) -> String)
-        throws(LeibrixError) -> String
-    {
-        let parser = try parse(sql)
+    /// What each of the parser's `relations` reads.
+    func reads(_ parser: RestrictedParser, columns: [String?: [String]]) -> [Read] {
         let shownOnly = joinsThatAreOnlyShown(parser, columns)
-        var (rewritten, end) = ("", 0)
-        for use in parser.relations {
+        return parser.relations.map { use in
             let isShownOnly = use.join.map { shownOnly.contains($0) } ?? false
             let reach: Read.Reach = parser.wantsNoRows ? .noRows : isShownOnly ? .partners : .allRows
-            let read = Read(relation: use.relation, join: use.join, reach: reach)
-            rewritten += parser.text.string(end..<use.range.lowerBound) + " " + source(read)
-            if !use.hasAlias { rewritten += " AS " + sqlIdentifier(use.relation.name) + " " }
-            end = use.range.upperBound
+            return Read(relation: use.relation, join: use.join, reach: reach)
         }
-        return rewritten + parser.text.string(end..<parser.text.bytes.count)
     }
 
     /// The joins whose columns are selected as they are, and are in no expression or condition: the engine may compute
