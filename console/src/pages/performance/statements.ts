@@ -107,8 +107,10 @@ export function diagnose(statement: Statement): { cause: string; cure?: string }
   if (route === "source" || route === "split") {
     return { cause: "it read the source", cure: "Raise dataset_memory, load fewer columns, or set retain." };
   }
-  // An obstacle costs CPU time, so its cure would not help a statement that used little.
-  if (cpu_ms !== null && mean_elapsed_ms > WAIT_MS_MIN + (4 * cpu_ms) / calls) {
+  // An obstacle costs CPU time, so its cure would not help a statement that used little. One that used much keeps
+  // its own cause on a busy server too, since it is what the others wait for.
+  const runMS = (cpu_ms ?? 0) / calls;
+  if (cpu_ms !== null && runMS < COSTLY_ROWS.msMin && mean_elapsed_ms > WAIT_MS_MIN + 4 * runMS) {
     return { cause: "it mostly waited", cure: "See under Tenants what else runs, and whether a quota is used up." };
   }
   if (obstacle) {
@@ -122,7 +124,6 @@ export function diagnose(statement: Statement): { cause: string; cure?: string }
       cure: "Shorten the time range, or show a sum or an average instead.",
     };
   }
-  const runMS = (cpu_ms ?? 0) / calls;
   if (scanned_rows && runMS > Math.max(COSTLY_ROWS.msMin, (COSTLY_ROWS.msPerMillion * scanned_rows) / 1e6)) {
     return {
       cause: "it computes much for each row that it reads",
