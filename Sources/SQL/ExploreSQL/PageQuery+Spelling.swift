@@ -45,8 +45,10 @@ extension PageQuery {
         guard let column = references?[isBracketed ? start + 1 : start] else { return nil }
         var (name, place): (String, Int) = (column.field, column.written.places.upperBound)
         guard isBracketed else {
-            return kind(place) == .leftBracket ? (name + key(place + 1), place + 3) : (name, place)
+            guard kind(place) == .leftBracket else { return (name, place) }
+            return nested(name + key(place + 1), end: place + 3)
         }
+        let first: Int = place
         while kind(place + 1) == .string, ["->", "->>"].contains(where: { text.isSymbol(text.token(at: place), $0) }) {
             (name, place) = (name + key(place + 1), place + 2)
         }
@@ -55,16 +57,33 @@ extension PageQuery {
         while kind(place) == .dot {
             (name, place) = (name + "." + (text.name(text.token(at: place + 1)) ?? ""), place + 2)
         }
-        return name == column.field ? nil : (name, place)
+        // One key with a dot would have the name of two.
+        let keys: [String] = (first..<place).filter { kind($0) != .dot }.map { text.string(text.token(at: $0)) }
+        let hasDot: Bool = keys.contains { $0.contains(".") }
+        return name == column.field || hasDot ? nil : nested(name, end: place)
     }
 
-    /// A document's field as the console casts it for arithmetic.
+    /// nil if a column has that name, such as one of a join.
+    private func nested(_ name: String, end: Int) -> (name: String, end: Int)? {
+        for (join, names) in columns {
+            let prefix: String = join.map { $0 + "." } ?? ""
+            if names.contains(where: { prefix + $0 == name }) { return nil }
+        }
+        return (name, end)
+    }
+
+    /// A document's field as the console casts it, where only a number can stand. Elsewhere the cast is a test of the
+    /// visitor's own.
     private func number(at start: Int) -> (name: String, end: Int)? {
         let text: SQLText = parser.text
         guard text.isWord(text.token(at: start), "cast"), text.token(at: start + 2).kind == .leftParen,
             let found = field(at: start + 2),
             zip(found.end..., ["as", "double", "precision"]).allSatisfy({ text.isWord(text.token(at: $0), $1) })
         else { return nil }
+        let (before, after): (Token, Token) = (text.token(at: start - 1), text.token(at: found.end + 4))
+        let isOperand: Bool = ["+", "-", "*", "/"].contains { text.isSymbol(before, $0) || text.isSymbol(after, $0) }
+        let isSummed: Bool = ["sum", "avg"].contains { text.isWord(text.token(at: start - 2), $0) }
+        guard isOperand || isSummed && after.kind == .rightParen else { return nil }
         return (found.name, found.end + 4)
     }
 }

@@ -16,7 +16,7 @@ public struct PageQuery {
 
     let page: PageRelations
     let parser: RestrictedParser
-    private let columns: [String?: [String]]
+    let columns: [String?: [String]]
     /// By their first tokens. nil unless the innermost query reads the page's relations as the console does, and each
     /// of its names is certainly one column.
     let references: [Int: Reference]?
@@ -35,15 +35,16 @@ public struct PageQuery {
     public var castsEnums: Bool { references != nil }
 
     /// The statement with a subquery in the place of each relation. `enums` are the fields that are enums in those.
+    /// Throws `permissionDenied` if the visitor compares one by its order.
     public func rewritten(enums: Set<String>, published: PublishedTerms, source: (PageRelations.Read) -> String)
-        -> String
+        throws(LeibrixError) -> String
     {
         var edits: TextEdits = TextEdits(parser.text)
         for (use, read) in zip(parser.relations, page.reads(parser, columns: columns)) {
             edits.replace(
                 use.range, " " + source(read) + (use.hasAlias ? "" : " AS \(sqlIdentifier(use.relation.name)) "))
         }
-        castEnums(enums, published, in: &edits)
+        try castEnums(enums, published, in: &edits)
         return edits.sql
     }
 

@@ -17,7 +17,7 @@ public final class PublishedTerms {
 
     private let find: () -> Definitions
     private lazy var definitions: Definitions = find()
-    private var calls: Set<[PageQuery.Element]>?
+    private var parsed: [PageQuery]?
 
     /// Most statements compute nothing, and never ask for the definitions.
     public init(_ find: @escaping () -> Definitions) { self.find = find }
@@ -52,17 +52,32 @@ public final class PublishedTerms {
     }
 
     func has(call: Range<Int>, of query: PageQuery) -> Bool {
-        let known: Set<[PageQuery.Element]> =
-            calls ?? Set(definitions.measures.flatMap { Self.calls(in: $0, query.page) })
-        calls = known
-        return known.contains(query.spelling(of: call))
+        let wanted: [PageQuery.Element] = query.spelling(of: call)
+        return measures(of: query.page).contains { own in
+            own.parser.aggregates.contains { own.spelling(of: $0) == wanted }
+        }
     }
 
-    private static func calls(in measure: String, _ page: PageRelations) -> [[PageQuery.Element]] {
-        let sql: String = "SELECT \(measure) FROM \(page.root.sql)"
-        guard let fields = try? page.parse(sql).columns.map({ $0.path[0] }),
-            let query = try? PageQuery(sql, of: page, columns: [nil: Array(Set(fields))])
-        else { return [] }
-        return query.parser.aggregates.map(query.spelling)
+    /// Whether these tokens are one whole measure.
+    func has(measure places: Range<Int>, of query: PageQuery) -> Bool {
+        let wanted: [PageQuery.Element] = query.spelling(of: places)
+        return measures(of: query.page).contains { own in
+            own.parser.terms.contains { $0.kind == .item && own.spelling(of: $0.places) == wanted }
+        }
+    }
+
+    /// Each as the only item of a query.
+    private func measures(of page: PageRelations) -> [PageQuery] {
+        if let parsed { return parsed }
+        var queries: [PageQuery] = []
+        for measure in definitions.measures {
+            let sql: String = "SELECT \(measure) FROM \(page.root.sql)"
+            guard let fields = try? page.parse(sql).columns.map({ $0.path[0] }),
+                let query = try? PageQuery(sql, of: page, columns: [nil: Array(Set(fields))])
+            else { continue }
+            queries.append(query)
+        }
+        parsed = queries
+        return queries
     }
 }

@@ -81,7 +81,7 @@ public struct PageVisit {
         let enums: [PageDefinition.ColumnPath] = page.paths { name in
             enumColumns(of: name).filter { $0.value.withEnumsAsText == .varchar }.map { $0.key }
         }
-        let confined: String = query.rewritten(enums: Set(enums.map(\.field)), published: published) {
+        let confined: String = try query.rewritten(enums: Set(enums.map(\.field)), published: published) {
             source($0, keepsEnums: query.castsEnums)
         }
         let trust: PageTrust = PageTrust(

@@ -21,6 +21,9 @@ extension Publication {
             let function: String = String(part.name.prefix { $0 != ":" })
             if ["sum", "avg", "min", "max"].contains(function) {
                 measures += numbers(part.fields[0]).map { "\(function)(\($0))" }
+                if !all.contains(where: { $0.field == part.fields[0] }) {
+                    measures.append("\(function)(CAST(\(name(part.fields[0])) AS double precision))")
+                }
             } else if function == "product", part.fields.count == 2 {
                 for first in numbers(part.fields[0]) + ["CAST(\(name(part.fields[0])) AS bigint)"] {
                     measures += numbers(part.fields[1]).map { "sum(\(first) * \($0))" }

@@ -102,14 +102,16 @@ with Server(program, folder) as server:
 
     @checked
     def _():
-        """no subquery is stored that compares hidden rows with a user's table"""
+        """no subquery is stored that compares hidden rows with a user's table, or with one that has a user's enum"""
         for user, table in ("one", "guesses"), ("admin", "rates"):
             made = f"CREATE TABLE {table} AS SELECT i * 9999 AS since, i + 1 AS divisor FROM generate_series(0, 5) i"
             run([(user, made), ("admin", JOINED.format(table))], f"{table}_report")
-        for _ in range(6):
-            ask("guesses_report", "max")
+        moods = "CREATE TABLE moods (since int, divisor int, mood digit); INSERT INTO moods VALUES (0, 2, '1')"
+        run([("admin", moods), ("admin", JOINED.format("moods"))], "moods_report")
+        for name in ["guesses_report", "moods_report"] * 6:
+            ask(name, "max")
         until(lambda: ask("rates_report", "max") and "rates" in stored())
-        assert "guesses" not in stored(), stored()
+        assert "guesses" not in stored() and "moods" not in stored(), stored()
 
     @checked
     def _():

@@ -7,7 +7,7 @@ import sys
 
 from check import checked, done, equal
 from own_server import Server
-from pages import call, publish, save, site_flags, visitor
+from pages import call, publish, refusal, save, site_flags, visitor
 from web import Client
 
 program, folder = sys.argv[1:]
@@ -77,6 +77,7 @@ with Server(program, folder, *site_flags(folder)) as server:
         "urgent": "sum(n) FILTER (WHERE level >= 'medium')",
         "first": "min(CASE WHEN level < 'high' THEN n END)",
         "worst": "max(level)",
+        "calm": "CASE WHEN max(level) < 'high' THEN 1 ELSE 0 END",
     }
     call(admin, "POST", "/api/v1/models/calls", {"measures": [{"name": n, "sql": sql} for n, sql in measures.items()]})
     save(admin, "Calls", "calls", ("join", ["agent", "public", "agents", "", "agent_id", "id"]))
@@ -85,11 +86,12 @@ with Server(program, folder, *site_flags(folder)) as server:
 
     @checked
     def _():
-        """a condition gives the same count for both guesses, whatever holds the enum"""
+        """a condition gives the same count, or the same refusal, for both guesses, whatever holds the enum"""
         for enum in '"calls"."level"', '"place"', '("detail")."level"', '"agent"."grade"':
             for condition in CONDITIONS:
                 sql = f"SELECT count(*) FROM {CALLS} {AGENT} WHERE {condition}"
-                equal(*[(enum, condition, client.rows(sql.format(e=enum, g=f"'{label}'"))) for label in GUESSES])
+                texts = [sql.format(e=enum, g=f"'{label}'") for label in GUESSES]
+                equal(*[(enum, condition, outcome(client, text)) for text in texts])
 
     @checked
     def _():
@@ -110,6 +112,14 @@ with Server(program, folder, *site_flags(folder)) as server:
         equal(client.rows(totals), [[5, 2, "high"]])
         inner = f'SELECT "level", {urgent} AS "m" FROM {CALLS} GROUP BY 1'
         equal(client.rows(f'SELECT "level" FROM ({inner}) AS "s" WHERE "m" = 1'), [["high"]])
+        calm = f"""SELECT CASE WHEN max("level") < 'high' THEN 1 ELSE 0 END AS "m" FROM {CALLS} WHERE "n" > 1"""
+        equal([client.rows(sql) for sql in (calm, f'SELECT "m" FROM ({calm}) AS "s"')], [[[1]], [[1]]])
+
+    @checked
+    def _():
+        """a visitor's own comparison by order is refused, and not answered by the order of texts"""
+        for condition in '''WHERE "level" >= 'high' ''', '''HAVING max("level") BETWEEN 'low' AND 'high' ''':
+            assert "has no order" in refusal(client, f"SELECT count(*) FROM {CALLS} {condition}")
 
 
 done()

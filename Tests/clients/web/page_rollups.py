@@ -17,11 +17,12 @@ rounds = itertools.count(100)
 # Only the visitor's own expressions read `secret`.
 BILLS = """SELECT (i % 4)::int AS customer, (i % 7)::int AS kind, (i % 101)::int AS price, (i % 5)::int AS quantity,
     (i % 13)::int AS cost, (i % 11)::int AS secret, {'size': i % 3, 'hush': i % 2} AS parcel,
-    json_object('plan', 'p' || i % 6, 'hush', i % 9) AS facts FROM range(120000) r(i)"""
+    json_object('plan', 'p' || i % 6, 'hush', i % 9, 'n', i) AS facts FROM range(120000) r(i)"""
 MARGIN = 'sum("price" - "cost")'
-MODEL = {"measures": [{"name": "margin", "sql": "sum(price - cost)"}, {"name": "unshown", "sql": "sum(secret + 1)"}]}
+MEASURES = {"margin": "sum(price - cost)", "last": "max(facts.hush)", "unshown": "sum(secret + 1)"}
+MODEL = {"measures": [{"name": name, "sql": sql} for name, sql in MEASURES.items()]}
 PAGE = [
-    *(("measure", key) for key in ("model:margin", 'product:["price","quantity"]')),
+    *(("measure", key) for key in ("model:margin", "model:last", 'product:["price","quantity"]')),
     *(("dimension", name) for name in ("kind", "parcel.size", "facts.plan")),
 ]
 MADE_UP = [
@@ -32,9 +33,10 @@ MADE_UP = [
     f'SELECT {MARGIN} FROM {{t}} WHERE {{c}} AND "secret" * "price" > 4',
     f'SELECT "secret" * "price" % 2, {MARGIN} FROM {{t}} WHERE {{c}} GROUP BY 1',
     f'SELECT {MARGIN} FROM (SELECT "secret" * 5 AS "price", "cost" FROM {{t}} WHERE {{c}}) AS "bills"',
+    """SELECT max(CAST(("facts" ->> 'hush') AS double precision)) FROM {t} WHERE {c}""",
     """SELECT ("facts" ->> 'hush'), count(*) FROM {t} WHERE {c} GROUP BY 1""",
     """SELECT ("facts" ->> 'plan'), ("parcel")."hush", count(*) FROM {t} WHERE {c} GROUP BY 1, 2""",
-    """SELECT ("facts" ->> 'plan'), sum("secret" * 7) FROM {t} WHERE {c} GROUP BY 1""",
+    'SELECT ("parcel")."size", sum("secret" * 7) FROM {t} WHERE {c} GROUP BY 1',
 ]
 
 
@@ -88,7 +90,8 @@ with Server(program, folder, *site_flags(folder)) as server:
             customer("theirs").rows(tile(f"SELECT {MARGIN} FROM {{t}} WHERE {{c}}", "theirs"))
         # Builds are made in turn, so those of the statements above are done by then.
         teach('SELECT min("quantity") FROM {t} WHERE {c}')
-        assert not any(word in learned() for word in ("secret *", "secret +", "secret >", "->>")), learned()
+        # The fields of a struct are stored as columns of their own.
+        assert not any(word in learned() for word in ("secret *", "secret +", "secret >", "json")), learned()
 
     @checked
     def _():
@@ -102,7 +105,7 @@ with Server(program, folder, *site_flags(folder)) as server:
     @checked
     def _():
         """so do dimensions inside a struct and a document"""
-        for field, word in ('("parcel")."size"', "parcel"), ("""("facts" ->> 'plan')""", "facts"):
+        for field, word in ('("parcel")."size"', "parcel"), ("""("facts" ->> 'plan')""", "(facts json"):
             teach(f"SELECT {field}, {MARGIN} FROM {{t}} WHERE {{c}} GROUP BY 1")
             assert word in learned(), learned()
 

@@ -92,6 +92,8 @@ final class Authorship {
         } else if let table = catalog.table(id) {
             found.rowOwners = [isAdministrator(table.owner) ? nil : table.owner]
             found.hasForcedPolicy = SecuredRelation(id, catalog)?.security.isForced == true
+            let declared: [TableID?] = table.columns.flatMap { [$0.userType, $0.elementType] }
+            for case let type? in declared { found.add(sources(of: type)) }
         }
         known[id] = found
         return found
