@@ -117,7 +117,7 @@ static void GatherDictionary(Vector &column, idx_t count) {
 	column.Reference(flat);
 }
 
-static void FlattenDeep(Vector &column, idx_t count) {
+void FlattenDeep(Vector &column, idx_t count) {
 	GatherDictionary(column, count);
 	// A field that an older file lacks is a constant, also among the elements of lists. Those may be more than a
 	// vector's rows, and the engine's Flatten, which descends into a flat vector, would write past the constant's
