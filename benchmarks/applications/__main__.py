@@ -14,7 +14,7 @@ from pathlib import Path
 
 import duckdb
 
-from . import changing, report, whole_cost
+from . import changing, map_filters, report, whole_cost
 from .peers import ROOT
 from .runner import Options, PhaseResult, WorkloadRun
 from .workload import LIVE_TABLES, STORAGES, Phase, Workload
@@ -44,6 +44,7 @@ def parse_arguments() -> argparse.Namespace:
         help="only erp on tables with 100 changes a second, for three periods of this max_staleness, and then at 0",
     )
     add("--loads", type=int, metavar="N", help="the whole cost of N page loads, with the background's CPU time")
+    add("--map-filters", action="store_true", help="only lettings: filters on a map's keys against flat columns")
     add("--plans", action="store_true", help="keep each query's EXPLAIN with its times")
     add("--rtabench", type=Path, metavar="DIR", help="a checkout of timescale/rtabench, whose queries shop runs")
     add("--cache", type=Path, default=ROOT / ".build/bench", help="for rows and queries' times (default .build/bench)")
@@ -53,6 +54,8 @@ def parse_arguments() -> argparse.Namespace:
         parser.error("--changing needs at least 1 second, and the workload erp alone")
     if arguments.loads is not None and (arguments.loads < 1 or arguments.changing or arguments.storage == LIVE_TABLES):
         parser.error("--loads needs at least 1 load, and rows that do not change")
+    if arguments.map_filters and (arguments.workloads != ["lettings"] or arguments.loads):
+        parser.error("--map-filters needs the workload lettings alone, and no --loads")
     arguments.workloads = arguments.workloads or [*GENERATED] + ["shop"] * bool(arguments.rtabench)
     if unknown := set(arguments.workloads) - {*GENERATED, "shop"}:
         parser.error(f"there is no workload {min(unknown)}; there are {', '.join(GENERATED)} and shop")
@@ -115,6 +118,8 @@ def main() -> int:
         sys.exit(f"no query's name matches {arguments.only.pattern}")
     if arguments.changing:
         return 0 if changing.measure(workloads["erp"], options, arguments.changing) else 1
+    if arguments.map_filters:
+        return 0 if map_filters.measure(workloads["lettings"], options) else 1
     workloads = {name: each for name, each in workloads.items() if any(map(each.runs_on, options.storages))}
     if not workloads and arguments.storage == LIVE_TABLES:
         sys.exit(f"only web gets new rows, which {LIVE_TABLES} need")

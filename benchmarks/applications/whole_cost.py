@@ -14,6 +14,13 @@ from .workload import TABLES, Phase, Workload
 PAUSE_S = 10
 
 
+def print_queries(times: dict[str, list[tuple[float, float]]]) -> None:
+    print(f"  {'CPU ms':24}{'first':>9}{'last':>9}{'all':>9}{'DuckDB, last':>14}")
+    for name, loads in times.items():
+        total = sum(own for own, _ in loads)
+        print(f"  {name:24}{loads[0][0]:9.1f}{loads[-1][0]:9.1f}{total:9.1f}{loads[-1][1]:14.1f}")
+
+
 def measure(workload: Workload, options: Options, loads: int) -> bool:
     """Prints the figures, and returns whether all answers were right."""
     lake = write_lake(workload, options.cache)
@@ -26,6 +33,8 @@ def measure(workload: Workload, options: Options, loads: int) -> bool:
     ):
         server.load(workload, lake, as_tables=storage == TABLES)
         start_ms, peer_ms = server.cpu_ms(), 0.0
+        # For each query and load: its CPU time, and DuckDB's.
+        times: dict[str, list[tuple[float, float]]] = {name: [] for name in workload.templates}
         for page in pages:
             runs = [server.run(step.query.sql) for step in page.measured]
             background_ms, _ = server.wait_for_background_work(PAUSE_S)
@@ -33,10 +42,13 @@ def measure(workload: Workload, options: Options, loads: int) -> bool:
             for step, (timing, answer) in zip(page.measured, runs):
                 peer, step.reference = duckdb.run(duckdb.spelling(step.query))
                 peer_ms += peer.cpu_ms
+                times[step.name].append((timing.cpu_ms, peer.cpu_ms))
                 ratios.append(timing.cpu_ms / peer.cpu_ms)
                 if mismatch := find_mismatch(step, answer, duckdb):
                     is_right = False
                     print(f"  WRONG: {step.name}: {mismatch}")
+            if page is pages[-1]:
+                print_queries(times)
             print(
                 f"{workload.name} on {storage}, {page.name}: {sum(timing.cpu_ms for timing, _ in runs):.0f} ms of CPU "
                 f"time, then {background_ms:.0f} in the background; of DuckDB's: geometric mean "

@@ -102,6 +102,13 @@ def whole_cost():
 
 
 @checked
+def map_filters():
+    """filters on a map's keys are compared with those on flat columns"""
+    result = bench("lettings", "--map-filters")
+    assert result.returncode == 0 and result.stdout.count("by a column, ratio") == 4, result.stdout
+
+
+@checked
 def live_and_growing():
     """the web page runs on tables that get new hits, and is compared with a tenth of the rows"""
     passes("web", "--quick", "--growth", "--only", "totals|funnel", "--storage", "live-tables", "--scale", "0.01")
