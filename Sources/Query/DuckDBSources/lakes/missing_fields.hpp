@@ -42,6 +42,8 @@ inline ScalarFunction FlatFunction() {
 			return nullptr;
 		});
 	function.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
+	// So that no filter on its result moves into the scan, which would flatten the lists first.
+	function.SetStability(FunctionStability::VOLATILE);
 	return function;
 }
 
