@@ -38,10 +38,11 @@ extension Accelerator {
         let shown = all.filter { tenant == nil || $0.0.tenant == tenant }
         return shown.sorted { ($0.0.tenant, $0.0.name) < ($1.0.tenant, $1.0.name) }.flatMap { status, own in
             let built = own.dataset.kernels.indexes
-            let declared = status.declaredIndexes.sorted { $0.key < $1.key }.map { (String?($0.key), $0.value) }
+            let declared = status.declaredIndexes.sorted { $0.key < $1.key }.map { name, column in
+                (String?(name), column, built.first { $0.column == column })
+            }
             let automatic = built.filter { !status.declaredIndexes.values.contains($0.column) }
-            return (declared + automatic.map { (nil, $0.column) }).map { name, column -> [Value] in
-                let index = built.first { $0.column == column }
+            return (declared + automatic.map { (nil, $0.column, $0) }).map { name, column, index -> [Value] in
                 let counts = [index?.epochs, index?.bytes, index?.hits].map { Value.integer(Int64($0 ?? 0)) }
                 return [status.tenant, status.name, column].map(Value.string) + counts
                     + [name.map(Value.string) ?? .null, .string(name == nil ? "automatic" : "declared")]

@@ -81,10 +81,9 @@ static void FindPlaces(const LogicalType &type, const lbx_column &lists, const L
 	}
 }
 
-// Sets `places` to NONE where `lists` has no such element. Those rows decode the first element, to keep the loops
-// dense.
-static void DecodeElements(const lbx_column &lists, const Slice &slice, idx_t *places, Vector &result) {
-	sel_t elements[STANDARD_VECTOR_SIZE];
+// Sets `places` to NONE where `lists` has no such element. Those rows get the first element, to keep the loops dense.
+// Returns whether any row has one.
+static bool FindElements(const lbx_column &lists, const Slice &slice, idx_t *places, sel_t *elements) {
 	std::fill_n(elements, slice.count, 0);
 	bool has_any = false;
 	FindInLists(lists, slice, places, [&](list_entry_t list, idx_t i) {
@@ -95,9 +94,7 @@ static void DecodeElements(const lbx_column &lists, const Slice &slice, idx_t *p
 		has_any = true;
 		return places[i];
 	});
-	if (has_any) {
-		DecodeCopy(result.GetType(), lists.children[0], {0, elements, slice.count}, result);
-	}
+	return has_any;
 }
 
 void DecodePath(const Snapshot &snapshot, idx_t group, const ListPath &path, const Slice &slice, Vector &result) {
@@ -106,8 +103,18 @@ void DecodePath(const Snapshot &snapshot, idx_t group, const ListPath &path, con
 	FindPlaces(snapshot.types[path.list], columns[path.list], path, slice, places);
 	if (path.kind == ListPath::MATCHES) {
 		std::copy_n(places, slice.count, FlatVector::GetData<int64_t>(result));
-	} else {
-		DecodeElements(columns[path.values], slice, places, result);
+	} else if (sel_t elements[STANDARD_VECTOR_SIZE]; FindElements(columns[path.values], slice, places, elements)) {
+		auto &values = columns[path.values].children[0];
+		// As for a column, whoever groups by a dictionary's codes hashes no text.
+		if (values.encoding == LBX_DICTIONARY) {
+			SelectionVector codes(slice.count);
+			ReadCodes(values, {0, elements, slice.count}, codes.data());
+			for (idx_t i = 0; i < slice.count; i++) {
+				codes[i] = places[i] == ListPath::NONE ? values.dictionary_count : codes[i];
+			}
+			return result.Dictionary(snapshot.Dictionary(group, path.values), codes);
+		}
+		DecodeCopy(result.GetType(), values, {0, elements, slice.count}, result);
 	}
 	auto &validity = FlatVector::Validity(result);
 	for (idx_t i = 0; i < slice.count; i++) {

@@ -283,17 +283,21 @@ const buffer_ptr<VectorChildBuffer> &Snapshot::Dictionary(idx_t group, idx_t col
 	}
 	auto &slot = dictionaries[group * types.size() + column];
 	std::call_once(slot.once, [&]() {
-		auto &source = groups[group]->columns[column];
+		// Of a list it is that of the elements, with a NULL for the rows that a path finds nothing in.
+		auto &own = groups[group]->columns[column];
+		bool is_list = own.encoding == LBX_LIST;
+		auto &source = is_list ? own.children[0] : own;
+		bool has_null = is_list || source.validity;
 		idx_t count = source.dictionary_count;
-		idx_t size = count + (source.validity ? 1 : 0);
-		auto strings = DictionaryVector::CreateReusableDictionary(types[column], size);
+		auto strings = DictionaryVector::CreateReusableDictionary(
+			is_list ? ListType::GetChildType(types[column]) : types[column], count + has_null);
 		auto target = FlatVector::GetData<string_t>(strings->data);
 		auto heap = reinterpret_cast<const char *>(source.heap);
 		for (idx_t i = 0; i < count; i++) {
 			auto start = source.dictionary_offsets[i];
 			target[i] = string_t(heap + start, source.dictionary_offsets[i + 1] - start);
 		}
-		if (source.validity) {
+		if (has_null) {
 			target[count] = string_t(uint32_t(0)); // what a reader that looks before it checks validity finds
 			FlatVector::SetNull(strings->data, count, true);
 		}

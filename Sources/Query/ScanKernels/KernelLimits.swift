@@ -19,6 +19,8 @@ enum KernelLimits {
     static let evaluationCost: Int = 8
     /// An expression gets a memo by row in the run that asks for it this often.
     static let hotExpressionRuns: Int = 2
+    /// A filter's path is computed for a whole row group, and kept, if one row in this many reaches the filter.
+    static let pathBuildRatio: Int = 8
     /// The expressions of one dataset that are remembered. The least recently used goes first.
     static let keptExpressionsMax: Int = 256
 

@@ -75,6 +75,10 @@ GRAMMAR = {
         "(SELECT f.held FROM {facts} WHERE f.label = {label}).word",
         "(SELECT f.label FROM {facts} WHERE f.label = {any_label} LIMIT 1)",
         "(SELECT max(f.{text_field}) FROM {facts} WHERE {of_fact})",
+        "(SELECT f.held.word FROM {facts} WHERE f.label = {label} AND {of_fact})",
+        "(SELECT max(f.{text_field}) FILTER (WHERE f.label = {any_label}) FROM {facts})",
+        "(SELECT e.value FROM unnest(map_entries(tags)) l(e) WHERE e.key = {key})",
+        "([f.{text_field} FOR f IN facts IF f.label = {any_label}])[1]",
         "coalesce({text}, {text})",
     ],
     "number": [
@@ -92,6 +96,9 @@ GRAMMAR = {
         "(SELECT 1 FROM {facts} WHERE f.label = {label} AND f.n > {small})",
         "(SELECT count(*) FROM {facts} WHERE {of_fact})",
         "(SELECT count(f.n) + sum(f.{number_field}) FROM {facts} WHERE {of_fact})",
+        "(SELECT min(CASE WHEN {of_fact} THEN f.{number_field} END) FROM {facts})",
+        "(SELECT count(*) FILTER (WHERE {of_fact}) + count(f.n) FROM {facts})",
+        "list_transform(list_filter(facts, lambda f: f.label = {any_label}), lambda f: f.{number_field})[1]",
         "(SELECT min(s) FROM unnest(scores) l(s))",
         "CASE WHEN {condition} THEN {number} END",
     ],
@@ -116,7 +123,32 @@ GRAMMAR = {
     "rows": ["id % 97 = {small}", "id % 41 = {small} AND day >= '2026-01-06'", "id % 7000 < 90 AND kind <> 'rare'"],
     "where": ["{rows}", "{rows} AND {condition}"],
     "value": ["{text}", "{number}", "({condition})"],
-    "measure": ["count(*)", "sum({number})", "max({text})", "count(DISTINCT {value})", "count_if({condition})"],
+    "measure": ["count(*)", "sum({number})", "max({text})", "count(DISTINCT {value})", "count_if({condition})",
+                "arg_max({value}, id)", "arg_min({value}, id / 2.0::float8)"],
+    # These need no join in the reference mode, so they can read all rows.
+    "text_path": ["device.family", "tags[{key}]", "facts[{place}].{text_field}",
+                  "list_filter(facts, lambda f: f.label = {any_label})[1].{text_field}"],
+    "number_path": ["device.late", "device.flags['k1']", "scores[{place}]", "facts[{place}].{number_field}",
+                    "list_filter(facts, lambda f: f.label = {any_label})[1].{number_field}"],
+    "of_path": [
+        "{text_path} = {word}",
+        "{text_path} IN ({word}, 'word 7')",
+        "{text_path} <> {word}",
+        "{text_path} IS NULL",
+        "{number_path} = {small}",
+        "{number_path} NOT IN ({small}, 2)",
+        "{number_path} BETWEEN {small} AND 300",
+        "map_contains(tags, {key})",
+        "{rows} AND {of_path}",
+        "({of_path} OR {of_path} OR team = {small})",
+    ],
+    "path_statement": [
+        "SELECT {text_path}, count(*), sum({number_path}), arg_max({text_path}, id) "
+        "FROM {dataset} WHERE {of_path} GROUP BY 1",
+        "SELECT day, count(DISTINCT {number_path}), min({text_path}) "
+        "FROM {dataset} WHERE {of_path} AND {of_path} GROUP BY 1",
+        "SELECT id, {text_path} FROM {dataset} WHERE {of_path} AND {text_path} = 'word 7'",
+    ],
     "source": ["{dataset}"] * 4 + [
         "(SELECT * FROM {dataset} WHERE team > 0) s",
         "(SELECT * FROM {dataset} WHERE {rows} ORDER BY id LIMIT 300) s",
@@ -128,6 +160,9 @@ GRAMMAR = {
         " CROSS JOIN unnest(facts) WITH ORDINALITY l(f, place)",
         " LEFT JOIN {facts} ON true",
         " JOIN {facts} ON {of_fact}",
+        " LEFT JOIN {facts} ON f.label = {any_label}",
+        " LEFT JOIN LATERAL (SELECT * FROM {facts} WHERE {of_fact} AND f.label = {label}) l ON true",
+        " JOIN {facts} ON f.label = {any_label} JOIN unnest(map_entries(tags)) m(e) ON e.key = {key}",
         ", LATERAL (SELECT unnest(facts) AS f) l",
         ", {facts}, unnest(f.parts) m(part)",
         ", {facts}, unnest(scores) m(score)",
@@ -136,6 +171,11 @@ GRAMMAR = {
         "SELECT {value}, {measure}, {measure} FROM {few} WHERE {condition} GROUP BY 1",
         "SELECT day, {value}, {measure} FROM {source} WHERE {rows} GROUP BY 1, 2",
         "SELECT id, {value}, {value} FROM {few} WHERE {condition}",
+        "{path_statement}",
+        "{path_statement}",
+        "SELECT id, p.* FROM {few}, LATERAL (SELECT max(f.n) FILTER (WHERE {of_fact}) a, count(*) b FROM {facts}) p",
+        "SELECT v, sum(team) FROM (SELECT unnest(map_keys(tags)) k, unnest(map_values(tags)) v, team "
+        "FROM {few}) p WHERE k = {key} GROUP BY 1",
         "SELECT DISTINCT {value}, {text} FROM {few}",
         "SELECT id, device, {value} FROM {few} ORDER BY {number}, id LIMIT 7",
         "SELECT id, rank() OVER (PARTITION BY {text} ORDER BY {number}) FROM {few}",
@@ -151,9 +191,9 @@ GRAMMAR = {
 }
 
 
-def statement(dice, dataset):
+def statement(dice, dataset, kind="statement"):
     class Choices:
         def __getitem__(self, word):
             return dataset if word == "dataset" else dice.choice(GRAMMAR[word]).format_map(self)
 
-    return Choices()["statement"]
+    return Choices()[kind]

@@ -3,6 +3,7 @@
 nested_sequences.py LEIBRIX FOLDER [QUERIES] [SEED]
 """
 
+import itertools
 import os
 import random
 import sys
@@ -36,6 +37,7 @@ def load(session):
     deltalake.write_deltalake(f"{folder}/delta/t", early)
     duckdb.register("early", early).register("late", late)
     visits.write(f"{folder}/parquet/t.parquet", "FROM late UNION ALL BY NAME FROM early")
+    visits.write(f"{folder}/parquet/twice.parquet", f"SELECT t.* FROM '{folder}/parquet/t.parquet' t, range(2)")
     for name, (source, dialect) in DATASETS.items():
         kind = source.partition(".")[0]
         session.execute(f"CREATE CATALOG {kind} WITH (type = '{kind}', uri = 'file://{folder}/{kind}')")
@@ -74,6 +76,50 @@ with Server(program, folder) as server:
             visits.judge(session, sql, "rollup")
         sql = "SELECT (SELECT f.n FROM unnest(facts) l(f) WHERE f.label = 'y' LIMIT 1), count(*) FROM plain GROUP BY 1"
         visits.judge(session, sql, "rollup")
+
+    @checked
+    def earlier_rollups():
+        """a rollup that was declared without subcolumns and paths, as before 0.6, serves its queries"""
+        earlier = server.connect()
+        earlier.execute("SET disabled_rewrites = 'nested path as a column'")
+        columns = "day, upper(device.client.engine), tags['tier'], avg(scores[1]), min(device.family)"
+        earlier.execute(f"CREATE ROLLUP earlier ON ice AS SELECT {columns} FROM ice GROUP BY 1, 2, 3")
+        visits.wait_for_rollups(session)
+        visits.judge(session, f"SELECT {columns} FROM ice GROUP BY 1, 2, 3", "rollup")
+        visits.judge(session, "SELECT day, sum(scores[1]) FROM ice WHERE tags ->> 'tier' = 'a' GROUP BY 1", "rollup")
+
+    @checked
+    def fallback():
+        """the source answers for lists whose structs have gained a field"""
+        with Server(program, f"{folder}/small", "--dataset-memory", "1B") as small:
+            for kind, name in ("iceberg", "ice"), ("delta", "logged"):
+                source, dialect = DATASETS[name]
+                small.execute(f"CREATE CATALOG {kind} WITH (type = '{kind}', uri = 'file://{folder}/{kind}')")
+                small.execute(f"CREATE DATASET {name} FROM {source} WITH (dialect = '{dialect}')")
+                for sql in (
+                    f"SELECT count(facts[2].late), count(list_filter(facts, lambda f: f.late IS NULL)[1]) FROM {name}",
+                    f"SELECT f.late, count(*) FROM (SELECT unnest(facts) AS f FROM {name}) e GROUP BY 1",
+                    f"SELECT count(*) FROM {name} WHERE facts::text LIKE '%late%'",
+                    f"SELECT id, facts FROM {name} WHERE id < 9000",
+                ):
+                    visits.assert_agree(visits.answer(small, sql), visits.answer(reference, sql), sql)
+                    equal(visits.last_query(small, sql, "route"), ("source",))
+
+    @checked
+    def indexes():
+        """a path whose values are picked gets an index, for aggregates and for rows"""
+        path = "list_filter(facts, lambda f: f.label = 'x')[1].held.word"
+        hits = "SELECT coalesce(sum(hits), 0) FROM leibrix.dataset_indexes WHERE column_name = '(facts).held.word[?]'"
+        session.execute("CREATE DATASET twice FROM parquet.twice; REFRESH DATASET twice")
+        numbers = itertools.count()
+        for columns in "median(id)", "id, tags":
+            before = visits.value(session, hits)
+
+            def is_used(columns=columns, before=before):
+                visits.judge(session, f"SELECT {columns} FROM twice WHERE {path} = 'word {next(numbers)}'")
+                return visits.value(session, hits) > before
+
+            visits.wait_until(is_used, "an index")
 
     @checked
     def repeated_labels():

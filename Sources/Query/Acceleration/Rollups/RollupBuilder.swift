@@ -12,10 +12,23 @@ struct RollupBuilder {
     /// It is asked before each step, and may block while statements need the processors.
     let isStopped: @Sendable () -> Bool
 
-    private func bind(_ definition: RollupDefinition) throws(LeibrixError) -> EpochAggregate {
-        let aggregate = try connection.defineAggregate(
+    private func define(_ definition: RollupDefinition) throws(LeibrixError) -> EpochAggregate {
+        try connection.defineAggregate(
             over: dataset, settings: definition.settings, terms: definition.terms.map(\.stored),
             bucket: definition.time?.bucket ?? 0)
+    }
+
+    /// The definition as this dataset's queries have its terms. It differs if it was made without subcolumns: by a
+    /// release before 0.6, or by a worker that has none of the rows. nil if it cannot be bound.
+    func current(_ definition: RollupDefinition) -> RollupDefinition? {
+        guard let aggregate = try? define(definition) else { return nil }
+        let bound = Set(aggregate.terms.map(\.signature))
+        let isCurrent = definition.terms.allSatisfy { bound.contains($0.signature) }
+        return isCurrent ? definition : RollupNeed(aggregate, isComplete: true)?.definition
+    }
+
+    private func bind(_ definition: RollupDefinition) throws(LeibrixError) -> EpochAggregate {
+        let aggregate = try define(definition)
         let bound = Set(aggregate.terms.map(\.signature))
         if let changed = definition.terms.first(where: { !bound.contains($0.signature) }) {
             throw LeibrixError(

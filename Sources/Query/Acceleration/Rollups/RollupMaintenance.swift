@@ -15,6 +15,8 @@ final class RollupMaintenance: @unchecked Sendable {
         didSet { dataset.state.withLock { [rollups] in $0.rollups = rollups } }
     }
     private var isLoaded = false
+    /// What each declared definition is built as. It is decided once, since statistics have a say in it.
+    private var currentForms: [RollupDefinition: RollupDefinition] = [:]
     private var rejectedTerms: Set<RollupTerm> = []
     /// Rows by groups, while the dataset has about `estimatedAtRows`.
     private var estimates: [RollupDefinition: Int?] = [:]
@@ -30,9 +32,12 @@ final class RollupMaintenance: @unchecked Sendable {
             (state.status, exchange(&state.hasChanged, with: false), exchange(&state.checks, with: []))
         }
         guard let snapshot = status.snapshot else { return }
-        if !isLoaded { load(learns: accelerator.learns) }
+        func current(_ definition: RollupDefinition) -> RollupDefinition? {
+            (try? makeBuilder(snapshot, accelerator, job))?.current(definition)
+        }
+        if !isLoaded { load(learns: accelerator.learns, current: current) }
         if hasChanged {
-            follow(status.declared)
+            follow(status.declared, current: current)
             dataset.state.withLock { $0.partials.keep(epochs: Set(snapshot.epochIDs)) }
             let isTable = status.settledEpochs != nil
             dataset.kernels.keep(epochs: Set(isTable ? snapshot.epochIDs.map(TableEpoch.cells) : snapshot.epochIDs))
@@ -118,11 +123,12 @@ final class RollupMaintenance: @unchecked Sendable {
         accelerator.distrustResults()
     }
 
-    private func load(learns: Bool) {
+    private func load(learns: Bool, current: (RollupDefinition) -> RollupDefinition?) {
         isLoaded = true
         IndexFile(directory: files.directory).restore(into: dataset.kernels)
         rollups = files.load()
-        if !learns { remove { !$0.isDeclared } }
+        let outdated = Set(rollups.map(\.definition).filter { (current($0) ?? $0) != $0 })
+        remove { !$0.isDeclared && (!learns || outdated.contains($0.definition)) }
         // Demand is not stored: a rollup starts with the heat that it was built for.
         for rollup in rollups where !rollup.isDeclared && rollup.isUsable {
             let (need, heat) = (RollupNeed(definition: rollup.definition), AccelerationLimits.heatToBuild)
@@ -130,8 +136,11 @@ final class RollupMaintenance: @unchecked Sendable {
         }
     }
 
-    private func follow(_ declared: [String: String]) {
-        let definitions = declared.compactMapValues { (try? JSON.parse($0)).flatMap(RollupDefinition.init(json:)) }
+    private func follow(_ declared: [String: String], current: (RollupDefinition) -> RollupDefinition?) {
+        let stored = declared.compactMapValues { (try? JSON.parse($0)).flatMap(RollupDefinition.init(json:)) }
+        let before = exchange(&currentForms, with: [:])
+        for definition in stored.values { currentForms[definition] = before[definition] ?? current(definition) }
+        let definitions = stored.mapValues { currentForms[$0] ?? $0 }
         remove { $0.isDeclared && definitions[$0.name] != $0.definition }
         let known = Set(rollups.filter(\.isDeclared).map(\.name))
         rollups += definitions.filter { !known.contains($0.key) }.map { Rollup($0.value, declaredAs: $0.key) }

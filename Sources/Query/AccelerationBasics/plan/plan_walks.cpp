@@ -1,4 +1,5 @@
 #include "plan_walks.hpp"
+#include "list_paths.hpp"
 #include "SQL/DuckDBPostgres/functions/types/long_lists.hpp"
 
 namespace lbx {
@@ -254,11 +255,25 @@ void AddStrictColumns(const Expression &expression, column_binding_set_t &column
 	}
 }
 
+// A step of a path into a nested value, which the fast paths take like a column (docs/adr/0048).
+static bool PicksNestedValue(const Expression &call) {
+	static const std::set<string> steps{"struct_extract", "struct_extract_at", "array_extract",     "list_extract",
+	                                    "map_extract",    "element_at",        "map_extract_value", "map_keys",
+	                                    "map_values",     "map_entries",       "list_transform",    "list_filter"};
+	if (IsPathCall(call) || FunctionName(call) == SINGLE_FUNCTION) {
+		return true;
+	}
+	return steps.count(FunctionName(call)) &&
+	       call.Cast<BoundFunctionExpression>().children[0]->return_type.IsNested() &&
+	       (!LambdaOf(call) || IsCheap(*LambdaOf(call)));
+}
+
 bool IsCheap(const Expression &expression) {
 	if (expression.IsFoldable()) {
 		return true;
 	}
-	auto kind = LongListOf(expression) ? ExpressionClass::BOUND_OPERATOR : expression.GetExpressionClass();
+	bool only_reads = LongListOf(expression) || PicksNestedValue(expression);
+	auto kind = only_reads ? ExpressionClass::BOUND_OPERATOR : expression.GetExpressionClass();
 	bool computes = kind == ExpressionClass::BOUND_FUNCTION || kind == ExpressionClass::BOUND_CAST;
 	auto is_fixed = [](const Expression &own) { return TypeIsConstantSize(own.return_type.InternalType()); };
 	bool is_cheap = !computes || is_fixed(expression);

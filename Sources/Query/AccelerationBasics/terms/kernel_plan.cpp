@@ -67,6 +67,61 @@ private:
 		return AddConditions(condition, aggregate.settings.IsUTC(), slot_of, plan, filters);
 	}
 
+	// A column that has the signature of an expression, from which the kernels make its chunks. It stands on its
+	// list's column, so that this is verified.
+	uint32_t PathSlot(const Expression &call) {
+		auto kind = KindOf(call.return_type);
+		auto &computed = plan.computed[virtuals.Add(call, Use::KEY, kind)];
+		for (uint32_t slot = 0; slot < plan.columns.size(); slot++) {
+			if (plan.columns[slot].signature == computed.signature) {
+				return slot;
+			}
+		}
+		auto &path = *computed.list_path;
+		// The name is shown to other users, so it has no constant.
+		auto &name = plan.texts.emplace_back(path.kind == ListPath::MATCHES ? "? IN " + dataset->names[path.list]
+		                                                                    : dataset->names[path.values] + "[?]");
+		auto &signature = plan.texts.emplace_back(computed.signature);
+		plan.columns.push_back({kind, signature.c_str(), name.c_str(), DistinctAtMost(path)});
+		plan.read.push_back(path.list);
+		return plan.read.size() - 1;
+	}
+
+	// The values of all labels together, as the first row group has them.
+	idx_t DistinctAtMost(const ListPath &path) const {
+		auto lists = dataset->GroupCount() > 0 ? &dataset->Group(0).columns[path.values] : nullptr;
+		if (path.kind == ListPath::MATCHES || !lists || lists->encoding != LBX_LIST) {
+			return 2;
+		}
+		auto &values = lists->children[0];
+		return values.encoding == LBX_DICTIONARY ? values.dictionary_count : dataset->RowCount();
+	}
+
+	// As Conditions, where a path counts as a column. The kernels may compute it for all rows, so not under a policy.
+	bool AddFilter(const Expression &condition) {
+		if (aggregate.is_untrusted || !AnyPart(condition, IsPathCall)) {
+			return Conditions(condition, plan.filters);
+		}
+		auto copy = condition.Copy();
+		vector<Bound> paths;
+		auto first = dataset->ColumnCount();
+		ReplaceInputs(copy, [&](const Expression &input) -> Bound {
+			if (ColumnOf(input) || KindOf(input.return_type) == LBX_VALUE_OPAQUE) {
+				return nullptr;
+			}
+			auto found = std::find_if(paths.begin(), paths.end(), [&](auto &own) { return own->Equals(input); });
+			idx_t index = found - paths.begin();
+			if (found == paths.end()) {
+				paths.push_back(input.Copy());
+			}
+			return make_uniq<BoundColumnRefExpression>(input.return_type, ColumnBinding(0, first + index));
+		});
+		auto slot_of = [&](column_t column) {
+			return column < first ? Slot(column) : PathSlot(*paths[column - first]);
+		};
+		return AddConditions(*copy, aggregate.settings.IsUTC(), slot_of, plan, plan.filters);
+	}
+
 	lbx_kernel_input Compute(const Expression &expression, Use use, lbx_value_kind kind) {
 		return {LBX_INPUT_EXPRESSION, kind, virtuals.Add(expression, use, kind)};
 	}
@@ -99,7 +154,7 @@ private:
 			}
 			if (term.keys) {
 				by_keys.push_back(&term);
-			} else if (!Conditions(*term.expression, plan.filters) && !aggregate.outputs.empty()) {
+			} else if (!AddFilter(*term.expression) && !aggregate.outputs.empty()) {
 				// A lookup in an index leaves expressions to its scan.
 				bool joins_last = !others.empty() && virtuals.ShareMemo(*others.back()[0], *term.expression);
 				(joins_last ? others.back() : others.emplace_back()).push_back(term.expression->Copy());

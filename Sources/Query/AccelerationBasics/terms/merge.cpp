@@ -1,5 +1,6 @@
 // The aggregate function over partials. It has the type, the scale and the rounding of the call that it replaces, in
 // either dialect, so nothing above it changes.
+#include "pairs.hpp"
 #include "SQL/DuckDBPostgres/functions/numeric/numeric_texts.hpp"
 #include "SQL/DuckDBPostgres/functions/numeric/summands.hpp"
 #include "bitmaps.hpp"
@@ -302,6 +303,9 @@ Bound FinishCall(const BoundAggregateExpression &call) {
 	static const unordered_set<string> of_one_value{"min", "max", "first", "any_value", "bool_and", "bool_or"};
 	if (call.filter || call.children.empty()) {
 		return nullptr;
+	}
+	if (IsValueOfPair(*call.children[0]) && call.children[0]->return_type == call.return_type) {
+		return call.children[0]->Copy();
 	}
 	if (of_one_value.count(call.function.name)) {
 		return call.children.size() == 1 && call.children[0]->return_type == call.return_type ? call.children[0]->Copy()

@@ -6,6 +6,7 @@
 #include "../plan/properties.hpp"
 
 #include "duckdb/function/aggregate/distributive_function_utils.hpp"
+#include "pairs.hpp"
 #include "private_terms.hpp"
 
 #include <cmath>
@@ -436,6 +437,21 @@ void TermSplitter::SplitCall(Bound &expression) {
 		auto term =
 			aggregate.Add(name == "min" ? LBX_MIN : LBX_MAX, OnlyWhere(call.filter, std::move(surrogate->value)));
 		call.children[0] = surrogate->restore(Reference(term));
+		call.filter = nullptr;
+	} else if (auto role = is_plain && IsOfDataset(call) ? ExtremeOfArgument(call) : std::nullopt;
+	           role && IsMeasureType(call.children[1]->return_type)) {
+		// A value with few others is grouped by, with its best order. Workers of an earlier release have no pairs.
+		auto &value = call.children[0], &order = call.children[1];
+		if ((splits_exactly || IsOpaque(*value, false)) && !dataset->sharding &&
+		    CanPair(order->return_type, value->return_type)) {
+			auto term = aggregate.Add(*role, OnlyWhere(call.filter, MakePair(context, order->Copy(), value->Copy())));
+			order = OrderOfPair(Reference(term), order->return_type);
+			value = ValueOfPair(Reference(term), value->return_type);
+		} else {
+			reads_groups = true;
+			order = Reference(aggregate.Add(*role, OnlyWhere(call.filter, std::move(order))));
+			Split(value);
+		}
 		call.filter = nullptr;
 	} else if (is_single && name == "count" && FitsBitmap(*call.children[0])) {
 		ranked_term = aggregate.Add(LBX_BITMAP, argument());

@@ -4,6 +4,7 @@
 #include "../terms/modes.cpp"
 #include "../terms/numeric_sums.cpp"
 #include "../terms/ordering.cpp"
+#include "../terms/pairs.cpp"
 #include "../terms/private_terms.cpp"
 #include "../terms/splitter.cpp"
 #include "../terms/surrogates.cpp"

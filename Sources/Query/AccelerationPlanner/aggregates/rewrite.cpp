@@ -4,6 +4,7 @@
 #include "calendars.hpp"
 #include "../joins/scan_obstacles.hpp"
 #include "plain_partials.hpp"
+#include "Query/AccelerationBasics/plan/term_paths.hpp"
 #include "Query/AccelerationBasics/terms/splitter.hpp"
 #include "Query/DuckDBScan/named.hpp"
 
@@ -429,11 +430,24 @@ private:
 		        StringUtil::Replace(reason, "the dataset", name)};
 	}
 
+	// A shard's plan was made without its subcolumns. Under a policy the calls carry marks that must stay.
+	void ReadPaths() {
+		if (!scan || !state.IsEnabled("nested path as a column") || HasAnyRowPolicy(context)) {
+			return;
+		}
+		for (auto expressions : {&filters.expressions, &copies.expressions}) {
+			for (auto &expression : *expressions) {
+				read_term_paths(context, *dataset, input_table, expression);
+			}
+		}
+	}
+
 	Obstacle CollectSimplified() {
 		Collect();
 		if (tree.declined) {
 			return tree.declined;
 		}
+		ReadPaths();
 		// Terms are compared, and run, in the form that the optimizer would give them.
 		optimizer.rewriter.VisitOperator(filters);
 		optimizer.rewriter.VisitOperator(copies);

@@ -111,7 +111,7 @@ Bound JoinTree::InlineColumn(const BoundColumnRefExpression &column) {
 	}
 	if (source == table && derived_columns.empty()) {
 		auto id = ScanOf(**path[0]) ? (*path[0])->Cast<LogicalGet>().GetColumnIds()[index] : ColumnIndex(index);
-		if (auto own = id.GetPrimaryIndex(); own < rows->ColumnCount() && !id.HasChildren()) {
+		if (auto own = id.GetPrimaryIndex(); own < rows->ColumnCount() && !id.IsPushdownExtract()) {
 			return make_uniq<BoundColumnRefExpression>(rows->names[own], rows->types[own], ColumnBinding(table, own));
 		}
 		declined = Obstacle::ROW_ID;

@@ -21,6 +21,19 @@ optional_idx ExtractedField(const Expression &expression) {
 	return is_of_struct ? call.bind_info->Cast<StructExtractBindData>().index : optional_idx();
 }
 
+const Expression &WithoutFields(const Expression &expression, vector<idx_t> &fields) {
+	auto field = ExtractedField(expression);
+	if (!field.IsValid()) {
+		return expression;
+	}
+	fields.push_back(field.GetIndex());
+	return WithoutFields(*expression.Cast<BoundFunctionExpression>().children[0], fields);
+}
+
+bool IsElement(const Expression &part) {
+	return part.GetExpressionClass() == ExpressionClass::BOUND_REF && part.Cast<BoundReferenceExpression>().index == 0;
+}
+
 std::optional<Value> LabelOf(const Expression &expression) {
 	auto &type = expression.return_type;
 	if (!EqualsByBytes(type) || type.HasAlias() || (type.id() != LogicalTypeId::VARCHAR && !type.IsIntegral())) {
@@ -52,7 +65,7 @@ std::optional<std::pair<const Expression *, Value>> LabelTestOf(const Expression
 
 // As the binder does it: the function takes the body into its bind data, and the captures follow the list.
 Bound TransformElements(ClientContext &context, Bound list, Bound body, vector<Bound> captures) {
-	if (body->GetExpressionClass() == ExpressionClass::BOUND_REF && body->Cast<BoundReferenceExpression>().index == 0) {
+	if (IsElement(*body)) {
 		return list;
 	}
 	Bound lambda = make_uniq<BoundLambdaExpression>(ExpressionType::LAMBDA, LogicalType::LAMBDA, std::move(body), 1);

@@ -15,6 +15,10 @@ Bound IsPositive(Bound count);
 
 // The number of the field that a call takes from a struct, which is its first argument.
 duckdb::optional_idx ExtractedField(const Expression &expression);
+// The struct or value of which the expression is a field, at any depth. Adds the fields' numbers, the last one first.
+const Expression &WithoutFields(const Expression &expression, vector<idx_t> &fields);
+// In the body of a lambda: whether it is the first parameter.
+bool IsElement(const Expression &part);
 // The value of a text or an integer that is written as a constant. It has the expression's type, and is not NULL.
 std::optional<duckdb::Value> LabelOf(const Expression &expression);
 // Of `value = label`, in either order.
@@ -31,5 +35,9 @@ bool ReadsOnlyOwnRow(duckdb::LogicalOperator &join);
 bool IsCorrelatedColumn(duckdb::LogicalOperator &plan, duckdb::ColumnBinding column);
 // Whether the plan has stages or is one. Their workers may be of a release without subcolumns and path functions.
 bool ReadsShards(RuleContext &context);
+
+// Rules, like those of rules.hpp.
+void PickLabelledEntries(RuleContext &context);
+void OfferPathsToIndexes(RuleContext &context);
 
 } // namespace lbx

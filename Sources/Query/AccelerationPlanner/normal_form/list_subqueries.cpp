@@ -9,9 +9,11 @@
 //   (SELECT sum(g.price) FROM unnest(goods) l(g) WHERE g.pieces > 1)
 //   list_aggregate([CASE WHEN g.pieces > 1 THEN g.price END FOR g IN goods], 'sum')
 //
-// With LIMIT 1 the first match is taken. nested_paths.cpp then reads the lists of labels and fields from the scan.
+// With LIMIT 1 the first match is taken. Where no list has the label twice (unique_labels.hpp), the subquery reads that
+// one entry, whatever else it tests. A LATERAL that gives each row at most once becomes one such expression for each
+// of its columns. nested_paths.cpp then reads the lists of labels and fields from the scan.
 #include "Query/AccelerationBasics/plan/properties.hpp"
-#include "list_calls.hpp"
+#include "unique_labels.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -44,7 +46,7 @@ Bound Choose(Bound condition, Bound value, Value otherwise) {
 
 class ListSubquery {
 public:
-	ListSubquery(ClientContext &context, LogicalDependentJoin &join) : context(context), join(join) {}
+	ListSubquery(RuleContext &rules, LogicalDependentJoin &join) : rules(rules), context(rules.context), join(join) {}
 
 	// Null if the subquery has another form.
 	Bound AsExpression() {
@@ -61,13 +63,52 @@ public:
 		case SubqueryType::SCALAR:
 			return stage == TOTAL ? std::move(value) : Scalar(std::move(value));
 		case SubqueryType::EXISTS:
-			return stage == TOTAL ? nullptr : OrElse(IsPositive(Matches()), Value::BOOLEAN(false));
+			return stage == TOTAL ? nullptr : OrElse(HasMatch(), Value::BOOLEAN(false));
 		default:
 			return stage == ELEMENTS && columns.size() == 1 ? Quantified(std::move(value)) : nullptr;
 		}
 	}
 
+	// Of a LATERAL that neither drops nor repeats an outer row. Otherwise none.
+	vector<Bound> AsColumns() {
+		auto &subquery = *join.children[1];
+		if (!join.conditions.empty() || !join.arbitrary_expressions.empty() || !Read(subquery) || !list ||
+		    !ReadsOnlyOwnRow(join)) {
+			return {};
+		}
+		if (stage != TOTAL && (join.join_type != JoinType::LEFT || (stage != FIRST && !UniqueEntry()))) {
+			return {};
+		}
+		auto columns = ColumnsOfPlan(subquery);
+		for (auto &column : columns) {
+			column = stage == TOTAL ? Inlined(*column) : Scalar(Inlined(*column));
+		}
+		return parts_left < 0 ? vector<Bound>() : std::move(columns);
+	}
+
 private:
+	// The only entry that can pass the conditions.
+	struct Entry {
+		Bound value;
+		// Whether the list has it; and the other conditions, over it.
+		Bound is_present;
+		vector<Bound> conditions;
+		// Those can neither fail nor hold without it.
+		bool are_strict = true;
+
+		Bound Passes() {
+			if (conditions.empty() || !are_strict) {
+				conditions.insert(conditions.begin(), std::move(is_present));
+			}
+			while (!are_strict && conditions.size() > 1) {
+				auto last = std::move(conditions.back());
+				conditions.pop_back();
+				conditions.back() = Choose(std::move(conditions.back()), std::move(last), Value::BOOLEAN(false));
+			}
+			return AllOf(std::move(conditions));
+		}
+	};
+
 	// From the bottom up. Afterwards each column is an expression of the outer row and of `element`.
 	bool Read(LogicalOperator &op) {
 		if (op.children.size() != 1 || !Read(*op.children[0])) {
@@ -107,7 +148,9 @@ private:
 
 	bool ReadTotals(LogicalAggregate &aggregate) {
 		for (idx_t i = 0; i < aggregate.expressions.size(); i++) {
+			auto common = conditions.size();
 			auto total = Total(aggregate.expressions[i]->Cast<BoundAggregateExpression>());
+			conditions.resize(common);
 			if (!total || total->return_type != aggregate.expressions[i]->return_type) {
 				return false;
 			}
@@ -167,13 +210,66 @@ private:
 		                                       : ColumnOf(value) && ColumnOf(value)->binding == element;
 	}
 
+	Bound OverEntry(Bound value, const Expression &entry) const {
+		ReplaceColumns(value, [&](auto &column) { return column.binding == element ? entry.Copy() : nullptr; });
+		return value;
+	}
+
+	// A field of the element against constants.
+	bool IsStrict(Expression &condition) const {
+		auto kind = condition.GetExpressionType();
+		idx_t fields = 0, others = 0;
+		ExpressionIterator::EnumerateChildren(
+			condition, [&](Expression &child) { (IsNullWithoutElement(child) ? fields : others) += !LabelOf(child); });
+		return fields == 1 && others == 0 &&
+		       (kind == ExpressionType::COMPARE_IN ||
+		        (kind >= ExpressionType::COMPARE_EQUAL && kind <= ExpressionType::COMPARE_GREATERTHANOREQUALTO));
+	}
+
+	std::optional<Entry> UniqueEntry() const {
+		for (auto &condition : conditions) {
+			auto test = LabelTestOf(*condition);
+			auto labels = test ? ForEach(test->first->Copy()) : nullptr;
+			if (!test || !IsUniqueLabel(rules, *labels, test->second)) {
+				continue;
+			}
+			auto label = Literal(test->second);
+			Entry entry{EngineCall(context, ENTRY_FUNCTION, Arguments(labels->Copy(), label->Copy(), list->Copy())),
+			            IsPositive(EngineCall(context, MATCHES_FUNCTION, Arguments(labels->Copy(), label->Copy())))};
+			for (auto &other : conditions) {
+				if (other != condition) {
+					entry.conditions.push_back(OverEntry(other->Copy(), *entry.value));
+					entry.are_strict &= IsStrict(*other);
+				}
+			}
+			return entry;
+		}
+		return {};
+	}
+
+	Bound OfEntry(Entry entry, Bound value) const {
+		bool needs_test = !entry.conditions.empty() || !IsNullWithoutElement(*value);
+		Value null(value->return_type);
+		value = OverEntry(std::move(value), *entry.value);
+		return needs_test ? Choose(entry.Passes(), std::move(value), null) : std::move(value);
+	}
+
+	// It is NULL or false without one.
+	Bound HasMatch() const {
+		auto entry = conditions.size() > 1 ? UniqueEntry() : std::nullopt;
+		return entry ? entry->Passes() : IsPositive(Matches());
+	}
+
 	Bound Scalar(Bound value) const {
+		if (auto entry = stage == FIRST && conditions.size() == 1 ? std::nullopt : UniqueEntry()) {
+			return OfEntry(std::move(*entry), std::move(value));
+		}
 		auto arguments = Labels();
 		arguments.push_back(list->Copy());
 		auto entry = EngineCall(context, ENTRY_FUNCTION, std::move(arguments));
 		Value null(value->return_type);
 		bool needs_test = !IsNullWithoutElement(*value);
-		ReplaceColumns(value, [&](auto &column) { return column.binding == element ? entry->Copy() : nullptr; });
+		value = OverEntry(std::move(value), *entry);
 		if (needs_test) {
 			value = Choose(IsPositive(Matches()), std::move(value), null);
 		}
@@ -205,11 +301,30 @@ private:
 			Choose(std::move(has_null), Literal(Value(LogicalType::BOOLEAN)), Value::BOOLEAN(false)));
 	}
 
+	// Adds the conditions under which a call reads an element, and returns what it reads then.
+	Bound ArgumentOf(const BoundAggregateExpression &call) {
+		auto argument = call.children.empty() ? nullptr : Inlined(*call.children[0]);
+		auto own = call.filter ? Arguments(Inlined(*call.filter)) : vector<Bound>();
+		if (argument && argument->GetExpressionClass() == ExpressionClass::BOUND_CASE) {
+			auto &choice = argument->Cast<BoundCaseExpression>();
+			if (Value otherwise; choice.case_checks.size() == 1 && choice.else_expr->IsFoldable() &&
+			                     ExpressionExecutor::TryEvaluateScalar(context, *choice.else_expr, otherwise) &&
+			                     otherwise.IsNull()) {
+				own.push_back(std::move(choice.case_checks[0].when_expr));
+				argument = Bound(std::move(choice.case_checks[0].then_expr));
+			}
+		}
+		std::move(own.begin(), own.end(), std::back_inserter(conditions));
+		return argument;
+	}
+
 	// These functions skip NULLs, and the dialects agree on them wherever they agree on the result's type.
 	Bound Total(const BoundAggregateExpression &call) {
 		static const std::set<string> known{"count", "sum", "avg", "min", "max", "bool_and", "bool_or", "any_value"};
 		auto &name = call.function.name;
-		if (call.IsDistinct() || call.filter || call.order_bys) {
+		auto argument = ArgumentOf(call);
+		auto suits = [](const Bound &condition) { return SuitsLambda(*condition); };
+		if (call.IsDistinct() || call.order_bys || !std::all_of(conditions.begin(), conditions.end(), suits)) {
 			return nullptr;
 		}
 		if (name == "count_star") {
@@ -219,7 +334,9 @@ private:
 			return nullptr;
 		}
 		Value null(call.children[0]->return_type);
-		auto argument = Inlined(*call.children[0]);
+		if (auto entry = name == "min" || name == "max" || name == "any_value" ? UniqueEntry() : std::nullopt) {
+			return OfEntry(std::move(*entry), std::move(argument));
+		}
 		if (!SuitsLambda(*argument) || ((name == "sum" || name == "avg") && !null.type().IsNumeric())) {
 			return nullptr;
 		}
@@ -231,6 +348,7 @@ private:
 		return name == "count" ? OrElse(std::move(total), Value::BIGINT(0)) : std::move(total);
 	}
 
+	RuleContext &rules;
 	ClientContext &context;
 	LogicalDependentJoin &join;
 	// What the operators that were read give: one row, the selected elements, the first of those, or their totals.
@@ -243,10 +361,33 @@ private:
 	int parts_left = 4096;
 };
 
+void InlineListLateral(RuleContext &context, LogicalPlan &plan) {
+	auto values = ListSubquery(context, plan->Cast<LogicalDependentJoin>()).AsColumns();
+	if (values.empty()) {
+		return;
+	}
+	auto before = plan->GetColumnBindings();
+	plan = LogicalPlan(std::move(plan->children[0]));
+	auto columns = ColumnsOfPlan(*plan);
+	std::move(values.begin(), values.end(), std::back_inserter(columns));
+	PutAbove(plan, make_uniq<LogicalProjection>(context.binder.GenerateTableIndex(), std::move(columns)));
+	RenameColumns(*context.root, before, plan->GetColumnBindings(), plan.get());
+	context.Applied();
+}
+
+// A filter takes NULL for false anyway, and the kernels test a bare comparison themselves.
+void FilterByExists(LogicalOperator &filter, ColumnBinding result, const Expression &exists) {
+	for (auto &condition : filter.expressions) {
+		if (ColumnOf(*condition) && ColumnOf(*condition)->binding == result) {
+			condition = exists.Cast<BoundOperatorExpression>().children[0]->Copy();
+		}
+	}
+}
+
 // The binder puts a subquery's join just below the operator that reads it, so that one sees the outer row too.
 void InlineListSubquery(RuleContext &context, LogicalPlan &plan) {
 	auto &join = plan->Cast<LogicalDependentJoin>();
-	auto value = join.is_lateral_join ? nullptr : ListSubquery(context.context, join).AsExpression();
+	auto value = ListSubquery(context, join).AsExpression();
 	if (!value) {
 		return;
 	}
@@ -255,7 +396,13 @@ void InlineListSubquery(RuleContext &context, LogicalPlan &plan) {
 	if (IsCorrelatedColumn(*context.root, result)) {
 		return;
 	}
+	bool is_exists = join.subquery_type == SubqueryType::EXISTS;
 	plan = LogicalPlan(std::move(join.children[0]));
+	EachOperator(*context.root, [&](LogicalOperator &op) {
+		if (is_exists && op.type == Op::LOGICAL_FILTER) {
+			FilterByExists(op, result, *value);
+		}
+	});
 	EachExpression(*context.root, [&](Bound &expression) {
 		ReplaceColumns(expression, [&](auto &column) { return column.binding == result ? value->Copy() : nullptr; });
 	});
@@ -270,7 +417,8 @@ void InlineListSubqueries(RuleContext &context) {
 	}
 	EachPlace(context.root, [&](LogicalPlan &place) {
 		if (place->type == Op::LOGICAL_DEPENDENT_JOIN) {
-			InlineListSubquery(context, place);
+			(place->Cast<LogicalDependentJoin>().is_lateral_join ? InlineListLateral : InlineListSubquery)(context,
+			                                                                                               place);
 		}
 	});
 }

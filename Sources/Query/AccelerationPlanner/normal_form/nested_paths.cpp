@@ -5,8 +5,10 @@
 //   goods[1].name                                                        lbx_element((goods).name, 1)
 //   labels['a']    map_extract(labels, 'a')[1]    labels ->> 'a'         lbx_entry((labels).key, 'a', (labels).value)
 //   list_filter(facts, lambda f: f.label = 'a')[1].n                     lbx_entry((facts).label, 'a', (facts).n)
+//   [f.n FOR f IN facts IF f.label = 'a'][1]                             the same
 //   amounts[list_position(names, 'a')]                                   lbx_entry(names, 'a', amounts)
 //   map_contains(labels, 'a')    list_contains(map_keys(labels), 'a')    lbx_matches((labels).key, 'a') > 0
+#include "Query/AccelerationBasics/plan/term_paths.hpp"
 #include "Query/DuckDBScan/subcolumns.hpp"
 #include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 #include "stored_fields.hpp"
@@ -30,6 +32,7 @@ enum class Spelling {
 	CONTAINS,
 	POSITION,
 	LENGTH,
+	MAP_SIZE,
 	FILTER,
 	TRANSFORM,
 	JSON_TEXT
@@ -45,6 +48,7 @@ Spelling SpellingOf(const Expression &expression) {
 		{Spelling::CONTAINS, {"map_contains", "contains", "list_contains", "array_contains", "list_has", "array_has"}},
 		{Spelling::POSITION, {"list_position", "list_indexof"}},
 		{Spelling::LENGTH, {"len", "length", "array_length"}},
+		{Spelling::MAP_SIZE, {"cardinality"}},
 		{Spelling::FILTER, {"list_filter", "array_filter", "filter"}},
 		{Spelling::TRANSFORM, {"list_transform", "array_transform", "list_apply", "array_apply", "apply"}},
 		{Spelling::JSON_TEXT, {"`->>", "->>", "json_extract_string"}},
@@ -65,47 +69,89 @@ const Expression *BodyOf(const Expression &call) {
 	                                                                                                     : nullptr;
 }
 
-bool IsParameter(const Expression &part) {
-	return part.GetExpressionClass() == ExpressionClass::BOUND_REF && part.Cast<BoundReferenceExpression>().index == 0;
+// The body of a call with this spelling that captures nothing.
+const Expression *PlainBodyOf(Expression &call, Spelling spelling) {
+	return SpellingOf(call) == spelling && ArgumentsOf(call).size() == 1 ? BodyOf(call) : nullptr;
+}
+
+// Of a body that only takes fields from its parameter: those of `value`.
+Bound SameFieldsOf(const Expression &body, Bound value) {
+	auto copy = body.Copy();
+	auto place = &copy;
+	while (!IsElement(**place)) {
+		place = &ArgumentsOf(**place)[0];
+	}
+	*place = std::move(value);
+	return copy;
+}
+
+// A list's elements that pass a condition, and what is computed from each. Both are bodies of lambdas.
+struct SelectedElements {
+	Expression *list;
+	const Expression *condition, *result;
+};
+
+// Of list_filter, of list_transform over that, and of a comprehension. The parser writes the last as both of those
+// around a list_transform that packs the condition and the result into a struct.
+std::optional<SelectedElements> SelectedElementsOf(Expression &call) {
+	auto result = PlainBodyOf(call, Spelling::TRANSFORM);
+	auto &filter = result ? *ArgumentsOf(call)[0] : call;
+	auto condition = PlainBodyOf(filter, Spelling::FILTER);
+	if (!condition) {
+		return {};
+	}
+	auto &list = *ArgumentsOf(filter)[0];
+	auto pack = PlainBodyOf(list, Spelling::TRANSFORM);
+	if (!pack || !result || FunctionName(*pack) != "struct_pack") {
+		return SelectedElements{&list, condition, result};
+	}
+	vector<idx_t> tested, taken;
+	if (!IsElement(WithoutFields(*condition, tested)) || !IsElement(WithoutFields(*result, taken)) ||
+	    tested.size() != 1 || taken.size() != 1) {
+		return {};
+	}
+	auto &parts = pack->Cast<BoundFunctionExpression>().children;
+	return SelectedElements{ArgumentsOf(list)[0].get(), parts[tested[0]].get(), parts[taken[0]].get()};
 }
 
 // Puts the parameter in the place of each of its fields, and notes those. Returns false if the whole is read.
 bool TakeFieldsOfParameter(Bound &body, std::set<idx_t> &fields) {
-	if (auto field = ExtractedField(*body); field.IsValid() && IsParameter(*ArgumentsOf(*body)[0])) {
+	if (auto field = ExtractedField(*body); field.IsValid() && IsElement(*ArgumentsOf(*body)[0])) {
 		fields.insert(field.GetIndex());
 		body = make_uniq<BoundReferenceExpression>(body->return_type, 0);
 		return true;
 	}
-	bool reads_fields = !IsParameter(*body);
+	bool reads_fields = !IsElement(*body);
 	ExpressionIterator::EnumerateChildren(*body,
 	                                      [&](Bound &part) { reads_fields &= TakeFieldsOfParameter(part, fields); });
 	return reads_fields;
 }
 
-// For the expressions of one operator. Each method gives null where it has no better form.
+// Each method gives null where it has no better form.
 class PathRewriter {
 public:
-	PathRewriter(RuleContext &context, StoredFields &stored, LogicalOperator &reader)
-		: context(context), stored(stored), reader(reader) {}
+	explicit PathRewriter(Fields &stored) : context(stored.context), stored(stored) {}
 
 	void Visit(Bound &expression) {
 		ExpressionIterator::EnumerateChildren(*expression, [&](Bound &part) { Visit(part); });
 		if (auto path = FunctionName(*expression).empty() ? nullptr : Rewritten(*expression)) {
-			expression = CastTo(context.context, std::move(path), expression->return_type);
-			context.Applied();
+			expression = CastTo(context, std::move(path), expression->return_type);
+			has_changed = true;
 		}
 	}
+
+	bool has_changed = false;
 
 private:
 	static constexpr idx_t KEY = 0, VALUE = 1;
 
 	bool IsStored(Expression &value, LogicalTypeId type) const {
-		return value.return_type.id() == type && stored.IsStored(reader, value);
+		return value.return_type.id() == type && stored.IsStored(value);
 	}
-	Bound Field(Expression &value, idx_t field) { return stored.Field(reader, value, field); }
+	Bound Field(Expression &value, idx_t field) { return stored.Field(value, field); }
 	template <class... T>
 	Bound Call(const char *name, T... arguments) const {
-		return EngineCall(context.context, name, Arguments(std::move(arguments)...));
+		return EngineCall(context, name, Arguments(std::move(arguments)...));
 	}
 
 	Bound Rewritten(Expression &call) {
@@ -125,11 +171,12 @@ private:
 			return Element(*arguments[0], *arguments.back());
 		case Spelling::CONTAINS: {
 			auto labels = Labels(*arguments[0], *arguments.back());
-			return labels.empty() ? nullptr
-			                      : IsPositive(EngineCall(context.context, MATCHES_FUNCTION, std::move(labels)));
+			return labels.empty() ? nullptr : IsPositive(EngineCall(context, MATCHES_FUNCTION, std::move(labels)));
 		}
 		case Spelling::LENGTH:
 			return arguments.size() == 1 ? Length(*arguments[0]) : nullptr;
+		case Spelling::MAP_SIZE:
+			return IsStored(*arguments[0], LogicalTypeId::MAP) ? Call("len", Field(*arguments[0], KEY)) : nullptr;
 		case Spelling::TRANSFORM:
 			return Narrowed(call);
 		case Spelling::JSON_TEXT:
@@ -153,14 +200,13 @@ private:
 		return Arguments(is_map ? Field(searched, KEY) : searched.Copy(), Literal(*label));
 	}
 
-	// The same for list_filter by a label.
-	vector<Bound> LabelsOfFilter(Expression &call) {
-		auto body = SpellingOf(call) == Spelling::FILTER && ArgumentsOf(call).size() == 1 ? BodyOf(call) : nullptr;
-		auto test = body ? LabelTestOf(*body) : std::nullopt;
-		if (!test || !IsStored(*ArgumentsOf(call)[0], LogicalTypeId::LIST)) {
+	// The same for elements that are selected by a label.
+	vector<Bound> LabelsOf(const std::optional<SelectedElements> &selected) {
+		auto test = selected ? LabelTestOf(*selected->condition) : std::nullopt;
+		if (!test || !IsStored(*selected->list, LogicalTypeId::LIST)) {
 			return {};
 		}
-		auto labels = TransformElements(context.context, ArgumentsOf(call)[0]->Copy(), test->first->Copy());
+		auto labels = TransformElements(context, selected->list->Copy(), test->first->Copy());
 		Visit(labels);
 		return Arguments(std::move(labels), Literal(test->second));
 	}
@@ -201,16 +247,26 @@ private:
 		if (SpellingOf(list) == Spelling::MAP_LIST) {
 			return MapValue(*ArgumentsOf(list)[0], *ArgumentsOf(list).back());
 		}
-		auto labels = LabelsOfFilter(list);
-		return labels.empty() ? nullptr : Entry(labels, ArgumentsOf(list)[0]->Copy());
+		auto selected = SelectedElementsOf(list);
+		vector<idx_t> fields;
+		if (!selected || (selected->result && !IsElement(WithoutFields(*selected->result, fields)))) {
+			return nullptr;
+		}
+		auto labels = LabelsOf(selected);
+		auto entry = labels.empty() ? nullptr : Entry(labels, selected->list->Copy());
+		if (entry && selected->result) {
+			Visit(entry = SameFieldsOf(*selected->result, std::move(entry)));
+		}
+		return entry;
 	}
 
 	Bound Length(Expression &list) {
-		if (auto labels = LabelsOfFilter(list); !labels.empty()) {
-			return EngineCall(context.context, MATCHES_FUNCTION, std::move(labels));
+		auto selected = SpellingOf(list) == Spelling::FILTER ? SelectedElementsOf(list) : std::nullopt;
+		if (auto labels = LabelsOf(selected); !labels.empty()) {
+			return EngineCall(context, MATCHES_FUNCTION, std::move(labels));
 		}
 		bool has_fields = IsStored(list, LogicalTypeId::LIST) && !FieldsOf(list.return_type).empty();
-		return has_fields ? Call("len", stored.FirstLeaf(reader, list)) : nullptr;
+		return has_fields ? Call("len", stored.FirstLeaf(list)) : nullptr;
 	}
 
 	// A lambda that reads one field of each element runs over the list of that field.
@@ -223,7 +279,7 @@ private:
 		}
 		auto list = Field(*arguments[0], *fields.begin());
 		arguments.erase(arguments.begin());
-		auto narrowed = TransformElements(context.context, std::move(list), std::move(body), std::move(arguments));
+		auto narrowed = TransformElements(context, std::move(list), std::move(body), std::move(arguments));
 		Visit(narrowed);
 		return narrowed;
 	}
@@ -248,9 +304,8 @@ private:
 		                                                                       : nullptr;
 	}
 
-	RuleContext &context;
-	StoredFields &stored;
-	LogicalOperator &reader;
+	ClientContext &context;
+	Fields &stored;
 };
 
 // `may_widen`: whoever reads the operator does not mind further columns.
@@ -262,8 +317,12 @@ void RewritePaths(RuleContext &context, StoredFields &stored, LogicalOperator &o
 		             may_widen && (side == 0 || op.type != Op::LOGICAL_DEPENDENT_JOIN));
 	}
 	if (may_widen) {
-		PathRewriter rewriter(context, stored, op);
+		ReaderFields fields(stored, op);
+		PathRewriter rewriter(fields);
 		LogicalOperatorVisitor::EnumerateExpressions(op, [&](Bound *expression) { rewriter.Visit(*expression); });
+		if (rewriter.has_changed) {
+			context.Applied();
+		}
 	}
 }
 
@@ -275,6 +334,19 @@ bool ScansNestedColumn(LogicalOperator &op) {
 	auto &ids = scan.GetColumnIds();
 	return std::any_of(ids.begin(), ids.end(), [&](auto &id) { return scan.GetColumnType(id).IsNested(); });
 }
+
+bool ReadTermPaths(ClientContext &context, const Snapshot &rows, idx_t table, Bound &term) {
+	auto is_nested = [](const Expression &part) { return ColumnOf(part) && part.return_type.IsNested(); };
+	if (rows.sharding || rows.IsOfTable() || !AnyPart(*term, is_nested)) {
+		return false;
+	}
+	SnapshotFields fields(context, rows, table);
+	PathRewriter rewriter(fields);
+	rewriter.Visit(term);
+	return rewriter.has_changed;
+}
+
+const bool are_term_paths_linked = (read_term_paths = ReadTermPaths);
 
 } // namespace
 

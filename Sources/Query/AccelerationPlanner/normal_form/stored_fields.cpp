@@ -86,21 +86,61 @@ idx_t ReadSubcolumn(LogicalGet &scan, idx_t index, idx_t field) {
 
 } // namespace
 
-bool StoredFields::IsStored(LogicalOperator &reader, Expression &value) const {
-	auto column = ColumnOf(value);
-	if (!column) {
-		auto parts = PickedParts(value);
-		auto fits = [&](Bound *part) { return NullsAs(**part, (*part)->return_type) || IsStored(reader, **part); };
-		return !parts.empty() && !value.IsScalar() && std::all_of(parts.begin(), parts.end(), fits);
+bool Fields::IsStored(Expression &value) const {
+	if (auto column = ColumnOf(value)) {
+		return column->depth == 0 && value.return_type.IsNested() && IsStoredColumn(*column);
 	}
-	auto source =
-		column->depth == 0 && value.return_type.IsNested() ? SourceOf(reader, column->binding.table_index) : nullptr;
+	if (FunctionName(value) == "map_entries") {
+		return IsStored(*ArgumentsOf(value)[0]);
+	}
+	auto parts = PickedParts(value);
+	auto fits = [&](Bound *part) { return NullsAs(**part, (*part)->return_type) || IsStored(**part); };
+	return !parts.empty() && !value.IsScalar() && std::all_of(parts.begin(), parts.end(), fits);
+}
+
+Bound Fields::Field(Expression &value, idx_t field) {
+	auto [name, type] = FieldsOf(value.return_type)[field];
+	if (auto nulls = NullsAs(value, type)) {
+		return Literal(*nulls);
+	}
+	if (auto column = ColumnOf(value)) {
+		return make_uniq<BoundColumnRefExpression>(value.HasAlias() ? value.GetAlias() + "." + name : name, type,
+		                                           FieldOfColumn(column->binding, field));
+	}
+	auto &function = FunctionName(value);
+	if (function == "map_entries") {
+		return Field(*ArgumentsOf(value)[0], field);
+	}
+	auto copy = value.Copy();
+	for (auto part : PickedParts(*copy)) {
+		*part = Field(**part, field);
+	}
+	copy->return_type = type;
+	copy->ClearAlias();
+	return function.empty() ? std::move(copy) : EngineCall(context, function, std::move(ArgumentsOf(*copy)));
+}
+
+Bound Fields::FirstLeaf(Expression &list) {
+	return FieldsOf(list.return_type).empty() ? list.Copy() : FirstLeaf(*Field(list, 0));
+}
+
+bool SnapshotFields::IsStoredColumn(const BoundColumnRefExpression &column) const {
+	return column.binding.table_index == table &&
+	       (rows.Subcolumn(column.binding.column_index, 0).IsValid() || FieldsOf(column.return_type).empty());
+}
+
+ColumnBinding SnapshotFields::FieldOfColumn(ColumnBinding column, idx_t field) {
+	return {table, rows.Subcolumn(column.column_index, field).GetIndex()};
+}
+
+bool ReaderFields::IsStoredColumn(const BoundColumnRefExpression &column) const {
+	auto source = SourceOf(reader, column.binding.table_index);
 	if (!source) {
 		return false;
 	}
 	auto is_stored_in = [&](LogicalOperator &op) {
-		auto &own = *op.expressions[column->binding.column_index];
-		return own.return_type == value.return_type && IsStored(op, own);
+		auto &own = *op.expressions[column.binding.column_index];
+		return own.return_type == column.return_type && ReaderFields(plan, op).IsStored(own);
 	};
 	if (IsUnionAll(*source)) {
 		auto is_stored_branch = [&](auto &branch) {
@@ -111,31 +151,15 @@ bool StoredFields::IsStored(LogicalOperator &reader, Expression &value) const {
 	if (source->type == Op::LOGICAL_PROJECTION || source->type == Op::LOGICAL_UNNEST) {
 		return is_stored_in(*source);
 	}
-	return ScanOf(*source) && HasSubcolumns(source->Cast<LogicalGet>(), *column);
+	return ScanOf(*source) && HasSubcolumns(source->Cast<LogicalGet>(), column);
 }
 
-Bound StoredFields::Field(LogicalOperator &reader, Expression &value, idx_t field) {
-	auto [name, type] = FieldsOf(value.return_type)[field];
-	if (auto nulls = NullsAs(value, type)) {
-		return Literal(*nulls);
+ColumnBinding ReaderFields::FieldOfColumn(ColumnBinding column, idx_t field) {
+	auto [known, is_new] = plan.added.try_emplace({column.table_index, column.column_index, field});
+	if (is_new) {
+		known->second = plan.AddField(*SourceOf(reader, column.table_index), column.column_index, field);
 	}
-	if (auto column = ColumnOf(value)) {
-		auto [table, index] = column->binding;
-		auto [known, is_new] = added.try_emplace({table, index, field});
-		if (is_new) {
-			known->second = AddField(*SourceOf(reader, table), index, field);
-		}
-		return make_uniq<BoundColumnRefExpression>(value.HasAlias() ? value.GetAlias() + "." + name : name, type,
-		                                           known->second);
-	}
-	auto copy = value.Copy();
-	for (auto part : PickedParts(*copy)) {
-		*part = Field(reader, **part, field);
-	}
-	copy->return_type = type;
-	copy->ClearAlias();
-	auto &function = FunctionName(value);
-	return function.empty() ? std::move(copy) : EngineCall(context.context, function, std::move(ArgumentsOf(*copy)));
+	return known->second;
 }
 
 ColumnBinding StoredFields::AddField(LogicalOperator &source, idx_t index, idx_t field) {
@@ -150,15 +174,11 @@ ColumnBinding StoredFields::AddField(LogicalOperator &source, idx_t index, idx_t
 		return {table, source.Cast<LogicalSetOperation>().column_count++};
 	}
 	ColumnBinding column(table, source.expressions.size());
-	source.expressions.push_back(Field(source, *source.expressions[index], field));
+	source.expressions.push_back(ReaderFields(*this, source).Field(*source.expressions[index], field));
 	if (source.type == Op::LOGICAL_UNNEST) {
 		written.emplace(column, written.count({table, index}) ? written[{table, index}] : index);
 	}
 	return column;
-}
-
-Bound StoredFields::FirstLeaf(LogicalOperator &reader, Expression &list) {
-	return FieldsOf(list.return_type).empty() ? list.Copy() : FirstLeaf(reader, *Field(reader, list, 0));
 }
 
 // The longest list decides the number of rows, so one column stays of each list that was written.

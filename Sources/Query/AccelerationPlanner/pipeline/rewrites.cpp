@@ -1,5 +1,6 @@
 #include "rewrites.hpp"
 #include "../joins/index_joins.hpp"
+#include "../normal_form/list_calls.hpp"
 #include "../rows/rows.hpp"
 #include "../stored/stored.hpp"
 #include "Query/AccelerationRuntime/small_results/small_results.hpp"
@@ -79,6 +80,8 @@ constexpr Rewrite REWRITES[] = {
      "A subquery over `unnest` of the row's own list is computed from that list, without a join."},
 	{Phase::WRITTEN, RULE, "UNNEST without a join", UnnestWithoutJoins, MOVES,
      "`unnest` of the row's own list in `FROM` repeats the row, after the filters on that row."},
+	{Phase::WRITTEN, RULE, "labelled entry as a path", PickLabelledEntries, MOVES,
+     "An `unnest` that is filtered by one label becomes a path, if no list of the dataset has that label twice."},
 	{Phase::WRITTEN, RULE, "no inner sort", DropInnerSorts, KEEPS,
      "An `ORDER BY` whose order nothing can observe is dropped."},
 	{Phase::WRITTEN, FAST_PATH, "stored subquery", PlanStoredSubqueries, MOVES,
@@ -171,6 +174,8 @@ constexpr Rewrite REWRITES[] = {
 
 	{Phase::OPTIMIZED, FAST_PATH, "join built on its smaller side", ChooseJoinSides, KEEPS,
      "A hash join holds the input that has fewer rows."},
+	{Phase::OPTIMIZED, FAST_PATH, "index on a path", OfferPathsToIndexes, KEEPS,
+     "A scan that picks values of a map's key, or of a list's entry, may find its rows through an automatic index."},
 
 	{Phase::FINAL, FAST_PATH, "small operators", PlanSmallOperators, KEEPS,
      "The few rows of partials are merged and sorted without DuckDB's start-up costs."},

@@ -1,3 +1,4 @@
+#include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 #include "operators.hpp"
 
 #include "duckdb/planner/filter/conjunction_filter.hpp"
@@ -52,6 +53,7 @@ static FoundRows FindRowsByIndex(ClientContext &context, const ScanBindData &sca
 	}
 	auto dataset = scan.facts ? Snapshot::WithFacts(rows, scan.facts) : rows;
 	EpochAggregate selection(dataset, ExpressionSettings::Of(context));
+	selection.is_untrusted = state->is_untrusted_stage || (HasAnyRowPolicy(context) && !HasTrustedSQL(context));
 	for (auto &condition : conditions) {
 		// An aggregate's selection is of all times, and is found by its other filters.
 		lbx_time_range range;

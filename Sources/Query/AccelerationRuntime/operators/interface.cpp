@@ -1,6 +1,8 @@
 // The C interface of lbx_acceleration.h.
 #include "SQL/DuckDBPostgres/dialect.hpp"
 #include "Query/AccelerationBasics/lookups/outer_classes.hpp"
+#include "Query/AccelerationBasics/terms/pairs.hpp"
+#include "nested_terms.hpp"
 #include "operators.hpp"
 #include "../stages/stages.hpp"
 #include "step_runner.hpp"
@@ -28,6 +30,9 @@ char *lbx_acceleration_install(duckdb_connection connection) {
 		auto scalars = ListPathFunctions();
 		scalars.insert(scalars.end(),
 		               {FilterMarkerFunction(), FinishCatalogFunction(), SortPrefixFunction(), ClassCatalogFunction()});
+		for (auto &function : PairFunctions()) {
+			scalars.push_back(std::move(function));
+		}
 		for (auto &function : scalars) {
 			CreateScalarFunctionInfo info(std::move(function));
 			info.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
@@ -177,6 +182,7 @@ char *lbx_aggregate_define(duckdb_connection connection, const lbx_snapshot *dat
 	return WithSettings(connection, definition->settings, [&](ClientContext &context) {
 		auto aggregate =
 			make_shared_ptr<EpochAggregate>(dataset->snapshot, ExpressionSettings::Parse(definition->settings));
+		StoredTerms terms;
 		for (idx_t i = 0; i < definition->term_count; i++) {
 			auto bytes = Blob::FromBase64(string_t(definition->terms[i]));
 			MemoryStream stream(data_ptr_cast(bytes.data()), bytes.size());
@@ -188,9 +194,10 @@ char *lbx_aggregate_define(duckdb_connection connection, const lbx_snapshot *dat
 				aggregate->time_term = aggregate->Add(LBX_COLUMN, expression->Copy());
 				aggregate->AddBucket(std::move(expression), definition->bucket);
 			} else {
-				aggregate->Add(role, std::move(expression));
+				terms.emplace_back(role, std::move(expression));
 			}
 		}
+		AddStoredTerms(context, *aggregate, std::move(terms));
 		aggregate->Finish();
 		*result = new lbx_aggregate{std::move(aggregate)};
 	});

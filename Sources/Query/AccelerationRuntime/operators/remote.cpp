@@ -6,9 +6,10 @@
 // finished here, so the plan above gets what the kernels give on one server. For a top-N by a count they send their
 // best groups first, and all groups only if those prove nothing.
 //
-// Terms keep their signatures and their order, so all holders have the columns that the plan above expects.
+// Terms keep their order, so all holders have the columns that the plan above expects.
 #include "sent_dimensions.hpp"
 #include "../stages/stages.hpp"
+#include "nested_terms.hpp"
 #include "operators.hpp"
 
 #include "duckdb/storage/buffer_manager.hpp"
@@ -243,6 +244,8 @@ shared_ptr<EpochAggregate> ReadAggregate(ClientContext &context, MemoryStream &s
 		aggregate->time_column = ColumnOf(*aggregate->terms[aggregate->time_term].expression)->binding.column_index;
 	}
 	aggregate->is_sent = true;
+	aggregate->is_untrusted = state && state->is_untrusted_stage;
+	ReadPathsOfSentTerms(context, *aggregate);
 	aggregate->Finish();
 	aggregate->kernel = KernelPlan::Of(context, *aggregate);
 	if (aggregate->NeedsKernel() && !aggregate->kernel) {

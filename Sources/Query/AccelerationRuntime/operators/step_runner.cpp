@@ -177,9 +177,13 @@ shared_ptr<Partial> StepRunner::Run(const Step &step, idx_t groups_max) {
 		}
 		auto start = source->GroupStart(group);
 		auto end = MinValue<idx_t>(step.first_row + step.rows - start, source->Group(group).rows);
-		ScanGroup(group, MaxValue(step.first_row, start) - start, end, totals);
-		if (totals.grouping.Count() > groups_max) {
-			return nullptr;
+		// Most estimates of rollups end with too many groups, long before the row group does.
+		auto piece = groups_max < end ? AlignValue<idx_t, STANDARD_VECTOR_SIZE>(groups_max + 1) * 2 : end;
+		for (auto begin = MaxValue(step.first_row, start) - start; begin < end; begin += piece) {
+			ScanGroup(group, begin, MinValue(begin + piece, end), totals);
+			if (totals.grouping.Count() > groups_max) {
+				return nullptr;
+			}
 		}
 	}
 	return totals.Finish();

@@ -5,6 +5,7 @@
 #include "../operators/interface.cpp"
 #include "../operators/latest_rows.cpp"
 #include "../operators/measures.cpp"
+#include "../operators/nested_terms.cpp"
 #include "../operators/remote.cpp"
 #include "../operators/run_stage.cpp"
 #include "../operators/sent_dimensions.cpp"

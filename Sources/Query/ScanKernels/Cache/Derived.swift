@@ -98,6 +98,7 @@ struct ColumnCache: Sendable {
         index.keep(epochs: epochs)
         bounds.keep(epochs: epochs)
         values.byRow.keep(epochs: epochs)
+        values.chunks.keep(epochs: epochs)
         if epochs.isEmpty { values.evict() }
         // A dictionary cannot forget values, so it starts again once most of its row groups have retired.
         if internedGroups > 2 * ids.groups.count { evict(.ids) }

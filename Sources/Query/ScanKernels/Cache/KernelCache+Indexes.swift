@@ -17,6 +17,7 @@ extension KernelCache {
             else { continue }
             (scan.selection, scan.rowsRead, scan.isSelected) = (selection.rows, selection.rowsRead, true)
         }
+        preparePaths(request)
         var due = [[Int]](repeating: [], count: scans.count)
         let rows = scans.reduce(0) { $0 + $1.rows }
         var allowance = request.host.isWarmUp ? Int.max : max(KernelLimits.indexBuildRows, rows / 8)

@@ -14,6 +14,9 @@ struct KeptValues: Sendable {
     var first: Int64?
     weak var source: ValueDictionary?
     var byRow: Derived<Storage<UInt16>> = Derived()
+    /// Of a path that is filtered by; and what a row of those took last.
+    var chunks: Derived<PathChunk> = Derived()
+    var chunkBytesPerRow: Double = 2
     var benefit: Benefit = Benefit()
     /// How many runs have asked for it, and the last of them.
     var runs: Int = 0
@@ -21,10 +24,12 @@ struct KeptValues: Sendable {
     /// Its codes do not fit a memo by row.
     var hasManyValues: Bool = false
 
-    var bytes: Int { dictionaryBytes + (byId?.bytes ?? 0) + byRow.bytes }
+    var bytes: Int { dictionaryBytes + (byId?.bytes ?? 0) + byRow.bytes + chunks.bytes }
 
     mutating func evict() {
-        self = KeptValues(benefit: benefit, runs: runs, lastRun: lastRun, hasManyValues: hasManyValues)
+        self = KeptValues(
+            chunkBytesPerRow: chunkBytesPerRow, benefit: benefit, runs: runs, lastRun: lastRun,
+            hasManyValues: hasManyValues)
     }
 
     mutating func dictionary(of kind: ValueKind) -> ValueDictionary {
@@ -107,6 +112,38 @@ extension KernelCache {
         return (scans.map { kept.byRow.groups[$0.group] }, dictionary)
     }
 
+    /// Gives the scans that are to be filtered their kept paths, and tells them which others to keep.
+    func preparePaths(_ request: Request) {
+        for (index, column) in request.columns.enumerated() where column.path != nil {
+            let scans = request.scans.filter { !$0.group.isOpen }
+            let (groups, rows) = (scans.map { ($0.group, $0.rows) }, scans.reduce(0) { $0 + $1.rows })
+            let (kept, isDue) = state.withLock { state -> (Derived<PathChunk>, Bool) in
+                let own = state.noteUse(ofValues: column.signature, rows: rows)
+                state[column].name = column.name
+                let missing = groups.reduce(0) { $0 + (own.chunks.groups[$1.0] == nil ? $1.1 : 0) }
+                let bytes = Int(Double(missing) * own.chunkBytesPerRow)
+                let isHot = own.runs >= KernelLimits.hotExpressionRuns
+                return (own.chunks, isHot && state.admits(bytes, ofValues: column.signature))
+            }
+            for scan in scans {
+                if let own = kept.groups[scan.group] {
+                    (scan.paths[index], scan.chunks[index]) = (own, own.chunk)
+                } else if isDue {
+                    scan.duePaths.append(index)
+                }
+            }
+        }
+    }
+
+    func add(_ chunk: PathChunk, of column: Column, _ scan: Scan) {
+        let (group, bytesPerRow) = (scan.group, Double(chunk.bytes) / Double(scan.rows))
+        let isTypical = scan.rows >= KernelLimits.blockRows
+        state.withLock { state in
+            state[column].values.chunks.add(chunk, for: group)
+            if isTypical { state[column].values.chunkBytesPerRow = bytesPerRow }
+        }
+    }
+
     /// After a run: counts the values that it has added.
     func noteValues(of expression: HostExpression, in dictionary: ValueDictionary) {
         guard let signature = expression.signature else { return }
@@ -116,7 +153,7 @@ extension KernelCache {
             own.dictionaryBytes = max(own.dictionaryBytes, size.bytes)
             if own.byId == nil, size.count + Int(VirtualColumn.firstCode) > UInt16.max {
                 own.hasManyValues = true
-                own.evict()
+                (own.dictionary, own.dictionaryBytes, own.byRow) = (nil, 0, Derived())
             }
             state.columns[signature]?.values = own
             state.trim()

@@ -7,6 +7,8 @@ struct Column {
     let name: String
     /// Estimated, in the whole dataset.
     let distinct: Int
+    /// Of a path into a nested column: the expression that has the same signature, and gives its values.
+    var path: Int?
 }
 
 /// A value for each row. Where a condition fails it is NULL, or zero.
@@ -100,17 +102,21 @@ struct Request {
 
     init(_ native: lbx_kernel_request) {
         host = unsafe Host(native.host)
-        let columns = unsafe Buffer<lbx_kernel_column>(native.columns, count: native.column_count).map {
-            unsafe Column(
-                kind: ValueKind($0.kind), signature: String(cString: $0.signature), name: String(cString: $0.name),
-                distinct: Int(clamping: $0.distinct))
+        let expressions = unsafe (0..<native.expression_count).map { unsafe HostExpression(native.expressions[$0]) }
+        let columns = unsafe Buffer<lbx_kernel_column>(native.columns, count: native.column_count).map { own in
+            let signature: String = unsafe String(cString: own.signature)
+            return unsafe Column(
+                kind: ValueKind(own.kind), signature: signature, name: String(cString: own.name),
+                distinct: Int(clamping: own.distinct), path: expressions.firstIndex { $0.signature == signature })
         }
         self.columns = columns
         let texts = UnpackedTexts()
         scans = unsafe (0..<native.scan_count).map { unsafe Scan(native.scans[$0], index: $0, columns, texts) }
         let all = unsafe (0..<native.filter_count).map { unsafe Filter(native.filters[$0], columns) }
-        let expressions = unsafe (0..<native.expression_count).map { unsafe HostExpression(native.expressions[$0]) }
-        (self.expressions, filters) = (expressions, all.filter { !$0.isExpression })
+        let own = all.filter { !$0.isExpression }
+        self.expressions = expressions
+        // A path is computed for the rows that the other filters leave.
+        filters = own.filter { $0.paths(among: columns).isEmpty } + own.filter { !$0.paths(among: columns).isEmpty }
         expressionFilters = all.filter { $0.isExpression && !expressions[$0.source].isTransient }
         transientFilters = all.filter { $0.isExpression && expressions[$0.source].isTransient }
         order = unsafe native.order.is_set ? native.order : nil

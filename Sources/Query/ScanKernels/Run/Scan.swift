@@ -17,7 +17,11 @@ final class Scan {
     let step: Int
     let range: (low: Int64, high: Int64)?
     /// By the request's columns, as are `indexes` and `ids`.
-    let chunks: [Chunk]
+    var chunks: [Chunk]
+    /// The paths whose chunks have all rows.
+    var paths: [Int: PathChunk] = [:]
+    /// The paths that are worth computing for all rows, and keeping.
+    var duePaths: [Int] = []
     var indexes: [Int: RowIndex] = [:]
     var ids: [GroupIds?]
 

@@ -26,6 +26,15 @@ struct Filter {
 
     var isExpression: Bool { if case .expression = test { true } else { false } }
 
+    /// The columns that it reads and that are paths.
+    func paths(among columns: [Column]) -> [Int] {
+        switch test {
+        case .any(let parts), .all(let parts): parts.flatMap { $0.paths(among: columns) }
+        case .expression: []
+        default: columns[source].path == nil ? [] : [source]
+        }
+    }
+
     /// The hashes of the values that alone can pass, by which an index finds their rows.
     var hashes: [UInt64]? {
         guard !isNegated else { return nil }

@@ -6,14 +6,18 @@ struct Selector {
     let cache: KernelCache
     /// For each filter, the hashes by which an index finds its rows.
     private let hashes: [[UInt64]?]
+    /// For each filter, its columns that are paths.
+    private let paths: [[Int]]
 
     init(_ request: Request, cache: KernelCache) {
         (self.request, self.cache, hashes) = (request, cache, request.filters.map(\.hashes))
+        paths = request.filters.map { Array(Set($0.paths(among: request.columns))) }
     }
 
     func buildIndexes(_ columns: [Int], of scan: Scan, _ worker: Worker) throws(KernelError) {
         for column in columns {
             try worker.enter(scan)
+            if request.columns[column].path != nil { try computeWholePath(column, of: scan, worker) }
             let index = RowIndex(scan.chunks[column], of: request.columns[column], rows: scan.rows, worker: worker)
             scan.indexes[column] = index
             cache.add(index, of: request.columns[column], scan.group)
@@ -25,7 +29,11 @@ struct Selector {
         guard var rows = candidates(scan, worker) else { return nil }
         scan.rowsRead = rows.count
         try worker.enter(scan, rows: rows.count)
-        for filter in request.filters { rows = try filter.apply(to: rows, scan, worker) }
+        for (index, filter) in request.filters.enumerated() where rows.count > 0 {
+            let computed = try computePaths(of: index, for: Selection(copying: rows), of: scan, worker)
+            defer { extendLifetime(computed) }
+            rows = try filter.apply(to: rows, scan, worker)
+        }
         return rows
     }
 
@@ -40,11 +48,38 @@ struct Selector {
         bits.setAll(bits: scan.rows)
         var remaining = scan.rows
         for (index, filter) in request.filters.enumerated() where remaining > 0 {
+            let computed = try computePaths(of: index, for: Selection(copying: bits, rows: scan.rows), of: scan, worker)
+            defer { extendLifetime(computed) }
             try filter.apply(to: bits, scan, worker)
             let before = exchange(&remaining, with: bits.bitCount())
             if hashes[index] != nil { scan.filtered.append((filter.source, before, remaining)) }
         }
         scan.selection = Selection(copying: bits, rows: scan.rows)
+    }
+
+    /// Gives the scan a filter's paths for at least these rows. The result owns the chunks that serve only those.
+    private func computePaths(of filter: Int, for rows: @autoclosure () -> Selection, of scan: Scan, _ worker: Worker)
+        throws(KernelError) -> [PathChunk]
+    {
+        var partial: [PathChunk] = []
+        for column in paths[filter] where scan.paths[column] == nil {
+            let rows = rows()
+            if scan.duePaths.contains(column), rows.count * KernelLimits.pathBuildRatio >= scan.rows {
+                try computeWholePath(column, of: scan, worker)
+            } else {
+                let own = try PathChunk(request.columns[column], for: rows, of: scan, worker)
+                scan.chunks[column] = own.chunk
+                partial.append(own)
+            }
+        }
+        return partial
+    }
+
+    private func computeWholePath(_ column: Int, of scan: Scan, _ worker: Worker) throws(KernelError) {
+        guard scan.paths[column] == nil else { return }
+        let own = try PathChunk(request.columns[column], for: Selection(all: scan.rows), of: scan, worker)
+        (scan.paths[column], scan.chunks[column]) = (own, own.chunk)
+        if scan.duePaths.contains(column) { cache.add(own, of: request.columns[column], scan) }
     }
 
     /// Those of some rows that pass more filters.
