@@ -1,6 +1,8 @@
 #include "stored_fields.hpp"
 #include "Query/DuckDBScan/subcolumns.hpp"
 
+#include "duckdb/function/function_binder.hpp"
+
 namespace lbx {
 using namespace duckdb;
 
@@ -86,6 +88,15 @@ idx_t ReadSubcolumn(LogicalGet &scan, idx_t index, idx_t field) {
 
 } // namespace
 
+Bound Fields::Call(const string &name, vector<Bound> arguments) const {
+	for (auto &function : ListPathFunctions()) {
+		if (function.name == name) {
+			return FunctionBinder(context).BindScalarFunction(std::move(function), std::move(arguments));
+		}
+	}
+	return EngineCall(context, name, std::move(arguments));
+}
+
 bool Fields::IsStored(Expression &value) const {
 	if (auto column = ColumnOf(value)) {
 		return column->depth == 0 && value.return_type.IsNested() && IsStoredColumn(*column);
@@ -117,7 +128,7 @@ Bound Fields::Field(Expression &value, idx_t field) {
 	}
 	copy->return_type = type;
 	copy->ClearAlias();
-	return function.empty() ? std::move(copy) : EngineCall(context, function, std::move(ArgumentsOf(*copy)));
+	return function.empty() ? std::move(copy) : Call(function, std::move(ArgumentsOf(*copy)));
 }
 
 Bound Fields::FirstLeaf(Expression &list) {
@@ -138,20 +149,29 @@ bool ReaderFields::IsStoredColumn(const BoundColumnRefExpression &column) const 
 	if (!source) {
 		return false;
 	}
+	// Each level of a view may name the column below it several times.
+	if (auto known = plan.is_stored.find(column.binding); known != plan.is_stored.end()) {
+		return known->second;
+	}
+	bool is_stored = IsStoredIn(*source, column);
+	return plan.is_stored[column.binding] = is_stored;
+}
+
+bool ReaderFields::IsStoredIn(LogicalOperator &source, const BoundColumnRefExpression &column) const {
 	auto is_stored_in = [&](LogicalOperator &op) {
 		auto &own = *op.expressions[column.binding.column_index];
 		return own.return_type == column.return_type && ReaderFields(plan, op).IsStored(own);
 	};
-	if (IsUnionAll(*source)) {
+	if (IsUnionAll(source)) {
 		auto is_stored_branch = [&](auto &branch) {
 			return branch->type == Op::LOGICAL_PROJECTION && is_stored_in(*branch);
 		};
-		return std::all_of(source->children.begin(), source->children.end(), is_stored_branch);
+		return std::all_of(source.children.begin(), source.children.end(), is_stored_branch);
 	}
-	if (source->type == Op::LOGICAL_PROJECTION || source->type == Op::LOGICAL_UNNEST) {
-		return is_stored_in(*source);
+	if (source.type == Op::LOGICAL_PROJECTION || source.type == Op::LOGICAL_UNNEST) {
+		return is_stored_in(source);
 	}
-	return ScanOf(*source) && HasSubcolumns(source->Cast<LogicalGet>(), column);
+	return ScanOf(source) && HasSubcolumns(source.Cast<LogicalGet>(), column);
 }
 
 ColumnBinding ReaderFields::FieldOfColumn(ColumnBinding column, idx_t field) {

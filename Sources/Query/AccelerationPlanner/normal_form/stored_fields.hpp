@@ -22,6 +22,9 @@ public:
 	// Of such a list: one of the same lengths that has no fields.
 	Bound FirstLeaf(Expression &list);
 
+	// As EngineCall. The instance that runs a worker's stages has no path functions in its catalog.
+	Bound Call(const string &name, vector<Bound> arguments) const;
+
 	ClientContext &context;
 
 private:
@@ -62,6 +65,7 @@ private:
 	std::map<std::tuple<idx_t, idx_t, idx_t>, duckdb::ColumnBinding> added;
 	// For a column that was added to an UNNEST: the one that was written, whose lengths it has.
 	duckdb::column_binding_map_t<idx_t> written;
+	duckdb::column_binding_map_t<bool> is_stored;
 };
 
 // For the expressions of one operator.
@@ -73,6 +77,7 @@ public:
 private:
 	bool IsStoredColumn(const BoundColumnRefExpression &column) const override;
 	duckdb::ColumnBinding FieldOfColumn(duckdb::ColumnBinding column, idx_t field) override;
+	bool IsStoredIn(duckdb::LogicalOperator &source, const BoundColumnRefExpression &column) const;
 
 	StoredFields &plan;
 	duckdb::LogicalOperator &reader;

@@ -168,10 +168,18 @@ struct LabelProof {
 		if (!source || --steps_left < 0) {
 			return false;
 		}
+		auto is_unique_in = [&](const LogicalPlan &rows) {
+			auto own = std::move(ColumnsOfPlan(*rows)[column.column_index]);
+			return Of(*own, fields);
+		};
 		if (IsUnionAll(*source)) {
-			return std::all_of(source->children.begin(), source->children.end(), [&](auto &branch) {
-				auto own = std::move(ColumnsOfPlan(*branch)[column.column_index]);
-				return Of(*own, fields);
+			return std::all_of(source->children.begin(), source->children.end(), is_unique_in);
+		}
+		if (source->type == LogicalOperatorType::LOGICAL_CTE_REF) {
+			return AnyOperator(*context.root, [&](LogicalOperator &op) {
+				return op.type == LogicalOperatorType::LOGICAL_MATERIALIZED_CTE &&
+				       op.Cast<LogicalCTE>().table_index == source->Cast<LogicalCTERef>().cte_index &&
+				       is_unique_in(op.children[0]);
 			});
 		}
 		if (source->type == LogicalOperatorType::LOGICAL_PROJECTION) {

@@ -47,7 +47,8 @@ static FoundRows FindRows(ClientContext &context, const shared_ptr<Snapshot> &ro
 	}
 	auto dataset = facts ? Snapshot::WithFacts(rows, facts) : rows;
 	EpochAggregate selection(dataset, ExpressionSettings::Of(context));
-	selection.is_untrusted = state->is_untrusted_stage || (HasAnyRowPolicy(context) && !HasTrustedSQL(context));
+	selection.is_untrusted =
+		FactsState::Of(context)->is_untrusted_stage || (HasAnyRowPolicy(context) && !HasTrustedSQL(context));
 	for (auto &condition : conditions) {
 		// An aggregate's selection is of all times, and is found by its other filters.
 		lbx_time_range range;
