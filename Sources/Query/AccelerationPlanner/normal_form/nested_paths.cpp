@@ -151,7 +151,7 @@ private:
 	Bound Field(Expression &value, idx_t field) { return stored.Field(value, field); }
 	template <class... T>
 	Bound Call(const char *name, T... arguments) const {
-		return EngineCall(context, name, Arguments(std::move(arguments)...));
+		return stored.Call(name, Arguments(std::move(arguments)...));
 	}
 
 	Bound Rewritten(Expression &call) {
@@ -171,7 +171,7 @@ private:
 			return Element(*arguments[0], *arguments.back());
 		case Spelling::CONTAINS: {
 			auto labels = Labels(*arguments[0], *arguments.back());
-			return labels.empty() ? nullptr : IsPositive(EngineCall(context, MATCHES_FUNCTION, std::move(labels)));
+			return labels.empty() ? nullptr : IsPositive(stored.Call(MATCHES_FUNCTION, std::move(labels)));
 		}
 		case Spelling::LENGTH:
 			return arguments.size() == 1 ? Length(*arguments[0]) : nullptr;
@@ -263,7 +263,7 @@ private:
 	Bound Length(Expression &list) {
 		auto selected = SpellingOf(list) == Spelling::FILTER ? SelectedElementsOf(list) : std::nullopt;
 		if (auto labels = LabelsOf(selected); !labels.empty()) {
-			return EngineCall(context, MATCHES_FUNCTION, std::move(labels));
+			return stored.Call(MATCHES_FUNCTION, std::move(labels));
 		}
 		bool has_fields = IsStored(list, LogicalTypeId::LIST) && !FieldsOf(list.return_type).empty();
 		return has_fields ? Call("len", stored.FirstLeaf(list)) : nullptr;

@@ -24,6 +24,28 @@ bool PicksValuesOfPath(const Expression &condition) {
 	return (kind == ExpressionType::COMPARE_EQUAL || kind == ExpressionType::COMPARE_IN) && paths == 1 && others == 0;
 }
 
+// DuckDB has written a short IN list as alternatives. Null for any other condition.
+Bound AlternativesAsList(const Expression &condition) {
+	if (condition.GetExpressionType() != ExpressionType::CONJUNCTION_OR) {
+		return nullptr;
+	}
+	auto list = make_uniq<BoundOperatorExpression>(ExpressionType::COMPARE_IN, LogicalType::BOOLEAN);
+	for (auto &alternative : condition.Cast<BoundConjunctionExpression>().children) {
+		if (alternative->GetExpressionType() != ExpressionType::COMPARE_EQUAL) {
+			return nullptr;
+		}
+		auto &sides = alternative->Cast<BoundComparisonExpression>();
+		if (list->children.empty()) {
+			list->children.push_back(sides.left->Copy());
+		}
+		if (!sides.left->Equals(*list->children[0])) {
+			return nullptr;
+		}
+		list->children.push_back(sides.right->Copy());
+	}
+	return std::move(list);
+}
+
 void AttachToScan(RuleContext &context, LogicalGet &scan, Bound condition) {
 	column_t last = 0;
 	ReplaceColumns(condition, [&](auto &column) -> Bound {
@@ -48,8 +70,9 @@ void OfferPathsToIndexes(RuleContext &context) {
 			return;
 		}
 		for (auto &condition : op.expressions) {
-			if (PicksValuesOfPath(*condition)) {
-				AttachToScan(context, op.children[0]->Cast<LogicalGet>(), condition->Copy());
+			auto list = AlternativesAsList(*condition);
+			if (auto &own = list ? list : condition; PicksValuesOfPath(*own)) {
+				AttachToScan(context, op.children[0]->Cast<LogicalGet>(), own->Copy());
 			}
 		}
 	});

@@ -1,6 +1,8 @@
 #include "stored_fields.hpp"
 #include "Query/DuckDBScan/subcolumns.hpp"
 
+#include "duckdb/function/function_binder.hpp"
+
 namespace lbx {
 using namespace duckdb;
 
@@ -86,6 +88,15 @@ idx_t ReadSubcolumn(LogicalGet &scan, idx_t index, idx_t field) {
 
 } // namespace
 
+Bound Fields::Call(const string &name, vector<Bound> arguments) const {
+	for (auto &function : ListPathFunctions()) {
+		if (function.name == name) {
+			return FunctionBinder(context).BindScalarFunction(std::move(function), std::move(arguments));
+		}
+	}
+	return EngineCall(context, name, std::move(arguments));
+}
+
 bool Fields::IsStored(Expression &value) const {
 	if (auto column = ColumnOf(value)) {
 		return column->depth == 0 && value.return_type.IsNested() && IsStoredColumn(*column);
@@ -117,7 +128,7 @@ Bound Fields::Field(Expression &value, idx_t field) {
 	}
 	copy->return_type = type;
 	copy->ClearAlias();
-	return function.empty() ? std::move(copy) : EngineCall(context, function, std::move(ArgumentsOf(*copy)));
+	return function.empty() ? std::move(copy) : Call(function, std::move(ArgumentsOf(*copy)));
 }
 
 Bound Fields::FirstLeaf(Expression &list) {

@@ -22,6 +22,9 @@ public:
 	// Of such a list: one of the same lengths that has no fields.
 	Bound FirstLeaf(Expression &list);
 
+	// As EngineCall. The instance that runs a worker's stages has no path functions in its catalog.
+	Bound Call(const string &name, vector<Bound> arguments) const;
+
 	ClientContext &context;
 
 private:
