@@ -5,6 +5,8 @@
 #include "duckdb/optimizer/rule/date_trunc_simplification.hpp"
 #include "duckdb/optimizer/rule/equal_or_null_simplification.hpp"
 #include "duckdb/optimizer/rule/timestamp_comparison.hpp"
+#include "duckdb/planner/column_binding_map.hpp"
+#include "duckdb/planner/expression_iterator.hpp"
 
 namespace lbx::optimizer {
 
@@ -133,13 +135,35 @@ void GuardVolatileOffsets(Optimization &run, RuleBody *rule) {
 	}
 }
 
+// Whether a column of a projection would name very many columns, if those of the projections below were written out.
+static bool GrowsWhenInlined(LogicalOperator &op, column_binding_map_t<idx_t> &sizes) {
+	constexpr idx_t INLINED_COLUMNS_MAX = 4096;
+	if (std::any_of(op.children.begin(), op.children.end(), [&](auto &own) { return GrowsWhenInlined(*own, sizes); })) {
+		return true;
+	}
+	for (idx_t i = 0; op.type == Op::LOGICAL_PROJECTION && i < op.expressions.size(); i++) {
+		idx_t size = 0;
+		ExpressionIterator::VisitExpression<BoundColumnRefExpression>(*op.expressions[i], [&](auto &column) {
+			auto below = sizes.find(column.binding);
+			size += below == sizes.end() ? 1 : below->second;
+		});
+		if (size > INLINED_COLUMNS_MAX) {
+			return true;
+		}
+		sizes[ColumnBinding(op.GetTableIndex()[0], i)] = MaxValue<idx_t>(size, 1);
+	}
+	return false;
+}
+
 void GuardExtractedFields(Optimization &run, RuleBody *rule) {
 	auto extracts_field = [](LogicalOperator &op) {
 		auto columns = op.type == Op::LOGICAL_GET ? &op.Cast<LogicalGet>().GetColumnIds() : nullptr;
 		return columns &&
 		       std::any_of(columns->begin(), columns->end(), [](auto &id) { return id.IsPushdownExtract(); });
 	};
-	if (!AnyOperator(*run.plan, extracts_field)) {
+	column_binding_map_t<idx_t> sizes;
+	if (Contains(*run.plan, {Op::LOGICAL_LIMIT, Op::LOGICAL_TOP_N, Op::LOGICAL_SAMPLE}) &&
+	    !AnyOperator(*run.plan, extracts_field) && !GrowsWhenInlined(*run.plan, sizes)) {
 		rule(run);
 	}
 }

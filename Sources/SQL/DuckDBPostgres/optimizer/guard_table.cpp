@@ -50,7 +50,7 @@ const Guard GUARDS[] = {
 	{"limit_pushdown", GuardVolatileOffsets, "commit e4bd860dfb9"},
 	// The boundary of ORDER BY with LIMIT filters the input of a LIMIT, a DISTINCT ON or an outer join below it.
 	{"top_n", GuardTopN, "22963"},
-	// Fields of a struct are read from the wrong column.
+	// Fields of a struct are read from the wrong column. Views over views are written out until memory ends.
 	{"late_materialization", GuardExtractedFields, "commits 61b836179a7 and 8ca33cd87e8"},
 	// An anti join whose condition always holds loses its rows although its right side is empty. A count that
 	// is read from statistics is one row, however many grouping sets there are.
