@@ -194,7 +194,8 @@ def join_large_exists(server):
     visits.write(f"{lake}/scans/all.parquet", "SELECT i // 3 AS sale, i % 1000 AS gate FROM range(300000) r(i)")
     visits.create(session, "scans", "scans", "dialect = 'postgres'")
     sql = "SELECT median(amount) FROM sales s WHERE EXISTS (SELECT 1 FROM scans WHERE sale = s.id AND gate = 7)"
-    assert has_join(session, sql)
+    assert not has_join(session, sql)
+    assert has_join(session, sql.replace("gate = 7", "gate > 7"))
 
 
 def hide_rows_from_errors(server):
