@@ -120,14 +120,14 @@ public final class SQLExecution: DoorExecution {
     }
 
     /// The way to stop it; one that has all its rows has its own only if somebody asks.
-    var control: StatementControl { givenControl ?? ownControl.load() ?? ownControl.storeIfNil(StatementControl()) }
+    package var control: StatementControl { givenControl ?? ownControl.load() ?? ownControl.storeIfNil(StatementControl()) }
 
-    public internal(set) var replanned: PreparedStatement? {
+    public package(set) var replanned: PreparedStatement? {
         get { state.withLock { $0.replanned } }
         set { state.withLock { $0.replanned = newValue } }
     }
 
-    var hasRowsInEngine: Bool { state.withLock { !$0.isFinished && !$0.isClosed } }
+    package var hasRowsInEngine: Bool { state.withLock { !$0.isFinished && !$0.isClosed } }
 
     public var mayWait: Bool { feed.map { !$0.polls } ?? false }
 
@@ -154,7 +154,7 @@ public final class SQLExecution: DoorExecution {
     public func endCopy() async throws(LeibrixError) { try await copy?.end() }
 
     /// A result of the engine's, from its first rows on.
-    init(
+    package init(
         columns: [ResultColumn], _ started: Engine.Started, tag: Tag, engine: Engine, control: StatementControl,
         rowsMax: Int? = nil, notices: [LeibrixError] = [], willRead: (@Sendable () -> Void)? = nil,
         onEnd: @escaping @Sendable (End) -> Void
@@ -347,7 +347,7 @@ public final class SQLExecution: DoorExecution {
 
     /// Brings all that is left into memory and gives the executor back, for a result that outlives its snapshot's
     /// holder. Throws `limitExceeded` over `bytesMax`.
-    func materialize(bytesMax: Int) async throws(LeibrixError) {
+    package func materialize(bytesMax: Int) async throws(LeibrixError) {
         guard stream != nil else { return }
         var batches: [Batch] = []
         var bytes = 0
