@@ -98,7 +98,8 @@ def measures():
 def whole_cost():
     """page loads are reported with all of the server's CPU time"""
     result = bench("lettings", "--loads", "1", "--only", "warden")
-    assert result.returncode == 0 and float(result.stdout.rpartition("whole cost ")[2]) > 0, result.stdout
+    assert result.returncode == 0, result.stdout
+    assert float(result.stdout.rpartition("whole cost ")[2].split()[0]) > 0, result.stdout
 
 
 @checked

@@ -120,7 +120,9 @@ public final class SQLExecution: DoorExecution {
     }
 
     /// The way to stop it; one that has all its rows has its own only if somebody asks.
-    package var control: StatementControl { givenControl ?? ownControl.load() ?? ownControl.storeIfNil(StatementControl()) }
+    package var control: StatementControl {
+        givenControl ?? ownControl.load() ?? ownControl.storeIfNil(StatementControl())
+    }
 
     public package(set) var replanned: PreparedStatement? {
         get { state.withLock { $0.replanned } }
