@@ -68,4 +68,5 @@ def unread_summary(unread: dict[tuple[str, str], float], background_ms: float) -
     kinds = ["stored subqueries", "rollups"]
     parts = [f"{kind} {sum(ms for (own, _), ms in unread.items() if own == kind):.0f} ms" for kind in kinds]
     share = sum(unread.values()) / max(background_ms, 1)
-    return f"builds that were never read took {share:.2f} of {background_ms:.0f} ms in the background ({', '.join(parts)})"
+    detail = ", ".join(parts)
+    return f"builds that were never read took {share:.2f} of {background_ms:.0f} ms in the background ({detail})"
