@@ -5,6 +5,7 @@
 //   SELECT estate, sum(units), sum(1) FROM lines WHERE meter <> '' GROUP BY 1
 //
 // Each row stands for a group of its own, and the outer calls stay. So do their types, and their values for no rows.
+#include "../stored/stored.hpp"
 #include "SQL/DuckDBPostgres/functions/numeric/open_type.hpp"
 #include "rules.hpp"
 #include "duckdb/common/types/decimal.hpp"
@@ -155,6 +156,7 @@ private:
 
 	void Commit() {
 		auto &inner = Inner();
+		DiscountMergedSubqueries(*context.state.facts, inner.group_index);
 		auto rows = make_uniq<LogicalProjection>(inner.group_index, std::move(inner.groups));
 		for (auto value : replaced) {
 			*value = make_uniq<BoundConstantExpression>(Value((*value)->return_type));

@@ -16,6 +16,8 @@ struct SubqueryFacts {
 	Digest key;
 	int32_t parent = -1;
 	double share = 0;
+	// Set if its rows are the groups of one scan with lookups: the table of that aggregate's keys.
+	duckdb::optional_idx groups;
 	bool is_served = false, only_adds_columns = false;
 	vector<lbx_digest> columns;
 	vector<Condition> conditions;
@@ -140,6 +142,8 @@ void EachCandidate(RuleContext &context, const CandidateVisitor &visit);
 
 // substitution.cpp. Notes the statement's subqueries in its facts, and replaces those that are stored.
 void UseStoredSubqueries(RuleContext &context, const StoredSet &set);
+// The aggregate whose keys have this table was merged into its reader, which rollups serve better than its rows would.
+void DiscountMergedSubqueries(QueryFacts &facts, idx_t groups);
 
 // extraction.cpp. Replaces the statement by one of its subqueries. Changes nothing if it has none with that key.
 void ExtractSubquery(RuleContext &context, Extraction &extraction, duckdb::BoundStatement &statement);

@@ -37,6 +37,14 @@ double WorthStoring(RuleContext &context, LogicalOperator &plan) {
 	           : 1;
 }
 
+optional_idx RollupGroupsOf(const Liveness &liveness, LogicalOperator &plan) {
+	if (plan.type == Op::LOGICAL_PROJECTION || plan.type == Op::LOGICAL_FILTER || plan.type == Op::LOGICAL_DISTINCT) {
+		return RollupGroupsOf(liveness, *plan.children[0]);
+	}
+	bool fits = plan.type == Op::LOGICAL_AGGREGATE_AND_GROUP_BY && HasOnlyLookups(liveness, *plan.children[0]);
+	return fits ? plan.Cast<LogicalAggregate>().group_index : optional_idx();
+}
+
 class Substitution {
 public:
 	Substitution(RuleContext &context, LogicalPlan &place, Description &description)
@@ -222,6 +230,17 @@ bool StoredSet::HasChangingID(const Description &description) const {
 	return changes;
 }
 
+void DiscountMergedSubqueries(QueryFacts &facts, idx_t groups) {
+	if (!facts.subqueries) {
+		return;
+	}
+	auto subqueries = *facts.subqueries;
+	for (auto &own : subqueries) {
+		own.share = own.groups == groups ? 0 : own.share;
+	}
+	facts.subqueries = make_shared_ptr<const vector<SubqueryFacts>>(std::move(subqueries));
+}
+
 void UseStoredSubqueries(RuleContext &context, const StoredSet &set) {
 	auto &facts = *context.state.facts;
 	auto changes = set.changes->load();
@@ -282,6 +301,7 @@ void UseStoredSubqueries(RuleContext &context, const StoredSet &set) {
 		// The place of one that is served may have left the plan.
 		if (!found[i].is_served) {
 			found[i].share = WorthStoring(context, **places[i]) * WorkOf(context, *context.liveness, **places[i]) / all;
+			found[i].groups = RollupGroupsOf(*context.liveness, **places[i]);
 		}
 	}
 	facts.subqueries = make_shared_ptr<const vector<SubqueryFacts>>(std::move(found));
