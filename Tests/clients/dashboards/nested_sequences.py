@@ -122,6 +122,23 @@ with Server(program, folder) as server:
             visits.wait_until(is_used, "an index")
 
     @checked
+    def rows_by_cached_paths():
+        """a scan of rows reads only those that a cached path leaves, also where no index pays"""
+        path = "list_filter(facts, lambda f: f.label = 'x')[1].held.word"
+        session.execute("CREATE DATASET again FROM parquet.twice; REFRESH DATASET again")
+        numbers = itertools.count()
+
+        def reads_few_rows():
+            words = ", ".join(f"'word {next(numbers)}'" for _ in range(2))
+            sql = f"SELECT id, tags FROM again WHERE {path} IN ({words}) AND team = 1"
+            found = visits.answer(session, sql)
+            scanned = visits.last_query(session, sql, "scanned_rows")[0]
+            visits.assert_agree(found, visits.answer(reference, sql), sql)
+            return 0 < scanned < 1000
+
+        visits.wait_until(reads_few_rows, "a cached path")
+
+    @checked
     def repeated_labels():
         """a subquery fails for a label that occurs twice, and only in a row that the statement reads"""
         sql = "SELECT (SELECT f.n FROM unnest(facts) l(f) WHERE f.label = 'twice'), count(*) FROM plain {} GROUP BY 1"

@@ -1,5 +1,6 @@
 // For a scan that is no aggregate, such as that of a customer's latest rows: the rows that pass its filters, in the row
-// groups where an index, or the selection of another tile, has them at once. The others are left to the scan, which may stop early.
+// groups where an index, a cached path or the selection of another tile has them at once. The others are left to the
+// scan, which may stop early.
 
 struct IndexLookup {
     let request: Request
@@ -20,6 +21,7 @@ struct IndexLookup {
             if scan.isSelected, scan.selection.count == 0 { known = Buffer() }
             if known == nil {
                 known = try selector.lookUp(scan, worker)
+                if known == nil { known = try selector.selectByPaths(scan, worker) }
             } else {
                 try worker.enter(scan, rows: scan.rowsRead)
             }

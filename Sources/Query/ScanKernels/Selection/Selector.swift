@@ -37,6 +37,24 @@ struct Selector {
         return rows
     }
 
+    /// As `lookUp`, for filters on paths that are cached or due. DuckDB's own scan would decode each whole map or list.
+    func selectByPaths(_ scan: Scan, _ worker: Worker) throws(KernelError) -> Buffer<UInt32>? {
+        guard paths.contains(where: { !$0.isEmpty }) else { return nil }
+        let missing: [Int] = paths.joined().filter { scan.paths[$0] == nil }
+        guard missing.isEmpty || missing.allSatisfy(scan.duePaths.contains) && !request.host.defersBuild() else {
+            return nil
+        }
+        try worker.enter(scan)
+        for column in missing { try computeWholePath(column, of: scan, worker) }
+        let bits: Bitmap = worker.bitmap(rows: scan.rows)
+        bits.setAll(bits: scan.rows)
+        for filter in request.filters { try filter.apply(to: bits, scan, worker) }
+        guard bits.bitCount() <= worker.candidates.count - 8 else { return nil }
+        scan.rowsRead = bits.list(from: 0, into: worker.candidates)
+        try worker.enter(scan, rows: scan.rowsRead)
+        return worker.candidates.prefix(scan.rowsRead)
+    }
+
     /// Sets the scan's selection, and the rows that each filter alone was seen to keep.
     func select(_ scan: Scan, _ worker: Worker) throws(KernelError) {
         if let rows = try lookUp(scan, worker) {
