@@ -118,6 +118,51 @@ void lbx_keep_ranges(bool avx2, const void *values, size_t width, size_t rows, c
 	}
 }
 
+INLINE uint64_t MembersPortably(const uint32_t *values, size_t count, lbx_stored_range range, const uint64_t *members,
+                                uint32_t offset) {
+	uint64_t word = 0;
+	for (size_t i = 0; i < count; i++) {
+		uint32_t place = values[i] - (uint32_t)range.low;
+		bool is_inside = place <= range.span;
+		place = is_inside ? place + offset : 0;
+		word |= (members[place / 64] >> place % 64 & is_inside) << i;
+	}
+	return word;
+}
+
+// Of 64 values.
+VECTORIZED static uint64_t MembersVectorized(const uint32_t *values, lbx_stored_range range, const uint64_t *members,
+                                             uint32_t offset) {
+#if defined(__x86_64__)
+	uint64_t word = 0;
+	__m256i shift = _mm256_set1_epi32((int)(offset - (uint32_t)range.low));
+	for (size_t row = 0; row < 64; row += 8) {
+		__m256i inside = MatchLanes((const char *)(values + row), 4, range);
+		__m256i places = _mm256_add_epi32(_mm256_loadu_si256((const __m256i *)(values + row)), shift) & inside;
+		__m256i words = _mm256_i32gather_epi32((const int *)members, _mm256_srli_epi32(places, 5), 4);
+		// Each lane's own bit moves to its sign.
+		words = _mm256_sllv_epi32(words, _mm256_andnot_si256(places, _mm256_set1_epi32(31)));
+		word |= (uint64_t)_mm256_movemask_ps((__m256)(words & inside)) << row;
+	}
+	return word;
+#else
+	return MembersPortably(values, 64, range, members, offset);
+#endif
+}
+
+void lbx_keep_members(bool avx2, const uint32_t *values, size_t rows, lbx_stored_range range, const uint64_t *members,
+                      uint32_t offset, bool negated, uint64_t *bits) {
+	uint64_t flip = negated ? UINT64_MAX : 0;
+	for (size_t first = 0; first < rows; first += 64) {
+		size_t count = rows - first < 64 ? rows - first : 64;
+		if (bits[first / 64] != 0) {
+			bits[first / 64] &= flip ^ (avx2 && count == 64
+			                                ? MembersVectorized(values + first, range, members, offset)
+			                                : MembersPortably(values + first, count, range, members, offset));
+		}
+	}
+}
+
 // Writes eight positions at a time whether the word has them or not, which saves most mispredicted branches.
 VECTORIZED static size_t ListVectorized(const uint64_t *bits, size_t words, uint32_t first, uint32_t *rows) {
 	uint32_t *end = rows;

@@ -41,6 +41,32 @@ import Testing
         }
     }
 
+    @Test(arguments: instructions, [Int64(-70), 0, Int64(Int32.max) - 100])
+    func membersKeepTheirRows(_ instructions: Instructions, first: Int64) {
+        var dice = SeededGenerator(seed: 7)
+        for round in 0..<100 {
+            let (rows, offset, span) = ([1, 63, 64, 65, 700][round % 5], round % 40, 150)
+            let (values, members) = (Storage<UInt32>(count: rows), Storage<UInt64>(count: 3))
+            let bits = Storage<UInt64>(count: wordCount(bits: rows))
+            defer { extendLifetime((values, members, bits)) }
+            let places = (0..<rows).map { _ in Int(dice.next() % 300) - 80 }
+            for row in 0..<rows { values.buffer[row] = UInt32(truncatingIfNeeded: first + Int64(places[row])) }
+            for word in 0..<3 { members.buffer[word] = dice.next() }
+            bits.buffer.setAll(bits: rows)
+            for word in bits.buffer.indices { bits.buffer[word] &= round % 3 == 0 ? dice.next() : .max }
+            let isNegated = round % 7 < 3
+            let expected = (0..<rows).filter { row in
+                let isMember = (0...span).contains(places[row]) && members.buffer.has(offset + places[row])
+                return bits.buffer.has(row) && isMember != isNegated
+            }
+            let range = lbx_stored_range(low: UInt64(bitPattern: first), span: UInt64(span))
+            bits.buffer.keep(
+                values.buffer, in: range, members: members.buffer, offset: offset, isNegated: isNegated, instructions)
+            #expect((0..<rows).filter(bits.buffer.has) == expected, "round \(round)")
+            #expect(bits.buffer.bitCount() == expected.count)
+        }
+    }
+
     @Test(arguments: [1, 8, 61, 128])
     func aBlockClearsOnlyItsFailingRows(count: Int) {
         let (bits, passing) = (Storage<UInt64>(count: 4), Storage<Bool>(count: count))

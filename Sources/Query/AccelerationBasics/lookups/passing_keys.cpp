@@ -77,6 +77,28 @@ bool NeedsPartner(ClientContext &context, const Expression &condition) {
 	       (passes.IsNull() || !BooleanValue::Get(passes));
 }
 
+// Ids lie close together, and setting their bits takes a tenth of the time of comparing them.
+void SortDistinct(std::vector<int64_t> &keys) {
+	if (!std::is_sorted(keys.begin(), keys.end())) {
+		auto [least, greatest] = std::minmax_element(keys.begin(), keys.end());
+		uint64_t first = *least, last_word = (uint64_t(*greatest) - first) / 64;
+		if (last_word <= 4 * keys.size()) {
+			std::vector<uint64_t> words(last_word + 1);
+			for (uint64_t key : std::exchange(keys, {})) {
+				words[(key - first) / 64] |= uint64_t(1) << (key - first) % 64;
+			}
+			for (idx_t i = 0; i < words.size(); i++) {
+				for (auto word = words[i]; word != 0; word &= word - 1) {
+					keys.push_back(first + 64 * i + __builtin_ctzll(word));
+				}
+			}
+			return;
+		}
+		std::sort(keys.begin(), keys.end());
+	}
+	keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+}
+
 class KeyFinder {
 public:
 	// `fact_rows` are those that the fact's own filters may leave.
@@ -104,6 +126,10 @@ public:
 		// Comparisons are cheap, and cannot fail.
 		std::stable_partition(own.begin(), own.end(), [](auto condition) { return ComparesColumns(*condition); });
 		FactFilter whole{AllOf(std::move(conditions))};
+		auto bounds = needs_partner && IsTooLargeToScan() ? BoundsFromItsDimensions() : vector<Bound>();
+		for (auto &bound : bounds) {
+			own.insert(own.begin(), bound.get());
+		}
 		if (needs_partner && IsTooLargeToScan()) {
 			bool has_range = AddRangeOfRowGroups(filters);
 			NoteRewrite(context, parts::KEY_FILTER,
@@ -139,6 +165,25 @@ private:
 		auto rows_max = std::clamp(fact.RowCount() / FACT_ROWS_PER_SCANNED_ROW, TINY_DIMENSION_ROWS, SCANNED_ROWS_MAX);
 		return filter.dimension->ScannedRows(own) > rows_max &&
 		       !(is_integer && filter.dimension->IsSelective(context, own, MaxValue(rows_max, 2 * fact_rows)));
+	}
+
+	// A filter on orders bounds the order ids of their lines, and so the row groups of lines whose fees can pass.
+	vector<Bound> BoundsFromItsDimensions() const {
+		vector<Bound> conditions, bounds;
+		for (auto condition : own) {
+			conditions.push_back(condition->Copy());
+		}
+		auto looks_up = [](const Bound &condition) { return HasLookup(*condition); };
+		if (filter.dimension->is_table || filter.dimension->is_extract || filter.dimension->derived.IsValid() ||
+		    std::none_of(conditions.begin(), conditions.end(), looks_up)) {
+			return bounds;
+		}
+		for (auto &found : MoveFiltersToKeys(context, std::move(conditions), *filter.dimension->Rows())) {
+			if (found.is_bound) {
+				bounds.push_back(std::move(found.condition));
+			}
+		}
+		return bounds;
 	}
 
 	// Headers are numbered in the order of their dates, so the statistics of their row groups bound the keys.
@@ -202,10 +247,7 @@ private:
 		if (!HasRoom()) {
 			return false;
 		}
-		if (!std::is_sorted(integers.begin(), integers.end())) {
-			std::sort(integers.begin(), integers.end());
-		}
-		integers.erase(std::unique(integers.begin(), integers.end()), integers.end());
+		SortDistinct(integers);
 		return true;
 	}
 

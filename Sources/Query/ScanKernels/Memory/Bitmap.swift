@@ -62,4 +62,15 @@ extension Buffer<UInt64> {
         assert(wordCount(bits: rows) <= count)
         unsafe lbx_keep_ranges(instructions == .avx2, values.base, width, rows, ranges, ranges.count, isNegated, base)
     }
+
+    /// Clears the bits of the values that are no members; if negated, of the others. Only those of the range can be,
+    /// and its first has bit `offset`.
+    func keep(
+        _ values: Buffer<UInt32>, in range: lbx_stored_range, members: Bitmap, offset: Int, isNegated: Bool,
+        _ instructions: Instructions = .best
+    ) {
+        assert(wordCount(bits: values.count) <= count && offset + Int(range.span) < members.count * 64)
+        unsafe lbx_keep_members(
+            instructions == .avx2, values.base, values.count, range, members.base, UInt32(offset), isNegated, base)
+    }
 }

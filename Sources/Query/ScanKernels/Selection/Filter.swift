@@ -66,7 +66,11 @@ struct Filter {
             }
             return
         }
-        if chunk.encoding != .packed || !applyPacked(to: bits, chunk, rows: scan.rows, worker) {
+        if case .members(let table) = test {
+            guard table.apply(to: bits, chunk, rows: scan.rows, isNegated: isNegated) else {
+                return try applyByBlocks(to: bits, scan, worker)
+            }
+        } else if chunk.encoding != .packed || !applyPacked(to: bits, chunk, rows: scan.rows, worker) {
             guard let ranges = storedRanges(in: chunk, worker) else { return try applyByBlocks(to: bits, scan, worker) }
             bits.keep(chunk.data, width: chunk.width, in: ranges, isNegated: isNegated)
         }

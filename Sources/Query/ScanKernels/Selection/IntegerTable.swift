@@ -18,6 +18,18 @@ struct IntegerTable {
         for key in keys { members.buffer.set(Int(key - least)) }
     }
 
+    /// Clears the bits of the values that fail, whether or not they are NULL. False unless they are stored in 32 bits.
+    func apply(to bits: Bitmap, _ chunk: Chunk, rows: Int, isNegated: Bool) -> Bool {
+        guard chunk.encoding == .plain || chunk.encoding == .frame, chunk.width == 4,
+            let range = chunk.storedRange(low: first, high: first + Int64(outside - 1))
+        else { return false }
+        let least: Int64 = chunk.encoding == .frame ? chunk.base : Int64(Int32.min)
+        bits.keep(
+            chunk.data.viewed(as: UInt32.self).prefix(rows), in: range, members: members.buffer,
+            offset: Int(max(least, first) - first), isNegated: isNegated)
+        return true
+    }
+
     func test(_ block: Block, of chunk: Chunk, into passing: Buffer<Bool>) {
         let (table, first, outside) = (members.buffer, first, outside)
         chunk.mapIntegers(block, into: passing) {
