@@ -138,6 +138,14 @@ with Server(program, folder, *certificate(folder)) as server:
 
     @checked
     def _():
+        """each of the console's files has its own content, however often it is compressed"""
+        for path in ["/console.js", "/console.css"] * 2:
+            compressed = admin("GET", path, **{"Accept-Encoding": "gzip"})
+            equal(compressed.headers["Content-Encoding"], "gzip")
+            assert compressed.content == admin("GET", path, **{"Accept-Encoding": "identity"}).content
+
+    @checked
+    def _():
         """an open connection does not outlive its password"""
         acme.rows("ALTER USER acme PASSWORD 'other'")
         equal(acme.query("SELECT 1").status_code, 401)

@@ -21,8 +21,12 @@ struct ConsoleRoutes: Sendable {
 
     private let options: HTTPOptions
     private let pool = BlockingPool(name: "http-files", threads: 1)
+    private let files: CompressedFiles
 
-    init(_ options: HTTPOptions) { self.options = options }
+    init(_ options: HTTPOptions) {
+        self.options = options
+        files = CompressedFiles(pool: pool)
+    }
 
     static func serves(_ path: String) -> Bool {
         path == HTTPPaths.signIn || path == embedOriginsPath || contentTypes[path] != nil
@@ -37,6 +41,7 @@ struct ConsoleRoutes: Sendable {
             body.plain.append(bytes: try await read(isPage ? "/index.html" : request.path))
             body.contentType = contentType
             body.fields += [("Content-Security-Policy", policy), ("Referrer-Policy", "same-origin")]
+            return try await body.finish(with: files)
         } else if request.path == Self.embedOriginsPath {
             let answer: JSON = ["origins": .array(options.embedOrigins.map { .string($0) })]
             body.plain.append(answer.text())

@@ -42,16 +42,19 @@ final class AnswerBody {
         try await send(isLast: false)
     }
 
-    func finish() async throws(LeibrixError) {
+    /// `files` is for a body that many requests get.
+    func finish(with files: CompressedFiles? = nil) async throws(LeibrixError) {
         if hasBegun { return try await send(isLast: true) }
         var content = plain.bytes(at: 0, count: plain.count)
         plain.discard()
         var head = HTTPHead(status, contentType: contentType, close: close)
         for (name, value) in fields { head.add(name, value) }
         if let coding, content.count >= HTTPLimits.compressBytesMin {
-            try Compressor(coding).run(content, isLast: true, into: wire)
-            content = wire.bytes(at: 0, count: wire.count)
-            wire.discard()
+            if let files {
+                content = try await files.compressed(content, at: request.path, coding)
+            } else {
+                content = try coding.compress(content)
+            }
             head.add("Content-Encoding", coding.rawValue)
         }
         head.add("Content-Length", "\(content.count)")

@@ -3,7 +3,7 @@ internal import Base
 internal import CCompress
 internal import Reactor
 
-enum ContentCoding: String {
+enum ContentCoding: String, Sendable {
     case gzip, zstd
 
     /// What the client accepts, zstd before gzip; `q=0` is a refusal.
@@ -18,6 +18,12 @@ enum ContentCoding: String {
     }
 
     var kind: Int32 { Int32(self == .gzip ? LBX_GZIP.rawValue : LBX_ZSTD.rawValue) }
+
+    func compress(_ content: [UInt8]) throws(LeibrixError) -> [UInt8] {
+        let out: ByteBuffer = ByteBuffer()
+        try Compressor(self).run(content, isLast: true, into: out)
+        return out.bytes(at: 0, count: out.count)
+    }
 }
 
 @safe
