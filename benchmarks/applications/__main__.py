@@ -126,8 +126,15 @@ def main() -> int:
     if not workloads:
         sys.exit("mart-numeric runs on tables only, and arcade and lettings on datasets only")
     if arguments.loads:
-        are_right = [whole_cost.measure(workload, options, arguments.loads) for workload in workloads.values()]
-        return 0 if all(are_right) else 1
+        settings["loads"] = str(arguments.loads)
+        status = 0
+        for name, workload in workloads.items():
+            figures, is_right = whole_cost.measure(workload, options, arguments.loads)
+            if is_right:
+                report.save_figures(figures, options.binary, settings, arguments.results / f"whole-cost-{name}.json")
+            else:
+                status = 1
+        return status
     everything: list[PhaseResult] = []
     for name, workload in workloads.items():
         original = name.partition("-")[0]

@@ -172,6 +172,15 @@ def machine() -> str:
 
 def save(results: Sequence[PhaseResult], binary: Path, settings: Mapping[str, str], path: Path) -> None:
     """One workload's figures."""
+    named = [
+        dataclasses.replace(figure, name=f"{result.storage}, {result.phase}: {figure.name}")
+        for result in results
+        for figure in figures(result)
+    ]
+    save_figures(named, binary, settings, path)
+
+
+def save_figures(found: Sequence[Figure], binary: Path, settings: Mapping[str, str], path: Path) -> None:
     no_bounds = dict.fromkeys(["at_most", "at_least", "holds"])
     document = {
         "bench": path.stem,
@@ -180,13 +189,7 @@ def save(results: Sequence[PhaseResult], binary: Path, settings: Mapping[str, st
         "build": next((name for name in ("debug", "release") if binary.parent.name == name), "unknown"),
         "machine": machine(),
         "settings": settings,
-        "figures": [
-            dataclasses.asdict(figure)
-            | {"name": f"{result.storage}, {result.phase}: {figure.name}", "ratio": figure.ratio}
-            | no_bounds
-            for result in results
-            for figure in figures(result)
-        ],
+        "figures": [dataclasses.asdict(figure) | {"ratio": figure.ratio} | no_bounds for figure in found],
     }
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(json.dumps(document, indent=2) + "\n")

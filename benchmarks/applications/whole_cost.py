@@ -6,6 +6,7 @@ from statistics import geometric_mean
 
 from .lake import write_lake
 from .peers import DuckDB
+from .report import Figure
 from .runner import Options, draw_steps, find_mismatch
 from .server import serving
 from .workload import TABLES, Phase, Workload
@@ -21,8 +22,8 @@ def print_queries(times: dict[str, list[tuple[float, float]]]) -> None:
         print(f"  {name:24}{loads[0][0]:9.1f}{loads[-1][0]:9.1f}{total:9.1f}{loads[-1][1]:14.1f}")
 
 
-def measure(workload: Workload, options: Options, loads: int) -> bool:
-    """Prints the figures, and returns whether all answers were right."""
+def measure(workload: Workload, options: Options, loads: int) -> tuple[list[Figure], bool]:
+    """Prints and returns the figures, and returns whether all answers were right."""
     lake = write_lake(workload, options.cache)
     pages = draw_steps(dataclasses.replace(workload, phases=[Phase(f"load {n + 1}", 0, 1) for n in range(loads)]))
     storage = next(filter(workload.runs_on, options.storages))
@@ -54,14 +55,21 @@ def measure(workload: Workload, options: Options, loads: int) -> bool:
                     print(f"  WRONG: {step.name}: {mismatch}")
             if page is pages[-1]:
                 print_queries(times)
+            whole_ms = server.cpu_ms() - start_ms
             print(
                 f"{workload.name} on {storage}, {page.name}: {sum(timing.cpu_ms for timing, _ in runs):.0f} ms of CPU "
                 f"time, then {background_ms:.0f} in the background; of DuckDB's: geometric mean "
-                f"{geometric_mean(ratios):.3f}, whole cost {(server.cpu_ms() - start_ms) / peer_ms:.3f}",
+                f"{geometric_mean(ratios):.3f}, whole cost {whole_ms / peer_ms:.3f}",
                 flush=True,
             )
     print(f"{workload.name} on {storage}: {unread_summary(unread, all_background_ms)}", flush=True)
-    return is_right
+    ours, theirs = zip(*(each[-1] for each in times.values()))
+    found = [
+        Figure("last load: CPU time, geometric mean", "ms", geometric_mean(ours), geometric_mean(theirs), DuckDB.name),
+        Figure("all loads: CPU time", "ms", whole_ms, peer_ms, DuckDB.name),
+        Figure("builds that were never read", "ms", sum(unread.values()), all_background_ms, "all background work"),
+    ]
+    return found, is_right
 
 
 def unread_summary(unread: dict[tuple[str, str], float], background_ms: float) -> str:

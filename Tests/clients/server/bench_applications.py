@@ -100,6 +100,8 @@ def whole_cost():
     result = bench("lettings", "--loads", "1", "--only", "warden")
     assert result.returncode == 0, result.stdout
     assert float(result.stdout.rpartition("whole cost ")[2].split()[0]) > 0, result.stdout
+    figures = json.loads(Path(FOLDER, "results/whole-cost-lettings.json").read_text())["figures"]
+    equal([figure["ratio"] > 0 for figure in figures if "CPU time" in figure["name"]], [True, True])
 
 
 @checked

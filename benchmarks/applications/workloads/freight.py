@@ -92,7 +92,8 @@ def to_duckdb(sql: str) -> str:
     for ours, theirs in (
         (MEDIAN_SECONDS, f"median({micros}) / 1e6"),
         (MINUTES, f"(({micros} + 3000000) // 6000000 / 10.0::double)"),
-        ("c.closed_at - c.booked_at", f"{closed} - {booked}"),
+        # Its mean of intervals is not exact, and may round to the next second.
+        ("extract(epoch FROM avg(c.closed_at - c.booked_at))", f"avg({micros}) / 1e6"),
         ("date(c.closed_at)", f"{closed}::date"),
         ("to_char(c.booked_at, 'YYYY-MM')", f"strftime({booked}, '%Y-%m')"),
     ):
