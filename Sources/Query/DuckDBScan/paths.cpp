@@ -8,6 +8,7 @@
 #include "duckdb/catalog/catalog_entry/table_function_catalog_entry.hpp"
 #include "duckdb/main/connection.hpp"
 
+#include <atomic>
 #include <cstring>
 
 namespace lbx {
@@ -19,9 +20,9 @@ static constexpr const char *TELLING[] = {"duckdb_settings",        "duckdb_data
                                           "duckdb_secrets",         "duckdb_external_file_cache"};
 static constexpr idx_t TELLING_COUNT = sizeof(TELLING) / sizeof(TELLING[0]);
 
-// The same in every instance of the process.
-static table_function_t originals[TELLING_COUNT];
-static table_function_init_global_t beginnings[TELLING_COUNT];
+// The same in every instance of the process. A new instance writes them while others read.
+static std::atomic<table_function_t> originals[TELLING_COUNT];
+static std::atomic<table_function_init_global_t> beginnings[TELLING_COUNT];
 
 // An absolute path, alone or in a list.
 static bool HasPath(const string &text) {
@@ -35,7 +36,7 @@ static bool HasPath(const string &text) {
 
 template <idx_t INDEX>
 static void WithoutPaths(ClientContext &context, TableFunctionInput &input, DataChunk &output) {
-	originals[INDEX](context, input, output);
+	originals[INDEX].load()(context, input, output);
 	for (idx_t column = 0; column < output.ColumnCount(); column++) {
 		if (output.data[column].GetType().id() != LogicalTypeId::VARCHAR) {
 			continue;
@@ -53,7 +54,7 @@ static void WithoutPaths(ClientContext &context, TableFunctionInput &input, Data
 template <idx_t INDEX>
 static unique_ptr<GlobalTableFunctionState> Begin(ClientContext &context, TableFunctionInitInput &input) {
 	try {
-		return beginnings[INDEX](context, input);
+		return beginnings[INDEX].load()(context, input);
 	} catch (const PermissionException &) {
 		throw PermissionException("%s() reads folders of the server", TELLING[INDEX]);
 	}
