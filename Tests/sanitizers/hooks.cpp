@@ -52,7 +52,8 @@ SWIFT_METHOD void __wrap_swift_task_dealloc(void *block) {
 }
 
 // DuckDB is not instrumented, and hands a task to another thread through a queue without a lock.
-#define SCHEDULE_TASK(prefix) prefix##_ZN6duckdb12TaskExecutor12ScheduleTaskENS_10unique_ptrINS_4TaskESt14default_deleteIS2_ELb1EEE
+#define SCHEDULE_TASK(prefix)                                                                                          \
+	prefix##_ZN6duckdb12TaskExecutor12ScheduleTaskENS_10unique_ptrINS_4TaskESt14default_deleteIS2_ELb1EEE
 
 void SCHEDULE_TASK(__real_)(void *executor, void **task);
 void SCHEDULE_TASK(__wrap_)(void *executor, void **task) {
@@ -66,9 +67,12 @@ uint8_t __wrap__ZN6duckdb16BaseExecutorTask7ExecuteENS_17TaskExecutionModeE(void
 	return __real__ZN6duckdb16BaseExecutorTask7ExecuteENS_17TaskExecutionModeE(task, mode);
 }
 
-// Nor are the atomics seen that order the end of a failed statement's states, or a pipeline's start and its progress.
+// Nor are the atomics seen that order the end of a failed statement's states, a pipeline's start and its progress, or
+// the levels of a window's segment tree.
 __attribute__((disable_sanitizer_instrumentation)) const char *__tsan_default_suppressions() {
-	return "race:duckdb::*State::~*State\nrace:duckdb::PhysicalTableScan::GetProgress\n";
+	return "race:duckdb::*State::~*State\n"
+		   "race:duckdb::PhysicalTableScan::GetProgress\n"
+		   "race:duckdb::WindowSegmentTreePart::\n";
 }
 #endif
 }

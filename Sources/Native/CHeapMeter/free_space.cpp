@@ -1,5 +1,5 @@
 // Limits the free space that glibc keeps at the end of each of its arenas, of which there are up to eight for each
-// processor. Left alone, that limit grows to 64 MB once a large block has been freed, and malloc_trim does not return it.
+// processor. Left alone, it grows to 64 MB once a large block has been freed, and malloc_trim does not return it.
 #include <cstdlib>
 #include <malloc.h>
 

@@ -156,9 +156,9 @@ void lbx_keep_members(bool avx2, const uint32_t *values, size_t rows, lbx_stored
 	for (size_t first = 0; first < rows; first += 64) {
 		size_t count = rows - first < 64 ? rows - first : 64;
 		if (bits[first / 64] != 0) {
-			bits[first / 64] &= flip ^ (avx2 && count == 64
-			                                ? MembersVectorized(values + first, range, members, offset)
-			                                : MembersPortably(values + first, count, range, members, offset));
+			uint64_t word = avx2 && count == 64 ? MembersVectorized(values + first, range, members, offset)
+			                                    : MembersPortably(values + first, count, range, members, offset);
+			bits[first / 64] &= word ^ flip;
 		}
 	}
 }
