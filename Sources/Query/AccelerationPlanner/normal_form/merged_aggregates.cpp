@@ -5,7 +5,6 @@
 //   SELECT estate, sum(units), sum(1) FROM lines WHERE meter <> '' GROUP BY 1
 //
 // Each row stands for a group of its own, and the outer calls stay. So do their types, and their values for no rows.
-#include "../stored/stored.hpp"
 #include "SQL/DuckDBPostgres/functions/numeric/open_type.hpp"
 #include "rules.hpp"
 #include "duckdb/common/types/decimal.hpp"
@@ -27,7 +26,7 @@ public:
 		}
 	}
 
-	void Run() {
+	void Run(vector<idx_t> &merged) {
 		if ((*place)->type != Op::LOGICAL_AGGREGATE_AND_GROUP_BY || !HasPlainGroups(**place) ||
 		    FindPath((*place)->children[0]).empty()) {
 			return;
@@ -36,6 +35,7 @@ public:
 		auto merges = [&](const Bound &call) { return AddCall(call->Cast<BoundAggregateExpression>()); };
 		if (FollowColumns() && std::all_of(outer.groups.begin(), outer.groups.end(), is_of_keys) &&
 		    std::all_of(outer.expressions.begin(), outer.expressions.end(), merges) && !arguments.empty()) {
+			merged.push_back(Inner().group_index);
 			Commit();
 		}
 	}
@@ -156,7 +156,6 @@ private:
 
 	void Commit() {
 		auto &inner = Inner();
-		DiscountMergedSubqueries(*context.state.facts, inner.group_index);
 		auto rows = make_uniq<LogicalProjection>(inner.group_index, std::move(inner.groups));
 		for (auto value : replaced) {
 			*value = make_uniq<BoundConstantExpression>(Value((*value)->return_type));
@@ -191,12 +190,14 @@ private:
 
 } // namespace
 
-void MergeAggregates(RuleContext &context) {
+vector<idx_t> MergeAggregates(RuleContext &context) {
+	vector<idx_t> merged;
 	EachPlace(context.root, [&](LogicalPlan &plan) {
 		if (plan->type == LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY) {
-			AggregateMerge(context, plan->Cast<LogicalAggregate>()).Run();
+			AggregateMerge(context, plan->Cast<LogicalAggregate>()).Run(merged);
 		}
 	});
+	return merged;
 }
 
 } // namespace lbx

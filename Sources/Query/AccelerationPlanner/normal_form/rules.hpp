@@ -60,7 +60,8 @@ void SimplifyOuterJoins(RuleContext &context);
 void AggregateBeforeOuterJoins(RuleContext &context);
 void MoveFiltersDown(RuleContext &context);
 void AddKeyRanges(RuleContext &context);
-void MergeAggregates(RuleContext &context);
+// Returns the tables of the inner aggregates' keys.
+vector<idx_t> MergeAggregates(RuleContext &context);
 void ShareBlocks(RuleContext &context);
 void SumIntervalsByParts(RuleContext &context);
 

@@ -46,6 +46,12 @@ void RepeatDialectGuards(RuleContext &context) {
 	}
 }
 
+void MergeAndDiscountAggregates(RuleContext &context) {
+	for (auto groups : MergeAggregates(context)) {
+		DiscountMergedSubqueries(*context.state.facts, groups);
+	}
+}
+
 void ChooseJoinSides(RuleContext &context) {
 	if (BuildOnSmallerSides(*context.optimizer, *context.root)) {
 		context.Applied();
@@ -146,7 +152,7 @@ constexpr Rewrite REWRITES[] = {
 	{Phase::MATCHED, RULE, "filter below subquery", MoveFiltersDown, MOVES},
 	// Those that only the filters above had read.
 	{Phase::MATCHED, RULE, "no determined key", DropDeterminedKeys, KEEPS},
-	{Phase::MATCHED, RULE, "aggregates merged", MergeAggregates, MOVES,
+	{Phase::MATCHED, RULE, "aggregates merged", MergeAndDiscountAggregates, MOVES,
      "A sum of sums or counts, or an extreme of extremes, is computed from the rows, unless something filters or "
      "groups by the inner results. Sums of floats may round differently."},
 	{Phase::MATCHED, RULE, "repeated subquery once", ShareBlocks, MOVES},
