@@ -77,7 +77,7 @@ bool NeedsPartner(ClientContext &context, const Expression &condition) {
 	       (passes.IsNull() || !BooleanValue::Get(passes));
 }
 
-// Ids lie close together, and setting their bits takes a tenth of the time of comparing them.
+// Ids mostly lie close together, and then a bitmap orders them without comparisons.
 void SortDistinct(std::vector<int64_t> &keys) {
 	if (!std::is_sorted(keys.begin(), keys.end())) {
 		auto [least, greatest] = std::minmax_element(keys.begin(), keys.end());
