@@ -62,6 +62,21 @@ with Server(program, f"{folder}/server", "--auto-rollups=false", "--result-cache
         equal((binds(), last_query(admin, sql, "route")), (before, ("cache",)))
 
     @checked
+    def prepared_hits():
+        """a prepared query's cached result is sent whole, but not in a failed block"""
+        sql = "SELECT qty, country FROM visits WHERE qty > %s ORDER BY ALL LIMIT 3000"
+        with server.connect() as session:
+            first = session.execute(sql, [1], prepare=True).fetchall()
+            equal((len(first), session.execute(sql, [1], prepare=True).fetchall()), (3000, first))
+            equal(last_query(admin, "ORDER BY ALL LIMIT 3000", "route"), ("cache",))
+            sql = sql % 1
+            session.execute(sql, prepare=True)
+            session.execute("BEGIN")
+            equal(session.execute(sql).fetchall(), first)
+            refusal(session, "SELECT no_such_column")
+            equal(refusal(session, sql).sqlstate, "25P02")
+
+    @checked
     def near_misses():
         """queries that differ by little get their own answers, and those that differ in spelling share one"""
         for item in (

@@ -1,7 +1,8 @@
 internal import CDuckDB
 
 /// What DuckDB's bind of a query found out: all that the router needs to know of it.
-package struct QueryFacts: Sendable {
+/// It is a class because routing passes it on many times, and each copy of a struct would retain all of its members.
+package final class QueryFacts: Sendable {
     /// A smaller table is scanned in less time than acceleration takes to set up.
     package static let tableRowsMin: Int = Int(LBX_ACCELERATED_TABLE_ROWS_MIN)
 
@@ -53,9 +54,9 @@ package struct QueryFacts: Sendable {
     package let dialect: SQLDialect
     package let volatility: Volatility
     /// The bound plan, with time functions replaced by their values; empty if it cannot be compared.
-    package private(set) var plan: [UInt8]
+    package let plan: [UInt8]
     /// The aggregates that the plan computes per epoch.
-    package private(set) var aggregates: [EpochAggregate]
+    package let aggregates: [EpochAggregate]
     /// Why an aggregate is not among them.
     package let declined: String?
     package let rewrites: [Rewrite]
@@ -71,21 +72,25 @@ package struct QueryFacts: Sendable {
     package let isReusable: Bool
     /// `aggregates` and `plan` are known only for an execution: see `Connection.instantiate`.
     package let hasTemplates: Bool
-    private(set) var native: NativeFacts?
+    let native: NativeFacts?
 
     package var readsDatasets: Bool { relations.contains(where: \.isDataset) }
     package var readsOnlyDatasets: Bool { !relations.isEmpty && relations.allSatisfy(\.isDataset) }
     package var isSharded: Bool { relations.contains { $0.kind == .shardedDataset } }
 
     /// Without what belongs to one connection's plan.
-    package var shared: QueryFacts {
-        var facts = self
-        (facts.plan, facts.aggregates, facts.native) = ([], [], nil)
-        return facts
-    }
+    package var shared: QueryFacts { QueryFacts(sharing: self) }
 
     /// Whether both come from the same bind.
     package func isSame(as other: QueryFacts) -> Bool { native != nil && native === other.native }
+
+    private init(sharing facts: QueryFacts) {
+        (plan, aggregates, native) = ([], [], nil)
+        (relations, dependencies, dialect) = (facts.relations, facts.dependencies, facts.dialect)
+        (volatility, declined, rewrites) = (facts.volatility, facts.declined, facts.rewrites)
+        (isRewritten, steps, aggregatesTables) = (facts.isRewritten, facts.steps, facts.aggregatesTables)
+        (isRestricted, isReusable, hasTemplates) = (facts.isRestricted, facts.isReusable, facts.hasTemplates)
+    }
 
     init(taking handle: OpaquePointer, of connection: Connection, macroVersion: Int) {
         let view = unsafe lbx_facts_read(handle)

@@ -60,7 +60,7 @@ extension SQLSession {
             facts == nil ? server.relationVersion &+ planVersion.catalog : server.datasets?.accelerator?.generation ?? 0
         return ResultKeys(plan, facts, profile, tables: tables).use(
             sql: transaction.holdsSnapshot ? nil : text.sql, parameters, version: version,
-            rowsMax: tenant?.maxResultRows.map { Int($0) } ?? .max, acceptsStale: inputs.staleness != nil
+            rowsMax: currentTenant.resultRowsMax, acceptsStale: inputs.staleness != nil
         ) { UInt64(transaction.moment(server.clock.wallMicros()) / 60_000_000) }
     }
 

@@ -56,6 +56,13 @@ extension SQLSession {
             guard case .transaction(.begin(let modes, let isStart)) = parsed.statement else { break }
             try refuseInFailedBlock(parsed.statement)
             return .done(begin(modes, tag: isStart ? "START TRANSACTION" : "BEGIN"))
+        case .engine(let query) where query.isPlain && query.description.datasetFacts?.readsOnlyDatasets == true:
+            // Looking for its cached result changes nothing that a restart would have to undo, and never waits.
+            guard server.configuration.cluster == nil else { break }
+            if case .cursor = query.parsed.statement { break }
+            plannedNanos = statement.takePlanningNanos()
+            try enterTransaction(query.parsed)
+            return try beginQuery(query, parameters, tag: .rows(query.tag), isInner: false, isCursor: false)
         default: break
         }
         plannedNanos = statement.takePlanningNanos()
@@ -133,13 +140,19 @@ extension SQLSession {
         _ plan: EnginePlan, _ parameters: [Value], tag: SQLExecution.Tag, isInner: Bool = false, isCursor: Bool = false
     ) async throws(LeibrixError) -> SQLExecution {
         if let cluster = server.configuration.cluster { try await context.awaitCurrentDatasets(plan, cluster) }
+        return try await beginQuery(plan, parameters, tag: tag, isInner: isInner, isCursor: isCursor).finished()
+    }
+
+    /// A result that is cached under the query's text is returned at once.
+    private func beginQuery(
+        _ plan: EnginePlan, _ parameters: [Value], tag: SQLExecution.Tag, isInner: Bool, isCursor: Bool
+    ) throws(LeibrixError) -> Step<SQLExecution> {
         let staleness = isInner || isCursor ? nil : staleness(of: plan.parsed, plan)
         let token = try beginReading(plan)
         let resolved = try resolve(plan.rewritten.references, parameters)
         let text = plan.text { resolved[$0] ?? "NULL" }
         let record = isInner ? nil : begin(plan.parsed)
         let routed = routed(plan, text, parameters) { ($0.waitsForWholeResult, $0.staleness) = (!isCursor, staleness) }
-        defer { if routed.caching != nil { server.results.count(isHit: routed.cached != nil) } }
         routed.findByText()
         if case .serve(let result) = routed.nextStep, plan.columns.areAlike(result.columns) {
             record?.note(routed)
@@ -147,10 +160,22 @@ extension SQLSession {
                 let request = request(plan, text, parameters, 0, routed)
                 server.engine.refresh(routed, request, of: plan, timeoutMS: timeoutMS, tables: server.tables)
             }
-            return SQLExecution(columns: plan.columns, batches: result.batches, tag: tag, onEnd: ending(record))
+            server.results.count(isHit: true)
+            return .done(SQLExecution(columns: plan.columns, batches: result.batches, tag: tag, onEnd: ending(record)))
         }
-        findShape(of: routed, plan, parameters)
-        let request = request(plan, text, parameters, token, routed)
+        return .goesOn { [self] () async throws(LeibrixError) in
+            defer { if routed.caching != nil { server.results.count(isHit: routed.cached != nil) } }
+            findShape(of: routed, plan, parameters)
+            let request: EngineRequest = self.request(plan, text, parameters, token, routed)
+            return try await runUncached(plan, request, routed, record, tag: tag, isCursor: isCursor)
+        }
+    }
+
+    /// `record` is nil for a query inside another statement.
+    private func runUncached(
+        _ plan: EnginePlan, _ request: EngineRequest, _ routed: RoutedQuery, _ record: QueryRecord?,
+        tag: SQLExecution.Tag, isCursor: Bool
+    ) async throws(LeibrixError) -> SQLExecution {
         let lane: Admission.Lane = context.lane(isMonitoring: plan.description.isMonitoring && !isCursor)
         let control = StatementControl(isLong: plan.isLong, measuresCPU: request.routed != nil, lane: lane)
         let deadline = arm(control)
@@ -182,7 +207,7 @@ extension SQLSession {
             let isHit = started.stream.isPlanHit
             record?.update { $0.isPlanCached = isHit }
             if started.isFinished, !started.isOfSource, !hasAsked { routed.store(plan.columns, started.batches) }
-            let isPortal: Bool = transaction.isBlock && !isInner && !isCursor && nesting.depth == 0
+            let isPortal: Bool = transaction.isBlock && record != nil && !isCursor && nesting.depth == 0
             let willRead: (@Sendable () -> Void)? = isPortal ? openPortal(control, deadline: deadline) : nil
             let execution = SQLExecution(
                 columns: plan.columns, started, tag: tag, engine: server.engine, control: control,

@@ -36,10 +36,14 @@ extension SQLSession {
         transaction.begin(server.nextTransaction())
         _ = transaction.moment(server.clock.wallMicros())
         let derived = derived
-        apply(
-            TransactionModes(
-                isolation: modes.isolation ?? derived.isolation, readOnly: modes.readOnly ?? derived.isReadOnly,
-                deferrable: modes.deferrable ?? derived.isDeferrable))
+        if derived.showsDefaultModes, modes.isolation == nil, modes.readOnly == nil, modes.deferrable == nil {
+            transaction.apply(isolation: derived.isolation, readOnly: derived.isReadOnly)
+        } else {
+            apply(
+                TransactionModes(
+                    isolation: modes.isolation ?? derived.isolation, readOnly: modes.readOnly ?? derived.isReadOnly,
+                    deferrable: modes.deferrable ?? derived.isDeferrable))
+        }
         noteState("idle in transaction")
         return SQLExecution(tag: .fixed(tag))
     }

@@ -328,7 +328,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
 
     var profile: ExecutionProfile {
         var profile = derived.profile
-        profile.scanRowsMax = tenant?.maxScanRows
+        profile.scanRowsMax = currentTenant.scanRowsMax
         profile.drafts = work.drafts
         return profile
     }
@@ -336,17 +336,19 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     /// The session's tenant as it is now.
     var tenant: TenantRecord? { currentTenant.record }
 
-    /// The record, with what every point statement asks of it: reading those fields copies nothing.
+    /// The record, with what every short statement asks of it: reading those fields copies nothing.
     final class KnownTenant {
         let version: UInt64
         let record: TenantRecord?
         let limitsConcurrency: Bool
         let resultRowsMax: Int
+        let scanRowsMax: Int64?
 
         init(_ record: TenantRecord?, version: UInt64) {
             (self.record, self.version) = (record, version)
             limitsConcurrency = record?.concurrency != nil
             resultRowsMax = Int(record?.maxResultRows ?? .max)
+            scanRowsMax = record?.maxScanRows
         }
     }
 

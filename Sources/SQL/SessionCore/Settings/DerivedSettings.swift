@@ -19,6 +19,8 @@ package final class DerivedSettings: Sendable {
     package let isReadOnly: Bool
     let isDeferrable: Bool
     package let isolation: IsolationLevel
+    /// The settings of a transaction already show these defaults, so a plain BEGIN need not set them.
+    let showsDefaultModes: Bool
     /// Local times are UTC's.
     let isUTC: Bool
     let scansRows: Bool
@@ -46,6 +48,9 @@ package final class DerivedSettings: Sendable {
         isReadOnly = settings.isOn("default_transaction_read_only")
         isDeferrable = settings.isOn("default_transaction_deferrable")
         isolation = settings.value("default_transaction_isolation").flatMap { IsolationLevel(rawValue: $0) } ?? .readCommitted
+        let shown: [String?] = ["isolation", "read_only", "deferrable"].map { settings.value("transaction_" + $0) }
+        let defaults: [String?] = [isolation.rawValue, "off", isDeferrable ? "on" : "off"]
+        showsDefaultModes = !isReadOnly && shown == defaults
         scansRows = settings.isOn("enable_seqscan")
         isUTC = ["utc", "etc/utc", "gmt"].contains(settings.value("timezone")?.lowercased() ?? "utc")
     }
