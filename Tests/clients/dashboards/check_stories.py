@@ -174,6 +174,31 @@ with Server(program, f"{folder}/server", *OPTIONS, "--plan-by-cost=true") as ser
         equal(metric(admin, "plain_plans_total"), 8)
         wait_until(lambda: metric(admin, "demand_reports_total"), "the report of a plain run's demand")
 
+    @checked
+    def customers():
+        """only the customers of a trusted role share the plan of a shape, whose reason shows CPU times"""
+        admin.execute("CREATE USER app PASSWORD 'p'; CREATE USER viewer PASSWORD 'p'; ALTER ROLE app TRUSTED_SQL")
+        admin.execute("GRANT SELECT ON visits, pages TO app, viewer")
+        admin.execute("CREATE POLICY own ON visits TO app, viewer USING (paid = current_setting('app.paid')::bool)")
+        sql = (
+            "SELECT n, median(weight) FROM visits JOIN pages USING (page) "
+            "WHERE pages.id = 20 AND ts < '2025-10-23' GROUP BY 1"
+        )
+
+        def is_shared(user):
+            def is_plain():
+                admin.execute("UPDATE pages SET n = n + 1 WHERE id = 20")
+                session.execute(sql)
+                return "no acceleration" in explain(session, sql)
+
+            with server.connect(user) as session:
+                session.execute("SET app.paid = 'true'")
+                wait_until(is_plain, f"the plain plan of {user}")
+                session.execute("SET app.paid = 'false'")
+                return "no acceleration" in explain(session, sql)
+
+        equal([is_shared("app"), is_shared("viewer")], [True, False])
+
 
 # Without this guard, the plain plan loses the rows whose order is NULL.
 os.environ["LBX_UNGUARDED_RULES"] = "top_n_window_elimination"

@@ -25,6 +25,7 @@ struct StatementShapes {
         var constants = Hasher()
         constants.combine(explainedText(plan.parsed) ?? plan.parsed.sql)
         constants.combine(parameters)
+        constants.combine(profile.rowPolicies)
         let statement = ShapedStatement(shape: shape(plan.parsed, profile), constants: constants.finalize())
         var chosen = context.server.engine.reruns.plan(of: statement.shape, constants: statement.constants)
         let canRerun = canRerun(plan, facts, profile)
@@ -51,9 +52,20 @@ struct StatementShapes {
     private func shape(_ parsed: ParsedQuery, _ profile: ExecutionProfile) -> Shape {
         let explained = explainedText(parsed).flatMap { try? SQLText($0) }.map { Fingerprint($0) }
         let text = (explained ?? parsed.fingerprint).text
+        var settings: String = profile.key
+        // An application's customers share its shapes, or each would be checked and measured from the beginning. Other
+        // restricted users must not: a shape's plan and EXPLAIN tell what it has cost over another customer's rows.
+        if context.login.hasTrustedSQL, profile.rowPolicies.contains(where: { $0.condition == "-- trusted\n" }) {
+            let unrestricted: ExecutionProfile = ExecutionProfile(
+                searchPath: profile.searchPath, timeZone: profile.timeZone, dialect: profile.dialect)
+            settings = unrestricted.key + (context.settings.value("disabled_rewrites") ?? "")
+            for policy in profile.rowPolicies {
+                settings += policy.name + ((try? SQLText(policy.condition)).map { Fingerprint($0).text } ?? "")
+            }
+        }
         return Shape(
             text: text.dropLast(text.utf8.last == UInt8(ascii: ";") ? 1 : 0), role: context.currentUserName,
-            settings: profile.key)
+            settings: settings)
     }
 
     /// EXPLAIN has the shape of its query.

@@ -47,7 +47,8 @@ package final class DerivedSettings: Sendable {
         commitsLocally = settings.value("synchronous_commit") == "local"
         isReadOnly = settings.isOn("default_transaction_read_only")
         isDeferrable = settings.isOn("default_transaction_deferrable")
-        isolation = settings.value("default_transaction_isolation").flatMap { IsolationLevel(rawValue: $0) } ?? .readCommitted
+        isolation =
+            settings.value("default_transaction_isolation").flatMap { IsolationLevel(rawValue: $0) } ?? .readCommitted
         let shown: [String?] = ["isolation", "read_only", "deferrable"].map { settings.value("transaction_" + $0) }
         let defaults: [String?] = [isolation.rawValue, "off", isDeferrable ? "on" : "off"]
         showsDefaultModes = !isReadOnly && shown == defaults
