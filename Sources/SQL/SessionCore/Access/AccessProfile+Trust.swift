@@ -13,7 +13,7 @@ extension AccessProfile {
     mutating func addTrust(_ context: StatementContext) {
         // Whoever logs in writes the statements, so neither a membership nor SET ROLE passes the attribute on.
         let isOfPage: Bool = context.session.token.map { $0.page != nil || $0.hidesRows } ?? false
-        if context.login.hasTrustedSQL, !isOfPage { return add(RowPolicy(entry: "-- trusted\n")) }
+        if context.login.hasTrustedSQL, !isOfPage { return add(.trustedRole) }
         // The engine binds with the newest functions, of which an older snapshot does not know the owners.
         let newest: UInt64? = context.server.tables?.catalogVersion
         guard context.tables.map({ !$0.hasDefined && $0.catalogVersion == newest }) ?? true else { return }
@@ -37,6 +37,9 @@ extension AccessProfile {
 }
 
 extension RowPolicy {
+    /// Marks the statements of a role with TRUSTED_SQL.
+    static let trustedRole: RowPolicy = RowPolicy(entry: "-- trusted\n")
+
     /// For no relation. Templates are shared by the names of entries, so the name tells entries apart.
     init(entry: String) {
         let name: String = Digest.sha256(Array(entry.utf8)).map { String($0) }.joined(separator: ".")

@@ -55,7 +55,7 @@ struct StatementShapes {
         var settings: String = profile.key
         // An application's customers share its shapes, or each would be checked and measured from the beginning. Other
         // restricted users must not: a shape's plan and EXPLAIN tell what it has cost over another customer's rows.
-        if context.login.hasTrustedSQL, profile.rowPolicies.contains(where: { $0.condition == "-- trusted\n" }) {
+        if context.login.hasTrustedSQL, profile.rowPolicies.contains(.trustedRole) {
             let unrestricted: ExecutionProfile = ExecutionProfile(
                 searchPath: profile.searchPath, timeZone: profile.timeZone, dialect: profile.dialect)
             settings = unrestricted.key + (context.settings.value("disabled_rewrites") ?? "")
