@@ -6,6 +6,7 @@ stored_stories.py LEIBRIX FOLDER
 import itertools
 import sys
 import time
+from datetime import datetime, timedelta
 
 import visits
 from check import checked, done, equal
@@ -128,5 +129,27 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
             WHERE "user" = 'admin' AND query LIKE '%max%token%'"""
         ((calls, cpu_ms, is_ordered),) = admin.execute(sql).fetchall()
         assert calls > 3 and cpu_ms > 0 and is_ordered, (calls, cpu_ms, is_ordered)
+
+    @checked
+    def customers():
+        """one text earns a stored subquery when a trusted role sends it for several customers, who keep their rows"""
+        visits.create(admin, "orders")
+        admin.execute(f"CREATE VIEW billed AS {REPORT.replace('FROM visits', 'FROM orders')}")
+        admin.execute("CREATE USER app PASSWORD 'p'; ALTER ROLE app TRUSTED_SQL; GRANT SELECT ON billed TO app")
+        admin.execute("CREATE POLICY own ON orders TO app USING (ts >= current_setting('app.since')::timestamp)")
+        sql = "SELECT device, sum(amount * rate), max(token) FROM billed {} GROUP BY 1"
+        with server.connect("app") as app, server.connect() as plain:
+            plain.execute("SET acceleration = off")
+
+            def next_customer_reads_stored_rows():
+                since = datetime.fromisoformat(visits.FIRST_DAY) + timedelta(minutes=next(minutes))
+                app.execute(f"SET app.since = '{since}'")
+                equal(visits.answer(app, sql.format("")), visits.answer(plain, sql.format(f"WHERE ts >= '{since}'")))
+                # A build waits for a pause.
+                time.sleep(1)
+                return "stored subquery" in (last_query(admin, sql.format(""), "fast_paths")[0] or "")
+
+            wait_until(next_customer_reads_stored_rows, "a stored subquery for the customers")
+            assert next_customer_reads_stored_rows()
 
 done()
