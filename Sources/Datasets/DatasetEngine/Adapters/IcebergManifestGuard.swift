@@ -1,5 +1,5 @@
-// Some writers leave the field ids out of a manifest's maps. DuckDB's extension then fails in a thread of its own, which ends the
-// process: such manifests are refused by name before it reads them.
+// Some writers leave the field ids out of a manifest's maps. DuckDB's extension then fails without naming the
+// file, so such manifests are refused by name before it reads them.
 internal import Base
 internal import LakeFormats
 internal import Platform

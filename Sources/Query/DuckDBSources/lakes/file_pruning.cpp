@@ -2,6 +2,7 @@
 // those footers already. Each scan is pruned by its own filters, so a query may name a dataset with several ranges.
 #include "Query/AccelerationBasics/plan/expressions.hpp"
 #include "live_secrets.hpp"
+#include "manifest_errors.hpp"
 #include "missing_fields.hpp"
 
 #include "lbx_lakes.h"
@@ -81,6 +82,7 @@ void lbx_file_pruning_install(duckdb_connection connection) {
 	OptimizerExtension::Register(DBConfig::GetConfig(lbx::ContextOf(connection)), std::move(extension));
 	// Every instance that reads a lake comes through here once.
 	InstallFlatLists(lbx::ContextOf(connection));
+	ExtensionCallback::Register(DBConfig::GetConfig(lbx::ContextOf(connection)), make_shared_ptr<ManifestErrorGuard>());
 	SecretManager::Get(lbx::ContextOf(connection)).LoadSecretStorage(duckdb::make_uniq<LiveSecrets>());
 	auto &files = *DBConfig::GetConfig(lbx::ContextOf(connection)).file_system;
 	files.RegisterSubSystem(duckdb::make_uniq<BlobScheme>(files));
