@@ -243,6 +243,18 @@ with Server(program, f"{folder}/server") as server:
 
     @checked
     def _():
+        """a truncated manifest is not cached, so the table loads once it is restored"""
+        ManyManifests("cut/ns/t", "v1.metadata.json").commit(2)
+        key = next(key for key in store.keys if key.startswith("cut/") and key.endswith("-m0.avro"))
+        whole = store.objects[key]
+        store.put({key: whole[: whole.index(whole[-16:]) + 16]})
+        source = catalog(server, type="iceberg", uri="s3://lake/cut", **store.options) + ".ns.t"
+        refused(server, f"CREATE DATASET cut FROM {source}", "55000", f"s3://lake/{key} is truncated")
+        store.put({key: whole})
+        equal(count(server, load(server, source)), 2)
+
+    @checked
+    def _():
         """Azure is listed by delimiter and page by page, and polled with two requests"""
         azure = cloud.AzureBlobs(f"{folder}/azure")
         azure.page_keys = 10

@@ -24,17 +24,44 @@ final class ManifestCopies: Sendable {
             try copy(named.compactMap(\.string), of: metadata, &lake)
         }
         guard var list = try IcebergManifestList(of: snapshot, in: metadata, lake) else { return nil }
-        let paths = try lake.connection().rows("SELECT manifest_path FROM \(list.relation)").compactMap { $0[0].text }
+        let manifests: [JSON] = try lake.objects("FROM \(list.relation)")
+        let paths: [String] = manifests.compactMap { $0["manifest_path"]?.string }
         if !isMoved { try copy(paths, of: metadata, &lake) }
         let table = metadata.json["table-uuid"]?.string ?? ""
         try IcebergManifestGuard.check(paths.map(metadata.location), lake) { path in
             known.withLock { $0.files[table + path] }
+        }
+        do throws(LeibrixError) {
+            try IcebergTruncation.check(listOf: snapshot, manifests: manifests.count)
+            for manifest in manifests { try Self.refuseTruncated(manifest, in: metadata, lake) }
+        } catch {
+            // A file that is restored must be fetched again.
+            known.withLock { known in
+                for path in lake.copies.keys {
+                    known.bytes -= known.files.removeValue(forKey: table + path)?.count ?? 0
+                }
+            }
+            throw error
         }
         let copies = lake.copies
         if paths.contains(where: { copies[$0] != nil }) {
             list.use(copies: Dictionary(paths.map { ($0, copies[$0] ?? $0) }) { first, _ in first })
         }
         return list
+    }
+
+    /// Reads only a manifest whose local file or copy is too short, since a table may have thousands.
+    private static func refuseTruncated(_ manifest: JSON, in metadata: IcebergMetadata, _ lake: LoaderFiles)
+        throws(LeibrixError)
+    {
+        let location: String = metadata.location(manifest["manifest_path"]?.string ?? "")
+        let stated: (liveFiles: Int128, bytes: Int64) = IcebergTruncation.stated(by: manifest)
+        guard let local = Files.status(SourceAdapters.path(lake.copies[location] ?? location)),
+            local.size < stated.bytes
+        else { return }
+        let query: String = "SELECT count(*) FROM read_avro(\(try lake.scanList([location]))) WHERE status <> 2"
+        let liveFiles: Int64 = try lake.connection().rows(query).first?.first?.int64 ?? 0
+        try IcebergTruncation.check(manifest: location, liveFiles: Int(liveFiles), stated: stated, lake)
     }
 
     private func copy(_ paths: [String], of metadata: IcebergMetadata, _ lake: inout LoaderFiles) throws(LeibrixError) {

@@ -13,7 +13,7 @@ package struct ManifestFile {
     }
 
     package var path: String
-    var length: Int
+    package var length: Int
     package var specID: Int
     package var isDeletes: Bool
     /// Of the commit that wrote the manifest.

@@ -18,10 +18,11 @@ final class ManifestCache {
     init(_ storage: LakeStorage) { self.storage = storage }
 
     func manifests(of snapshot: JSON?) throws(LeibrixError) -> [ManifestFile] {
-        guard let path = snapshot?["manifest-list"]?.string else { return [] }
+        guard let snapshot, let path = snapshot["manifest-list"]?.string else { return [] }
         if let known = lists[path] { return known }
         let list = try storage.avroRecords(path).map { (record) throws(LeibrixError) in try ManifestFile(record: record)
         }
+        try IcebergTruncation.check(listOf: snapshot, manifests: list.count)
         add(list, at: path)
         return list
     }
@@ -38,6 +39,7 @@ final class ManifestCache {
         let all = try storage.avroRecords(manifest.path).map { (record) throws(LeibrixError) in
             try ManifestEntry(record: record, in: manifest)
         }
+        try refuseTruncated(manifest, liveFiles: all.count(where: { $0.status != .deleted }))
         add(all, of: manifest)
         return entries[manifest.path] ?? []
     }
@@ -60,8 +62,16 @@ final class ManifestCache {
         let relation = "read_avro(\(sqlString(try storage.resolve(manifest.path))))"
         let found = try storage.objects("SELECT data_file.file_path FROM \(relation) WHERE status <> 2")
             .compactMap { $0["file_path"]?.string }
+        try refuseTruncated(manifest, liveFiles: found.count)
         add(paths: found, of: manifest)
         return found
+    }
+
+    /// A merge would make the loss permanent, and expiry would delete the files that the manifest no longer names.
+    private func refuseTruncated(_ manifest: ManifestFile, liveFiles: Int) throws(LeibrixError) {
+        try IcebergTruncation.check(
+            manifest: manifest.path, liveFiles: liveFiles,
+            stated: (Int128(manifest.liveFileCount), Int64(manifest.length)), storage)
     }
 
     private func add(paths found: [String], of manifest: ManifestFile) {

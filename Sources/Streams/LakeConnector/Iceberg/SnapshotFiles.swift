@@ -28,7 +28,9 @@ struct SnapshotFiles {
         }
         var (data, deletes) = ([Entry](), [Entry]())
         let adder = addedOnly ? snapshot["snapshot-id"]?.integer : nil
-        for manifest in try table.storage.objects("FROM \(list.relation)") {
+        let manifests: [JSON] = try table.storage.objects("FROM \(list.relation)")
+        try IcebergTruncation.check(listOf: snapshot, manifests: manifests.count)
+        for manifest in manifests {
             if let adder, let other = manifest["added_snapshot_id"]?.integer, other != adder { continue }
             let found = try entries(of: manifest, addedBy: adder)
             if manifest["content"]?.integer ?? 0 == 0 { data += found } else { deletes += found }
@@ -65,12 +67,15 @@ struct SnapshotFiles {
             "content", "file_path", "file_format", "equality_ids", "referenced_data_file", "content_offset",
             fields.isEmpty ? "" : "partition",
         ]
-        let path = try table.storage.scanList([metadata.location(manifest["manifest_path"]?.string ?? "")])
+        let location: String = metadata.location(manifest["manifest_path"]?.string ?? "")
+        let path: String = try table.storage.scanList([location])
         let rows = try table.storage.objects(
             """
             SELECT COLUMNS('^(status|snapshot_id|sequence_number|\(wanted.joined(separator: "|")))$')
             FROM (SELECT * EXCLUDE (data_file), unnest(data_file) FROM read_avro(\(path))) WHERE status <> 2
             """)
+        try IcebergTruncation.check(
+            manifest: location, liveFiles: rows.count, stated: IcebergTruncation.stated(by: manifest), table.storage)
         return rows.filter { row in
             guard let adder else { return true }
             return row["status"] == 1 && row["snapshot_id"]?.integer ?? adder == adder
