@@ -9,6 +9,7 @@ import glob
 import itertools
 import json
 import os
+from concurrent.futures import ThreadPoolExecutor
 
 from check import done, equal
 from own_server import refusal
@@ -177,6 +178,44 @@ with running:
             while (seen := server.rows(query)) != after:
                 equal(seen, before)
         drop("swapped")
+
+    @checked
+    def unfinished():
+        """rows of new columns wait while their commit is in the log, but the catalog does not show it yet"""
+        mirror("held", "id int PRIMARY KEY, a int, b int", "VALUES (1, 10, 0)")
+        swap = "; ".join(f"ALTER TABLE held RENAME {old} TO {new}" for old, new in ("ac", "ba", "cb"))
+
+        def set_standbys(names):
+            source.execute(f"ALTER SYSTEM SET synchronous_standby_names = '{names}'")
+            source.execute("SELECT pg_reload_conf()")
+            # Commits learn of the setting from the checkpointer.
+            eventually(lambda: source.rows("SHOW synchronous_standby_names"), [(names,)])
+            source.execute("CHECKPOINT")
+
+        def is_waiting():
+            equal(server.rows("SELECT id, a, b FROM held ORDER BY 1"), [(1, 10, 20)])
+            return "has not finished its commit" in str(server.rows("SELECT error FROM leibrix.mirrors"))
+
+        # The change is to be met in the log, and not by the check that precedes it.
+        source.execute("UPDATE held SET b = 20")
+        same("held")
+        with psycopg.connect(source.uri, autocommit=True) as writer, ThreadPoolExecutor(1) as pool:
+            set_standbys("absent")
+            commit = pool.submit(writer.execute, f"{swap}; INSERT INTO held VALUES (2, 11, 21)")
+            try:
+                eventually(is_waiting)
+            finally:
+                set_standbys("")
+            commit.result()
+            same("held", "id, a, b")
+            # A commit that waits for the mirror itself must end.
+            set_standbys("FIRST 1 (absent, leibrix)")
+            try:
+                pool.submit(writer.execute, "TRUNCATE held; INSERT INTO held VALUES (3, 12, 22)").result(timeout=120)
+            finally:
+                set_standbys("")
+        same("held", "id, a, b")
+        drop("held")
 
     @checked
     def types():

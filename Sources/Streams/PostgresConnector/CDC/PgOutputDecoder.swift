@@ -15,7 +15,7 @@ struct PgOutputDecoder {
     /// From 1970 to 2000.
     private static let epochMicros: Int64 = 946_684_800_000_000
 
-    private let tables: [FollowedTable]
+    let tables: [FollowedTable]
     private let end: UInt64
     private let encoding: SourceEncoding
     private let numbers: [UInt64: Int]
@@ -24,6 +24,8 @@ struct PgOutputDecoder {
     /// The open transaction, and the last one that has ended.
     private var transaction: LogAnchor?
     private(set) var anchor: LogAnchor?
+    /// Of the last transaction that has begun.
+    private(set) var transactionID: UInt64 = 0
     private var commitLSN: UInt64? { transaction?.position }
     private(set) var hasEnded = false
 
@@ -60,6 +62,9 @@ struct PgOutputDecoder {
         let kind = UnicodeScalar(try reader.byte())
         switch kind {
         case "B":
+            var fields: LogReader = reader
+            try fields.take(16)
+            transactionID = try fields.bigEndian(4)
             transaction = try Self.begin(&reader)
             if commitLSN ?? 0 >= end { return [progress(to: end, micros: nil)] }
         case "C":

@@ -96,6 +96,9 @@ final class SlotStream {
         while events.isEmpty, !decoder.hasEnded {
             guard let message = try receive(waits: waits) else { return nil }
             events = try decoder.events(in: message)[...]
+            if case .redescribed(let table)? = events.first {
+                try server.waitForDDL(on: decoder.tables[table].table, by: decoder.transactionID)
+            }
         }
         return events.popFirst()
     }

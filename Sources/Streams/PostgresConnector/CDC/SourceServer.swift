@@ -45,11 +45,34 @@ final class SourceServer {
 
     /// The server takes a moment to notice that the last connection is closed.
     func waitUntilInactive(_ slot: String) throws(LeibrixError) {
+        if try becomesEmpty("SELECT 1 FROM pg_replication_slots WHERE slot_name = '\(slot)' AND active") { return }
+        throw LeibrixError(.sourceUnavailable, "another process is using replication slot \(slot)")
+    }
+
+    /// The log has a commit before queries see it, and for long if it waits for a synchronous standby. Until then the
+    /// catalog would confirm the old columns for rows that have the new ones. Locks are released only after that.
+    /// Does not wait where this reader is listed as such a standby, since each would wait for the other.
+    func waitForDDL(on table: SourceTable, by transactionID: UInt64) throws(LeibrixError) {
+        let locks: String = """
+            WITH held AS (SELECT * FROM pg_locks WHERE granted)
+            SELECT 1 FROM held t JOIN held r USING (virtualtransaction)
+            WHERE t.transactionid = '\(transactionID)' AND r.relation = \(table.oid) AND r.mode = 'AccessExclusiveLock'
+            AND lower(current_setting('application_name'))
+              <> ALL (regexp_split_to_array(lower(current_setting('synchronous_standby_names')), '[ ,()"]+'))
+            """
+        if try becomesEmpty(locks) { return }
+        throw LeibrixError(
+            .sourceUnavailable, "a transaction that changes \(table.text) is logged, but has not finished its commit",
+            hint: "It may be waiting for a synchronous standby: see pg_stat_replication at the source.")
+    }
+
+    /// Asks again for about five seconds.
+    private func becomesEmpty(_ query: String) throws(LeibrixError) -> Bool {
         for _ in 0..<250 {
-            if try ask("SELECT 1 FROM pg_replication_slots WHERE slot_name = '\(slot)' AND active").isEmpty { return }
+            if try ask(query).isEmpty { return true }
             Pause.milliseconds(20)
         }
-        throw LeibrixError(.sourceUnavailable, "another process is using replication slot \(slot)")
+        return false
     }
 
     func close() { control = nil }
