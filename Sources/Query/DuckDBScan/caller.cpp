@@ -1,5 +1,6 @@
 // Tells functions and casts written in Swift which connection calls them. DuckDB's C interface hides that from casts.
 #include "catalog.hpp"
+#include "dependencies.hpp"
 #include "scan.hpp"
 #include "scanning_session.hpp"
 
@@ -48,7 +49,37 @@ struct OwnCast final : BoundCastData {
 	}
 };
 
+struct Declarations {
+	// Never destroyed, since threads may still plan while the process exits.
+	static Declarations &Get() {
+		static auto &all = *new Declarations;
+		return all;
+	}
+
+	std::mutex mutex;
+	std::unordered_map<string, lbx_state> by_name;
+};
+
+lbx_state DeclaredState(const string &function) {
+	auto &all = Declarations::Get();
+	std::lock_guard lock(all.mutex);
+	auto found = all.by_name.find(function);
+	return found == all.by_name.end() ? LBX_STATE_UNDECLARED : found->second;
+}
+
 } // namespace lbx
+
+void lbx_function_declare(const char *name, lbx_state state) {
+	auto &all = Declarations::Get();
+	std::lock_guard lock(all.mutex);
+	all.by_name[name] |= state;
+}
+
+void lbx_caller_note_state(void *caller, lbx_state state) {
+	if (caller && state) {
+		NoteStateRead(*static_cast<ClientContext *>(caller), state);
+	}
+}
 
 void lbx_function_keep_caller(duckdb_init_info info) {
 	duckdb_client_context context = nullptr;

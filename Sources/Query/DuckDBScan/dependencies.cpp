@@ -54,9 +54,9 @@ void NoteDependency(ClientContext &context, RelationCatalog &catalog, const stri
 	lookups.push_back({schema, name, entry != nullptr, entry, DatasetDefinition(entry.get())});
 }
 
-void NoteClockRead(ClientContext &context) {
-	if (auto state = BindLog::Of(context)) {
-		state->has_read_clock = true;
+void NoteStateRead(ClientContext &context, lbx_state state) {
+	if (auto log = BindLog::Of(context)) {
+		log->state_read |= state;
 	}
 }
 

@@ -1,6 +1,7 @@
-// What a bind has read beside its statement: names in the catalog, and the clock.
+// What a bind has read beside its statement: names in the catalog, and state such as the clock.
 #pragma once
 #include "catalog.hpp"
+#include "lbx_state.h"
 
 #include "duckdb/main/client_context_state.hpp"
 
@@ -35,7 +36,8 @@ struct BindLog : duckdb::ClientContextState {
 	static shared_ptr<BindLog> Of(ClientContext &context);
 
 	shared_ptr<Dependencies> looked_up;
-	std::atomic<bool> has_read_clock{false};
+	// What evaluated calls have read. A call that ran during planning has left its value in the plan.
+	std::atomic<lbx_state> state_read{0};
 };
 
 // What a published name stands for, or null.
@@ -45,7 +47,8 @@ string DatasetDefinition(const duckdb::CatalogEntry *entry);
 
 void NoteDependency(ClientContext &context, RelationCatalog &catalog, const string &schema, const string &name,
                     const shared_ptr<duckdb::CatalogEntry> &entry);
-// A cast has read 'now' or 'today'.
-void NoteClockRead(ClientContext &context);
+void NoteStateRead(ClientContext &context, lbx_state state);
+// See lbx_function_declare.
+lbx_state DeclaredState(const string &function);
 
 } // namespace lbx

@@ -2,6 +2,7 @@
 #include "growth.hpp"
 
 #include "connection.hpp"
+#include "dependencies.hpp"
 #include "lbx_dialect.h"
 
 #include "duckdb/catalog/catalog.hpp"
@@ -120,7 +121,12 @@ void Replay::End() {
 }
 
 static void MakeReplayed(ScalarFunction &function) {
-	function.SetFunctionCallback([name = function.name, own = function.GetFunctionCallback()](DataChunk &arguments, ExpressionState &state, Vector &result) {
+	function.SetFunctionCallback([name = function.name, own = function.GetFunctionCallback()](
+									 DataChunk &arguments, ExpressionState &state, Vector &result) {
+		// The binder evaluates even these where they are arguments of a table function.
+		if (state.HasContext() && IsDrawn(name)) {
+			NoteStateRead(state.GetContext(), LBX_STATE_CHANCE);
+		}
 		auto replay = state.HasContext() ? Replay::Of(state.GetContext()) : nullptr;
 		return replay ? replay->Draw(name, own, arguments, state, result) : own(arguments, state, result);
 	});

@@ -16,5 +16,6 @@
 #include "lbx_reruns.h"
 #include "lbx_scan.h"
 #include "lbx_stages.h"
+#include "lbx_state.h"
 #include "lbx_system.h"
 #include "lbx_user_aggregate.h"

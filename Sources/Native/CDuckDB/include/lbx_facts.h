@@ -1,6 +1,7 @@
 // What binding a query found out about it: the input of the router. Strings and arrays live as long as their handle.
 #pragma once
 #include "lbx_scan.h"
+#include "lbx_state.h"
 
 #ifdef __cplusplus
 extern "C" {
@@ -33,9 +34,6 @@ void lbx_snapshot_set_dataset(lbx_snapshot *snapshot, const lbx_dataset *dataset
 
 typedef enum lbx_relation_kind { LBX_DATASET, LBX_SHARDED_DATASET, LBX_LIVE, LBX_SYSTEM } lbx_relation_kind;
 
-// For how long an answer holds while its relations stay unchanged.
-typedef enum lbx_volatility { LBX_IMMUTABLE, LBX_PER_MINUTE, LBX_PER_TRANSACTION, LBX_VOLATILE } lbx_volatility;
-
 typedef struct lbx_relation_facts {
 	const char *schema, *name, *source_snapshot;
 	lbx_relation_kind kind;
@@ -51,7 +49,8 @@ typedef struct lbx_relation_facts {
 } lbx_relation_facts;
 
 typedef struct lbx_facts_view {
-	lbx_volatility volatility;
+	lbx_state depends_on;
+	lbx_state folded; // the part of it whose values the plan may hold as constants
 	bool is_postgres;
 	bool aggregates_tables; // it reads tables alone, and has an aggregate
 	// The plan has templates of aggregates, which are not counted: see lbx_facts_instantiate.

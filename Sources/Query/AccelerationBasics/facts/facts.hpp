@@ -41,7 +41,10 @@ struct TracedStep {
 };
 
 struct QueryFacts {
-	lbx_volatility volatility = LBX_IMMUTABLE;
+	// See lbx_facts_view.
+	lbx_state depends_on = 0, folded = 0;
+	// Its answer does not follow from its plan, once the transaction's time is a constant there.
+	bool IsVolatile() const { return depends_on & ~(LBX_STATE_MINUTE | LBX_STATE_CLOCK); }
 	bool is_postgres = false;
 	bool reads_datasets = false, aggregates_tables = false, is_reusable = false;
 	bool has_moved_conditions = false;

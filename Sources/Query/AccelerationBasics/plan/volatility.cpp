@@ -1,4 +1,5 @@
-// Whether a bound plan answers the same again. Views and macros are expanded by now, so nothing hides behind a name.
+// What a bound plan reads beside its relations. Views and macros are expanded by now, so nothing hides behind a name.
+#include "Query/DuckDBScan/dependencies.hpp"
 #include "fixed_errors.hpp"
 
 #include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
@@ -8,11 +9,31 @@
 namespace lbx {
 using namespace duckdb;
 
-// Functions that declare themselves consistent and read the server's state.
-static bool ReadsServerState(const ScalarFunction &function) {
-	static const unordered_set<string> names{"alias", "stats", "txid_current", "current_query", "vector_type"};
-	auto &name = function.name;
-	return function.function_info || names.count(name) || StringUtil::StartsWith(name, "pg_");
+// Swift's functions declare what they read. DuckDB's and the dialect's declare a stability, which this table refines.
+static lbx_state DeclaredBy(const BoundFunctionExpression &call) {
+	static const unordered_map<string, lbx_state> by_name{
+		{"alias", LBX_STATE_OPAQUE},         {"clock_timestamp", LBX_STATE_CLOCK | LBX_STATE_OPAQUE},
+		{"current_query", LBX_STATE_SERVER}, {"error", LBX_STATE_OPAQUE},
+		{"lbx_let", LBX_STATE_OPAQUE},       {"lbx_session", LBX_STATE_OPAQUE},
+		{"stats", LBX_STATE_SERVER},         {"txid_current", LBX_STATE_SERVER},
+		{"vector_type", LBX_STATE_SERVER},
+	};
+	auto &function = call.function;
+	if (function.function_info) {
+		auto declared = DeclaredState(function.name) | LBX_STATE_OPAQUE;
+		return CallsSession(function) && !MayWrite(call) ? declared & ~LBX_STATE_EFFECTS : declared;
+	}
+	if (auto found = by_name.find(function.name); found != by_name.end()) {
+		return found->second;
+	}
+	switch (function.GetStability()) {
+	case FunctionStability::CONSISTENT:
+		return 0;
+	case FunctionStability::CONSISTENT_WITHIN_QUERY:
+		return call.IsFoldable() ? LBX_STATE_CLOCK : LBX_STATE_CLOCK | LBX_STATE_OPAQUE;
+	default:
+		return IsDrawn(function.name) ? LBX_STATE_CHANCE : LBX_STATE_UNDECLARED | LBX_STATE_EFFECTS;
+	}
 }
 
 static bool IsTransactionTime(const Expression &expression) {
@@ -35,48 +56,45 @@ static bool ChangesByMinute(const Expression &expression) {
 	return name == "current_date" || name == "today";
 }
 
-static lbx_volatility VolatilityOf(const Expression &expression) {
+static lbx_state StateDependenciesOf(const Expression &expression) {
 	if (RaisesFixedError(expression)) {
-		return LBX_IMMUTABLE;
+		return 0;
 	}
 	if (ChangesByMinute(expression)) {
-		return LBX_PER_MINUTE;
+		return LBX_STATE_MINUTE;
 	}
 	auto &type = expression.return_type;
-	auto result = type.HasAlias() && StringUtil::StartsWith(type.GetAlias(), "reg") ? LBX_VOLATILE : LBX_IMMUTABLE;
+	lbx_state result = type.HasAlias() && StringUtil::StartsWith(type.GetAlias(), "reg") ? LBX_STATE_CATALOG : 0;
 	if (expression.GetExpressionClass() == ExpressionClass::BOUND_FUNCTION) {
 		auto &call = expression.Cast<BoundFunctionExpression>();
-		if (call.function.GetStability() == FunctionStability::VOLATILE || ReadsServerState(call.function)) {
-			return LBX_VOLATILE;
+		result |= DeclaredBy(call);
+		auto body = LambdaOf(call);
+		if (auto inner = body ? StateDependenciesOf(*body) : 0) {
+			result |= inner | LBX_STATE_OPAQUE;
 		}
-		if (call.function.GetStability() == FunctionStability::CONSISTENT_WITHIN_QUERY) {
-			result = MaxValue(result, call.IsFoldable() ? LBX_PER_TRANSACTION : LBX_VOLATILE);
-		}
-		if (auto body = LambdaOf(call)) {
-			result = VolatilityOf(*body) != LBX_IMMUTABLE ? LBX_VOLATILE : result;
+	} else if (expression.GetExpressionClass() == ExpressionClass::BOUND_SUBQUERY) {
+		if (auto &plan = expression.Cast<BoundSubqueryExpression>().subquery.plan) {
+			result |= StateDependenciesOf(*plan);
 		}
 	}
-	ExpressionIterator::EnumerateChildren(
-		expression, [&](const Expression &child) { result = MaxValue(result, VolatilityOf(child)); });
+	ExpressionIterator::EnumerateChildren(expression,
+	                                      [&](const Expression &child) { result |= StateDependenciesOf(child); });
 	return result;
 }
 
-lbx_volatility VolatilityOf(LogicalOperator &plan) {
+lbx_state StateDependenciesOf(LogicalOperator &plan) {
 	static const unordered_set<string> generators{"range", "generate_series", "unnest", "json_each", "json_tree"};
-	if (plan.type == LogicalOperatorType::LOGICAL_SAMPLE) {
-		return LBX_VOLATILE;
-	}
+	lbx_state result = plan.type == LogicalOperatorType::LOGICAL_SAMPLE ? LBX_STATE_CHANCE : 0;
 	if (plan.type == LogicalOperatorType::LOGICAL_GET) {
 		auto scan = ScanOf(plan);
 		if (scan ? scan->is_virtual : !generators.count(plan.Cast<LogicalGet>().function.name)) {
-			return LBX_VOLATILE;
+			result |= LBX_STATE_SERVER;
 		}
 	}
-	auto result = LBX_IMMUTABLE;
 	LogicalOperatorVisitor::EnumerateExpressions(
-		plan, [&](unique_ptr<Expression> *expression) { result = MaxValue(result, VolatilityOf(**expression)); });
+		plan, [&](unique_ptr<Expression> *expression) { result |= StateDependenciesOf(**expression); });
 	for (auto &child : plan.children) {
-		result = MaxValue(result, VolatilityOf(*child));
+		result |= StateDependenciesOf(*child);
 	}
 	return result;
 }

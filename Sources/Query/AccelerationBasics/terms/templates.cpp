@@ -127,7 +127,7 @@ unique_ptr<QueryFacts> InstantiateAll(ClientContext &context, const QueryFacts &
 	}
 	auto facts = make_uniq<QueryFacts>(statement);
 	if (filter) {
-		facts->volatility = MaxValue(facts->volatility, filter->volatility);
+		facts->depends_on |= filter->depends_on;
 		facts->plan = filter->plan.empty() ? "" : facts->plan;
 	}
 	auto conditions = filter ? filter->aggregates[0].get() : nullptr;

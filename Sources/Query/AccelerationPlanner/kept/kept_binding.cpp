@@ -183,9 +183,9 @@ bool KeptBinding::Suits(Binder &binder, LogicalOperator &plan) {
 	auto catalog = log->looked_up ? log->looked_up->catalog : nullptr;
 	auto is_elsewhere = [&](LogicalOperator &op) { return ScanOf(op) && &ScanOf(op)->entry->catalog != catalog; };
 	// The binder computes LIMIT and the arguments of some functions, perhaps from the clock.
-	return catalog && !binder.GetStatementProperties().always_require_rebind && !log->has_read_clock &&
+	return catalog && !binder.GetStatementProperties().always_require_rebind && !log->state_read &&
 	       !RelationTransaction::Get(context, *catalog).CurrentOverlay(context) && !AnyOperator(plan, is_elsewhere) &&
-	       CanCopyBound(plan) && VolatilityOf(plan) == LBX_IMMUTABLE;
+	       CanCopyBound(plan) && !StateDependenciesOf(plan);
 }
 
 void KeptBinding::MarkLiterals(QueryNode &parsed) {

@@ -197,7 +197,7 @@ bool FoldOneRow(RuleContext &context, LogicalPlan &plan, idx_t side, const Reade
 	                     ? ConstantOf(*plan->Cast<LogicalAnyJoin>().condition)
 	                     : nullptr;
 	bool is_inner = IsInnerJoin(*plan) || (condition && !condition->IsNull() && BooleanValue::Get(*condition));
-	auto row = is_inner && VolatilityOf(input) == LBX_IMMUTABLE ? RowOf(context.context, input) : KnownRow();
+	auto row = is_inner && !StateDependenciesOf(input) ? RowOf(context.context, input) : KnownRow();
 	if (row.empty()) {
 		return false;
 	}
@@ -265,7 +265,7 @@ Bound IsAmong(const ValuesKey &key) {
 bool FoldValues(RuleContext &context, LogicalPlan &plan, idx_t side, const Readers &readers) {
 	// Each row costs a comparison wherever a column is read.
 	constexpr idx_t ROWS_MAX = 32;
-	auto rows = VolatilityOf(*plan->children[side]) == LBX_IMMUTABLE
+	auto rows = !StateDependenciesOf(*plan->children[side])
 	                ? RowsOfValues(context.context, *plan->children[side], ROWS_MAX)
 	                : vector<KnownRow>();
 	bool is_inner = IsInnerJoin(*plan);

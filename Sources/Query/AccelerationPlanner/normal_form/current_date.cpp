@@ -11,7 +11,7 @@ namespace lbx {
 
 void FoldCurrentDate(RuleContext &context) {
 	auto &facts = *context.state.facts;
-	if (facts.volatility == LBX_IMMUTABLE || !(facts.reads_datasets || facts.aggregates_tables)) {
+	if (!facts.depends_on || !(facts.reads_datasets || facts.aggregates_tables)) {
 		return;
 	}
 	EachExpression(*context.root, [&](Bound &expression) {

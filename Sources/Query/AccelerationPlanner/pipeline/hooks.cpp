@@ -45,16 +45,16 @@ static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement
 	AddRelations(*plan, facts);
 	facts.aggregates_tables = AggregatesTables(facts, *plan);
 	facts.is_postgres = !facts.reads_datasets || DialectState::Of(input.context)->IsPostgres(input.context);
-	facts.volatility = VolatilityOf(*plan);
+	facts.depends_on = StateDependenciesOf(*plan) | (state->state_read & ~LBX_STATE_CLOCK);
 	facts.is_restricted = HasAnyRowPolicy(input.context) && state->RestrictedCount(input.context) > 0;
 	if ((facts.is_untrusted = facts.is_restricted && !HasTrustedSQL(input.context))) {
 		facts.trusted_tables = TakeTrustedTables(input.context);
 	}
 	if (input.binder.GetStatementProperties().always_require_rebind &&
-	    (facts.volatility == LBX_IMMUTABLE || AnyOperator(*plan, HasFoldedArguments))) {
-		facts.volatility = MaxValue(facts.volatility, LBX_PER_TRANSACTION);
+	    (!(facts.depends_on & LBX_STATE_MINUTE) || AnyOperator(*plan, HasFoldedArguments))) {
+		facts.depends_on |= LBX_STATE_CLOCK;
 	}
-	if (MayRewrite(*state, *plan) && facts.volatility != LBX_VOLATILE && !state->declares && IsWhole(*plan)) {
+	if (MayRewrite(*state, *plan) && !facts.IsVolatile() && !state->declares && IsWhole(*plan)) {
 		RuleContext context(input.binder, *state, plan);
 		context.statement = &statement;
 		Trace(context, "binding");
@@ -69,7 +69,7 @@ static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement
 
 static void MatchAndMakeKey(RuleContext &context) {
 	auto &facts = *context.state.facts;
-	if (facts.volatility == LBX_VOLATILE) {
+	if (facts.IsVolatile()) {
 		facts.declined = Obstacle::VOLATILE;
 		return;
 	}
@@ -96,7 +96,7 @@ static void BeforeOptimizer(OptimizerExtensionInput &input, LogicalPlan &plan) {
 	}
 	auto &facts = *state->facts;
 	// The dialect's passes have turned 'today' into a call.
-	facts.volatility = MaxValue(facts.volatility, VolatilityOf(*plan));
+	facts.depends_on |= StateDependenciesOf(*plan);
 	if (!MayRewrite(*state, *plan) || facts.extracted) {
 		return;
 	}

@@ -36,14 +36,16 @@ lbx_facts *lbx_connection_take_facts(duckdb_connection connection) {
 		return nullptr;
 	}
 	auto looked_up = std::exchange(state->looked_up, nullptr);
-	bool has_read_clock = state->has_read_clock.exchange(false);
+	auto state_read = state->state_read.exchange(0);
 	if (!state->facts) {
 		return nullptr;
 	}
 	state->facts->dependencies = looked_up ? looked_up : make_shared_ptr<Dependencies>();
-	if (has_read_clock) {
+	// DuckDB's own functions of the clock do not tell when they run.
+	state->facts->folded = state_read | (state->facts->depends_on & (LBX_STATE_MINUTE | LBX_STATE_CLOCK));
+	if (state_read) {
 		// A cast of 'now' looks like a constant in the plan.
-		state->facts->volatility = MaxValue(state->facts->volatility, LBX_PER_TRANSACTION);
+		state->facts->depends_on |= state_read;
 		state->facts->plan.clear();
 		state->facts->key.clear();
 	}
@@ -71,7 +73,8 @@ bool lbx_connection_reserve(duckdb_connection connection, int64_t bytes) {
 
 lbx_facts_view lbx_facts_read(const lbx_facts *handle) {
 	auto &facts = *handle->facts;
-	return {facts.volatility,
+	return {facts.depends_on,
+	        facts.folded,
 	        facts.is_postgres,
 	        facts.aggregates_tables,
 	        HasTemplates(facts),

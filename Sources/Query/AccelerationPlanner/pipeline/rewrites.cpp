@@ -34,7 +34,7 @@ void ReadLatestRowsFirst(RuleContext &context) {
 }
 
 void FoldTime(RuleContext &context) {
-	if (context.state.facts->volatility != LBX_IMMUTABLE && FoldClock(context.context, *context.root)) {
+	if (context.state.facts->depends_on && FoldClock(context.context, *context.root)) {
 		context.Changed();
 	}
 }

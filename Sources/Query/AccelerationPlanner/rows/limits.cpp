@@ -101,7 +101,7 @@ private:
 
 void LimitBeforeOuterJoins(RuleContext &context) {
 	auto &facts = *context.state.facts;
-	if (facts.volatility == LBX_VOLATILE || context.state.part != LBX_PLAN_WHOLE) {
+	if (facts.IsVolatile() || context.state.part != LBX_PLAN_WHOLE) {
 		return;
 	}
 	EachPlace(context.root, [&](LogicalPlan &plan) {

@@ -240,7 +240,7 @@ void ExtractSubquery(RuleContext &context, Extraction &extraction, BoundStatemen
 	extraction.was_found = true;
 	context.Changed();
 	context.state.facts->extracted = std::move(rows);
-	context.state.facts->volatility = VolatilityOf(*context.root);
+	context.state.facts->depends_on = StateDependenciesOf(*context.root);
 }
 
 } // namespace lbx

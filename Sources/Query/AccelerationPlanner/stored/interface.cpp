@@ -164,7 +164,7 @@ lbx_stored_part lbx_extracted_part(const lbx_facts *handle, size_t index) {
 }
 
 bool lbx_connection_has_read_clock(duckdb_connection connection) {
-	return StateOf(connection).has_read_clock;
+	return StateOf(connection).state_read & LBX_STATE_CLOCK;
 }
 
 bool lbx_stored_set_put(lbx_stored_set *handle, const lbx_facts *extracted, const lbx_snapshot *rows,

@@ -26,6 +26,15 @@ extension Connection {
         return try body()
     }
 
+    /// What a query reads and changes, through all its views and functions. nil if its parameters keep it from being
+    /// bound, or if the instance gathers no facts.
+    package func stateDependencies(of sql: String) throws(LeibrixError) -> StateDependencies? {
+        collectFacts()
+        var facts: QueryFacts?
+        try noteFacts(in: &facts) { () throws(LeibrixError) in _ = try prepare(sql) }
+        return facts?.dependsOn
+    }
+
     /// Statements that DuckDB has bound since the last call.
     package func takeBinds() -> Int { unsafe Int(lbx_connection_take_binds(handle)) }
 

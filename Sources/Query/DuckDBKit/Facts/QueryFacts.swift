@@ -52,7 +52,9 @@ package final class QueryFacts: Sendable {
     package let relations: [Relation]
     package let dependencies: Dependencies
     package let dialect: SQLDialect
-    package let volatility: Volatility
+    package let dependsOn: StateDependencies
+    /// The part of it whose values the plan may hold as constants. Such a plan serves one execution.
+    package let folded: StateDependencies
     /// The bound plan, with time functions replaced by their values; empty if it cannot be compared.
     package let plan: [UInt8]
     /// The aggregates that the plan computes per epoch.
@@ -74,6 +76,12 @@ package final class QueryFacts: Sendable {
     package let hasTemplates: Bool
     let native: NativeFacts?
 
+    /// Of the answer. It says nothing of the plan: see `folded`.
+    package var volatility: Volatility {
+        guard dependsOn.isSubset(of: [.minute, .clock]) else { return .volatile }
+        return dependsOn.contains(.clock) ? .perTransaction : dependsOn.isEmpty ? .immutable : .perMinute
+    }
+
     package var readsDatasets: Bool { relations.contains(where: \.isDataset) }
     package var readsOnlyDatasets: Bool { !relations.isEmpty && relations.allSatisfy(\.isDataset) }
     package var isSharded: Bool { relations.contains { $0.kind == .shardedDataset } }
@@ -87,7 +95,7 @@ package final class QueryFacts: Sendable {
     private init(sharing facts: QueryFacts) {
         (plan, aggregates, native) = ([], [], nil)
         (relations, dependencies, dialect) = (facts.relations, facts.dependencies, facts.dialect)
-        (volatility, declined, rewrites) = (facts.volatility, facts.declined, facts.rewrites)
+        (dependsOn, folded, declined, rewrites) = (facts.dependsOn, facts.folded, facts.declined, facts.rewrites)
         (isRewritten, steps, aggregatesTables) = (facts.isRewritten, facts.steps, facts.aggregatesTables)
         (isRestricted, isReusable, hasTemplates) = (facts.isRestricted, facts.isReusable, facts.hasTemplates)
     }
@@ -103,8 +111,8 @@ package final class QueryFacts: Sendable {
         dependencies = unsafe Dependencies(
             taking: lbx_facts_dependencies(handle), connection.database, macroVersion: macroVersion)
         dialect = unsafe view.is_postgres ? .postgres : .duckDB
-        let levels: [Volatility] = [.immutable, .perMinute, .perTransaction, .volatile]
-        volatility = unsafe levels[Int(view.volatility.rawValue)]
+        dependsOn = unsafe StateDependencies(rawValue: view.depends_on)
+        folded = unsafe StateDependencies(rawValue: view.folded)
         plan = unsafe Array(UnsafeBufferPointer(start: view.plan, count: view.plan_size))
         aggregates = unsafe (0..<view.aggregate_count).map {
             unsafe EpochAggregate(taking: lbx_facts_aggregate(handle, $0), boundOn: connection)

@@ -8,6 +8,10 @@ package enum FunctionCaller {
         $address.withValue(UInt(bitPattern: caller), operation: body)
     }
 
+    static func noteRead(_ state: StateDependencies) {
+        unsafe lbx_caller_note_state(UnsafeMutableRawPointer(bitPattern: address), state.rawValue)
+    }
+
     package static var scanToken: UInt64 { address == 0 ? 0 : unsafe lbx_caller_token(UnsafeMutableRawPointer(bitPattern: address)) }
 
     /// The schemas of its search path; the usual ones where it has none.

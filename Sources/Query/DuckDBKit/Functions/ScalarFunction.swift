@@ -14,12 +14,15 @@ public struct ScalarFunction: Sendable {
     public var returns: DataType
     /// Evaluated anew for each row, never folded at plan time: for what reads the state of the server.
     public var isVolatile: Bool
+    /// Unless this is empty, a plan into which a call was folded is not run again.
+    public var dependsOn: StateDependencies
     public var body: @Sendable ([Value]) throws(LeibrixError) -> Value
     /// Called with the last row's arguments once `body` has seen all rows that the engine had ready.
     public var endsRows: (@Sendable ([Value]) throws(LeibrixError) -> Void)?
 
     public init(
         _ name: String, _ parameters: [DataType], isVariadic: Bool = false, returns: DataType, isVolatile: Bool = false,
+        dependsOn: StateDependencies? = nil,
         body: @escaping @Sendable ([Value]) throws(LeibrixError) -> Value
     ) {
         self.name = name
@@ -27,6 +30,7 @@ public struct ScalarFunction: Sendable {
         self.isVariadic = isVariadic
         self.returns = returns
         self.isVolatile = isVolatile
+        self.dependsOn = dependsOn ?? (isVolatile ? [.undeclared, .effects] : .undeclared)
         self.body = body
     }
 }
@@ -37,15 +41,19 @@ public struct CastFunction: Sendable {
     public var target: DataType
     /// Below 0: only when the cast is written.
     public var implicitCost: Int64
+    /// As that of a `ScalarFunction`.
+    public var dependsOn: StateDependencies
     public var body: @Sendable (Value) throws(LeibrixError) -> Value
 
     public init(
         from source: DataType, to target: DataType, implicitCost: Int64 = -1,
+        dependsOn: StateDependencies = .undeclared,
         body: @escaping @Sendable (Value) throws(LeibrixError) -> Value
     ) {
         self.source = source
         self.target = target
         self.implicitCost = implicitCost
+        self.dependsOn = dependsOn
         self.body = body
     }
 }
@@ -56,6 +64,7 @@ extension Connection {
         var made: duckdb_scalar_function? = unsafe duckdb_create_scalar_function()
         defer { unsafe duckdb_destroy_scalar_function(&made) }
         unsafe duckdb_scalar_function_set_name(made, function.name)
+        unsafe lbx_function_declare(function.name, function.dependsOn.rawValue)
         for parameter in function.parameters {
             let type = LogicalType(parameter)
             unsafe duckdb_scalar_function_add_parameter(made, type.handle)
@@ -103,6 +112,7 @@ private final class FunctionContext: Sendable {
     init(_ function: ScalarFunction) { self.function = function }
 
     func run(_ info: duckdb_function_info?, _ chunk: duckdb_data_chunk, _ output: duckdb_vector) {
+        FunctionCaller.noteRead(function.dependsOn)
         let columns = unsafe (0..<Int(duckdb_data_chunk_get_column_count(chunk))).map { index in
             if index < function.parameters.count { return DataType.Field("", function.parameters[index]) }
             let vector = unsafe duckdb_data_chunk_get_vector(chunk, idx_t(index))
@@ -137,6 +147,7 @@ private final class CastContext: Sendable {
 
     /// In TRY_CAST a value that cannot be cast becomes NULL, and the others go on.
     func run(_ count: Int, _ input: duckdb_vector, _ output: duckdb_vector, isTry: Bool) -> LeibrixError? {
+        FunctionCaller.noteRead(cast.dependsOn)
         let column = unsafe DataChunk.column(input, cast.source, count)
         let writer = unsafe VectorWriter(output, cast.target)
         var failure: LeibrixError?

@@ -28,6 +28,8 @@ Bound Let(vector<Bound> arguments, Bound body, duckdb::scalar_function_t run = n
 bool HasCall(const duckdb::Expression &expression, bool (*is_wanted)(const ScalarFunction &));
 // Whether it has a call that may change something: of a sequence, a lock or a volatile routine.
 bool HasEffect(const Bound &expression);
+// The same of one call, without its arguments.
+bool MayWrite(const duckdb::BoundFunctionExpression &call);
 bool HasEffects(const duckdb::LogicalOperator &plan);
 void VisitColumns(Bound &expression, const std::function<void(Bound &)> &visit);
 void DrawOnce(Bound &expression);

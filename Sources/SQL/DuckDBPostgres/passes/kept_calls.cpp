@@ -11,7 +11,7 @@ namespace lbx {
 using namespace duckdb;
 
 // Not so STABLE routines, and routine 0, which reads the session's user and settings.
-static bool MayWrite(const BoundFunctionExpression &call) {
+bool MayWrite(const BoundFunctionExpression &call) {
 	if (call.function.name != "lbx_called") {
 		return IsOfSession(call.function) && call.function.name != "lbx_called_stable";
 	}

@@ -46,9 +46,11 @@ struct CatalogCasts: Sendable {
                 if let number = UInt32(value.text.trimmed) { return .integer(Int64(number)) }
                 return .integer(Int64(try lookup(model(nil), value.text)))
             }
+            let state: StateDependencies = name == "regconfig" ? [] : name == "regrole" ? .roles : .catalog
             return [
-                CastFunction(from: .varchar, to: type, body: read), CastFunction(from: SystemType.name, to: type, body: read),
-                CastFunction(from: type, to: .varchar) { value in
+                CastFunction(from: .varchar, to: type, dependsOn: state, body: read),
+                CastFunction(from: SystemType.name, to: type, dependsOn: state, body: read),
+                CastFunction(from: type, to: .varchar, dependsOn: state) { value in
                     value.number == 0 ? "-" : .string(spell(model(name == "regclass" ? value.number : nil), value.number) ?? String(value.number))
                 },
             ]
@@ -117,7 +119,7 @@ struct CatalogCasts: Sendable {
     /// `1 2 3`, as PostgreSQL writes vectors.
     private var vectors: [CastFunction] {
         [SystemType.int2vector, SystemType.oidvector].map { type in
-            CastFunction(from: type, to: .varchar) { value in
+            CastFunction(from: type, to: .varchar, dependsOn: []) { value in
                 guard case .list(let items) = value else { return .null }
                 return .string(items.map { String($0.signed) }.joined(separator: " "))
             }

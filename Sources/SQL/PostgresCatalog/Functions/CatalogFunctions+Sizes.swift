@@ -12,17 +12,25 @@ extension CatalogFunctions {
         functions += onRelation("pg_indexes_size", [], .bigInt) { _, relation in relation == nil ? .null : 0 }
         functions +=
             databaseSizes + [strict("pg_tablespace_size", [.bigInt], .bigInt) { model, _ in .integer(model.bytes) }]
-        functions.append(strict("pg_size_pretty", [.bigInt], .varchar) { _, values in .string(Self.prettySize(values[0].signed)) })
-        // Of sums and averages.
-        functions += [DataType.hugeInt, .double].map { type in
-            strict("pg_size_pretty", [type], .varchar) { (_, values) throws(LeibrixError) in .string(Self.prettySize(try Self.bytes(values[0].shownText))) }
-        }
-        functions.append(strict("pg_size_bytes", [.varchar], .bigInt) { (_, values) throws(LeibrixError) in .integer(try Self.bytes(values[0].text)) })
         // Scans are not counted, so their number is unknown, as in pg_stat_user_indexes.
         functions += constant("pg_stat_get_numscans", [[.bigInt]], .bigInt, .null)
         functions += constant("pg_tablespace_location", [[.bigInt]], .varchar, "")
         functions += constant("pg_relation_filenode", [[.bigInt]], SystemType.oid, .null)
         return functions
+    }
+
+    var sizeTexts: [ScalarFunction] {
+        let ofSums: [ScalarFunction] = [DataType.hugeInt, .double].map { type in
+            strict("pg_size_pretty", [type], .varchar) { (_, values) throws(LeibrixError) in
+                .string(Self.prettySize(try Self.bytes(values[0].shownText)))
+            }
+        }
+        return [
+            strict("pg_size_pretty", [.bigInt], .varchar) { _, values in .string(Self.prettySize(values[0].signed)) },
+            strict("pg_size_bytes", [.varchar], .bigInt) { (_, values) throws(LeibrixError) in
+                .integer(try Self.bytes(values[0].text))
+            },
+        ] + ofSums
     }
 
     private var databaseSizes: [ScalarFunction] {

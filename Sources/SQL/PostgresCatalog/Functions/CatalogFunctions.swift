@@ -18,7 +18,17 @@ struct CatalogFunctions: Sendable {
     private static let definitionNames: Set<String> = ["pg_get_constraintdef", "pg_get_indexdef", "pg_get_viewdef"]
 
     var all: [ScalarFunction] {
-        naming + definitions + descriptions + sizes + visibility + privileges + text + vectors + json
+        let groups: [(functions: [ScalarFunction], dependsOn: StateDependencies)] = [
+            (naming + privileges, [.catalog, .roles]), (definitions + descriptions + visibility, .catalog),
+            (sizes, [.catalog, .server]), (encodings + sizeTexts + text + vectors + json, []),
+        ]
+        return groups.flatMap { group in
+            group.functions.map { function in
+                var declared: ScalarFunction = function
+                declared.dependsOn = group.dependsOn
+                return declared
+            }
+        }
     }
 
     typealias Body = @Sendable (PostgresModel, [Value]) throws(LeibrixError) -> Value
@@ -101,7 +111,7 @@ struct CatalogFunctions: Sendable {
         functions += alongPath("to_regtype", [.varchar], SystemType.number("regtype")) { model, schemas, values in
             TypeNames.oid(values[0].text, model, schemas: schemas).map { .integer(Int64($0)) } ?? .null
         }
-        return functions + encodings
+        return functions
     }
 
     /// By their numbers.

@@ -60,6 +60,7 @@ package struct Describer {
         names.formUnion(description.named)
         description.named = names
         description.isVolatile = hasEffects || facts.map { $0.volatility == .volatile } ?? mayBeVolatile(names)
+        description.mayHaveEffects = hasEffects || facts.map { $0.dependsOn.contains(.effects) } ?? mayBeVolatile(names)
         description.isMonitoring = MonitoringQuery.matches(parsed.text, names, rewritten.references)
         if let facts, facts.readsDatasets {
             whole.add(facts, to: &description, executor)

@@ -29,6 +29,8 @@ package struct Description: Sendable {
     package var executor: Int?
     /// Whether a second run could have effects, or give another answer over the same rows.
     package var isVolatile: Bool = true
+    /// Whether running it may change something, through any view or function. True where nobody can tell.
+    package var mayHaveEffects: Bool = false
     /// See `MonitoringQuery`.
     package var isMonitoring: Bool = false
 }

@@ -173,7 +173,10 @@ final class MessageCalls: Sendable {
         _ body: @escaping @Sendable (SQLSession, [Value]) throws(LeibrixError) -> Value
     ) throws(LeibrixError) {
         try connection.register(
-            ScalarFunction("lbx_" + name, [.integer] + arguments, returns: returns, isVolatile: true) { [self] (values) throws(LeibrixError) in
+            ScalarFunction(
+                "lbx_" + name, [.integer] + arguments, returns: returns, isVolatile: true,
+                dependsOn: [.server, .effects]
+            ) { [self] (values) throws(LeibrixError) in
                 try body(try session(values), values)
             })
     }

@@ -133,15 +133,19 @@ enum FunctionCalls {
             }
             if session.calls.withLock({ $0.isWaiting }) { throw LeibrixError(.internal, "functions are to be called") }
         }
+        // The clock is left out: a body reads it in a statement of its own, so the caller's plan can be kept.
+        let state: StateDependencies = [.settings, .roles, .catalog, .server, .chance, .effects]
         // The names tell the planner which calls have side effects (DuckDBPostgres/passes/kept_calls.cpp).
         for name in ["lbx_called", "lbx_called_stable", "lbx_called_setter"] {
-            var called = ScalarFunction(name, arguments, returns: .varchar, isVolatile: true) {
+            var called = ScalarFunction(name, arguments, returns: .varchar, isVolatile: true, dependsOn: state) {
                 (values) throws(LeibrixError) in try rows(values)?.first?.first ?? .null
             }
             called.endsRows = end
             try connection.register(called)
         }
-        var set = ScalarFunction("lbx_called_rows", arguments, returns: .list(.list(.varchar)), isVolatile: true) {
+        var set = ScalarFunction(
+            "lbx_called_rows", arguments, returns: .list(.list(.varchar)), isVolatile: true, dependsOn: state
+        ) {
             (values) throws(LeibrixError) in
             .list((try rows(values) ?? []).map { .list($0) })
         }

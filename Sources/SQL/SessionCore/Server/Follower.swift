@@ -13,11 +13,15 @@ enum FollowerFunctions {
     ) throws(LeibrixError) {
         if follower != nil { try connection.makeSystemMacro("CREATE OR REPLACE MACRO pg_is_in_recovery() AS true") }
         try connection.register(
-            ScalarFunction("pg_last_xact_replay_timestamp", [], returns: .timestampTZ, isVolatile: true) { _ in
+            ScalarFunction(
+                "pg_last_xact_replay_timestamp", [], returns: .timestampTZ, isVolatile: true, dependsOn: .server
+            ) { _ in
                 .optional(micros: follower?.lastCommitMicros)
             })
         try connection.register(
-            ScalarFunction("lbx_pg_promote", [.integer], returns: .boolean, isVolatile: true) {
+            ScalarFunction(
+                "lbx_pg_promote", [.integer], returns: .boolean, isVolatile: true, dependsOn: [.server, .effects]
+            ) {
                 (values) throws(LeibrixError) in
                 guard case .integer(let number)? = values.first,
                     let session = find(Int32(truncatingIfNeeded: number)),

@@ -27,22 +27,31 @@ enum TableFunctions {
         for macro in macros { try connection.makeSystemMacro(macro) }
         for argument in [DataType.varchar, .bigInt] {
             try connection.register(
-                ScalarFunction("lbx_nextval", [.integer, argument], returns: .bigInt, isVolatile: true) { (values) throws(LeibrixError) in
+                ScalarFunction(
+                    "lbx_nextval", [.integer, argument], returns: .bigInt, isVolatile: true,
+                    dependsOn: [.server, .effects]
+                ) { (values) throws(LeibrixError) in
                     try sequences.next(values)
                 })
             try connection.register(
-                ScalarFunction("lbx_currval", [.integer, argument], returns: .bigInt, isVolatile: true) { (values) throws(LeibrixError) in
+                ScalarFunction(
+                    "lbx_currval", [.integer, argument], returns: .bigInt, isVolatile: true, dependsOn: .server
+                ) { (values) throws(LeibrixError) in
                     try sequences.current(values)
                 })
             for flags in [[], [DataType.boolean]] {
                 try connection.register(
-                    ScalarFunction("lbx_setval", [.integer, argument, .bigInt] + flags, returns: .bigInt, isVolatile: true) { (values) throws(LeibrixError) in
+                    ScalarFunction(
+                        "lbx_setval", [.integer, argument, .bigInt] + flags, returns: .bigInt, isVolatile: true,
+                        dependsOn: [.server, .effects]
+                    ) { (values) throws(LeibrixError) in
                         try sequences.set(values)
                     })
             }
         }
         try connection.register(
-            ScalarFunction("lbx_lastval", [.integer], returns: .bigInt, isVolatile: true) { (values) throws(LeibrixError) in
+            ScalarFunction("lbx_lastval", [.integer], returns: .bigInt, isVolatile: true, dependsOn: .server) {
+                (values) throws(LeibrixError) in
                 try sequences.last(values)
             })
     }

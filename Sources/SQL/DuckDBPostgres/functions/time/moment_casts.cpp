@@ -26,7 +26,7 @@ string Now(ClientContext &context) {
 	if (!context.transaction.HasActiveTransaction()) {
 		return string();
 	}
-	NoteClockRead(context);
+	NoteStateRead(context, LBX_STATE_CLOCK);
 	auto now = Value::TIMESTAMPTZ(timestamp_tz_t(context.ActiveTransaction().start_timestamp));
 	Value local;
 	string error;

@@ -81,11 +81,15 @@ struct RowByRowChange {
     ) throws(LeibrixError) {
         let misplaced = LeibrixError(.notSupported, "this function is internal to changes", hint: "Leave the call out.")
         try connection.register(
-            ScalarFunction("lbx_row_inputs", [.integer], returns: .list(.blob), isVolatile: true) {
+            ScalarFunction(
+                "lbx_row_inputs", [.integer], returns: .list(.blob), isVolatile: true, dependsOn: [.server, .effects]
+            ) {
                 (_) throws(LeibrixError) in throw misplaced
             })
         try connection.register(
-            ScalarFunction("lbx_row_input", [.integer], returns: .list(.blob), isVolatile: true) {
+            ScalarFunction(
+                "lbx_row_input", [.integer], returns: .list(.blob), isVolatile: true, dependsOn: [.server, .effects]
+            ) {
                 (values) throws(LeibrixError) in
                 guard case .integer(let number) = values[0], let session = find(Int32(truncatingIfNeeded: number)),
                     !session.work.rowInput.isNull
