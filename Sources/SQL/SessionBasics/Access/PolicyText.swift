@@ -15,9 +15,13 @@ package struct PolicyText {
     private let policy: DatasetAccess.Policy
     private let dataset: DatasetName
     private let catalog: TableCatalog
+    private let inlining: SettingFunctions?
 
-    package init(_ policy: DatasetAccess.Policy, on dataset: DatasetName, _ catalog: TableCatalog) {
-        (self.policy, self.dataset, self.catalog) = (policy, dataset, catalog)
+    package init(
+        _ policy: DatasetAccess.Policy, on dataset: DatasetName, _ catalog: TableCatalog,
+        inlining: SettingFunctions? = nil
+    ) {
+        (self.policy, self.dataset, self.catalog, self.inlining) = (policy, dataset, catalog, inlining)
     }
 
     private var dependencies: [PolicyDependency] { policy.dependencies ?? [] }
@@ -117,6 +121,10 @@ package struct PolicyText {
             let overloads = functions.filter { $0.name == old.name }.compactMap { $0.id.flatMap(catalog.function) }
             let isConstant = forEngine && overloads.allSatisfy { $0.volatility != "VOLATILE" && !$0.givesRows }
             for call in expression.calls(of: old) where seen.insert(call).inserted {
+                if overloads.count == 1, let (range, sql) = inlining?.replacement(ofCall: call, to: new, in: text) {
+                    edits.replace(range, " " + sql)
+                    continue
+                }
                 if isConstant, let end = text.endOfConstantCall(call) {
                     edits.insert(at: call.lowerBound, "(SELECT ")
                     edits.insert(at: end, ")")
@@ -179,7 +187,7 @@ extension SQLText {
     }
 
     /// The byte behind a call's closing bracket, if its arguments are literals and it does not stand in FROM.
-    fileprivate func endOfConstantCall(_ name: Range<Int>) -> Int? {
+    func endOfConstantCall(_ name: Range<Int>) -> Int? {
         let first = firstToken(from: name.lowerBound)
         guard first == 0 || !["from", "join", "lateral"].contains(where: { isWord(tokens[first - 1], $0) }) else {
             return nil

@@ -1,6 +1,7 @@
 internal import Analyzer
 package import Base
 package import Catalog
+internal import ControlStore
 package import DuckDBKit
 package import SQLSyntax
 internal import Visitors
@@ -46,9 +47,23 @@ package struct AccessProfile: Sendable {
     /// What the user's rows of a dataset must meet; nil for all rows.
     static func condition(on spec: DatasetSpec, _ context: StatementContext) -> String? {
         spec.access.condition(for: context.privileges.roles) { name, policy in
-            PolicyText(policy, on: spec.qualifiedName, context.tableCatalog).enforced(
-                named: name, context.datasetDirectory)
+            func enforced(inlining functions: SettingFunctions?) -> String {
+                PolicyText(policy, on: spec.qualifiedName, context.tableCatalog, inlining: functions)
+                    .enforced(named: name, context.datasetDirectory)
+            }
+            let functions: SettingFunctions = settingFunctions(context, owner: nil)
+            let inlined: String = enforced(inlining: functions)
+            return areSet(functions.requiredSettings, context) ? inlined : enforced(inlining: nil)
         }
+    }
+
+    /// Those of administrators and of the relation's owner, who could have written the same into the policy.
+    static func settingFunctions(_ context: StatementContext, owner: String?) -> SettingFunctions {
+        SettingFunctions(context.tableCatalog) { $0 == owner || context.users.user($0)?.isAdministrator == true }
+    }
+
+    static func areSet(_ settings: Set<String>, _ context: StatementContext) -> Bool {
+        settings.allSatisfy { context.settings.value($0) != nil }
     }
 
     package mutating func add(_ condition: String, on spec: DatasetSpec, _ context: StatementContext)

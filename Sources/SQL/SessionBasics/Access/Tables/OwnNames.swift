@@ -78,11 +78,13 @@ extension TablePolicy.Condition {
     }
 
     /// With a missing dependency, a condition that cannot be planned: its users get an error, and never rows.
-    package func enforced(named name: String, _ catalog: TableCatalog, _ directory: DatasetDirectory) -> String {
+    package func enforced(
+        named name: String, _ catalog: TableCatalog, _ directory: DatasetDirectory, inlining: SettingFunctions? = nil
+    ) -> String {
         guard let policy = current(catalog) else {
             return PolicyText.failure(of: name, lacking: "a column of \(own.name)")
         }
-        return PolicyText(policy, on: own.path, catalog).enforced(named: name, directory)
+        return PolicyText(policy, on: own.path, catalog, inlining: inlining).enforced(named: name, directory)
     }
 
     fileprivate func shown(_ catalog: TableCatalog) -> TablePolicy.Condition {

@@ -10,6 +10,9 @@ package final class RowRules: Sendable {
         let policy: TablePolicy
         let using: RewrittenSQL?
         let check: RewrittenSQL?
+        /// `using` with the bodies of `SettingFunctions`, and the settings that these require.
+        let inlined: RewrittenSQL?
+        let requiredSettings: Set<String>
     }
 
     package let relation: SecuredRelation
@@ -22,14 +25,17 @@ package final class RowRules: Sendable {
         let roles = roles.union([PrivilegeGrant.everybody])
         let own = relation.security.policies.filter { !$0.value.roles.isDisjoint(with: roles) }
         rules = own.sorted { $0.key < $1.key }.map { name, policy in
-            func rewritten(_ condition: TablePolicy.Condition) -> RewrittenSQL? {
-                let text = condition.enforced(named: name, catalog, context.datasetDirectory)
+            func rewritten(_ condition: TablePolicy.Condition, _ functions: SettingFunctions?) -> RewrittenSQL? {
+                let text = condition.enforced(named: name, catalog, context.datasetDirectory, inlining: functions)
                 // It was read when it was stored. Should it be unreadable now, no row meets it.
                 return (try? AccessProfile.rewritten(text, context)) ?? (try? AccessProfile.rewritten("false", context))
             }
+            let functions: SettingFunctions = AccessProfile.settingFunctions(context, owner: relation.owner)
+            let inlined: RewrittenSQL? = policy.using.flatMap { rewritten($0, functions) }
             return Rule(
-                name: name, policy: policy, using: policy.using.flatMap(rewritten),
-                check: policy.check.flatMap(rewritten))
+                name: name, policy: policy, using: policy.using.flatMap { rewritten($0, nil) },
+                check: policy.check.flatMap { rewritten($0, nil) }, inlined: inlined,
+                requiredSettings: functions.requiredSettings)
         }
         self.relation = relation
         signature = JSON(names: [relation.name.key] + rules.map(\.name)).text()
@@ -41,8 +47,11 @@ package final class RowRules: Sendable {
 
     /// What an existing row must meet for all these commands, with the session's values as constants.
     func filter(for commands: [TablePolicy.Command], _ context: StatementContext) -> String {
-        commands.flatMap { command in
-            conditions(for: command, \.using) { AccessProfile.sql($0, context) ?? "NULL" }
+        func using(_ rule: Rule) -> RewrittenSQL? {
+            AccessProfile.areSet(rule.requiredSettings, context) ? rule.inlined : rule.using
+        }
+        return commands.flatMap { command in
+            conditions(for: command, using) { AccessProfile.sql($0, context) ?? "NULL" }
         }.map { "(\($0.sql))" }.joined(separator: " AND ")
     }
 
