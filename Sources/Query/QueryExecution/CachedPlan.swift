@@ -54,10 +54,11 @@ package final class CachedPlan: QueryPlan {
     /// It is bound again before its next run.
     func expire() { query.expire() }
 
-    private var readsClock: Bool { facts?.volatility == .perMinute || facts?.volatility == .perTransaction }
+    /// Planning has computed something that can change, such as the time or a membership in a role.
+    private var holdsState: Bool { facts?.folded.isEmpty == false }
 
-    /// Whether other parameters, or the time, make DuckDB bind it again.
-    var holdsValues: Bool { readsClock || !(isOpen || numbers.isEmpty) }
+    /// Whether other parameters, or such state, make DuckDB bind it again.
+    var holdsValues: Bool { holdsState || !(isOpen || numbers.isEmpty) }
 
     package func bind(_ parameters: QueryParameters, tableRows: Int, on connection: Connection) throws(LeibrixError)
         -> QueryFacts?
@@ -74,7 +75,7 @@ package final class CachedPlan: QueryPlan {
         -> QueryFacts?
     {
         let given = try set(parameters)
-        let (known, readsClock) = (facts, readsClock)
+        let (known, holdsState) = (facts, holdsState)
         let isRouted = known?.readsDatasets == true || tableRows > 0 || part != .whole
         let isSame = boundValues.map { $0 == given } ?? numbers.isEmpty
         // What is worth accelerating depends on a table's size, which no other change of the catalog need follow.
@@ -88,12 +89,12 @@ package final class CachedPlan: QueryPlan {
         }
         var fresh: QueryFacts?
         let isBound = try connection.noteFacts(in: &fresh) { () throws(LeibrixError) in
-            // An open plan would keep the time of its first run.
+            // An open plan would keep the state of its first run.
             isOpen =
-                isOpen && !readsClock && !hasGrown
+                isOpen && !holdsState && !hasGrown
                 && query.planOpen(rowsMax: ExecutionLimits.openPlanRowsMax, &openVersion)
             // Unless it is replaced below, a plan that holds values must not run with others.
-            if readsClock || hasGrown || !isOpen && !isSame && (isRouted || boundValues != nil) { query.expire() }
+            if holdsState || hasGrown || !isOpen && !isSame && (isRouted || boundValues != nil) { query.expire() }
             guard let known, isRouted else { return false }
             // An open plan must not be replaced by one for these values.
             let kept = known.readsOnlyDatasets ? known.dependencies : nil
