@@ -17,8 +17,9 @@ package struct DatasetStatus: Sendable {
     package var declared: [String: String] = [:]
     /// Columns by the name of their index.
     package var declaredIndexes: [String: String] = [:]
-    /// Of a table: the epochs that have not changed for a while. Only they are worth a part of a rollup.
-    var settledEpochs: Set<UInt64>?
+    /// Of a table or a stored subquery: the epochs that have not changed for a while. Only they are worth a part of a
+    /// rollup.
+    package var settledEpochs: Set<UInt64>?
     /// Most row groups of a table keep changing, so their partials would not be used again.
     var isChurning: Bool = false
 

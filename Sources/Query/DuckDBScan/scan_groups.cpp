@@ -82,6 +82,9 @@ vector<PartitionStatistics> ScanPartitionStatistics(ClientContext &context, GetP
 	}
 	auto snapshot = bind.Hold();
 	for (idx_t group = 0; group < snapshot->GroupCount(); group++) {
+		if (!snapshot->HasExactStatistics(group)) {
+			return {};
+		}
 		PartitionStatistics partition;
 		partition.row_start = snapshot->GroupStart(group);
 		partition.count = snapshot->Group(group).rows;

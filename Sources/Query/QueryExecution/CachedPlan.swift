@@ -2,9 +2,10 @@ package import Base
 internal import Caching
 package import Columnar
 package import DuckDBKit
+internal import StoredSubqueries
 
 /// A prepared query in a cache, with the numbers of its parameters.
-package final class CachedPlan: QueryPlan {
+package final class CachedPlan: QueryPlan, SampleQuery {
     private let query: PreparedQuery
     private let part: PlanPart
     /// Numbers n of $n, in the order in which the query wants them bound.
@@ -45,6 +46,8 @@ package final class CachedPlan: QueryPlan {
     }
 
     package func settle() { query.settle() }
+
+    package func keep(for patcher: Patcher) -> String? { query.keep(for: patcher) }
 
     var hasParameters: Bool { !numbers.isEmpty }
 

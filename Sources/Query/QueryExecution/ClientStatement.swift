@@ -23,10 +23,9 @@ struct ClientStatement: SampleStatement {
         maxStalenessSeconds = acceptsStale ? Double(profile.maxStalenessMS) / 1_000 : 0
     }
 
-    func run(
-        on connection: Connection, admission: AggregateAdmission, start: (QueryFacts) throws(LeibrixError) -> Void,
-        consume: (Batch, [DataType.Field]) throws(LeibrixError) -> Void
-    ) throws(LeibrixError) -> [DataType.Field] {
+    func prepare(on connection: Connection, admission: AggregateAdmission) throws(LeibrixError) -> (
+        query: any SampleQuery, facts: QueryFacts
+    ) {
         let executor = Executor(number: 0, connection: connection, admission: admission)
         try executor.apply(profile)
         let plan = try executor.plan(sql, caution).plan
@@ -34,10 +33,6 @@ struct ClientStatement: SampleStatement {
         guard let facts = try plan.bind(parameters, tableRows: 1, on: connection) else { throw .stalePlan }
         // No session would answer.
         guard !plan.prepared.callsSession, !connection.takeCalls() else { throw .stalePlan }
-        try start(facts)
-        var result = try plan.prepared.execute()
-        let columns = result.columns
-        while let batch = try result.next() { try consume(batch, columns) }
-        return columns
+        return (plan.prepared, facts)
     }
 }

@@ -51,7 +51,10 @@ package final class Engine: Sendable {
             background.scheduler, database: database, tenant: background.tenant)
         let reruns = Reruns(runner, results: results, ledger: ledger, options, metrics)
         let subqueries = (storesSubqueries ? accelerator : nil).map { accelerator in
-            SubqueryStore(database: database, accelerator: accelerator, runner: runner) {
+            SubqueryStore(
+                database: database, accelerator: accelerator, runner: runner,
+                mayHoldEpochs: options.hasRoomForRetiredEpochs
+            ) {
                 reruns.forgetCosts(ofShapes: $0)
             }
         }
@@ -106,6 +109,8 @@ package final class Engine: Sendable {
 
     /// `shape` is the hash of a statement's shape.
     package func isSlowerWithStoredSubqueries(_ shape: Int) -> Bool { subqueries?.isHarmed(shape) == true }
+
+    package func patchReport(of facts: QueryFacts) -> [(String, String)] { subqueries?.patchReport(of: facts) ?? [] }
 
     func startNow(
         _ request: EngineRequest, _ held: HeldExecutor?, _ number: Int?, _ control: StatementControl

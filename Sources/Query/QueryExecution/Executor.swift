@@ -256,6 +256,7 @@ package final class Executor: @unchecked Sendable {
     package func settle() {
         connection.endQuery()
         for plan in ran { plan.settle() }
+        connection.releaseStoredRows()
         ran.removeAll(keepingCapacity: true)
     }
 }

@@ -1,6 +1,8 @@
 /// The kinds of background work, in the order of their priority.
 package enum JobKind: Sendable, Comparable, CaseIterable {
     case resultRefresh
+    /// It brings a stored subquery up to its inputs, whose earlier versions are held until then.
+    case patch
     case warmUp
     /// It compares a costly shape with its plain plan.
     case measurement
@@ -24,8 +26,8 @@ package enum JobKind: Sendable, Comparable, CaseIterable {
     /// `rerun_cpu` has admitted it already, so it counts against the budget but does not wait for it.
     var isPrepaid: Bool { lane == .check }
 
-    /// For each owner. The owners of builds order them one at a time.
-    var waitingMax: Int { isBuild ? .max : isPrepaid ? 16 : 64 }
+    /// For each owner. The owners of builds order them one at a time, and a stored subquery has one patch.
+    var waitingMax: Int { isBuild || self == .patch ? .max : isPrepaid ? 16 : 64 }
 }
 
 /// All that decides when a job runs.

@@ -11,6 +11,9 @@ package struct StoredLimits: Sendable {
     /// A build is stopped when it has cost so many times what statements have spent on the subquery, and at least this.
     package var buildCostPerCredit: Int = 25
     package var buildNanosMin: Int = 2_000_000_000
+    /// Unless a statement comes first, rows are patched so long after a change. A lake's datasets are refreshed in a row.
+    package var datasetPatchSeconds: Double = 1
+    package var tablePatchSeconds: Double = 10
 
     /// After a slower statement the pause is longer in proportion.
     static let quickNanos: Double = 250_000_000
@@ -41,8 +44,19 @@ package struct StoredLimits: Sendable {
     /// A value of `max_staleness` is forgotten when nobody has asked with it for twice as long, and at least for this.
     static let toleranceSecondsMin: Double = 60
     static let tolerancesMax: Int = 8
-    /// Parts that a rebuild could keep wait so long for a statement that wants them.
-    static let keptPartsSeconds: Double = 3_600
+    /// The credit that a rebuild needs doubles with each build that nobody could read, so many times.
+    static let wastedBuildsMax: Int = 8
+
+    /// A patch reads at most this part of the inputs' rows.
+    static let patchedShareMax: Double = 0.3
+    /// Beyond this part of hidden rows, they are built again.
+    static let hiddenShareMax: Double = 0.125
+    /// Rows that no statement has wanted for so long are no longer patched.
+    static let patchedIdleSeconds: Double = 3_600
+    /// A smaller row group of earlier patches is merged into that of the next.
+    static let appendedRowsMin: Int = 1_024
+    /// A row group that no patch has changed for so long is worth a part of a rollup.
+    static let settledSeconds: Double = 30
 
     /// Of one subquery's inputs before packing; and of all stored subqueries, of their tenant's datasets and
     /// their tables.

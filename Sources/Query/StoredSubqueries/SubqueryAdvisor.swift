@@ -1,13 +1,13 @@
 // Which subqueries to store, by what statements have measurably spent on them. No I/O and no clock: the caller reports
 // statements and builds, and removes the rows of the keys that it is given.
 //
-//   LEARNING ── enough credit ──> BUILDING ──> READY ── an input has changed ──> STALE ──> OUTDATED ── upkeep ──┐
+//   LEARNING ── enough credit ──> BUILDING ──> READY ── no patch is possible ──> STALE ──> OUTDATED ── upkeep ──┐
 //                                    │  ▲        │ does not pay, or does not fit   │ in use, and upkeep           │
 //                          it failed └──┼─> DROPPED ── after a pause, more credit ─┤                              │
 //                                       └──────────────────────────────────────────┴───── with credit ────────────┘
 //
 // STALE rows serve sessions with `max_staleness`, and are rebuilt before they are too old for them. OUTDATED rows serve
-// nobody, and are freed unless a rebuild can keep parts of them; then one that was in use is rebuilt at once.
+// nobody and are freed; those that had repaid their build are rebuilt at once.
 //
 // A statement's time is credited to each of its subqueries by their estimated shares of its work. So one that many
 // reports have wins over a larger one that few have, and of those that the same reports have, the largest wins.
@@ -42,8 +42,8 @@ struct BuildOrder<Statement: Sendable>: Sendable {
 }
 
 enum BuildOutcome: Sendable, Equatable {
-    /// `isWhole` unless parts of the previous rows were kept.
-    case built(rows: Int, bytes: Int, isWhole: Bool = true)
+    /// Without a key, patches can only tell that a change does not concern the rows.
+    case built(rows: Int, bytes: Int, isPatchable: Bool = false, key: String? = nil)
     /// The reason has no value of a row in it.
     case failed(reason: String)
 }
@@ -52,9 +52,9 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
     typealias Record = SubqueryRecord<Statement>
 
     let limits: StoredLimits
-    private(set) var records: [Subquery.Digest: Record] = [:]
+    var records: [Subquery.Digest: Record] = [:]
     /// What rebuilding may still take.
-    private var upkeepNanos: Int = 0
+    private(set) var upkeepNanos: Int = 0
     private var quietAt: Double = 0
     private var recordCount: Int = 0
     /// Shapes that are slower with rows which others gain from, and until when they do without them.
@@ -73,6 +73,9 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
             let nanos = Int(Double(use.nanos) * subquery.share)
             if subquery.isServed {
                 if !noteHit(subquery.key, use, among: served, at: now) { useless.append(subquery.key) }
+            } else if subquery.fits, records[subquery.key]?.patching != nil {
+                // A build would give it nothing that a patch does not.
+                records[subquery.key]?.see(addingNanos: 0, at: now)
             } else if nanos >= limits.statementNanosMin {
                 noteDemand(index, use, nanos: nanos, statement, at: now)
             }
@@ -83,7 +86,7 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
     /// Whether statements of the shape should read no stored subquery.
     func isHarmed(_ shape: Int, at now: Double) -> Bool { harmedUntil[shape].map { now < $0 } ?? false }
 
-    private mutating func earn(_ nanos: Int) { upkeepNanos = min(upkeepNanos + nanos, StoredLimits.balanceNanosMax) }
+    mutating func earn(_ nanos: Int) { upkeepNanos = min(upkeepNanos + nanos, StoredLimits.balanceNanosMax) }
 
     /// Returns whether it still pays for any shape.
     private mutating func noteHit(_ key: Subquery.Digest, _ use: SubqueryUse, among count: Int, at now: Double) -> Bool
@@ -119,7 +122,7 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         let subquery = use.subqueries[index]
         if subquery.onlyAddsColumns {
             records[subquery.key]?.demand.add(columns: subquery.columns)
-            records[subquery.key]?.addCredit(nanos, tables: subquery.tables, isExact: false)
+            records[subquery.key]?.creditNanos += nanos
             if records[subquery.key]?.statements.count ?? 0 < limits.statementsMin {
                 records[subquery.key]?.statements.insert(use.constants)
             }
@@ -140,7 +143,7 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
             record.demand = SubqueryDemand()
             record.demand.add(subquery)
         }
-        record.addCredit(nanos, tables: subquery.tables, isExact: !record.isWorthTolerating(use.maxStalenessSeconds))
+        (record.creditNanos, record.tableBytes) = (record.creditNanos + nanos, subquery.tableBytes)
         record.tolerate(use.maxStalenessSeconds, at: now)
         record.see(addingNanos: record.size == nil ? nanos : 0, at: now)
         if record.statements.count < limits.statementsMin { record.statements.insert(use.constants) }
@@ -182,27 +185,29 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
     mutating func nextBuild(at now: Double) -> BuildOrder<Statement>? {
         guard !records.values.contains(where: { $0.state == .building }) else { return nil }
         guard let (key, record) = mostUrgentRebuild(at: now) ?? mostDemanded(at: now) else { return nil }
-        running = (now, record.state == .outdated || record.state == .stale)
+        let isFragmented: Bool = record.patching?.isFragmented == true
+        running = (now, record.state == .outdated || record.state == .stale || isFragmented)
+        if isFragmented { records[key]?.rebuildReason = "patches have replaced an eighth of its rows" }
         records[key]?.state = .building
         let invested = max(limits.buildNanosMin, record.creditNanos * limits.buildCostPerCredit, 2 * record.buildNanos)
         return BuildOrder(
             number: record.number, statement: record.statement, inputs: Array(record.inputs.keys),
             extraction: record.demand.extraction(of: key), nanosMax: invested,
-            tableBytes: record.tables.values.reduce(0) { $0 + $1.bytes }, isUrgent: record.state == .stale)
+            tableBytes: record.tableBytes.values.reduce(0, +), isUrgent: record.state == .stale && record.isOutdated)
     }
 
     /// Of those in use whose inputs have changed. No statement has to miss them first, and no pause is waited for.
     private func mostUrgentRebuild(at now: Double) -> (key: Subquery.Digest, value: Record)? {
-        let changed = records.filter { $0.value.size != nil && $0.value.change != .current }
-        let allSeconds = changed.values.reduce(0) { $0 + ($1.tolerances.isEmpty ? 0 : $1.buildSeconds) }
+        let allSeconds = records.values.reduce(0) { $0 + ($1.isOutdated && $1.size != nil ? $1.buildSeconds : 0) }
         func dueAt(_ record: Record) -> Double {
-            guard let tolerance = record.tolerances.keys.min() else {
-                return record.change == .otherEpochs ? record.currentAt : .infinity
+            if let patching = record.patching { return patching.isFragmented ? now : .infinity }
+            guard record.isOutdated, record.size != nil, let tolerance = record.tolerances.keys.min() else {
+                return record.state == .outdated ? record.rebuildAt ?? .infinity : .infinity
             }
             let lead = max(tolerance * StoredLimits.rebuildLeadShare, allSeconds * StoredLimits.rebuildLeadFactor)
-            return record.currentAt + (record.change == .otherEpochs ? 0 : tolerance - lead)
+            return record.currentAt + tolerance - lead
         }
-        let due = changed.filter { $1.isInUse && !$1.hasFailed && dueAt($1) <= now && isAffordable($1) }
+        let due = records.filter { $1.isInUse && !$1.hasFailed && dueAt($1) <= now && isAffordable($1) }
         return due.min { dueAt($0.value) < dueAt($1.value) }
     }
 
@@ -220,10 +225,7 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
             && (record.state != .outdated && record.state != .stale || isAffordable(record))
     }
 
-    /// What some epochs cost is not known beforehand, so such a build may overdraw the balance.
-    private func isAffordable(_ record: Record) -> Bool {
-        upkeepNanos >= (record.size != nil && record.change == .otherEpochs ? 1 : record.buildNanos)
-    }
+    private func isAffordable(_ record: Record) -> Bool { upkeepNanos >= record.buildNanos }
 
     mutating func describe(_ key: Subquery.Digest, sql: String) { records[key]?.sql = sql }
 
@@ -234,14 +236,16 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         record.unreadNanos += nanos
         if running.isUpkeep { upkeepNanos -= nanos }
         switch outcome {
-        case .built(let rows, let bytes, let isWhole):
+        case .built(let rows, let bytes, let isPatchable, let patchKey):
             // Two statements may compute different columns from the same rows, and would take turns for ever.
             record.replacements = record.size == nil || running.isUpkeep ? 0 : record.replacements + 1
             let isSettling = record.replacements < StoredLimits.freeReplacements
             record.neededCreditNanos =
                 isSettling ? limits.creditNanosMin : max(record.creditNanos, nanos) * StoredLimits.retryCreditFactor
             (record.state, record.reason, record.size) = (.ready, nil, (rows, bytes))
-            if isWhole { (record.buildNanos, record.buildSeconds) = (nanos, now - running.orderedAt) }
+            (record.buildNanos, record.buildSeconds) = (nanos, now - running.orderedAt)
+            (record.patching, record.patchKey, record.isOutdated, record.rebuildAt) = (Patching(), patchKey, false, nil)
+            if !isPatchable { record.stopPatching("its statement could not be planned for patches") }
             (record.currentAt, record.change) = (running.orderedAt, .current)
             (record.isInUse, record.hasFailed, record.awaitedNanos) = (false, false, nanos)
             record.tolerances = record.tolerances.filter { [record] in record.isWorthTolerating($0.key) }
@@ -265,22 +269,34 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         defer { records[key] = record }
         record.tolerances = record.tolerances.filter { now - $1 < max(2 * $0, StoredLimits.toleranceSecondsMin) }
         guard inputs != .current else {
-            if record.change == .current { record.currentAt = now }
+            if !record.isOutdated { (record.change, record.currentAt) = (.current, now) }
+            record.patching?.changedAt = nil
             return true
         }
-        if record.change == .current {
-            record.reason = "a dataset or table that it reads has changed"
-            // Tables may change at any time. A rebuild waits until statements have spent as much at one version.
-            let savedNanos: Int = record.trials.values.reduce(0) { $0 + max($1.savedNanos, 0) }
-            let hasPaid = record.tables.isEmpty || savedNanos >= record.buildNanos
-            if !hasPaid { record.neededCreditNanos = max(record.neededCreditNanos, record.buildNanos) }
-        }
         record.change = inputs
+        if inputs == .redefined {
+            record.stopPatching("a dataset or table that it reads was truncated, altered or dropped")
+        } else if record.patching != nil, now - record.seenAt >= StoredLimits.patchedIdleSeconds {
+            record.stopPatching("no statement has read it for an hour")
+        }
+        if record.patching?.changedAt == nil { record.patching?.changedAt = now }
+        if record.patching == nil, !record.isOutdated { outdate(&record, at: now) }
         let isTolerated = record.tolerances.keys.contains { now - record.currentAt <= $0 }
-        let hasParts = inputs == .otherEpochs && now - record.seenAt < StoredLimits.keptPartsSeconds
-        if inputs == .redefined || !(isTolerated || hasParts) { record.size = nil }
-        if record.state != .building { record.state = record.size != nil && isTolerated ? .stale : .outdated }
+        if inputs == .redefined || !isTolerated && record.patching == nil { record.size = nil }
+        if record.state != .building { record.state = record.size == nil ? .outdated : isTolerated ? .stale : .ready }
         return record.size != nil
+    }
+
+    private func outdate(_ record: inout Record, at now: Double) {
+        (record.isOutdated, record.reason) = (true, "a dataset or table that it reads has changed")
+        record.wastedBuilds = record.isInUse ? 0 : min(record.wastedBuilds + 1, StoredLimits.wastedBuildsMax)
+        let hasPaid: Bool = record.trials.values.reduce(0) { $0 + max($1.savedNanos, 0) } >= record.buildNanos
+        if hasPaid, record.change != .redefined, now - record.seenAt < StoredLimits.unjudgedSeconds {
+            record.rebuildAt = now + limits.datasetPatchSeconds
+        } else if !hasPaid, !record.tableBytes.isEmpty {
+            // Tables may change again at any time.
+            record.neededCreditNanos = max(record.neededCreditNanos, record.buildNanos << record.wastedBuilds)
+        }
     }
 
     /// Returns the keys of the stored subqueries that must go for the others to fit, the least beneficial first.

@@ -19,7 +19,7 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
     /// The names of its datasets and tables, by their ids.
     var inputs: [String: String]
     /// As of the last statement that it did not serve.
-    var tables: [String: Subquery.Table] = [:]
+    var tableBytes: [String: Int] = [:]
     /// Of the last build.
     var sql: String?
     var demand = SubqueryDemand()
@@ -29,8 +29,6 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
     /// Since the last build: some of the statements that it did not serve, and what they spent on it.
     var statements: Set<Int> = []
     var creditNanos: Int = 0
-    /// The part of it that holds only until a table changes.
-    var exactCreditNanos: Int = 0
     var neededCreditNanos: Int
     var dueSince: Double?
     var pausedUntil: Double = 0
@@ -39,7 +37,7 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
     var state: State = .learning
     var reason: String?
     /// Of the stored rows; nil without any.
-    var size: (rows: Int, bytes: Int)?
+    var size: (rows: Int, bytes: Int)? { didSet { if size == nil { patching = nil } } }
     /// When they were last known to be current, and what has changed since.
     var currentAt: Double = 0
     var change: StoredSet.Inputs = .current
@@ -58,6 +56,21 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
     var awaitedNanos: Int = 0
     /// How often current rows were replaced for other columns or conditions.
     var replacements: Int = 0
+    /// How many builds in a row were outdated before anybody read them.
+    var wastedBuilds: Int = 0
+    /// Set if its outdated rows had repaid their build, so that no statement has to miss them.
+    var rebuildAt: Double?
+
+    /// nil once the rows cannot follow their inputs.
+    var patching: Patching?
+    var patchKey: String?
+    var patches: Int = 0
+    var patchedKeys: Int = 0
+    var patchNanos: Int = 0
+    /// Why a patch last could not do.
+    var rebuildReason: String?
+    /// Its rows were seen to be outdated for good.
+    var isOutdated: Bool = false
 
     /// By shape: what a statement took without the stored rows.
     var baselines: [Int: Int] = [:]
@@ -84,12 +97,12 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
         recentNanos * exp2((seenAt - now) / StoredLimits.benefitHalfLifeSeconds)
     }
 
-    mutating func forgetCredit() { (statements, creditNanos, exactCreditNanos, dueSince) = ([], 0, 0, nil) }
+    mutating func forgetCredit() { (statements, creditNanos, dueSince) = ([], 0, nil) }
 
     /// What it is when no build runs.
     var restingState: State {
         if size == nil { return .dropped }
-        return change == .current ? .ready : tolerances.isEmpty ? .outdated : .stale
+        return change == .current ? .ready : !tolerances.isEmpty ? .stale : patching == nil ? .outdated : .ready
     }
 
     /// A build must leave time in which its rows are young enough.
@@ -101,15 +114,5 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
         tolerances[seconds] = now
     }
 
-    /// Rows of tables that change between statements would be outdated before anybody read them. So a statement that
-    /// needs current rows counts only for as long as the tables stay as it saw them.
-    mutating func addCredit(_ nanos: Int, tables seen: [String: Subquery.Table], isExact: Bool) {
-        if seen.contains(where: { $0.value.version == nil || $0.value.version != tables[$0.key]?.version }) {
-            (creditNanos, exactCreditNanos) = (creditNanos - exactCreditNanos, 0)
-            if creditNanos == 0 { forgetCredit() }
-        }
-        tables = seen
-        creditNanos += nanos
-        if isExact { exactCreditNanos += nanos }
-    }
+    mutating func stopPatching(_ reason: String) { (patching, rebuildReason) = (nil, reason) }
 }

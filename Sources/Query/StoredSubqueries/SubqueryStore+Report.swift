@@ -1,5 +1,6 @@
 package import Caching
 package import Columnar
+package import DuckDBKit
 
 extension SubqueryStore: MemoryHolder {
     package var ledgerEntries: [LedgerEntry] {
@@ -7,7 +8,7 @@ extension SubqueryStore: MemoryHolder {
             let rows: LedgerEntry = LedgerEntry(
                 .storedSubquery, relation: Set(record.inputs.values).sorted().joined(separator: ", "),
                 name: String(record.number), bytes: record.size?.bytes ?? 0, entries: 1, hits: record.hits,
-                savedNanos: record.savedNanos, spentNanos: record.spentNanos)
+                savedNanos: record.savedNanos, spentNanos: record.spentNanos + record.patchNanos)
             return [
                 rows, LedgerEntry(.statement, name: "with subqueries", bytes: record.statement.keptBytes, entries: 1),
             ]
@@ -19,7 +20,8 @@ extension SubqueryStore: MemoryHolder {
         .init("id", .bigInt), .init("state", .varchar), .init("datasets", .varchar), .init("query", .varchar),
         .init("rows", .bigInt), .init("bytes", .bigInt), .init("hits", .bigInt), .init("saved_ms", .double),
         .init("spent_ms", .double), .init("statement", .varchar), .init("reason", .varchar),
-        .init("unread_ms", .double),
+        .init("unread_ms", .double), .init("patch_key", .varchar), .init("patches", .bigInt),
+        .init("patched_keys", .bigInt), .init("patch_ms", .double), .init("rebuild_reason", .varchar),
     ]
 
     /// Those that were built or tried. Most of the others differ from each other in a literal.
@@ -36,7 +38,23 @@ extension SubqueryStore: MemoryHolder {
             let last: [Value] = [.string(record.statement.sql), record.reason.map(Value.string) ?? .null]
             let unread: [Value] = [.double(Double(record.unreadNanos) / 1e6)]
             let first: [Value] = [Value.integer(Int64(record.number))] + texts
-            return first + counts + times + last + unread
+            let patches: [Value] = [
+                record.patchKey.map(Value.string) ?? .null, .integer(Int64(record.patches)),
+                .integer(Int64(record.patchedKeys)), .double(Double(record.patchNanos) / 1e6),
+                record.rebuildReason.map(Value.string) ?? .null,
+            ]
+            return [first, counts, times, last, unread, patches].flatMap(\.self)
+        }
+    }
+
+    /// For EXPLAIN ROUTE: how the statement's stored subqueries follow their inputs. Only administrators may see it.
+    package func patchReport(of facts: QueryFacts) -> [(String, String)] {
+        facts.subqueries.compactMap { record(of: $0.key) }.filter { $0.buildNanos > 0 }.map { record in
+            let patches: String? = record.patchKey.map {
+                "key \($0), \(record.patches) patches of \(record.patchedKeys) keys"
+            }
+            let reason: String = record.rebuildReason.map { "; a whole build was last needed because " + $0 } ?? ""
+            return ("stored subquery \(record.number)", (patches ?? "no key") + reason)
         }
     }
 }

@@ -1,5 +1,6 @@
 // Drives a database's `SubqueryAdvisor`: builds what it orders, one at a time as a background job, and holds
-// the rows. No statement waits for it. The accelerator's updates are its clock.
+// the rows. A statement may wait for a patch, but never for a build.
+// The accelerator's updates are its clock.
 package import Acceleration
 package import Base
 package import Caching
@@ -9,9 +10,16 @@ package import Scheduling
 
 package final class SubqueryStore: StoredRelations {
     private struct Held {
-        let snapshot: RelationSnapshot
-        let status: DatasetStatus
-        let rows: StoredRows
+        var rows: StoredRows
+        var patcher: SubqueryPatcher?
+        var status: DatasetStatus
+        /// That of `status`, which holds it weakly.
+        var reported: RelationSnapshot?
+
+        mutating func report(at now: Double) {
+            (reported, status.snapshot, status.bytes) = (rows.snapshot, rows.snapshot, rows.unpackedBytes)
+            status.settledEpochs = rows.settledEpochs(at: now)
+        }
     }
 
     private struct State {
@@ -25,11 +33,11 @@ package final class SubqueryStore: StoredRelations {
 
         /// Of all stored subqueries together.
         var bytesMax: Int {
-            var tables: [String: Subquery.Table] = [:]
+            var tables: [String: Int] = [:]
             for record in advisor.records.values where record.size != nil || record.state == .building {
-                tables.merge(record.tables) { $0.bytes > $1.bytes ? $0 : $1 }
+                tables.merge(record.tableBytes, uniquingKeysWith: max)
             }
-            return min(SubqueryStore.sizeLimit(for: tables.values.reduce(tenantBytes) { $0 + $1.bytes }), spareBytes)
+            return min(SubqueryStore.sizeLimit(for: tables.values.reduce(tenantBytes, +)), spareBytes)
         }
     }
 
@@ -38,23 +46,27 @@ package final class SubqueryStore: StoredRelations {
     private let runner: BackgroundRunner
     private let options: PlannerOptions
     private let accelerator: Accelerator
+    private let mayHoldEpochs: @Sendable () -> Bool
     private let didChange: @Sendable ([Int]) -> Void
     private let state: Lock<State>
 
     /// `didChange` is called after new rows were stored, with the shapes that have asked for them. Without a `runner`
-    /// its builds belong to no tenant.
+    /// its builds belong to no tenant. `mayHoldEpochs` says whether memory allows patches over datasets.
     package init(
         database: Database, accelerator: Accelerator, runner: BackgroundRunner? = nil,
         limits: StoredLimits = StoredLimits(),
-        options: PlannerOptions = PlannerOptions(), didChange: @escaping @Sendable ([Int]) -> Void = { _ in }
+        options: PlannerOptions = PlannerOptions(), mayHoldEpochs: @escaping @Sendable () -> Bool = { true },
+        didChange: @escaping @Sendable ([Int]) -> Void = { _ in }
     ) {
         self.runner = runner ?? BackgroundRunner(accelerator.scheduler, database: database, tenant: "")
         (self.accelerator, self.options, self.didChange) = (accelerator, options, didChange)
         state = Lock(State(advisor: SubqueryAdvisor(limits: limits)))
+        self.mayHoldEpochs = mayHoldEpochs
+        stored.patchHandler = { [weak self] key, request in self?.patch(key, for: request) }
         accelerator.add(self)
     }
 
-    private static var now: Double { Double(Clock.system.monotonicNanos()) / 1e9 }
+    static var now: Double { Double(Clock.system.monotonicNanos()) / 1e9 }
 
     /// Whether `observe` would learn anything from such a statement, whose subqueries then need not be read.
     package func wants(_ facts: QueryFacts, nanos: Int) -> Bool {
@@ -75,25 +87,56 @@ package final class SubqueryStore: StoredRelations {
         remove { $0.advisor.observe(use, of: statement, at: now) }
     }
 
-    /// Frees the rows of the keys that `choose` returns, outside the lock.
+    /// Frees the rows of the keys that `choose` returns, and the inputs of patches that have ended, outside the lock.
     private func remove(_ choose: (inout State) -> [Subquery.Digest]) {
-        let removed = state.withLock { state in
-            choose(&state).map { key in
+        let before: [Subquery.Digest: Held] = state.withLock { state in
+            let before: [Subquery.Digest: Held] = state.held
+            for key in choose(&state) {
                 stored.remove(key)
-                return state.held.removeValue(forKey: key)
+                state.held[key] = nil
+            }
+            for (key, held) in state.held where held.patcher != nil && state.advisor.records[key]?.patching == nil {
+                state.held[key]?.patcher = nil
+            }
+            return before
+        }
+        extendLifetime(before)
+    }
+
+    /// On the thread of the statement that asks, or without one as a background job.
+    private func patch(_ key: Subquery.Digest, for request: PatchRequest?) {
+        let isInBackground: Bool = request == nil
+        let (known, allowed): (SubqueryPatcher?, PatchBudget?) = state.withLock {
+            ($0.held[key]?.patcher, isInBackground ? .background : $0.advisor.budget(forReaderOf: key))
+        }
+        guard let patcher = known, let budget = allowed else { return }
+        let (beganAt, nanosBefore): (Double, Int) = (Self.now, CPUClock.threadNanos())
+        let outcome: PatchOutcome = patcher.patch(for: request, budget) { rows in
+            remove { state in
+                if state.held[key]?.patcher === patcher { state.held[key]?.rows = rows }
+                return []
             }
         }
-        extendLifetime(removed)
+        let nanos: Int = CPUClock.threadNanos() - nanosBefore
+        remove { state in
+            guard state.held[key]?.patcher === patcher else { return [] }
+            state.advisor.patchEnded(key, outcome, nanos: nanos, isInBackground: isInBackground, beganAt: beganAt)
+            return []
+        }
     }
 
     package func statuses(beside datasets: [DatasetStatus], spareBytes: Int?) -> [DatasetStatus] {
         let nanos = Clock.system.monotonicNanos()
         let now = Double(nanos) / 1e9
         // Outside the lock, which statements take: a table's version waits for its writers.
-        let checks = state.withLock { $0.held }.map { ($0.key, $0.value.snapshot, stored.check($0.key, at: nanos)) }
+        let checks = state.withLock { $0.held }.map {
+            ($0.key, $0.value.rows.snapshot, stored.check($0.key, at: nanos))
+        }
+        let isMemoryShort: Bool = !checks.isEmpty && !mayHoldEpochs()
         remove { state in
+            if isMemoryShort { state.advisor.stopPatchingDatasets() }
             var useless: [Subquery.Digest] = []
-            for (key, snapshot, inputs) in checks where state.held[key]?.snapshot === snapshot {
+            for (key, snapshot, inputs) in checks where state.held[key]?.rows.snapshot === snapshot {
                 if !state.advisor.checked(key, inputs, at: now) { useless.append(key) }
             }
             state.datasetBytes = Dictionary(datasets.map { ($0.id, $0.bytes) }) { first, _ in first }
@@ -106,7 +149,16 @@ package final class SubqueryStore: StoredRelations {
         if let order = state.withLock({ $0.isClosed ? nil : $0.advisor.nextBuild(at: now) }) {
             runner.submit(.storedSubquery, isUrgent: order.isUrgent) { self.perform(order, $0) }
         }
-        return state.withLock { $0.held.values.map(\.status) }
+        for key in state.withLock({ $0.isClosed ? [] : $0.advisor.startBackgroundPatches(at: now) }) {
+            runner.submit(.patch, isUrgent: true) { _ in self.patch(key, for: nil) }
+        }
+        var statuses: [DatasetStatus] = []
+        remove { state in
+            for key in state.held.keys { state.held[key]?.report(at: now) }
+            statuses = state.held.values.map(\.status)
+            return []
+        }
+        return statuses
     }
 
     private static func sizeLimit(for bytes: Int) -> Int {
@@ -116,6 +168,8 @@ package final class SubqueryStore: StoredRelations {
     /// Returns once nothing is due or being built.
     package func catchUp() async throws(LeibrixError) {
         repeat {
+            accelerator.refresh()
+            await runner.scheduler.complete(JobTicket(.patch, owner: runner, tenant: runner.tenant)) { _ in }
             accelerator.refresh()
             await runner.scheduler.complete(JobTicket(.storedSubquery, owner: runner, tenant: runner.tenant)) { _ in }
         } while state.withLock({ !$0.isClosed && $0.advisor.records.values.contains { $0.state == .building } })
@@ -147,20 +201,21 @@ package final class SubqueryStore: StoredRelations {
         if run.gaveWay { reason = "there was too little working memory to build it" }
         if run.nanos > order.nanosMax { reason = "building it costs far more than its statements have spent on it" }
         let held: Held? = run.result.map { built in
-            var status = DatasetStatus(
-                id: built.rows.id, tenant: order.statement.tenant, name: "stored subquery \(order.number)")
-            (status.snapshot, status.bytes) = (built.snapshot, built.rows.unpackedBytes)
-            return Held(snapshot: built.snapshot, status: status, rows: built.rows)
+            let status = DatasetStatus(
+                id: built.rows.layout.id, tenant: order.statement.tenant, name: "stored subquery \(order.number)")
+            return Held(rows: built.rows, patcher: built.patcher, status: status)
         }
         let (outcome, nanos): (BuildOutcome, Int) = (.failed(reason: reason), run.nanos)
-        let (facts, isWhole): (QueryFacts?, Bool) = (run.result?.facts, run.result?.isWhole ?? true)
+        let facts: QueryFacts? = run.result?.facts
         let replaced = state.withLock { state -> Held? in
             var (outcome, replaced): (BuildOutcome, Held?) = (outcome, nil)
             if let held, let facts, !state.isClosed {
-                let isStored = stored.put(held.snapshot, extractedBy: facts, currentAt: began)
+                let isStored = stored.put(held.rows.snapshot, extractedBy: facts, currentAt: began)
                 outcome =
                     isStored
-                    ? .built(rows: held.snapshot.rowCount, bytes: held.rows.bytes, isWhole: isWhole)
+                    ? .built(
+                        rows: held.rows.count, bytes: held.rows.bytes, isPatchable: held.patcher != nil,
+                        key: held.patcher?.keyName)
                     : .failed(reason: "it has a type that row groups lack")
                 if isStored { replaced = state.held.updateValue(held, forKey: key) }
             }
@@ -177,17 +232,21 @@ package final class SubqueryStore: StoredRelations {
         -> BuiltRows
     {
         let key = order.extraction.key
-        let (inputBytes, bytesMax, previous) = state.withLock { state in
+        let (inputBytes, bytesMax) = state.withLock { state in
             let bytes = order.inputs.reduce(order.tableBytes) { $0 + (state.datasetBytes[$1] ?? 0) }
-            return (bytes, state.bytesMax, state.held[key]?.rows)
+            return (bytes, state.bytesMax)
         }
         let id = "stored-subquery-\(order.number)-\(String(Random.integer(UInt64.self), radix: 36))"
         let builder = SubqueryBuilder(
             connection: connection, options: options, stored: stored, bytesMax: Self.sizeLimit(for: inputBytes),
             spareBytes: bytesMax, giveWay: job.giveWay)
-        return try builder.build(order.extraction, from: order.statement, previous: previous, id: id) { sql in
+        return try builder.build(order, id: id) { sql in
             state.withLock { $0.advisor.describe(key, sql: sql) }
         }
+    }
+
+    func record(of key: Subquery.Digest) -> SubqueryRecord<any SampleStatement>? {
+        state.withLock { $0.advisor.records[key] }
     }
 
     var records: [SubqueryRecord<any SampleStatement>] { state.withLock { Array($0.advisor.records.values) } }

@@ -180,29 +180,76 @@ import Testing
         #expect(early == nil && due == 1)
     }
 
-    private mutating func observe(version: UInt64, staleness: Double, served: Bool = false, at now: Double) {
+    private mutating func observe(staleness: Double, served: Bool = false, at now: Double) {
         var own = subquery(1, served: served)
-        own.tables = ["orders": .init(version: version, bytes: 1)]
+        own.tableBytes = ["orders": 1]
         statements += 1
         var use = SubqueryUse([own], shape: 1, constants: statements, nanos: served ? 0 : 200_000_000)
         use.maxStalenessSeconds = staleness
         _ = advisor.observe(use, of: "", at: now)
     }
 
-    @Test mutating func busyTablesAreStoredOnlyForThoseWhoAcceptStaleRows() {
-        for version: UInt64 in 1...100 { observe(version: version, staleness: 0, at: 0) }
-        let exact = nextKey(at: 100)
-        for version: UInt64 in 101...102 { observe(version: version, staleness: 60, at: 100) }
-        let stale = nextKey(at: 101)
-        #expect(exact == nil && stale == 1)
+    @Test mutating func rowsThatAreOutdatedBeforeTheirFirstUseAreBuiltEverMoreSeldom() {
+        var builds = 0
+        for second in 1...2_000 {
+            observe(staleness: 0, at: Double(second))
+            guard nextKey(at: Double(second) + 0.9) != nil else { continue }
+            advisor.buildEnded(1, .built(rows: 1, bytes: 1), nanos: 400_000_000, at: Double(second) + 0.9)
+            _ = advisor.checked(1, .otherRows, at: Double(second) + 0.9)
+            builds += 1
+        }
+        #expect((3...12).contains(builds))
+    }
+
+    private mutating func buildPatchable() {
+        for _ in 0..<2 { observe(staleness: 0, at: 0) }
+        _ = nextKey(at: 1)
+        advisor.buildEnded(1, .built(rows: 80, bytes: 1, isPatchable: true, key: "id"), nanos: 2_000_000_000, at: 1)
+        for _ in 0..<20 { observe(staleness: 0, served: true, at: 2) }
+    }
+
+    private mutating func patch(_ outcome: PatchOutcome, ms: Int = 1, isInBackground: Bool = false) {
+        advisor.patchEnded(1, outcome, nanos: ms * 1_000_000, isInBackground: isInBackground, beganAt: 3)
+    }
+
+    @Test mutating func aStatementPatchesOnlyWhileThatCostsLessThanItSaves() {
+        buildPatchable()
+        let first = advisor.budget(forReaderOf: 1)
+        for _ in 0..<4 { patch(.patched(keys: 1, rows: 80, hiddenRows: 1, bytes: 1), ms: 400) }
+        #expect(first == PatchBudget(shareMax: 0.1, waitNanos: 200_000_000) && advisor.budget(forReaderOf: 1) == nil)
+    }
+
+    @Test(arguments: [(StoredSet.Inputs.otherEpochs, 4.0), (.otherRows, 13)])
+    mutating func rowsThatNobodyAsksForArePatchedInTheBackground(inputs: StoredSet.Inputs, dueAt: Double) {
+        buildPatchable()
+        let isKept = advisor.checked(1, inputs, at: 3)
+        let started = [dueAt - 0.5, dueAt, dueAt].map { advisor.startBackgroundPatches(at: $0) }
+        #expect(isKept && started == [[], [1], []] && advisor.records[1]?.state == .ready)
+    }
+
+    @Test mutating func aLargeChangeGoesToTheBackgroundAndThenToAWholeBuild() {
+        buildPatchable()
+        patch(.tooLarge)
+        let (isKept, started) = (advisor.checked(1, .otherRows, at: 3), advisor.startBackgroundPatches(at: 3))
+        #expect(isKept && started == [1] && advisor.budget(forReaderOf: 1) == nil)
+        patch(.tooLarge, isInBackground: true)
+        let (isKeptLater, rebuilt) = (advisor.checked(1, .otherRows, at: 4), nextKey(at: 5))
+        #expect(!isKeptLater && rebuilt == 1 && advisor.records[1]?.rebuildReason == "too many rows have changed")
+    }
+
+    @Test(arguments: [5, 20]) mutating func manyHiddenRowsBringAWholeBuild(hidden: Int) {
+        buildPatchable()
+        patch(.patched(keys: 1, rows: 80, hiddenRows: hidden, bytes: 1))
+        let rebuilt = nextKey(at: 4)
+        #expect((rebuilt == 1) == (hidden == 20))
     }
 
     @Test(arguments: [true, false])
     mutating func staleRowsAreRebuiltAheadOfTimeIfTheyAreInUse(isInUse: Bool) {
-        for version: UInt64 in 1...2 { observe(version: version, staleness: 60, at: 0) }
+        for _ in 0..<2 { observe(staleness: 60, at: 0) }
         _ = nextKey(at: 1)
         advisor.buildEnded(1, .built(rows: 1, bytes: 1), nanos: 300_000_000, at: 2)
-        for _ in 0..<(isInUse ? 3 : 0) { observe(version: 3, staleness: 60, served: true, at: 3) }
+        for _ in 0..<(isInUse ? 3 : 0) { observe(staleness: 60, served: true, at: 3) }
         let isKept = advisor.checked(1, .otherRows, at: 4)
         #expect(isKept && advisor.records[1]?.state == .stale)
         let (early, due) = (nextKey(at: 45), nextKey(at: 46))

@@ -11,6 +11,7 @@
 #include "lbx_dialect.h"
 #include "lbx_lakes.h"
 #include "lbx_ledger.h"
+#include "lbx_patches.h"
 #include "lbx_planner.h"
 #include "lbx_remote.h"
 #include "lbx_reruns.h"

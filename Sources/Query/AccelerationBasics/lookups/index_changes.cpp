@@ -1,5 +1,6 @@
 // The index of a changed dimension: that of an earlier version for the row groups that are still there, and a small one
 // of the others. A row group is known by its epoch, and may since have moved, or lost rows.
+#include "../changes/row_sets.hpp"
 #include "join_index.hpp"
 
 namespace lbx {
@@ -45,7 +46,7 @@ void JoinIndex::NoteGroups(const Dimension &dimension) {
 		lineage += std::to_string(column.size()) + ":" + column;
 	}
 	for (auto [epoch, count] : rows->dataset.epochs) {
-		auto cells = rows->IsOfTable() ? epoch & ~uint64_t(LBX_HIDDEN_ROWS_MASK) : epoch;
+		auto cells = HasRowIDs(*rows) ? epoch & ~uint64_t(LBX_HIDDEN_ROWS_MASK) : epoch;
 		for (uint32_t i = 0; i < count; i++) {
 			auto &group = rows->Group(groups.size());
 			groups.push_back({{cells, i}, group.rows, VisibleRows(group)});

@@ -1,4 +1,5 @@
 #include "aggregate.hpp"
+#include "../changes/row_sets.hpp"
 #include "ordering.hpp"
 
 #include <numeric>
@@ -275,7 +276,7 @@ void EpochAggregate::Finish() {
 			auto &group = rows->Group(next);
 			auto zone = time_column.IsValid() ? ZoneOf(group, time_column.GetIndex()) : Zone{0, 0, false};
 			// What the kernels keep of a row group does not depend on its hidden rows.
-			group_keys.emplace_back(rows->IsOfTable() ? epoch & ~uint64_t(LBX_HIDDEN_ROWS_MASK) : epoch, i);
+			group_keys.emplace_back(HasRowIDs(*rows) ? epoch & ~uint64_t(LBX_HIDDEN_ROWS_MASK) : epoch, i);
 			slice.rows += group.rows;
 			slice.is_absent |= rows->IsAbsent(next);
 			slice.time_min = MinValue(slice.time_min, zone.min);

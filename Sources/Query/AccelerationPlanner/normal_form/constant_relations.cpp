@@ -54,7 +54,8 @@ std::optional<Value> ExtremeOf(const BoundAggregateExpression &call, LogicalGet 
 		if (known.null_count == snapshot->Group(group).rows) {
 			continue;
 		}
-		if (known.kind != LBX_BOUND_INTEGER || known.null_count == LBX_NULLS_UNKNOWN) {
+		if (known.kind != LBX_BOUND_INTEGER || known.null_count == LBX_NULLS_UNKNOWN ||
+		    !snapshot->HasExactStatistics(group)) {
 			return std::nullopt;
 		}
 		auto zone = snapshot->GroupStatistics(group, index);

@@ -8,6 +8,11 @@ using namespace duckdb;
 
 namespace {
 
+// A column with fewer values is a kind or a state, of which a report may well have a subquery for each.
+constexpr idx_t KINDS_MAX = 12;
+// A report may compare two periods.
+constexpr idx_t PERIODS_MAX = 2;
+
 // A literal, a parameter or the clock.
 bool HasLiteral(const Expression &expression) {
 	bool has = expression.IsScalar() || expression.HasParameter();
@@ -57,9 +62,7 @@ const BoundColumnRefExpression *ComparedColumn(const Expression &marked) {
 	return !operand ? nullptr : ColumnOf(is_cast ? *operand->Cast<BoundCastExpression>().child : *operand);
 }
 
-// A column with fewer values is a kind or a state, of which a report may well have a subquery for each.
 bool PicksID(LogicalOperator &filter, const Expression &condition) {
-	constexpr idx_t KINDS_MAX = 12;
 	auto column = condition.GetExpressionType() == ExpressionType::COMPARE_EQUAL ? ComparedColumn(condition) : nullptr;
 	auto origin = column && !TicksPerDay(column->return_type) ? OriginOf(filter, *column) : ColumnOrigin();
 	return origin.scan && origin.DistinctValues() > KINDS_MAX;
@@ -121,12 +124,18 @@ void Description::Seal(const Conditions &own) {
 	vector<std::optional<Digest>> digests;
 	for (auto &condition : own) {
 		digests.push_back(condition.is_policy ? std::nullopt : condition.digest);
-		if (digests.back() && PicksID(*condition.filter, *condition.expression)) {
+		if (auto &test = *condition.expression; digests.back() && HasLiteral(test)) {
+			bool is_of_time =
+				AnyPart(test, [](auto &part) { return part.IsScalar() && TicksPerDay(part.return_type); });
 			DigestWriter place;
 			for (auto scan : inputs) {
 				place.Add(scan->schema).Add(scan->name);
 			}
-			picked_ids.emplace_back(*place.Add(operator_count).Add(condition.columns[0]).Finish(), *condition.digest);
+			place.Add(operator_count)
+				.Add(uint64_t(test.GetExpressionType()))
+				.AddSet({condition.columns.begin(), condition.columns.end()});
+			idx_t values_max = PicksID(*condition.filter, test) ? 1 : is_of_time ? PERIODS_MAX : KINDS_MAX;
+			literals.push_back({*place.Finish(), *condition.digest, values_max});
 		}
 	}
 	writer.AddSet(std::move(digests));

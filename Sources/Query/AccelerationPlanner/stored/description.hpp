@@ -29,6 +29,14 @@ struct LiftedCondition {
 	vector<duckdb::LogicalOperator *> grouped_in;
 };
 
+// A condition with a literal that is part of the key, so that each of its values would get a copy of the rows.
+struct SealedLiteral {
+	// Where it stands, and what it says.
+	Digest place, condition;
+	// How many values the reports of an application may have there, none of which ever changes.
+	idx_t values_max;
+};
+
 // The column of a condition that compares just that with constants; else null.
 const BoundColumnRefExpression *ComparedColumn(const Expression &condition);
 // Whether a condition of the filter is an equality of an id with a literal.
@@ -53,8 +61,7 @@ public:
 	// The inner ones first.
 	vector<LiftedCondition> conditions;
 	vector<ScanBindData *> inputs;
-	// The equalities of an id with a literal that are part of the key: where each one stands, and what it says.
-	vector<std::pair<Digest, Digest>> picked_ids;
+	vector<SealedLiteral> literals;
 
 private:
 	using Conditions = vector<LiftedCondition>;

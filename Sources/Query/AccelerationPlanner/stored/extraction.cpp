@@ -3,7 +3,7 @@
 // out, and the wanted columns are passed up through the projections that would have dropped them.
 #include "Query/AccelerationBasics/plan/properties.hpp"
 #include "../normal_form/rules.hpp"
-#include "stored.hpp"
+#include "patch.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -39,6 +39,11 @@ public:
 				description.OfColumn({op.GetTableIndex()[0], i});
 			}
 		});
+		if (extraction.ChoosesKey()) {
+			wanted.merge(KeyCandidates(description, *plan));
+		} else if (extraction.patch_key) {
+			wanted.insert(*extraction.patch_key);
+		}
 		return Expose(plan);
 	}
 
@@ -166,28 +171,43 @@ string NameOf(LogicalOperator &plan, const Expression &column, idx_t index) {
 	return (origin.scan ? origin.scan->names[origin.column] : "column") + "_" + std::to_string(index + 1);
 }
 
-// By the last column, and then by the first.
-void Sort(LogicalPlan &plan, bool by_part, bool by_time) {
+void SortByFirstColumn(LogicalPlan &plan) {
 	if (plan->type == Op::LOGICAL_MATERIALIZED_CTE) {
-		return Sort(plan->children[1], by_part, by_time);
+		return SortByFirstColumn(plan->children[1]);
 	}
-	auto columns = ColumnsOfPlan(*plan);
 	vector<BoundOrderByNode> orders;
-	if (by_part) {
-		orders.emplace_back(OrderType::ASCENDING, OrderByNullType::NULLS_LAST, columns.back()->Copy());
+	orders.emplace_back(OrderType::ASCENDING, OrderByNullType::NULLS_LAST, ColumnsOfPlan(*plan)[0]->Copy());
+	PutAbove(plan, make_uniq<LogicalOrder>(std::move(orders)));
+}
+
+// The columns to store: those that were asked for, and the key.
+vector<Bound> StoredColumns(const Extraction &extraction, Extractor::Columns columns, ExtractedRows &rows) {
+	auto wanted = extraction.columns;
+	if (extraction.patch_key) {
+		wanted.push_back(*extraction.patch_key);
 	}
-	if (by_time) {
-		orders.emplace_back(OrderType::ASCENDING, OrderByNullType::NULLS_LAST, columns[0]->Copy());
+	vector<Bound> list;
+	for (auto &digest : wanted) {
+		if (auto column = columns.extract(digest)) {
+			rows.key_column = digest == extraction.patch_key ? std::optional(list.size()) : rows.key_column;
+			rows.columns.push_back(digest);
+			list.push_back(std::move(column.mapped()));
+		}
 	}
-	if (!orders.empty()) {
-		PutAbove(plan, make_uniq<LogicalOrder>(std::move(orders)));
+	// A relation has at least one column.
+	if (list.empty()) {
+		rows.columns.emplace_back();
+		list.push_back(make_uniq<BoundConstantExpression>(Value::BOOLEAN(true)));
 	}
+	return list;
 }
 
 } // namespace
 
 void ExtractSubquery(RuleContext &context, Extraction &extraction, BoundStatement &statement) {
 	auto rows = make_shared_ptr<ExtractedRows>(ExtractedRows{extraction.key});
+	static std::atomic<uint64_t> last_build{0};
+	rows->build = ++last_build;
 	Extractor::Columns columns;
 	vector<LogicalPlan *> path;
 	vector<ScanBindData *> inputs;
@@ -210,33 +230,27 @@ void ExtractSubquery(RuleContext &context, Extraction &extraction, BoundStatemen
 		rows->inputs.emplace_back(*scan);
 	}
 	auto plan = std::move(*path.back());
-	auto list = make_uniq<LogicalProjection>(context.binder.GenerateTableIndex(), vector<Bound>());
+	if (extraction.ChoosesKey()) {
+		extraction.patch_key = ChoosePatchKey(*plan, columns, extraction.columns, inputs);
+	}
+	auto list = StoredColumns(extraction, std::move(columns), *rows);
 	statement.names.clear();
-	for (auto &digest : extraction.columns) {
-		if (auto column = columns.extract(digest)) {
-			statement.names.push_back(NameOf(*plan, *column.mapped(), rows->columns.size()));
-			rows->columns.push_back(digest);
-			list->expressions.push_back(std::move(column.mapped()));
-		}
+	for (auto &column : list) {
+		statement.names.push_back(NameOf(*plan, *column, statement.names.size()));
 	}
-	// A relation has at least one column.
-	if (list->expressions.empty()) {
-		statement.names.push_back("present");
-		rows->columns.emplace_back();
-		list->expressions.push_back(make_uniq<BoundConstantExpression>(Value::BOOLEAN(true)));
-	}
-	auto &output = *list;
-	PutAbove(plan, std::move(list));
+	PutAbove(plan, make_uniq<LogicalProjection>(context.binder.GenerateTableIndex(), std::move(list)));
 	plan->ResolveOperatorTypes();
 	rows->types = plan->types;
 	context.root = WithItems(std::move(plan), path);
 	RemoveUnreadItems(context.root);
 	rows->sql = SQLTextOf(*context.root, statement.names);
-	DivideIntoParts(context, extraction, inputs, *rows, output);
 	context.root->ResolveOperatorTypes();
-	statement.types = output.types;
-	statement.names.resize(statement.types.size(), "part");
-	Sort(context.root, rows->parted_input.has_value(), extraction.is_sorted);
+	statement.types = rows->types;
+	if (extraction.patch) {
+		PlanPatches(context, *rows, inputs, *extraction.patch);
+	} else if (extraction.is_sorted) {
+		SortByFirstColumn(context.root);
+	}
 	extraction.was_found = true;
 	context.Changed();
 	context.state.facts->extracted = std::move(rows);

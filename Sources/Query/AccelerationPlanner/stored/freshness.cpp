@@ -1,6 +1,6 @@
 // Whether stored rows may stand in for their inputs. They are current for a statement that sees each dataset as the
-// same snapshot, and each table at the same version. Otherwise they are stale, and serve only a connection that accepts
-// their age. Under another definition of an input they serve nobody.
+// same snapshot, and each table with the same rows. Otherwise they are stale: they serve a connection that accepts
+// their age, and any other asks for a patch. Under another definition of an input they serve nobody.
 //
 // A commit leaves the catalog and its plans as they are, so each execution asks again whether its choices hold.
 #include "stored.hpp"
@@ -10,9 +10,11 @@ using namespace duckdb;
 
 namespace {
 
-bool HasOtherSnapshot(const StoredInput &input, const CatalogEntry &entry) {
-	return !input.IsTable() && entry.Cast<RelationEntry>().relation.snapshot != input.rows.lock();
-}
+// Plans hold their rows weakly, and another statement's patch may replace them at any time.
+struct ChosenRows final : ClientContextState {
+	static constexpr const char *KEY = "lbx_chosen_rows";
+	std::multimap<uint64_t, shared_ptr<const StoredSubquery>> by_build;
+};
 
 } // namespace
 
@@ -28,15 +30,21 @@ bool StoredInput::IsDefinedAs(const CatalogEntry *entry) const {
 	return own && entry && entry->type == CatalogType::TABLE_ENTRY && entry->Cast<RelationEntry>().relation.live == own;
 }
 
-uint64_t StoredSet::VersionOf(const StoredInput &input, uint64_t token) const {
+uint64_t StoredSet::SnapshotOf(const StoredInput &input, uint64_t token) const {
 	auto table = input.table.lock();
-	return table ? version(table->Context(), token) : 0;
+	return table ? snapshot(table->Context(), token) : 0;
+}
+
+// At the same commit, or at two that both follow the table's last change.
+bool StoredSet::HasSameRows(const StoredInput &input, uint64_t token) const {
+	auto table = input.table.lock();
+	auto changed = table ? version(table->Context(), token) : 0;
+	return input.snapshot != 0 && (changed ? changed <= input.snapshot : SnapshotOf(input, token) == input.snapshot);
 }
 
 bool StoredSet::HasSameTables(const ExtractedRows &source, uint64_t token) const {
-	return std::all_of(source.inputs.begin(), source.inputs.end(), [&](const StoredInput &input) {
-		return !input.IsTable() || (input.version != 0 && input.version == VersionOf(input, token));
-	});
+	return std::all_of(source.inputs.begin(), source.inputs.end(),
+	                   [&](const StoredInput &input) { return !input.IsTable() || HasSameRows(input, token); });
 }
 
 lbx_stored_inputs StoredSet::Check(const Digest &key, uint64_t now) const {
@@ -47,15 +55,13 @@ lbx_stored_inputs StoredSet::Check(const Digest &key, uint64_t now) const {
 	auto &source = stored->source;
 	auto state = source.catalog->State();
 	auto result = HasSameTables(source, 0) ? LBX_INPUTS_CURRENT : LBX_INPUTS_HAVE_OTHER_ROWS;
-	for (idx_t i = 0; i < source.inputs.size(); i++) {
-		auto &input = source.inputs[i];
+	for (auto &input : source.inputs) {
 		auto entry = FindEntry(*state, input.schema, input.name);
 		if (!input.IsDefinedAs(entry.get())) {
 			return LBX_INPUTS_REDEFINED;
 		}
-		if (HasOtherSnapshot(input, *entry)) {
-			result =
-				MaxValue(result, source.parted_input == i ? LBX_INPUTS_HAVE_OTHER_EPOCHS : LBX_INPUTS_HAVE_OTHER_ROWS);
+		if (!input.IsTable() && entry->Cast<RelationEntry>().relation.snapshot != input.rows.lock()) {
+			result = LBX_INPUTS_HAVE_OTHER_EPOCHS;
 		}
 	}
 	if (result == LBX_INPUTS_CURRENT && now > stored->current_at) {
@@ -64,45 +70,71 @@ lbx_stored_inputs StoredSet::Check(const Digest &key, uint64_t now) const {
 	return result;
 }
 
-StoredChoice::StoredChoice(ClientContext &context, const Description &description, const StoredSubquery *stored,
-                           bool has_columns)
+StoredChoice::StoredChoice(ClientContext &context, const Description &description,
+                           shared_ptr<const StoredSubquery> &stored, bool has_columns)
 	: key(*description.key), is_restricted(FactsState::Of(context)->facts->is_restricted) {
 	if (!stored) {
 		return;
 	}
 	auto &inputs = stored->source.inputs;
-	serial = stored->rows->serial;
+	build = stored->source.build;
 	fits = has_columns && inputs.size() == description.inputs.size();
-	has_same_datasets = true;
 	for (idx_t i = 0; fits && i < inputs.size(); i++) {
-		auto entry = description.inputs[i]->entry;
-		fits = inputs[i].IsDefinedAs(entry);
-		has_same_datasets &= fits && !HasOtherSnapshot(inputs[i], *entry);
+		fits = inputs[i].IsDefinedAs(description.inputs[i]->entry);
+		datasets.push_back(description.inputs[i]->snapshot);
 	}
-	use = fits ? UseOf(context, *stored, has_same_datasets) : Use::NONE;
+	use = fits ? Choose(context, stored) : Use::NONE;
+	serial = stored->rows->serial;
 	stale_since = use == Use::STALE ? stored->current_at.load() : 0;
 }
 
-StoredChoice::Use StoredChoice::UseOf(ClientContext &context, const StoredSubquery &stored,
-                                      bool datasets_are_same) const {
+bool StoredChoice::IsCurrent(ClientContext &context, const StoredSubquery &stored) const {
+	for (idx_t i = 0; i < datasets.size(); i++) {
+		auto &input = stored.source.inputs[i];
+		if (auto own = datasets[i].lock(); !input.IsTable() && (!own || own != input.rows.lock())) {
+			return false;
+		}
+	}
+	return FactsState::Of(context)->stored->HasSameTables(stored.source, ScanContext::Of(context)->token);
+}
+
+StoredChoice::Use StoredChoice::Choose(ClientContext &context, shared_ptr<const StoredSubquery> &stored) const {
 	auto state = FactsState::Of(context);
-	if (datasets_are_same && state->stored->HasSameTables(stored.source, ScanContext::Of(context)->token)) {
-		return Use::CURRENT;
+	auto &chosen = context.registered_state->GetOrCreate<ChosenRows>(ChosenRows::KEY)->by_build;
+	for (auto [own, end] = chosen.equal_range(build); own != end; own++) {
+		if (IsCurrent(context, *own->second)) {
+			stored = own->second;
+			return Use::CURRENT;
+		}
 	}
 	// A policy reads the rows that it filters, and perhaps others. All of that must be current.
-	bool accepts_stale = state->oldest_accepted != 0 && !is_restricted;
-	return accepts_stale && stored.current_at >= state->oldest_accepted ? Use::STALE : Use::NONE;
+	bool accepts_age = state->oldest_accepted != 0 && !is_restricted && stored->current_at >= state->oldest_accepted;
+	bool is_current = IsCurrent(context, *stored);
+	if (!is_current && !accepts_age) {
+		lbx_patch_request request{context, datasets};
+		state->stored->request_patch(key, &request, ScanContext::Of(context)->token);
+		if (!request.result || request.result->source.build != build) {
+			return Use::NONE;
+		}
+		std::tie(stored, is_current) = std::tuple(std::move(request.result), true);
+	}
+	chosen.emplace(build, stored);
+	return is_current ? Use::CURRENT : Use::STALE;
 }
 
 bool StoredChoice::Holds(ClientContext &context) const {
 	auto state = FactsState::Of(context);
 	auto stored = state->stored ? state->stored->Find(key) : nullptr;
-	if (!stored || stored->rows->serial != serial) {
-		// Rows that were stored since are worth a bind unless their tables alone rule them out.
-		return use == Use::NONE && (!stored || UseOf(context, *stored, true) == Use::NONE);
+	if (!stored || stored->source.build != build) {
+		return !stored && use == Use::NONE;
 	}
 	bool is_too_old = use == Use::STALE && stale_since < state->oldest_accepted;
-	return !fits || (UseOf(context, *stored, has_same_datasets) == use && !is_too_old);
+	return !fits ||
+	       (Choose(context, stored) == use && !is_too_old && (use == Use::NONE || stored->rows->serial == serial));
 }
 
 } // namespace lbx
+
+void lbx_connection_release_stored(duckdb_connection connection) {
+	lbx::ContextOf(connection).registered_state->Remove(lbx::ChosenRows::KEY);
+}

@@ -24,6 +24,16 @@ void StoredSet::Put(const Digest &key, shared_ptr<const StoredSubquery> stored) 
 	(*changes)++;
 }
 
+bool StoredSet::Replace(const StoredSubquery &known, shared_ptr<const StoredSubquery> patched) {
+	std::lock_guard<std::mutex> guard(lock);
+	auto found = entries.find(known.source.key);
+	if (found == entries.end() || found->second.get() != &known) {
+		return false;
+	}
+	std::swap(found->second, patched);
+	return true;
+}
+
 static FactsState &StateOf(duckdb_connection connection) {
 	return *ContextOf(connection).registered_state->GetOrCreate<FactsState>(FactsState::KEY);
 }
@@ -56,6 +66,10 @@ lbx_subquery lbx_facts_subquery(const lbx_facts *handle, size_t index) {
 	        own.only_adds_columns};
 }
 
+bool lbx_facts_subquery_fits(const lbx_facts *handle, size_t index) {
+	return (*handle->facts->subqueries)[index].fits;
+}
+
 lbx_subquery_condition lbx_facts_subquery_condition(const lbx_facts *handle, size_t index, size_t condition) {
 	auto &own = (*handle->facts->subqueries)[index].conditions[condition];
 	auto result = own.flags;
@@ -75,6 +89,12 @@ void *lbx_facts_retain_live(const lbx_facts *handle, size_t relation, void (*ret
 
 lbx_stored_set *lbx_stored_set_make(lbx_table_version version) {
 	return new lbx_stored_set{make_shared_ptr<StoredSet>(version)};
+}
+
+void lbx_stored_set_handle_patches(lbx_stored_set *handle, lbx_table_version snapshot, lbx_patch_handler handler,
+                                   void *context) {
+	handle->set->snapshot = snapshot;
+	handle->set->request_patch = [handler, context](auto... arguments) { handler(context, arguments...); };
 }
 
 void lbx_stored_set_release(lbx_stored_set *handle) {
@@ -137,10 +157,12 @@ bool lbx_extracted_pin_tables(duckdb_connection connection, const lbx_facts *han
 	ScanContext::Snapshots pinned;
 	try {
 		for (auto &input : handle->facts->extracted->inputs) {
+			auto &rows = state.extraction->inputs.emplace_back(input.rows.lock());
 			if (auto table = input.table.lock()) {
-				pinned[table] = table->Scan(scans->token);
-				input.version = state.stored->VersionOf(input, scans->token);
-			} else if (input.IsTable()) {
+				rows = pinned[table] = table->Scan(scans->token);
+				input.snapshot = state.stored->SnapshotOf(input, scans->token);
+			}
+			if (!rows) {
 				return false;
 			}
 		}
@@ -148,19 +170,7 @@ bool lbx_extracted_pin_tables(duckdb_connection connection, const lbx_facts *han
 		return false;
 	}
 	scans->Pin(std::move(pinned));
-	// The parts that are kept must have been computed from the same rows.
-	auto &previous = state.extraction->previous;
-	return !previous || state.stored->HasSameTables(previous->source, scans->token);
-}
-
-size_t lbx_extracted_part_count(const lbx_facts *handle) {
-	return handle->facts->extracted->parts.size();
-}
-
-lbx_stored_part lbx_extracted_part(const lbx_facts *handle, size_t index) {
-	// An epoch is in one part only, and a part that is kept has the epochs that it had.
-	auto &part = handle->facts->extracted->parts[index];
-	return {part.epochs[0], part.is_kept};
+	return true;
 }
 
 bool lbx_connection_has_read_clock(duckdb_connection connection) {

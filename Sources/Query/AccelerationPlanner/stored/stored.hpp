@@ -1,10 +1,12 @@
 // Stored subqueries (docs/adr/0044): the rows of a costly part of a plan, which later statements read as one dataset.
 #pragma once
 #include "description.hpp"
+#include "lbx_patches.h"
 
 namespace lbx {
 
 class RuleContext;
+struct PatchPlan;
 
 // What a statement says of one of its subqueries; see lbx_subquery.
 struct SubqueryFacts {
@@ -18,7 +20,7 @@ struct SubqueryFacts {
 	double share = 0;
 	// Set if its rows are the groups of one scan with lookups: the table of that aggregate's keys.
 	duckdb::optional_idx groups;
-	bool is_served = false, only_adds_columns = false;
+	bool is_served = false, fits = false, only_adds_columns = false;
 	vector<lbx_digest> columns;
 	vector<Condition> conditions;
 	// The ids and names of its datasets and tables.
@@ -37,15 +39,9 @@ struct StoredInput {
 	// Of a dataset.
 	string definition;
 	weak_ptr<Snapshot> rows;
-	// Of a table; see lbx_table_version.
+	// Of a table; see lbx_stored_set_handle_patches.
 	weak_ptr<LiveRows> table;
-	uint64_t version = 0;
-};
-
-// See lbx_stored_part.
-struct StoredPart {
-	vector<uint64_t> epochs;
-	bool is_kept = false;
+	uint64_t snapshot = 0;
 };
 
 // The rows of a plan that was made of one subquery alone.
@@ -58,9 +54,10 @@ struct ExtractedRows {
 	vector<Digest> columns;
 	vector<LogicalType> types;
 	string sql;
-	// The input from whose epochs the parts come.
-	std::optional<idx_t> parted_input;
-	vector<StoredPart> parts;
+	// The one by which the rows are patched.
+	std::optional<idx_t> key_column;
+	// Unique in the process. Patches keep it.
+	uint64_t build = 0;
 };
 
 struct StoredSubquery {
@@ -77,32 +74,40 @@ public:
 	shared_ptr<const StoredSubquery> Find(const Digest &key) const;
 	// Null removes it.
 	void Put(const Digest &key, shared_ptr<const StoredSubquery> stored);
+	// By a patch, if `known` is still there. Only the plans that read it are bound again.
+	bool Replace(const StoredSubquery &known, shared_ptr<const StoredSubquery> patched);
 
-	// substitution.cpp. Notes the ids in the subquery's key, and returns whether statements have had others there.
-	bool HasChangingID(const Description &description) const;
+	// substitution.cpp. Notes the literals in the subquery's key, and returns whether one changes between statements.
+	bool HasChangingLiteral(const Description &description) const;
 
 	// freshness.cpp
-	uint64_t VersionOf(const StoredInput &table, uint64_t token) const;
+	uint64_t SnapshotOf(const StoredInput &table, uint64_t token) const;
+	bool HasSameRows(const StoredInput &table, uint64_t token) const;
 	bool HasSameTables(const ExtractedRows &source, uint64_t token) const;
 	lbx_stored_inputs Check(const Digest &key, uint64_t now) const;
 
 	// Grows with each change. A plan that has looked for stored subqueries holds only until then.
 	const shared_ptr<std::atomic<uint64_t>> changes = make_shared_ptr<std::atomic<uint64_t>>(0);
+	// See lbx_stored_set_handle_patches.
+	lbx_table_version snapshot = nullptr;
+	std::function<void(lbx_digest, lbx_patch_request *, uint64_t)> request_patch;
 
 private:
 	const lbx_table_version version;
 	mutable std::mutex lock;
 	std::map<Digest, shared_ptr<const StoredSubquery>> entries;
-	// The only equality that was seen in each place; nothing once there was another.
-	mutable std::map<Digest, std::optional<Digest>> picked_ids;
+	// The latest conditions in each place, and when each was last seen.
+	mutable std::map<Digest, std::deque<std::pair<Digest, std::chrono::steady_clock::time_point>>> literals;
 };
 
 // freshness.cpp. What a bind has decided about one subquery, and on what grounds.
 struct StoredChoice {
 	enum class Use { NONE, CURRENT, STALE };
 
-	// `stored` is null if nothing is stored. `fits`: it has the columns and rows that the statement needs.
-	StoredChoice(ClientContext &context, const Description &description, const StoredSubquery *stored, bool fits);
+	// `stored` is null if nothing is stored, and becomes the version to read. `fits`: it has the columns and rows that
+	// the statement needs.
+	StoredChoice(ClientContext &context, const Description &description, shared_ptr<const StoredSubquery> &stored,
+	             bool fits);
 	bool Holds(ClientContext &context) const;
 
 	Digest key;
@@ -111,11 +116,15 @@ struct StoredChoice {
 	uint64_t stale_since = 0;
 
 private:
-	Use UseOf(ClientContext &context, const StoredSubquery &stored, bool datasets_are_same) const;
+	bool IsCurrent(ClientContext &context, const StoredSubquery &stored) const;
+	// It may patch the rows. The connection holds the version that it leaves in `stored`.
+	Use Choose(ClientContext &context, shared_ptr<const StoredSubquery> &stored) const;
 
 	// Of the stored rows, or 0.
-	uint64_t serial = 0;
-	bool fits = false, has_same_datasets = false;
+	uint64_t build = 0, serial = 0;
+	bool fits = false;
+	// By input, as the statement sees them.
+	vector<weak_ptr<Snapshot>> datasets;
 	const bool is_restricted;
 };
 
@@ -127,10 +136,13 @@ struct Extraction {
 	bool is_sorted;
 	// By the first bind. Any further one must come to the same plan.
 	bool was_found = false;
-	// What is stored, if its parts may be kept.
-	shared_ptr<const StoredSubquery> previous;
-	// The epochs that are read, which plans hold only weakly.
-	vector<shared_ptr<Snapshot>> subsets;
+	std::optional<Digest> patch_key;
+	// The rows that the build reads, once they are pinned.
+	vector<shared_ptr<Snapshot>> inputs;
+	// Set if the plan is for patches.
+	shared_ptr<PatchPlan> patch;
+
+	bool ChoosesKey() const { return !was_found && !patch; }
 };
 
 // candidates.cpp. Calls `visit` for each place that could be stored, the outer ones first, with the index of the
@@ -148,12 +160,13 @@ void DiscountMergedSubqueries(QueryFacts &facts, idx_t groups);
 // extraction.cpp. Replaces the statement by one of its subqueries. Changes nothing if it has none with that key.
 void ExtractSubquery(RuleContext &context, Extraction &extraction, duckdb::BoundStatement &statement);
 
-// parts.cpp. If each row of the plan comes from one epoch of one of `inputs`: fills in the parts of `rows`, leaves out
-// the epochs of those that are kept, and adds a last column with each row's part.
-void DivideIntoParts(RuleContext &context, Extraction &extraction, const vector<ScanBindData *> &inputs,
-                     ExtractedRows &rows, duckdb::LogicalProjection &plan);
-
 // sql_text.cpp. For people to read: it need not run.
 string SQLTextOf(duckdb::LogicalOperator &plan, const vector<string> &names);
 
 } // namespace lbx
+
+struct lbx_patch_request {
+	lbx::ClientContext &context;
+	const lbx::vector<lbx::weak_ptr<lbx::Snapshot>> &datasets;
+	lbx::shared_ptr<const lbx::StoredSubquery> result;
+};

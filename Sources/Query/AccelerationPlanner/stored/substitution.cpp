@@ -215,17 +215,23 @@ bool IsBelowPolicy(LogicalOperator &root, LogicalOperator &place) {
 
 } // namespace
 
-bool StoredSet::HasChangingID(const Description &description) const {
+bool StoredSet::HasChangingLiteral(const Description &description) const {
 	constexpr idx_t PLACES_MAX = 4096;
+	// Today's date is another literal tomorrow, and still worth a copy.
+	constexpr std::chrono::hours REMEMBERED(1);
+	auto now = std::chrono::steady_clock::now();
 	std::lock_guard<std::mutex> guard(lock);
-	if (picked_ids.size() > PLACES_MAX) {
-		picked_ids.clear();
+	if (literals.size() > PLACES_MAX) {
+		literals.clear();
 	}
 	bool changes = false;
-	for (auto &[place, equality] : description.picked_ids) {
-		auto &known = picked_ids.try_emplace(place, equality).first->second;
-		known = known == equality ? known : std::nullopt;
-		changes |= !known;
+	for (auto &literal : description.literals) {
+		auto &known = literals[literal.place];
+		auto is_replaced = [&](auto &own) { return own.first == literal.condition || now - own.second > REMEMBERED; };
+		known.erase(std::remove_if(known.begin(), known.end(), is_replaced), known.end());
+		known.emplace_front(literal.condition, now);
+		known.resize(MinValue<idx_t>(known.size(), literal.values_max + 1));
+		changes |= known.size() > literal.values_max;
 	}
 	return changes;
 }
@@ -259,7 +265,8 @@ void UseStoredSubqueries(RuleContext &context, const StoredSet &set) {
 		auto stored = own ? set.Find(own->key) : nullptr;
 		bool fits = stored && substitution.Fits(*stored, *own);
 		if (own) {
-			choices.emplace_back(context.context, description, stored.get(), fits);
+			choices.emplace_back(context.context, description, stored, fits);
+			own->fits = fits;
 		}
 		bool is_served = own && choices.back().use != StoredChoice::Use::NONE;
 		has_served |= is_served;
@@ -271,7 +278,7 @@ void UseStoredSubqueries(RuleContext &context, const StoredSet &set) {
 		}
 		if (!is_served && !may_build) {
 			own = stored ? substitution.MissingPolicyColumns(*stored, *own) : std::nullopt;
-		} else if (own && !is_served && set.HasChangingID(description)) {
+		} else if (own && !is_served && set.HasChangingLiteral(description)) {
 			std::tie(own, obstacle) = std::tuple(std::nullopt, Obstacle::CHANGING_ID);
 		}
 		bool is_noted = own.has_value();

@@ -4,6 +4,5 @@
 #include "../stored/extraction.cpp"
 #include "../stored/freshness.cpp"
 #include "../stored/interface.cpp"
-#include "../stored/parts.cpp"
 #include "../stored/sql_text.cpp"
 #include "../stored/substitution.cpp"

@@ -4,6 +4,9 @@ internal import CDuckDB
 package enum TableEpoch {
     private static let hiddenMask: UInt64 = UInt64(LBX_HIDDEN_ROWS_MASK)
 
+    /// The largest `hidden` that an id can hold.
+    package static let hiddenMax: Int = Int(hiddenMask) - 1
+
     /// Of a group that still takes rows.
     package static let open: UInt64 = 0
 

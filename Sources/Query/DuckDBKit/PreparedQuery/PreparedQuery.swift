@@ -91,6 +91,11 @@ public struct PreparedQuery: ~Copyable {
     /// The statement is bound again before it runs.
     package func expire() { unsafe lbx_prepared_expire(handle) }
 
+    /// Makes it the plan of all patches. Returns the name of their key, which is empty without one; nil if it cannot serve.
+    package func keep(for patcher: Patcher) -> String? {
+        unsafe lbx_patcher_keep_plan(patcher.handle, handle).map { unsafe String(cString: $0) }
+    }
+
     /// Runs the statement with what is bound.
     public func execute(streaming: Bool = false) throws(LeibrixError) -> QueryResult {
         watch.willTake()

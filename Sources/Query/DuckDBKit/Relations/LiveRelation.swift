@@ -39,8 +39,10 @@ package protocol AcceleratedRelation: LiveRelation {
     func latest() -> (snapshot: RelationSnapshot, bytes: Int)?
     /// About what its rows take before packing.
     var unpackedBytes: Int { get }
-    /// A number above 0 that is equal for all scan tokens that see the same rows; nil where that is not known.
+    /// One more than its last commit, if the scan token sees that and nothing of its own.
     func contentVersion(token: UInt64) -> UInt64?
+    /// One more than the last commit of any table that the scan token sees; nil if its rows are not those of a commit.
+    func snapshotVersion(token: UInt64) -> UInt64?
     /// Calls `body` with a scan token that sees all tables of its database as they are committed now. False if it cannot.
     func withSnapshotToken(_ body: (UInt64) -> Bool) -> Bool
 }

@@ -20,8 +20,9 @@ package final class StoredSet: @unchecked Sendable {
     /// How the inputs of a stored subquery compare with what is published and committed.
     package enum Inputs: Sendable {
         case current
-        /// Only the dataset has changed by whose epochs its rows are kept in parts.
+        /// A dataset was refreshed, and tables may have changed too.
         case otherEpochs
+        /// Only tables have changed.
         case otherRows
         /// One was dropped or has another definition.
         case redefined
@@ -32,7 +33,21 @@ package final class StoredSet: @unchecked Sendable {
         return (source.relation as? any AcceleratedRelation)?.contentVersion(token: token) ?? 0
     }
 
-    package init() {}
+    /// Called on the thread of a statement that finds stored rows outdated. It is set before the first statement.
+    package var patchHandler: @Sendable (Subquery.Digest, PatchRequest) -> Void = { _, _ in }
+
+    package init() {
+        let snapshot: lbx_table_version = { context, token in
+            let source = unsafe Unmanaged<LiveSource>.fromOpaque(context.unsafelyUnwrapped).takeUnretainedValue()
+            return (source.relation as? any AcceleratedRelation)?.snapshotVersion(token: token) ?? 0
+        }
+        let handler: lbx_patch_handler = { context, key, request, token in
+            let set = unsafe Unmanaged<StoredSet>.fromOpaque(context.unsafelyUnwrapped).takeUnretainedValue()
+            unsafe set.patchHandler(Subquery.Digest(digest: key), PatchRequest(handle: request, token: token))
+        }
+        // A connection that plans with it holds it, through its admission.
+        unsafe lbx_stored_set_handle_patches(handle, snapshot, handler, Unmanaged.passUnretained(self).toOpaque())
+    }
 
     deinit { unsafe lbx_stored_set_release(handle) }
 
@@ -91,6 +106,9 @@ extension Connection {
         unsafe lbx_connection_accept_stale(handle, oldest.map { max($0, 1) } ?? 0)
     }
 
+    /// Lets go of the stored rows that its plans have chosen, once no statement reads them.
+    package func releaseStoredRows() { unsafe lbx_connection_release_stored(handle) }
+
     /// Whether a bind would now read the same stored subqueries as the one with these facts, at the scan token. Its plan
     /// must not run otherwise.
     package func storedChoicesHold(of facts: QueryFacts) -> Bool {
@@ -100,21 +118,6 @@ extension Connection {
     }
 }
 
-/// What a plan that was made of one subquery alone gives.
-package struct ExtractedPlan: Sendable {
-    /// The rows that come from some epochs of one dataset.
-    package struct Part: Sendable {
-        package let id: UInt64
-        /// The subquery that is stored has it already, so the plan gives no rows for it.
-        package let isKept: Bool
-    }
-
-    /// For people to read.
-    package let sql: String
-    /// If there are any, the plan's last column has the index of each row's part, in ascending order.
-    package let parts: [Part]
-}
-
 extension QueryFacts {
     package var isExtracted: Bool {
         guard let native else { return false }
@@ -122,14 +125,11 @@ extension QueryFacts {
         return unsafe lbx_facts_is_extracted(native.handle)
     }
 
-    package var extracted: ExtractedPlan? {
+    /// Of a plan that was made of one subquery alone, for people to read.
+    package var extractedSQL: String? {
         guard let native, isExtracted else { return nil }
         defer { extendLifetime(native) }
-        let count = unsafe lbx_extracted_part_count(native.handle)
-        let parts = (0..<count).map { unsafe lbx_extracted_part(native.handle, $0) }
-        return unsafe ExtractedPlan(
-            sql: String(cString: lbx_extracted_sql(native.handle)),
-            parts: parts.map { ExtractedPlan.Part(id: $0.id, isKept: $0.is_kept) })
+        return unsafe String(cString: lbx_extracted_sql(native.handle))
     }
 
     /// When the oldest stored subquery that the plan reads was last known to be current; nil if all of them are current.

@@ -20,15 +20,6 @@ package struct Subquery: Sendable {
         }
     }
 
-    /// An input that is a table, as it is committed now.
-    package struct Table: Sendable {
-        /// nil while a commit is on its way.
-        package var version: UInt64?
-        package var bytes: Int
-
-        package init(version: UInt64?, bytes: Int) { (self.version, self.bytes) = (version, bytes) }
-    }
-
     package var key: Digest
     /// The index of the nearest subquery around it.
     package var parent: Int?
@@ -36,6 +27,8 @@ package struct Subquery: Sendable {
     package var share: Double = 1
     /// The plan reads stored rows in its place.
     package var isServed: Bool = false
+    /// Stored rows have all that the statement needs of it, however old they are.
+    package var fits: Bool = false
     /// It must not be built from this statement, which only asks for the columns that its row policies read.
     package var onlyAddsColumns: Bool = false
     /// What the statement reads of it.
@@ -43,7 +36,8 @@ package struct Subquery: Sendable {
     package var conditions: [Condition] = []
     /// The names of its datasets and tables, by their ids.
     package var inputs: [String: String] = [:]
-    package var tables: [String: Table] = [:]
+    /// The sizes of those that are tables.
+    package var tableBytes: [String: Int] = [:]
 
     package init(key: Digest) { self.key = key }
 }
@@ -60,13 +54,13 @@ extension QueryFacts {
         guard let native else { return [] }
         defer { extendLifetime(native) }
         let count = unsafe lbx_facts_subquery_count(native.handle)
-        var known: [String: Subquery.Table] = [:]
+        var known: [String: Int] = [:]
         for table in count == 0 ? [] : tables {
-            known[table.accelerationID] = .init(version: table.contentVersion(token: 0), bytes: table.unpackedBytes)
+            known[table.accelerationID] = table.unpackedBytes
         }
         return (0..<count).map { index in
             var subquery = unsafe Subquery(native.handle, index: index)
-            subquery.tables = known.filter { subquery.inputs[$0.key] != nil }
+            subquery.tableBytes = known.filter { subquery.inputs[$0.key] != nil }
             return subquery
         }
     }
@@ -83,6 +77,7 @@ extension Subquery {
         unsafe self.init(key: Digest(digest: view.key))
         parent = unsafe view.parent < 0 ? nil : Int(view.parent)
         (share, isServed) = unsafe (view.share, view.is_served)
+        fits = unsafe lbx_facts_subquery_fits(facts, index)
         onlyAddsColumns = unsafe view.only_adds_columns
         columns = unsafe digests(view.columns, view.column_count)
         let (conditionCount, inputCount) = unsafe (view.condition_count, view.input_count)

@@ -148,7 +148,9 @@ struct SystemColumns: Sendable {
             owner: "error"),
         "stored_subqueries": .init(
             all: "id state hits saved_ms spent_ms unread_ms",
-            administrators: "datasets query statement rows bytes reason"),
+            administrators: """
+                datasets query statement rows bytes reason patch_key patches patched_keys patch_ms rebuild_reason
+                """),
         "streams": .init(
             .role,
             all: """

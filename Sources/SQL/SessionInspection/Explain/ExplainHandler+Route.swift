@@ -36,6 +36,9 @@ extension ExplainHandler {
         if case .fail(let refusal) = routed.nextStep { rows.append(("refused", refusal.error.message)) }
         rows += stages.enumerated().map { ("stage \($0 + 1)", $1) }
         rows += report.details(atMicros: context.server.clock.wallMicros())
+        if context.user.isAdministrator, context.profile.rowPolicies.isEmpty, let facts = routed.query {
+            rows += context.server.engine.patchReport(of: facts)
+        }
         let batch = Batch.rows(rows.map { [.string($0.0), .string($0.1)] }, Self.routeFields)
         return SQLExecution(columns: Self.routeColumns, batches: [batch], tag: .fixed("EXPLAIN"))
     }

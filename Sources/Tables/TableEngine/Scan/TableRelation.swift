@@ -63,7 +63,7 @@ final class TableRelation: AcceleratedRelation, IndexedRelation {
     }
 
     /// A SERIALIZABLE transaction has none, since it must note what it reads.
-    func contentVersion(token: UInt64) -> UInt64? {
+    func snapshotVersion(token: UInt64) -> UInt64? {
         guard let engine = openEngine, !store.isDamaged.load(ordering: .acquiring) else { return nil }
         var snapshot = engine.snapshot
         if token != 0 {
@@ -74,9 +74,14 @@ final class TableRelation: AcceleratedRelation, IndexedRelation {
         } else if store.isRetired.load(ordering: .acquiring) {
             return nil
         }
+        return snapshot + 1
+    }
+
+    func contentVersion(token: UInt64) -> UInt64? {
+        guard let snapshot = snapshotVersion(token: token) else { return nil }
         // A commit is counted before it is published, so none up to the snapshot is missing.
         let newest = store.locked { $0.newestCommit }
-        return newest <= snapshot ? newest + 1 : nil
+        return newest < snapshot ? newest + 1 : nil
     }
 
     func withSnapshotToken(_ body: (UInt64) -> Bool) -> Bool {

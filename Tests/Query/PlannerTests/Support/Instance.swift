@@ -24,6 +24,7 @@ final class Instance: @unchecked Sendable {
     private static var eagerLimits: StoredLimits {
         var limits = StoredLimits()
         (limits.quietSeconds, limits.buildNanosMin) = (0, 600_000_000_000)
+        limits.datasetPatchSeconds = 0
         return limits
     }
 
@@ -147,9 +148,6 @@ final class Instance: @unchecked Sendable {
 
     private func announce() { accelerator.update(datasets.values.map(\.status), spareBytes: spareBytes) }
 
-    /// For the next dataset that is published. Equal numbers must mean equal rows.
-    func numberEpochs(from first: UInt64) { lastEpoch = first - 1 }
-
     static func engineText(_ sql: String) throws(LeibrixError) -> String {
         try SQLText(sql).forEngine().assemble(session: { _ in "NULL" }).sql
     }
@@ -226,7 +224,6 @@ struct Settings: Sendable {
     var policies: [String: String] = [:]
     var hasTrustedSQL = false
     var views: Set<String> = []
-    let builds = BuildLog()
 
     func apply(to connection: Connection) throws(LeibrixError) {
         try connection.execute("SET search_path = 'lbx.public'; SET TimeZone = '\(timeZone)'")
@@ -241,9 +238,14 @@ struct Settings: Sendable {
     }
 }
 
-/// Of each build of a stored subquery.
-final class BuildLog: Sendable {
-    let scannedRows = Lock<[Int]>([])
+final class TestQuery: SampleQuery {
+    private let query: PreparedQuery
+
+    init(_ query: consuming PreparedQuery) { self.query = query }
+
+    func execute() throws(LeibrixError) -> QueryResult { try query.execute() }
+    func settle() { query.settle() }
+    func keep(for patcher: Patcher) -> String? { query.keep(for: patcher) }
 }
 
 struct TestStatement: SampleStatement {
@@ -252,19 +254,27 @@ struct TestStatement: SampleStatement {
     var tenant: String { "default" }
     var maxStalenessSeconds: Double { 0 }
 
-    func run(
-        on connection: Connection, admission: AggregateAdmission, start: (QueryFacts) throws(LeibrixError) -> Void,
-        consume: (Batch, [DataType.Field]) throws(LeibrixError) -> Void
-    ) throws(LeibrixError) -> [DataType.Field] {
+    func prepare(on connection: Connection, admission: AggregateAdmission) throws(LeibrixError) -> (
+        query: any SampleQuery, facts: QueryFacts
+    ) {
         try settings.apply(to: connection)
         connection.setAdmission(admission)
         var facts: QueryFacts?
         let query = try connection.noteFacts(in: &facts) { () throws(LeibrixError) in try connection.prepare(sql) }
-        if let facts { try start(facts) }
+        guard let facts else { throw LeibrixError(.internal, "the bind has left no facts") }
+        return (TestQuery(query), facts)
+    }
+
+    func run(
+        on connection: Connection, admission: AggregateAdmission, start: (QueryFacts) throws(LeibrixError) -> Void,
+        consume: (Batch, [DataType.Field]) throws(LeibrixError) -> Void
+    ) throws(LeibrixError) -> [DataType.Field] {
+        defer { connection.releaseStoredRows() }
+        let (query, facts) = try prepare(on: connection, admission: admission)
+        try start(facts)
         var result = try query.execute()
         let columns = result.columns
         while let batch = try result.next() { try consume(batch, columns) }
-        if facts?.isExtracted == true { settings.builds.scannedRows.withLock { $0.append(connection.scannedRows) } }
         return columns
     }
 }

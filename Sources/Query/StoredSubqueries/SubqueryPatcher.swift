@@ -1,0 +1,117 @@
+// Brings the rows of one build to other versions of its inputs, by computing the keys that a change reaches again
+// (docs/adr/0050). It runs on the thread of whoever asks, on a connection and with a plan of its own.
+internal import Base
+internal import ColumnStore
+internal import Columnar
+internal import DuckDBKit
+internal import Platform
+
+/// Its variables change only inside a patch, and `Patcher` admits one at a time.
+final class SubqueryPatcher: @unchecked Sendable {
+    /// nil if only changes that the subquery does not read leave its rows valid.
+    let keyName: String?
+    private let patcher: Patcher
+    private let query: any SampleQuery
+    /// Groups from this number on come from patches.
+    private let firstAppended: Int
+    /// Those that statements find.
+    private var rows: StoredRows
+    private var nextGroup: Int
+    private var revision: Int = 0
+
+    init?(_ patcher: Patcher, _ rows: StoredRows, _ statement: any SampleStatement, _ admission: AggregateAdmission)
+        throws(LeibrixError)
+    {
+        let (query, facts) = try statement.prepare(on: patcher.connection, admission: admission)
+        guard facts.isExtracted, facts.volatility == .immutable, let key = query.keep(for: patcher) else { return nil }
+        (self.patcher, self.query, self.rows, keyName) = (patcher, query, rows, key.isEmpty ? nil : key)
+        (firstAppended, nextGroup) = (rows.groups.count, rows.groups.count)
+    }
+
+    /// `publish` gets the rows that statements find from then on, before the next patch can begin.
+    func patch(for request: PatchRequest?, _ budget: PatchBudget, publish: (StoredRows) -> Void) -> PatchOutcome {
+        let began: UInt64 = Clock.system.monotonicNanos()
+        let outcome: PatchOutcome? = patcher.withPatch(
+            for: request, shareMax: budget.shareMax, waitNanos: budget.waitNanos
+        ) { patch in
+            // A statement's snapshot may have any age.
+            let outcome: PatchOutcome = complete(patch, currentAt: request == nil ? began : nil)
+            guard patch.isForward else { return .skipped }
+            publish(rows)
+            return outcome
+        }
+        return outcome ?? .skipped
+    }
+
+    private func complete(_ patch: Patch, currentAt: UInt64?) -> PatchOutcome {
+        switch patch.status {
+        case .ready, .empty: break
+        case .skipped: return .skipped
+        case .tooLarge: return .tooLarge
+        case .failed: return .impossible(reason: "its inputs could not be compared")
+        case .noKey(let relation):
+            let cause: String = keyName.map { "no equality leads from there to its key \($0)" } ?? "it has no key"
+            return .impossible(reason: "\(relation) has changed, and \(cause)")
+        }
+        guard revision < TableEpoch.hiddenMax else { return .impossible(reason: "it was patched \(revision) times") }
+        do throws(LeibrixError) {
+            let made: (rows: StoredRows, computed: Int)? = patch.status == .ready ? try apply(patch) : nil
+            guard patch.commit(made?.rows.snapshot, computed: made?.computed ?? 0, currentAt: currentAt) else {
+                return .impossible(reason: "a patch gave rows of other keys")
+            }
+            if patch.isForward, let made { rows = made.rows }
+            return .patched(keys: patch.keys, rows: rows.count, hiddenRows: rows.hiddenCount, bytes: rows.bytes)
+        } catch {
+            // The message may show a row that the statement's user cannot see.
+            return error.code == .cancelled
+                ? .skipped : .impossible(reason: "a patch failed with SQLSTATE \(error.sqlState)")
+        }
+    }
+
+    private func apply(_ patch: Patch) throws(LeibrixError) -> (rows: StoredRows, computed: Int) {
+        var packer: RowPacker = try compute()
+        let (computed, now): (Int, Double) = (packer.rows, SubqueryStore.now)
+        revision += 1
+        var groups: [StoredRows.Group] = rows.groups.enumerated().map { index, group in
+            patch.remaining(inGroup: index, rows: group.image.rows).map {
+                StoredRows.Group(number: group.number, group.image, visible: $0, revision: revision, at: now)
+            } ?? group
+        }
+        // Each appended group is at most half of the one before it, so they stay few, and a row is copied seldom.
+        while computed > 0, let last = groups.last, last.number >= firstAppended,
+            last.count <= max(2 * packer.rows, StoredLimits.appendedRowsMin),
+            last.count + packer.rows <= rowGroupRowsMax
+        {
+            groups.removeLast()
+            try patch.readRemaining(inGroup: groups.count, rows: last.image.rows, rows.layout.columns) {
+                (batch) throws(LeibrixError) in try packer.append(batch)
+            }
+        }
+        for image in packer.finish() {
+            groups.append(StoredRows.Group(number: nextGroup, image, revision: revision, at: now))
+            nextGroup += 1
+        }
+        return (try StoredRows(rows.layout, groups.filter { $0.count > 0 }), computed)
+    }
+
+    private func compute() throws(LeibrixError) -> RowPacker {
+        defer {
+            patcher.connection.endQuery()
+            query.settle()
+        }
+        let (damageBefore, bytesMax) = (MappedFile.damageCount, max(rows.bytes, StoredLimits.bytesMin))
+        var packer: RowPacker = try RowPacker(rows.layout.columns)
+        patcher.connection.revive()
+        var result: QueryResult = try query.execute()
+        while let batch = try result.next() {
+            try packer.append(batch)
+            guard packer.bytes <= bytesMax else {
+                throw LeibrixError(.limitExceeded, "a patch outgrew the stored rows")
+            }
+        }
+        guard !patcher.connection.hasReadClock, MappedFile.damageCount == damageBefore else {
+            throw LeibrixError(.notSupported, "the rows of a patch do not follow from its inputs")
+        }
+        return packer
+    }
+}
