@@ -19,6 +19,8 @@ package protocol ChangeSource: AnyObject {
     func missingSetup(needsSlot: Bool) throws(LeibrixError) -> [String]
     /// Throws `permissionDenied` or `incompatibleSchema`, with the statement that a table needs before it is mirrored.
     func requireSetup(for table: SourceTable) throws(LeibrixError)
+    /// Whether the table, a parent or a partition of it has row security.
+    func hasRowSecurity(_ table: SourceTable) throws(LeibrixError) -> Bool
 
     /// nil where there is no such table. Throws `incompatibleSchema` for one whose changes cannot be captured, or
     /// only with harm to the source.

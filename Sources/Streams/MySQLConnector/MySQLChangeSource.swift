@@ -36,6 +36,8 @@ package final class MySQLChangeSource: ChangeSource {
 
     package func missingSetup(needsSlot: Bool) throws(LeibrixError) -> [String] { try server.missingSetup() }
 
+    package func hasRowSecurity(_ table: SourceTable) -> Bool { false }
+
     package func requireSetup(for table: SourceTable) throws(LeibrixError) {
         try server.requirePrivileges(on: table)
         try server.requireReadableRows(of: table)

@@ -37,8 +37,8 @@ def running(command, stop):
 
 
 @contextlib.contextmanager
-def postgres():
-    """Gives a connection in UTC, and the options of a catalog for the server."""
+def postgres(*settings):
+    """Gives a connection in UTC, and the options of a catalog for the server. Settings are NAME=VALUE."""
     programs, port = "/usr/lib/postgresql/15/bin", free_port()
     with tempfile.TemporaryDirectory() as folder:
         user = []
@@ -48,6 +48,7 @@ def postgres():
         options = ["-A", "trust", "-U", "admin", "--no-sync", "-E", "UTF8", "--locale=C.UTF-8"]
         subprocess.run([*user, f"{programs}/initdb", "-D", f"{folder}/data", *options], check=True, **QUIET)
         options = ["-p", str(port), "-h", "127.0.0.1", "-k", folder, "-F", "-c", "jit=off", "-c", "TimeZone=UTC"]
+        options += [f"--{setting}" for setting in settings]
         with running([*user, f"{programs}/postgres", "-D", f"{folder}/data", *options], signal.SIGINT):
             uri = f"postgresql://admin@127.0.0.1:{port}/postgres"
             connection = eventually(lambda: psycopg.connect(uri, autocommit=True), psycopg.OperationalError)

@@ -19,7 +19,8 @@ struct LoadReport {
     }
 
     private static func line(_ problem: ImportProblem) -> String {
-        problem.dataset.map { "  \($0) FAILED: \(text(problem.error, of: $0.description))" }
+        let status: String = problem.isFailure ? "FAILED" : "SKIPPED"
+        return problem.dataset.map { "  \($0) \(status): \(text(problem.error, of: $0.description))" }
             ?? "  skipped \(problem.file ?? ""): \(problem.error.message)"
     }
 
@@ -82,7 +83,8 @@ struct LoadReport {
             let epochs = (try? engine.epochs(tenant: spec.tenant, dataset: spec.name)) ?? []
             let rows = epochs.reduce(0) { $0 + ($1.state == .ready ? Int($1.rows) : 0) }
             let state = failure.map { "READY, but its refresh FAILED: \(Self.text($0, of: table))" } ?? "READY"
-            progress.line("  \(name) \(padLeft(grouped(rows), 13)) rows  \(state)")
+            let access: String = Self.isPrivate(spec) ? " (private)" : ""
+            progress.line("  \(name) \(padLeft(grouped(rows), 13)) rows  \(state)\(access)")
             let record = engine.record(spec.key)
             if let notice = record?.spec.droppedKeyNotice { progress.line("    warning: \(notice.message)") }
             show(
@@ -98,12 +100,28 @@ struct LoadReport {
         return "    \(note.summary)\(value)\(option)"
     }
 
+    private static func isPrivate(_ spec: DatasetSpec) -> Bool {
+        spec.access.revoked.contains(PrivilegeGrant.everybody)
+    }
+
+    /// A database's own grants and policies do not come along.
+    func showAccess() {
+        let hasPrivate: Bool = records.contains { Self.isPrivate($0.spec) }
+        if hasPrivate {
+            progress.line("Copies of tables with row-level security are private: repeat their policies, then GRANT.")
+        }
+        guard records.contains(where: { !$0.spec.access.isRestricted }) else { return }
+        progress.line(
+            "The \(hasPrivate ? "other " : "")datasets are open to all users of this server, whatever the source "
+                + "grants, unless you REVOKE them.")
+    }
+
     /// Returns the number of tables that failed, or whose refresh did.
     @discardableResult func showSummary() -> Int {
         let (records, problems) = (records, problems)
         let ready = records.filter { engine.readiness(tenant: $0.spec.tenant, name: $0.spec.name) == .ready }
         let stale = ready.count { engine.failure(of: $0.spec.key) != nil }
-        let total = records.count + problems.count { $0.file == nil }
+        let total = records.count + problems.count(where: \.isFailure)
         let files =
             problems.compactMap(\.file) + records.flatMap(\.fileNotes).filter { $0.kind == .leftOut }.compactMap(\.file)
         let counts = [

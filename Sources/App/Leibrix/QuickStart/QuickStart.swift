@@ -16,6 +16,8 @@ public struct QuickStart: Sendable {
     private let tableOptions: TableOptions
     private let directory: String
     private let refresh: String
+    /// The one option among `--with` that belongs to the import, as SQL after a comma.
+    private let importOption: String
     private let isLive: Bool
     private let progress: DemoProgress
 
@@ -27,6 +29,10 @@ public struct QuickStart: Sendable {
     ) throws(LeibrixError) {
         var options = options
         tableOptions = try TableOptions(taking: &options)
+        let prefix: String = DatasetSpec.filteredRowsOption + "="
+        let accepts: String? = options.last { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
+        if !isLive { options.removeAll { $0.hasPrefix(prefix) } }
+        importOption = accepts.map { ", \(prefix)\(sqlString($0))" } ?? ""
         var source = try SourceLocation(location, given: options, environment: Environment.variables)
         guard tableOptions.pending.isEmpty || source.options["type"] == "files" else {
             throw LeibrixError(
@@ -118,6 +124,7 @@ public struct QuickStart: Sendable {
         if !isServing { try announce(server, once: once) }
         // A database would be read again in full, but files tell at once whether they still load.
         await report.awaitLoads(of: datasets(server), refreshing: source.options["type"] == "files" ? earlier : [])
+        if ["postgres", "mysql"].contains(source.options["type"]) { report.showAccess() }
         return report.showSummary() + unapplied + (hasFailed ? 1 : 0)
     }
 
@@ -178,7 +185,7 @@ public struct QuickStart: Sendable {
     private var importedName: String { Self.catalog + (source.namespace.map { "." + sqlIdentifier($0) } ?? "") }
 
     private func importStatement(_ limit: String = "") -> String {
-        "IMPORT DATASETS FROM \(importedName)\(limit) WITH (refresh = \(sqlString(refresh)))"
+        "IMPORT DATASETS FROM \(importedName)\(limit) WITH (refresh = \(sqlString(refresh))\(importOption))"
     }
 
     private func datasets(_ server: Server) -> [DatasetSpec] {

@@ -37,7 +37,8 @@ struct SourceWatch {
         defer { pauseMS = Int64((Clock.system.monotonicNanos() - begun) / 1_000_000) * Self.pauseFactor }
         let tables = try await engine.tables(tenant: catalog.tenant, catalog: catalog.name, in: namespace)
         let (served, failed) = (served, failed)
-        let (failing, known) = (Self.prefixes(failed), Self.prefixes((served + failed).map { $0.dropLast() }))
+        let retried: [[String]] = (engine.importProblems()[catalog] ?? []).filter(\.isFailure).map(\.source)
+        let (failing, known) = (Self.prefixes(retried), Self.prefixes((served + failed).map { $0.dropLast() }))
         retries = retries.filter { failing.contains($0.key) }
         let tried = Set((served + failed).map { Array($0.dropFirst()) })
         var due: [[String]] = []

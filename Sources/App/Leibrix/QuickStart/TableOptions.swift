@@ -76,6 +76,7 @@ struct TableOptions: Sendable {
     /// `date_order = 'dmy'` in a hint about `sales` as `--with sales.date_order=dmy`.
     static func asFlags(_ hint: String, of table: String) -> String {
         hint.replacing(/\b([a-z_]+) = (?:'((?:[^']|'')*)'|(\w+))/.wordBoundaryKind(.simple)) { match in
+            if match.1 == DatasetSpec.filteredRowsOption { return "--with \(match.1)=true" }
             guard FileOptions.names.contains(String(match.1)) else { return String(match.0) }
             let pair = "\(table).\(match.1)=\(match.2.map { $0.replacing("''", with: "'") } ?? match.3 ?? "")"
             let isPlain = pair.allSatisfy { $0.isLetter || $0.isNumber || "=_-.,".contains($0) }

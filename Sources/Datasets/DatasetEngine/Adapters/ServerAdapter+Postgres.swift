@@ -71,6 +71,8 @@ extension ServerAdapter {
                   (SELECT sum(xmin::text::bigint) FROM pg_attribute WHERE attrelid = t.oid)), ',' ORDER BY t.oid) AS mark,
                 string_agg(concat_ws('/', t.oid, pg_relation_filenode(t.oid),
                   (SELECT string_agg(attnum || quote_ident(attname), ' ' ORDER BY attnum) FROM pg_attribute WHERE attrelid = t.oid AND attnum > 0),
+                  CASE WHEN row_security_active(t.oid)
+                    THEN (SELECT coalesce(sum(xmin::text::bigint), 0) FROM pg_policy WHERE polrelid = t.oid) END,
                   (SELECT min(xmin::text) FROM pg_rewrite WHERE ev_class = t.oid)), ',' ORDER BY t.oid) AS storage,
                 bool_or(kind = 'v') OR NOT current_setting('track_counts')::boolean AS is_uncounted, bool_or(kind = 'f') AS is_far
               FROM t LEFT JOIN pg_stat_all_tables s ON s.relid = t.oid GROUP BY place)
@@ -93,6 +95,7 @@ extension ServerAdapter {
     func describePostgres(
         _ table: inout SourceTable, _ schema: String, _ name: String, _ use: SourceUse, _ connection: Connection
     ) throws(LeibrixError) {
+        table.fileNotes = try checkRowSecurity(schema, name, use, connection)
         let columns = try postgresColumns(schema, name, connection)
         let keeps = { (column: PostgresColumn) in use.dialect == .postgres && column.keptType != nil }
         let isDelegated = try use.delegates ? canDelegate(columns, table, connection) : false

@@ -133,6 +133,7 @@ struct ServerAdapter: SourceAdapter {
         if dialect == .postgres, error.shows(.arrayDimensions) {
             return (try? postgresPlace(of: error, table, connection)) ?? error
         }
+        if dialect == .postgres, let refusal = error.refusalByPostgres { return refusal }
         guard dialect == .mysql, error.shows(.dateOutOfRange) else { return error }
         return (try? mysqlPlace(of: error, table, connection)) ?? error
     }

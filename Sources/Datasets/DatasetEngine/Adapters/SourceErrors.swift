@@ -24,6 +24,16 @@ extension LeibrixError {
         return error
     }
 
+    /// The source's refusal to be read, without the query that the scanner quotes before it.
+    var refusalByPostgres: LeibrixError? {
+        if message.contains("would be affected by row-level security") { return ServerAdapter.filteredRows(nil) }
+        guard let found = message.firstRange(of: "ERROR:  permission denied") else { return nil }
+        var error: LeibrixError = self
+        error.message = "permission denied" + message[found.upperBound...].prefix { $0 != "\n" } + " at the source"
+        error.hint = "Grant it to the catalog's user there, or leave the table out."
+        return error
+    }
+
     /// From the database that lists a lake's tables. DuckDB quotes its URI, which may have a password.
     func ofDatabase(of catalog: CatalogSpec) -> LeibrixError {
         guard code != .cancelled else { return self }

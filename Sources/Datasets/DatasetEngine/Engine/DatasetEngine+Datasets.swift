@@ -30,11 +30,15 @@ extension DatasetEngine {
         let found = try await loader.call(check: check) { [loader] (call) throws(LeibrixError) in
             try loader.check(asked, catalog, suggestsEpochs: picksEpochs && spec.timeColumn == nil, call)
         }
+        // Only imports pick epochs.
+        if picksEpochs { try found.protection.requireSameRowsForAll() }
         try await ddlPool.run { [self] () throws(LeibrixError) in
             var complete = try DatasetSpec.make(
                 tenant: tenant, name: name, source: source, options: options + found.epochOptions)
             complete.dialect = asked.dialect
             complete.adopt(found.schema)
+            complete.acceptsFilteredRows = asked.acceptsFilteredRows
+            found.protection.apply(to: &complete, options: options)
             complete.selection.widensColumns = asked.selection.widensColumns
             try committing { () throws(LeibrixError) in try admit(complete) }
             announceDescriptions(of: tenant)
@@ -47,6 +51,7 @@ extension DatasetEngine {
         var spec = spec
         spec.dialect = spec.dialect ?? catalog.dialect ?? configuration.dialect(spec.tenant)
         spec.selection.widensColumns = catalog.type == .files
+        if catalog.type == .postgres { spec.acceptsFilteredRows = spec.acceptsFilteredRows ?? false }
         return spec
     }
 
@@ -79,7 +84,11 @@ extension DatasetEngine {
     /// Throws `undefinedDataset`, `invalidOption`.
     public func alterDataset(tenant: String, name: String, options: [SpecOption]) async throws(LeibrixError) {
         let key = TenantName(tenant, name)
-        try await update(key) { spec throws(LeibrixError) in try spec.altered(by: options) }
+        try await update(key) { [self] spec throws(LeibrixError) in
+            let altered: DatasetSpec = try spec.altered(by: options)
+            if let catalog = catalog(spec.catalog) { try SourceProtection.checkOption(of: altered, catalog) }
+            return altered
+        }
         try await ddlPool.run { [self] () throws(LeibrixError) in announceDescriptions(of: tenant) }
         guard let spec = record(key)?.spec, spec.retain != nil else { return }
         for spec in [spec] + spec.shards { request(spec.key, isForced: false, waiter: nil) }

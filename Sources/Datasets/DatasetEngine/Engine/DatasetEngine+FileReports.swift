@@ -30,7 +30,7 @@ extension DatasetEngine {
                     let source = problem.file ?? problem.source.map(sqlIdentifierIfNeeded).joined(separator: ".")
                     return [
                         .string(catalog.tenant), .string(catalog.name), .string(source),
-                        .optional(problem.dataset?.description), .string(problem.file == nil ? "FAILED" : "SKIPPED"),
+                        .optional(problem.dataset?.description), .string(problem.isFailure ? "FAILED" : "SKIPPED"),
                         .string(problem.error.message), .optional(problem.error.hint), .timestampTZ(problem.atMicros),
                     ]
                 }
@@ -83,6 +83,7 @@ extension DatasetRecord {
 
     /// A dataset that lacks a file's rows must not look whole.
     var leftOutReason: String? {
+        if let note = fileNotes.first(where: { $0.option == ServerAdapter.acceptingOption }) { return note.summary }
         let notes = fileNotes.filter { $0.kind == .leftOut }
         guard let first = notes.first else { return nil }
         let more = notes.count > 1 ? "; leibrix.file_notes lists more" : ""

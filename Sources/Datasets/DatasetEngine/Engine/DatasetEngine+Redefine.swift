@@ -79,14 +79,20 @@ extension DatasetEngine {
                 .notSupported, "a dataset cannot be replaced in place if it has shards, or is to get shards or spread",
                 hint: "Create another one, and point a view at it when it is READY.")
         }
+        let keepsWarning: Bool = old.acceptsFilteredRows == nil && old.source == source
+        if catalog(definition.catalog)?.type == .postgres, !keepsWarning {
+            definition.acceptsFilteredRows = definition.acceptsFilteredRows ?? false
+        }
         let spec = old.replaced(by: definition, revision: max(nowMicros, old.revision + 1))
-        let checked = try await loader.call(check: check) { [self] (call) throws(LeibrixError) -> DatasetSpec in
+        let (checked, protection) = try await loader.call(check: check) {
+            [self] (call) throws(LeibrixError) -> (DatasetSpec, SourceProtection) in
             var spec = spec
             spec.dialect = spec.dialect ?? old.dialect
-            let schema = try loader.check(spec, requireCatalog(spec.catalog), call).schema
-            spec.adopt(schema)
-            return spec
+            let found = try loader.check(spec, requireCatalog(spec.catalog), call)
+            spec.adopt(found.schema)
+            return (spec, found.protection)
         }
+        if old.source != source { protection.apply(to: &definition, options: options) }
         try await ddlPool.run { [self, definition] () throws(LeibrixError) in
             var spec = checked
             try committing { () throws(LeibrixError) in

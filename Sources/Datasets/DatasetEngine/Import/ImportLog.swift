@@ -11,6 +11,9 @@ public struct ImportProblem: Sendable {
     public let file: String?
     public let error: LeibrixError
     let atMicros: Int64
+
+    /// False for a file that is no table, and for a view that was skipped on purpose.
+    package var isFailure: Bool { file == nil && error.level != .warning }
 }
 
 /// The problems of each catalog since the process started.

@@ -166,13 +166,14 @@ extension Loader {
     /// With `suggestsEpochs`, returns the options that cut a large table into epochs.
     /// Only a dataset in PostgreSQL's dialect gets a schema.
     func check(_ spec: DatasetSpec, _ catalog: CatalogSpec, suggestsEpochs: Bool = false, _ call: LoaderCall)
-        throws(LeibrixError) -> (epochOptions: [SpecOption], schema: SourceSchema?)
+        throws(LeibrixError) -> (epochOptions: [SpecOption], schema: SourceSchema?, protection: SourceProtection)
     {
         try configuration.check(catalog)
         if let name = spec.selection.files.values.keys.min(), catalog.type != .files {
             throw LeibrixError(
                 .invalidOption, "option \"\(name)\" needs a catalog of type files", hint: "Leave it out.")
         }
+        try SourceProtection.checkOption(of: spec, catalog)
         guard spec.selection.refreshWindow == nil || [.postgres, .mysql].contains(catalog.type) else {
             throw LeibrixError(
                 .invalidOption, "option \"refresh_window\" needs a catalog of type postgres or mysql",
@@ -189,7 +190,9 @@ extension Loader {
         let options = ["time_column", "granularity"].compactMap { name in
             answer[name]?.string.map { SpecOption(name, .string($0)) }
         }
-        return (options, answer["schema"].flatMap { SourceSchema(json: $0) })
+        return (
+            options, answer["schema"].flatMap { SourceSchema(json: $0) }, SourceProtection(json: answer["protection"])
+        )
     }
 
     /// The source's mark, and whether another one proves that something changed.

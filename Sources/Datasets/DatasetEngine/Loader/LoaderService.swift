@@ -8,7 +8,7 @@
 //   tables   catalog, probes                          tables; of files also skipped. Neither for a probe of a bucket
 //   poll     catalog, table, snapshot, last           mark, certain
 //   polls    catalog, tables                          polls: the same of each, or null
-//   check    catalog, spec, suggests                  schema; time_column and granularity, for a large table
+//   check    catalog, spec, suggests                  schema, protection; time_column and granularity, for a large table
 //   load     catalog, dataset, ready, now_ms, all     plan; bytes if the engine says `estimate`; then it says `write` with a folder, or ends the request;
 //                                                     rows and reserve while it writes; written, disagreement and violation
 //   check_key  catalog, dataset, segments             violation: the error of its primary key, or null
@@ -151,9 +151,13 @@ final class LoaderService: Sendable {
             }
             schema = SourceSchema(columns: columns, keys: sourceKeys).json
         }
+        let protection: JSON = try (adapter as? ServerAdapter)?.protection(of: table, connection).json ?? .null
         guard request["suggests"]?.bool == true, let advice = try EpochAdvice(found, columns, connection) else {
-            return ["schema": schema]
+            return ["schema": schema, "protection": protection]
         }
-        return ["schema": schema, "time_column": .string(advice.column), "granularity": .string(advice.granularity)]
+        return [
+            "schema": schema, "protection": protection, "time_column": .string(advice.column),
+            "granularity": .string(advice.granularity),
+        ]
     }
 }

@@ -71,7 +71,8 @@ struct AdministrationHandler: StatementWork {
                         tenant: context.user.tenant)
                 }
             }
-            return context.planner.dialectNotice(forNew: name.name)
+            let created: DatasetSpec? = (datasets as? any DatasetDefinitions)?.definition(of: name.name)
+            return created?.privacyNotice(options: options) ?? context.planner.dialectNotice(forNew: name.name)
         case .alterDataset(let name, let options):
             try context.names.requireTail(options)
             try await datasets.alterDataset(context.names.requireDataset(name).key, options: options.map(\.spec))

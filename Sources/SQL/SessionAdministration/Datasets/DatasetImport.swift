@@ -46,8 +46,9 @@ struct DatasetImport {
                     }
                 }
                 let spec = datasets.definition(of: name.key)
+                let note: String? = exists ? nil : spec?.privacyNotice(options: options)?.message
                 report.append(
-                    names + [exists ? "EXISTS" : "CREATED", spec?.timeColumn, spec?.granularity?.description, nil])
+                    names + [exists ? "EXISTS" : "CREATED", spec?.timeColumn, spec?.granularity?.description, note])
             } catch {
                 try control.check()
                 // A folder of unrelated files has turned out to be a namespace.
@@ -57,7 +58,8 @@ struct DatasetImport {
                     pending = try plan.items(inside) + pending
                 } else {
                     datasets.noteFailedImport(of: [catalog] + table, as: name, error)
-                    report.append(names + ["FAILED", nil, nil, error.message + (error.hint.map { ". " + $0 } ?? "")])
+                    let status: String = error.level == .warning ? "SKIPPED" : "FAILED"
+                    report.append(names + [status, nil, nil, error.message + (error.hint.map { ". " + $0 } ?? "")])
                 }
             }
         }
@@ -87,5 +89,17 @@ struct DatasetImport {
         }
         try context.names.requireFree(name, at: request.source.position)
         try await datasets.importDataset(name.key, source: [catalog] + table, options: options)
+    }
+}
+
+extension DatasetSpec {
+    /// For a new dataset that is private although its options did not ask for that.
+    func privacyNotice(options: [SpecOption]) -> LeibrixError? {
+        guard !access.revoked.isEmpty, !options.contains(where: { $0.name.lowercased() == "private" }) else {
+            return nil
+        }
+        return LeibrixError(
+            .permissionDenied, "dataset \"\(qualifiedName)\" is private, since its source has row-level security",
+            hint: "Repeat the source's policies with CREATE POLICY, and then GRANT SELECT.", sqlState: "00000")
     }
 }

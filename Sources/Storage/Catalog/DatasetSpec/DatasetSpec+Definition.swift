@@ -21,6 +21,7 @@ extension DatasetSpec {
         if replicas != 1 { options.append("replicas = \(replicas)") }
         if let onLimit { options.append("on_limit = '\(onLimit.rawValue)'") }
         if !fallback { options.append("fallback = false") }
+        if acceptsFilteredRows == true { options.append("\(Self.filteredRowsOption) = true") }
         if access.revoked.contains(PrivilegeGrant.everybody) { options.append("private = true") }
         func list(_ names: [String], _ separator: String) -> String {
             names.map(sqlIdentifierIfNeeded).joined(separator: separator)
@@ -60,6 +61,7 @@ extension DatasetSpec {
             "files": selection.files.values.isEmpty ? .null : CatalogSpec.json(selection.files.values),
             "refresh_window": .optional(selection.refreshWindow?.description),
             "widens_columns": selection.widensColumns ? .bool(true) : .null,
+            "accepts_filtered_rows": acceptsFilteredRows.map { JSON.bool($0) } ?? .null,
             "comments": comments.isEmpty ? .null : CatalogSpec.json(comments),
             "revision": revision == 0 ? .null : .integer(revision), "tail": .optional(tail?.text),
             "indexes": indexes.isEmpty ? .null : CatalogSpec.json(indexes),
@@ -75,6 +77,7 @@ extension DatasetSpec {
         selection.refreshWindow = json["refresh_window"]?.string.flatMap { CalendarDuration($0) }
         selection.files = FileOptions(CatalogSpec.strings(json["files"]))
         selection.widensColumns = json["widens_columns"]?.bool ?? false
+        acceptsFilteredRows = json["accepts_filtered_rows"]?.bool
         comments = CatalogSpec.strings(json["comments"])
         indexes = CatalogSpec.strings(json["indexes"])
         constraints = (json["constraints"]?.array ?? []).compactMap { DatasetConstraint(json: $0) }

@@ -4,10 +4,13 @@ internal import Columnar
 extension DatasetSpec {
     public static let optionNames = [
         "time_column", "granularity", "refresh", "retain", "replicas", "fallback", "start", "end", "dimensions", "snapshot", "shard_by", "shards",
-        "dialect", "on_limit", "private", "tail", "spread",
+        "dialect", "on_limit", "private", "tail", "spread", filteredRowsOption,
     ]
     /// What ALTER DATASET may set; the others decide what the epochs are, and ask for a new dataset.
-    public static let alterableNames = ["refresh", "retain", "replicas", "fallback", "on_limit", "tail"]
+    public static let alterableNames = [
+        "refresh", "retain", "replicas", "fallback", "on_limit", "tail", filteredRowsOption,
+    ]
+    package static let filteredRowsOption: String = "accept_filtered_rows"
 
     /// The spec that a CREATE DATASET asks for. Throws `invalidOption` and `invalidName`.
     public static func make(
@@ -104,6 +107,7 @@ extension DatasetSpec {
             replicas = Int(count)
         }
         if let flag = try reader.boolean("fallback") { fallback = flag }
+        if let flag = try reader.boolean(Self.filteredRowsOption) { acceptsFilteredRows = flag }
         if let text = try reader.text("tail") { tail = DatasetTail(text) }
         // A source may have rows that the dataset does not serve yet, and moves on between two scans of one query.
         guard tail == nil || !fallback && sharding == nil else {

@@ -28,6 +28,9 @@ public struct DatasetSpec: Sendable, Hashable {
     /// Of a dataset in PostgreSQL's dialect.
     package var sourceSchema: SourceSchema?
     public var access = DatasetAccess()
+    /// Whether row security in a PostgreSQL source may hide rows from it. nil for other sources, and for the datasets of
+    /// earlier releases, which load such rows with a warning.
+    package var acceptsFilteredRows: Bool?
     /// Only rows whose time lies in it.
     public var filter: TimeFilter
     /// Every combination of one value a column is an epoch of each period.

@@ -15,6 +15,8 @@ struct ImportedView: Sendable {
     let reads: [TableID]
     /// False for the views of earlier releases, which stay even if their rows depend on a collation.
     private(set) var isCollationChecked = true
+    /// Likewise, if they bypass the source's policies.
+    private(set) var isRowSecurityChecked: Bool = true
 
     init?(_ view: ViewDefinition) {
         guard let origin = view.mirror, let json = try? JSON.parse(origin.layout), let path = json["path"]?.names else {
@@ -23,6 +25,7 @@ struct ImportedView: Sendable {
         (definition, self.origin, self.path, signature) = (view, origin, path, json["signature"]?.string ?? "")
         reads = (json["reads"]?.array ?? []).compactMap(\.integer).map { TableID(UInt32(truncatingIfNeeded: $0)) }
         isCollationChecked = json["collation_checked"]?.bool ?? false
+        isRowSecurityChecked = json["row_security_checked"]?.bool ?? false
     }
 
     /// A view that was just created in the place of `old`. A view bypasses the policies of its tables, so it has no
@@ -39,6 +42,7 @@ struct ImportedView: Sendable {
         (definition, self.path, self.signature, reads) = (view, path, signature, made.reads)
         origin = MirrorOrigin(catalog: catalog, slot: "", layout: "")
         isCollationChecked = old?.isCollationChecked ?? true
+        isRowSecurityChecked = old?.isRowSecurityChecked ?? true
     }
 
     var name: DatasetName { DatasetName(schema: definition.schema, name: definition.name) }
@@ -48,7 +52,7 @@ struct ImportedView: Sendable {
         let numbers: [JSON] = reads.map { .integer(Int64($0.rawValue)) }
         let layout: JSON = [
             "path": JSON(names: path), "signature": .string(signature), "reads": .array(numbers),
-            "collation_checked": .bool(isCollationChecked),
+            "collation_checked": .bool(isCollationChecked), "row_security_checked": .bool(isRowSecurityChecked),
         ]
         var view = definition
         view.mirror = origin

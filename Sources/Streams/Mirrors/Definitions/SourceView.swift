@@ -14,6 +14,8 @@ package struct SourceView: Sendable {
     package var moneyScale = 2
     /// Why it cannot mean the same here.
     package var refusal: String?
+    /// Why policies filter its rows at the source. A view over the mirrors would show them all.
+    package var bypassedPolicies: String?
     package var collations = CollationUse()
 
     package init() {}

@@ -162,6 +162,9 @@ final class ViewImport {
             if let use = described.collations.rows, old?.isCollationChecked != false {
                 throw LeibrixError(.notSupported, "it \(use)")
             }
+            if let reason = described.bypassedPolicies, old?.isRowSecurityChecked != false {
+                throw LeibrixError(.notSupported, reason)
+            }
             let current = self.signature(of: query, described)
             if old?.signature != current {
                 // A user's view may be in the way of a replacement, and anything in that of a new name.
@@ -177,13 +180,15 @@ final class ViewImport {
             }
             readable[path] = view.name
             caveats[path] =
-                described.collations.rows.map { "its rows can differ: it \($0)" }
+                described.bypassedPolicies.map { "it shows rows that the source hides: \($0)" }
+                ?? described.collations.rows.map { "its rows can differ: it \($0)" }
                 ?? described.collations.order.map { "the order of its rows can differ: it \($0)" }
         } catch {
             guard error.isOfStatement else { throw error }
             failures[path] = ViewProgress.Failure(reason: error.message, signature: signature)
             // Until the mirrors have followed a migration, the old query is the one that fits them.
-            if let old, described.refusal != nil || !replication.isSettling { try suspend(old, because: error.message) }
+            let isRefused: Bool = described.refusal != nil || described.bypassedPolicies != nil
+            if let old, isRefused || !replication.isSettling { try suspend(old, because: error.message) }
         }
     }
 

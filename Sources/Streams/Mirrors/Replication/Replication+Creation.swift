@@ -116,6 +116,9 @@ extension Replication {
                 hint: "A view gives it a second name.")
         }
         try source.requireSetup(for: table)
+        var empty: TableDefinition = empty
+        // The source's policies do not come along, so default privileges must not open the table.
+        if !empty.privileges.isEmpty, try source.hasRowSecurity(table) { empty.privileges = [] }
         if options.keepsDefinitions { try addGeneratedColumns(to: &table, earlier: nil, owner: empty.owner) }
         return try MirroredTable(empty, of: table, options, catalog: catalog, engine)
     }

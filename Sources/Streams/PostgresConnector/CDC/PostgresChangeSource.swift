@@ -65,6 +65,10 @@ package final class PostgresChangeSource: ChangeSource {
         return setup.missing(needsPublication: needsSlot && options.publication == nil, replicationRefusal: refusal)
     }
 
+    package func hasRowSecurity(_ table: SourceTable) throws(LeibrixError) -> Bool {
+        try withControl { (connection) throws(LeibrixError) in try connection.rowSecurity(of: table.path).isProtected }
+    }
+
     package func requireSetup(for table: SourceTable) throws(LeibrixError) {
         try withControl { (connection) throws(LeibrixError) in
             try connection.requirePrivileges(on: table, publishes: options.publication == nil, isFirst: isFirst)

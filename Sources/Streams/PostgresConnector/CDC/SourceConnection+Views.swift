@@ -1,6 +1,7 @@
 // A view's query, and what it depends on. PostgreSQL locks the view's tables while it writes the query, so this is not
 // asked by the thread that applies the log.
 internal import Base
+internal import Catalog
 internal import Mirrors
 
 extension SourceConnection {
@@ -9,11 +10,17 @@ extension SourceConnection {
     func viewsVersion() throws(LeibrixError) -> String {
         try rows(
             """
-            SELECT md5(string_agg(concat_ws(' ', c.oid, relnamespace, relname, r.xmin,
-              (SELECT sum(xmin::text::bigint) FROM pg_attribute WHERE attrelid = c.oid)), ',' ORDER BY r.oid))
+            SELECT md5(string_agg(concat_ws(' ', c.oid, relnamespace, relname, r.xmin, relowner, reloptions,
+              (SELECT sum(xmin::text::bigint) FROM pg_attribute WHERE attrelid = c.oid)), ',' ORDER BY r.oid)
+              || ARRAY(SELECT (oid, relowner, relforcerowsecurity) FROM pg_class WHERE relrowsecurity ORDER BY oid)::text
+              || ARRAY(SELECT oid FROM pg_roles WHERE rolsuper OR rolbypassrls ORDER BY oid)::text)
             FROM pg_rewrite r JOIN pg_class c ON c.oid = ev_class WHERE c.oid >= 16384 AND relpersistence <> 't'
             """
         ).first?[0] ?? ""
+    }
+
+    func rowSecurity(of path: [String]) throws(LeibrixError) -> SourceRowSecurity {
+        SourceRowSecurity(rows: try rows(SourceRowSecurity.query(schema: path[0], name: path[1]), width: 3))
     }
 
     func describeView(_ path: [String]) throws(LeibrixError) -> SourceView? {
@@ -29,6 +36,10 @@ extension SourceConnection {
         (view.query, view.moneyScale) = (row[1], Int(row[2]) ?? 2)
         view.columns = (try? JSON.parse(row[3]))?.array?.compactMap(\.string) ?? []
         view.collations = try collationUse(ofView: oid)
+        let security: SourceRowSecurity = try rowSecurity(of: path)
+        view.bypassedPolicies =
+            security.invokerReason
+            ?? security.ownerRestriction.map { "row-level security of \($0.table) applies to its owner \($0.role)" }
         for used in try dependencies(ofView: oid) {
             let (kind, name) = (used[0], [used[1], used[2]])
             if kind == "relation" {

@@ -57,7 +57,7 @@ function NewCatalog({ onCreated }: { onCreated: (name: string) => void }) {
 /** An import reports the tables that failed in its rows, and goes on with the others. */
 async function create(sql: string) {
   const report = await select<{ source: string; status: string; reason: string }>(sql);
-  const failed = report.filter(({ status }) => status === "FAILED");
+  const failed = report.filter(({ status }) => status === "FAILED" || status === "SKIPPED");
   if (failed.length) throw new Error(failed.map(({ source, reason }) => `${source}: ${reason}`).join("\n"));
 }
 
