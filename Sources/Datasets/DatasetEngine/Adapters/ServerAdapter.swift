@@ -31,12 +31,10 @@ struct ServerAdapter: SourceAdapter {
 
     func setup(table: [String]) -> [String] {
         let type = dialect == .postgres ? "postgres" : "mysql"
-        let settings = dialect == .postgres ? [] : mysqlSettings
-        return settings + [
-            "ATTACH IF NOT EXISTS \(sqlString(connectionText)) AS \(sqlIdentifier(attached)) (TYPE \(type), READ_ONLY)",
-            // Columns that were added at the server are seen only after this.
-            dialect == .postgres ? "CALL pg_clear_cache()" : "CALL mysql_clear_cache()",
-        ]
+        let attach: String =
+            "ATTACH IF NOT EXISTS \(sqlString(connectionText)) AS \(sqlIdentifier(attached)) (TYPE \(type), READ_ONLY)"
+        // Columns that were added at the server are seen only after the cache is cleared: see also `renewDefinitions`.
+        return dialect == .postgres ? [attach] : mysqlSettings + [attach, "CALL mysql_clear_cache()"]
     }
 
     private var connectionText: String {
@@ -74,6 +72,7 @@ struct ServerAdapter: SourceAdapter {
         for case let name? in servers.map({ $0[0].text }) where name != attached {
             try connection.execute("DETACH \(sqlIdentifier(name))")
         }
+        try renewDefinitions(connection)
         let rows = try connection.rows(
             """
             SELECT schema_name, table_name FROM duckdb_tables() WHERE database_name = \(sqlString(attached))
@@ -116,6 +115,7 @@ struct ServerAdapter: SourceAdapter {
 
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
         let (schema, name) = parts(table)
+        try renewDefinitions(connection)
         let relation = SQLText.names([attached, schema, name])
         var found = SourceTable(
             snapshotID: poll.snapshotID, mark: poll.mark, relation: relation, columns: try SourceAdapters.columns(of: relation, connection),

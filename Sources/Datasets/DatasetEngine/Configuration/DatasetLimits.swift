@@ -69,6 +69,9 @@ public enum DatasetLimits {
     /// Tables that one poll asks for, and the part of its period by which a dataset is asked early to be among them.
     static let pollTablesMax = 100
     static let earlyPollDivisor: Int64 = 5
+    /// The same for PostgreSQL, where a poll is one query. With half a period, any two groups of datasets merge.
+    static let postgresPollTablesMax: Int = 1_000
+    static let postgresEarlyPollDivisor: Int64 = 2
     /// How often the engine looks for polls that are due.
     static let tickMS = 100
     /// What one query may fetch from Trino or through JDBC, onto the loader's disk.

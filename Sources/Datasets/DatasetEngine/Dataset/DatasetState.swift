@@ -25,6 +25,8 @@ struct DatasetState: Sendable {
     var isReread = false
     /// When it may be read anew, by the steady clock.
     var rereadDueMS: Int64 = 0
+    /// How long its last load took.
+    var loadMS: Int64 = 0
     /// Counts of REFRESH … FULL. While they differ, a refresh reads everything.
     var fullRefreshes = (asked: 0, done: 0)
     var residency = ResidencyPolicy()

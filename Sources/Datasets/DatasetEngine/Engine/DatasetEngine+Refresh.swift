@@ -18,13 +18,22 @@ extension DatasetEngine {
         let (due, near) = state.withLock { state -> ([DatasetSpec], [DatasetSpec]) in
             let due = state.isStopping ? [] : state.datasets.values.filter { !$0.lane.isRunning && $0.schedule.isDue(now) && !$0.spec.isSharded }.map(\.spec)
             guard !due.isEmpty else { return ([], []) }
-            return (due, state.datasets.values.filter { !$0.lane.isRunning && $0.spec.snapshot == nil && $0.schedule.isNearlyDue(now) }.map(\.spec))
+            let near: [DatasetState] = state.datasets.values.filter { [catalogs = state.catalogs] dataset in
+                !dataset.lane.isRunning && dataset.spec.snapshot == nil
+                    && dataset.schedule.isNearlyDue(
+                        now, isOfPostgres: catalogs[dataset.spec.catalog]?.type == .postgres)
+            }
+            return (due, near.map(\.spec))
         }
         var alone = Set(due.map(\.key).filter(configuration.loads))
         for (name, specs) in Dictionary(grouping: near.filter { $0.sharding == nil && configuration.loads($0.key) }, by: \.catalog) {
             guard specs.count > 1, specs.contains(where: { alone.contains($0.key) }), let catalog = catalog(name), SourceAdapters.pollsTogether(catalog) else { continue }
             alone.subtract(specs.map(\.key))
-            for start in stride(from: 0, to: specs.count, by: DatasetLimits.pollTablesMax) { pollTogether(specs[start...].prefix(DatasetLimits.pollTablesMax), catalog) }
+            let most: Int =
+                catalog.type == .postgres ? DatasetLimits.postgresPollTablesMax : DatasetLimits.pollTablesMax
+            for start in stride(from: 0, to: specs.count, by: most) {
+                pollTogether(specs[start...].prefix(most), catalog)
+            }
         }
         for key in alone { request(key, isForced: false, waiter: nil) }
         loader.tidy()

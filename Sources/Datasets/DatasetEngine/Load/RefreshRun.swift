@@ -77,7 +77,7 @@ struct RefreshRun: Sendable {
         let begun = engine.steadyMS
         defer {
             let now = engine.steadyMS
-            engine.state.withLock { $0.datasets[key]?.rereadDueMS = now + (now - begun) * Int64(DatasetLimits.rereadPause) }
+            engine.state.withLock { $0.scheduleReread(of: key, loadMS: now - begun, nowMS: now) }
             // Moving epochs takes at most half of the time. The first load says nothing of what that costs.
             let rested = dataset.isPartial ? now + (now - begun) : now
             engine.state.withLock { $0.datasets[key]?.rebalanceDueMS = rested }

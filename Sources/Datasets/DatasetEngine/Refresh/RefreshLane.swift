@@ -73,7 +73,10 @@ struct PollSchedule: Sendable {
     func isDue(_ nowMS: Int64) -> Bool { nowMS >= dueMS && (periodMS != nil || failures > 0) }
 
     /// Whether it may as well be asked now, with others of its source.
-    func isNearlyDue(_ nowMS: Int64) -> Bool { failures == 0 && isDue(nowMS + (periodMS ?? 0) / DatasetLimits.earlyPollDivisor) }
+    func isNearlyDue(_ nowMS: Int64, isOfPostgres: Bool = false) -> Bool {
+        let divisor: Int64 = isOfPostgres ? DatasetLimits.postgresEarlyPollDivisor : DatasetLimits.earlyPollDivisor
+        return failures == 0 && isDue(nowMS + (periodMS ?? 0) / divisor)
+    }
 
     mutating func succeeded(_ nowMS: Int64) {
         failures = 0
