@@ -31,6 +31,7 @@ test("a browser that does not know its zone gets UTC", () => {
 test("a statement that mostly waited is not blamed on its obstacle", () => {
   const run = { route: "local", obstacle: "dataset t has fewer than 50000 rows", calls: 1, mean_elapsed_ms: 520 };
   assert.equal(diagnose({ ...run, cpu_ms: 12 }).cause, "it mostly waited");
+  assert.match(diagnose({ ...run, cpu_ms: 12 }).cure, /has fewer than/);
   assert.equal(diagnose({ ...run, cpu_ms: 500 }).cause, run.obstacle);
   assert.equal(diagnose({ ...run, cpu_ms: 700, mean_elapsed_ms: 4_900 }).cause, run.obstacle);
 });

@@ -1,5 +1,6 @@
 internal import Acceleration
 internal import Base
+internal import DuckDBKit
 
 extension RouteDecision {
     package var reason: String {
@@ -46,7 +47,10 @@ extension RouteDecision {
         }
         if let reason = facts.planReason { return reason }
         if facts.isSharded { return facts.declined ?? "each shard decides for its own epochs" }
-        guard let providers = facts.providers else { return facts.declined ?? "it has no aggregate over a dataset" }
+        guard let providers = facts.providers else {
+            return facts.declined
+                ?? "it has no aggregate over a dataset, or over a table or mirror of \(QueryFacts.tableRowsMin) rows or more"
+        }
         return faster == .rollup ? providers.withoutRollup ?? "no rollup covers it" : "none is cached for its filters"
     }
 }

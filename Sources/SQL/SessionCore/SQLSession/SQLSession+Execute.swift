@@ -177,7 +177,8 @@ extension SQLSession {
         tag: SQLExecution.Tag, isCursor: Bool
     ) async throws(LeibrixError) -> SQLExecution {
         let lane: Admission.Lane = context.lane(isMonitoring: plan.description.isMonitoring && !isCursor)
-        let control = StatementControl(isLong: plan.isLong, measuresCPU: request.routed != nil, lane: lane)
+        let measuresCPU: Bool = request.routed != nil || record != nil && routed.inputs.readsRelations
+        let control = StatementControl(isLong: plan.isLong, measuresCPU: measuresCPU, lane: lane)
         let deadline = arm(control)
         let finish: @Sendable (SQLExecution.End) -> Void = { [end = ending(record, deadline, control)] in
             if !$0.isPartial { record?.note(routed) }

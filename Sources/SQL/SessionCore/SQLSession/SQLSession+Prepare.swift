@@ -13,7 +13,10 @@ extension SQLSession {
     ) async throws(LeibrixError) -> PreparedStatement {
         status.withLock { $0.isBusy = true }
         if let replica { return try await replica.prepare(statement, parameterTypes, in: self) }
-        return try await prepareHere(statement, parameterTypes)
+        do throws(LeibrixError) { return try await prepareHere(statement, parameterTypes) } catch {
+            if nesting.depth == 0 { server.queries.noteRefusal(of: statement.sql, error, identity, server.clock) }
+            throw error
+        }
     }
 
     func prepareHere(_ statement: StatementText, _ parameterTypes: [DataType?]) async throws(LeibrixError)

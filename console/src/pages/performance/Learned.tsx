@@ -29,6 +29,10 @@ const MEMORY = `
   UNION ALL
   SELECT 'epochs', dataset, 'dataset_memory', count(*), sum(bytes)::bigint, NULL, NULL
   FROM leibrix.epochs WHERE resident AND state = 'READY' GROUP BY tenant, dataset
+  UNION ALL
+  SELECT 'table or mirror', concat_ws('.', nullif(t.schema, 'public'), t."table"), 'table_memory', row_groups, bytes,
+         NULL, NULL
+  FROM leibrix.tables t WHERE bytes > 0
   ORDER BY bytes DESC`;
 
 const AMOUNTS: Record<string, (row: Amounts) => ReactNode> = {
@@ -67,7 +71,9 @@ export function Memory() {
   const isShown = useSession().user.is_administrator;
   const { data = [], error } = useLoad(async () => (isShown ? select<Holding>(MEMORY) : []), [], REFRESH_MS);
   const totals = [...new Set(data.map(({ budget }) => budget))].map(
-    (budget) => `${budget}: ${bytes(sum(data.filter((row) => row.budget === budget).map((row) => row.bytes)))}`,
+    (budget) =>
+      `${budget === "process" ? "other caches" : budget}: ` +
+      bytes(sum(data.filter((row) => row.budget === budget).map((row) => row.bytes))),
   );
   return (
     <Card title="What holds memory" actions={<span className="muted">{totals.join(" · ")}</span>}>

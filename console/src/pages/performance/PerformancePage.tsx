@@ -19,9 +19,10 @@ const RUNS = `
          CASE WHEN route_reason LIKE '%is volatile%' THEN 'the query is volatile' END AS obstacle
   FROM leibrix.queries q
   WHERE state <> 'running' AND route <> 'stream' AND coalesce(query, '') NOT LIKE '%FROM leibrix.%'
-  ORDER BY elapsed_ms DESC LIMIT 500`;
+  ORDER BY elapsed_ms DESC`;
 
-const LISTS = ["By CPU time", "Slowest recent runs"];
+const RUNS_SHOWN_MAX = 500;
+const LISTS = ["By CPU time", "Slowest recent runs", "Failed or refused"];
 
 /** Not a definition, nor one of the console's own looks at the catalog. */
 const isQuery = ({ query }: Statement) =>
@@ -36,12 +37,12 @@ function withUncounted(shapes: Statement[], runs: Statement[]): Statement[] {
   const counted = new Set(shapes.map(shapeKey));
   const others = new Map<string, Statement>();
   for (const run of runs.filter((one) => one.query && one.route !== "cache" && !counted.has(shapeKey(one)))) {
-    const total = others.get(shapeKey(run)) ?? { ...run, calls: 0, cpu_ms: 0 };
+    const total = others.get(shapeKey(run)) ?? { ...run, calls: 0, cpu_ms: null };
     total.mean_elapsed_ms += (run.mean_elapsed_ms - total.mean_elapsed_ms) / ++total.calls;
-    total.cpu_ms = total.cpu_ms! + (run.cpu_ms ?? 0);
+    if (run.cpu_ms !== null) total.cpu_ms = (total.cpu_ms ?? 0) + run.cpu_ms;
     others.set(shapeKey(run), total);
   }
-  return [...shapes, ...others.values()].sort((a, b) => b.cpu_ms! - a.cpu_ms!);
+  return [...shapes, ...others.values()].sort((a, b) => (b.cpu_ms ?? 0) - (a.cpu_ms ?? 0));
 }
 
 async function loadLists(): Promise<Statement[][]> {
@@ -55,7 +56,8 @@ async function loadLists(): Promise<Statement[][]> {
     shape.query ??= run.query;
     shape.scanned_rows = Math.max(shape.scanned_rows ?? 0, run.scanned_rows ?? 0);
   }
-  return [withUncounted(shapes, runs), runs].map((list) => list.filter(isQuery));
+  const failed = withUncounted([], runs.filter((run) => run.error));
+  return [withUncounted(shapes, runs).filter(isQuery), runs.filter(isQuery).slice(0, RUNS_SHOWN_MAX), failed];
 }
 
 function StatementCell({ query, fingerprint, onOpen }: Statement & { onOpen: () => void }) {
@@ -93,12 +95,13 @@ export function PerformancePage() {
       <Tabs label="List" options={LISTS} value={list} onChange={setList} />
     </div>
   );
+  const empty = list === LISTS[2] ? "No recent statement has failed." : "No query has run yet.";
   const about = `Where ${server} has spent its time since it started. Open a statement to explain it as its own user.`;
   return (
     <div className="performance">
       <Page title="Performance" about={about} state={state}>
         <Card title="Statements" actions={actions}>
-          <Table rows={rows} empty="No query has run yet." numeric={["CPU", "Runs", "Mean", "Slowest"]} columns={{
+          <Table rows={rows} empty={empty} numeric={["CPU", "Runs", "Mean", "Slowest"]} columns={{
             "Tile or statement": (row) => <StatementCell {...row} onOpen={() => setOpened(row)} />,
             CPU: (row) => <strong>{duration(row.cpu_ms)}</strong>,
             Runs: (row) => count(row.calls),

@@ -111,7 +111,8 @@ export function diagnose(statement: Statement): { cause: string; cure?: string }
   // its own cause on a busy server too, since it is what the others wait for.
   const runMS = (cpu_ms ?? 0) / calls;
   if (cpu_ms !== null && runMS < COSTLY_ROWS.msMin && mean_elapsed_ms > WAIT_MS_MIN + 4 * runMS) {
-    return { cause: "it mostly waited", cure: "See under Tenants what else runs, and whether a quota is used up." };
+    const cure = "See under Tenants what else runs, and whether a quota is used up.";
+    return { cause: "it mostly waited", cure: obstacle ? `${cure} Besides, ${obstacle}.` : cure };
   }
   if (obstacle) {
     const cure = CURES.find(([pattern]) => pattern.test(obstacle))?.[1];
