@@ -290,6 +290,9 @@ let rooms: [Room] = [
         "Base", "Platform", "Reactor", "SQLSyntax", "Catalog", "EtcdClient", "Coordination", "ClusterStore", "Doorway", "PostgresDoor", "HTTPDoor", "PostgresClient",
     ]),
     // Floor 6: what a user holds.
+    Room(6, "App/Comparison", uses: [
+        "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "QueryChecks", "PostgresClient",
+    ]),
     Room(6, "App/SampleDashboards", uses: ["Base", "Platform", "DuckDBKit"]),
     Room(6, "App/Leibrix", uses: [
         "Backoff",
@@ -314,7 +317,7 @@ let rooms: [Room] = [
     Room(6, "App/Benchmarks", uses: ["CBTree", "LearnedIndex", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore", "TableEngine", "Nexmark", "StreamEngine", "StreamHost", "PostgresClient", "SampleDashboards", "Leibrix"]),
     Room(6, "App/leibrix-bench", .executable, uses: ["Base", "Platform", "Leibrix", "Benchmarks"]),
     Room(6, "App/leibrix-cli", .executable, uses: [
-        "CConnectHooks", "CHeapMeter", "Confinement",
+        "CConnectHooks", "CHeapMeter", "Confinement", "Comparison",
         "Leibrix", "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "WriteAheadLog", "DatasetEngine", "TableEngine", "PostgresClient", "CEdit",
     ]),
 ]
@@ -389,6 +392,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Protocols/HTTPDoorTests", ["HTTPDoor", "Session", "Reactor", "Columnar", "Base", "Platform"]),
     ("Cluster/GatewayTests", ["Gateway", "Base"]),
     ("Protocols/RPCDoorTests", ["RPCDoor", "Base"]),
+    ("App/ComparisonTests", ["Comparison", "SQLSyntax", "Base"]),
     ("App/EmbeddedTests", [
         "Leibrix", "DuckDBKit", "Connectors", "Catalog", "Columnar", "Base", "Platform", "ConnectorTestKit",
         "JournalConnector",

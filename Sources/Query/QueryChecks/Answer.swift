@@ -56,7 +56,21 @@ package struct Answer: Sendable {
         guard !certainty.columns.isEmpty else { return .open }
         guard rowCount == other.rowCount else { return .mismatch }
         guard let own = rows(certainty), let others = other.rows(certainty) else { return .equalInPart }
-        let comparison = RowComparison(certainty: certainty)
+        return Self.compare(own, others, RowComparison(certainty: certainty))
+    }
+
+    /// The same of rows from elsewhere, whose rounded columns may differ by `relativeError`.
+    package static func compare(_ own: [[Value]], _ others: [[Value]], _ certainty: Certainty, relativeError: Double)
+        -> Verdict
+    {
+        guard own.count == others.count else { return .mismatch }
+        func compared(_ row: [Value]) -> ComparedRow { ComparedRow(certainty) { (row[$0], false) } }
+        let comparison = RowComparison(certainty: certainty, relativeError: relativeError, absoluteError: relativeError)
+        return compare(own.map(compared), others.map(compared), comparison)
+    }
+
+    private static func compare(_ own: [ComparedRow], _ others: [ComparedRow], _ comparison: RowComparison) -> Verdict {
+        let (certainty, rowCount): (Certainty, Int) = (comparison.certainty, own.count)
         guard zip(own, others).allSatisfy({ comparison.tie($0, $1) }) else { return .mismatch }
         var runs: [Range<Int>] = []
         for end in own.indices.map({ $0 + 1 }) {
@@ -73,7 +87,18 @@ package struct Answer: Sendable {
 
     private func rows(_ certainty: Certainty) -> [ComparedRow]? {
         guard let batches, batches.allSatisfy({ $0.columns.count == certainty.columns.count }) else { return nil }
-        return batches.flatMap { batch in (0..<batch.rowCount).map { ComparedRow(batch, row: $0, certainty) } }
+        return batches.flatMap { batch in
+            (0..<batch.rowCount).map { row in
+                ComparedRow(certainty) { (batch.columns[$0].value(at: row), batch.columns[$0].type == .numeric) }
+            }
+        }
+    }
+
+    package static func withoutLastZeros(_ number: String) -> String {
+        guard number.contains(".") else { return number }
+        var text = number[...]
+        while text.last == "0" { text.removeLast() }
+        return String(text.last == "." ? text.dropLast() : text)
     }
 }
 
@@ -84,14 +109,14 @@ private struct ComparedRow {
     /// The finite values of rounded columns, otherwise 0.
     var rounded: [Double] = []
 
-    init(_ batch: Batch, row: Int, _ certainty: Certainty) {
-        for (column, known) in zip(batch.columns, certainty.columns) {
-            let value: Value = known == .open ? .null : column.value(at: row)
+    init(_ certainty: Certainty, cell: (_ column: Int) -> (value: Value, isNumeric: Bool)) {
+        for (column, known) in certainty.columns.enumerated() {
+            let (value, isNumeric): (Value, Bool) = known == .open ? (.null, false) : cell(column)
             if case .rounded = known, case .double(let number) = value, number.isFinite {
                 exact.append(.boolean(true))
                 rounded.append(number)
             } else {
-                exact.append(Self.canonical(value, isNumeric: column.type == .numeric))
+                exact.append(Self.canonical(value, isNumeric: isNumeric))
                 rounded.append(0)
             }
         }
@@ -101,32 +126,25 @@ private struct ComparedRow {
         switch value {
         case .real(let number): canonical(.double(Double(number)))
         case .double(let number): number.isNaN ? .string("NaN") : .double(number == 0 ? 0 : number)
-        case .decimal(let digits, _, let scale): .string(withoutLastZeros(Value.decimalText(digits, scale: scale)))
-        case .string(let text) where isNumeric: .string(withoutLastZeros(text))
+        case .decimal(let digits, _, let scale):
+            .string(Answer.withoutLastZeros(Value.decimalText(digits, scale: scale)))
+        case .string(let text) where isNumeric: .string(Answer.withoutLastZeros(text))
         case .list(let items): .list(items.map { canonical($0) })
         case .structure(let fields): .list(fields.map { canonical($0.value) })
         case .map(let entries): .list(entries.flatMap { [canonical($0.key), canonical($0.value)] })
         default: value
         }
     }
-
-    private static func withoutLastZeros(_ number: String) -> String {
-        guard number.contains(".") else { return number }
-        var text = number[...]
-        while text.last == "0" { text.removeLast() }
-        return String(text.last == "." ? text.dropLast() : text)
-    }
 }
 
 private struct RowComparison {
-    private static let relativeError: Double = 1e-6
-    private static let absoluteError: Double = 1e-9
-
     let certainty: Certainty
+    var relativeError: Double = 1e-6
+    var absoluteError: Double = 1e-9
 
     private func areClose(_ a: Double, _ b: Double, column: Int, errors: Double = 1) -> Bool {
         guard case .rounded(let slack) = certainty.columns[column] else { return true }
-        return abs(a - b) <= errors * (Self.relativeError * max(abs(a), abs(b)) + Self.absoluteError + slack)
+        return abs(a - b) <= errors * (relativeError * max(abs(a), abs(b)) + absoluteError + slack)
     }
 
     /// Whether either row could come first. Both keys may be off, in both answers.

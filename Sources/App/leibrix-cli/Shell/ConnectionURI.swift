@@ -14,8 +14,15 @@ struct ConnectionURI: Equatable {
 
     init() { password = Environment.variables["PGPASSWORD"] }
 
-    init(parsing text: String) throws(LeibrixError) {
-        self.init()
+    /// The defaults of an address of PostgreSQL, where the database is named after the user.
+    static var postgres: ConnectionURI {
+        var uri = ConnectionURI()
+        (uri.port, uri.user, uri.database) = (5_432, Environment.variables["PGUSER"] ?? "postgres", "")
+        return uri
+    }
+
+    init(parsing text: String, defaults: ConnectionURI = ConnectionURI()) throws(LeibrixError) {
+        self = defaults
         var rest = text[...]
         for scheme in ["postgresql://", "postgres://"] where rest.hasPrefix(scheme) { rest = rest.dropFirst(scheme.count) }
         if let question = rest.firstIndex(of: "?") {

@@ -31,11 +31,13 @@ final class ShellConnection {
         watcher = watching ? ProgressWatcher(uri) : nil
     }
 
-    private static func open(_ uri: inout ConnectionURI) throws(ClientError) -> PostgresConnection {
+    static func open(_ uri: inout ConnectionURI, application: String = "leibrix sql") throws(ClientError)
+        -> PostgresConnection
+    {
         var typed: String?
         let connection = try PostgresConnection(
             host: uri.host, port: uri.port, user: uri.user, database: uri.database, password: uri.password,
-            settings: ["application_name": "leibrix sql", "client_encoding": "UTF8"], tls: uri.tls,
+            settings: ["application_name": application, "client_encoding": "UTF8"], tls: uri.tls,
             askPassword: { [user = uri.user] in
                 typed = PasswordPrompt.read(for: user)
                 return typed

@@ -145,6 +145,12 @@ extension PostgresConnection {
 
     /// Results up to ReadyForQuery. The first error is thrown after it. Without `copying`, rows that the server waits for are the caller's to send.
     public func readUntilReady(copying: CopyStreams? = nil) throws(ClientError) -> [StatementResult] {
+        try readUntilReady(copying: copying) { $0.rows.append($1) }
+    }
+
+    private func readUntilReady(copying: CopyStreams?, row: (inout StatementResult, [[UInt8]?]) -> Void)
+        throws(ClientError) -> [StatementResult]
+    {
         var results: [StatementResult] = []
         var current = StatementResult()
         var failure: ServerError?
@@ -159,6 +165,8 @@ extension PostgresConnection {
                 try send(copying)
             } else if let take = copying?.take, message.kind == UInt8(ascii: "d") {
                 take(Array(incoming.buffer[message.body]))
+            } else if message.kind == UInt8(ascii: "D") {
+                row(&current, incoming.row(message))
             } else if take(message, into: &current) {
                 results.append(current)
                 current = StatementResult(fields: current.isSuspended ? current.fields : [])
@@ -173,7 +181,6 @@ extension PostgresConnection {
     private func take(_ message: IncomingMessage, into result: inout StatementResult) -> Bool {
         switch message.kind {
         case UInt8(ascii: "T"): result.fields = incoming.fields(message)
-        case UInt8(ascii: "D"): result.rows.append(incoming.row(message))
         case UInt8(ascii: "d"): result.copied += incoming.buffer[message.body]
         case UInt8(ascii: "C"):
             result.tag = incoming.string(at: message.body.lowerBound).text
@@ -267,6 +274,17 @@ extension PostgresConnection {
     public func extended(_ sql: String, _ parameters: [String?] = [], binaryResults: Bool = false) throws(ClientError) -> StatementResult {
         outgoing.parse(name: "", sql: sql, types: [])
         return try execute("", parameters, binaryResults: binaryResults)
+    }
+
+    /// As `extended`, but hands each row over as it comes, and returns only the columns.
+    package func stream(_ sql: String, _ parameters: [String?], row: ([[UInt8]?]) -> Void) throws(ClientError)
+        -> [ResultField]
+    {
+        outgoing.parse(name: "", sql: sql, types: [])
+        appendExecution("", parameters.map { $0.map { Array($0.utf8) } }, binary: false, describe: true, rowsMax: 0)
+        outgoing.sync()
+        try flush()
+        return try readUntilReady(copying: nil) { row($1) }.first?.fields ?? []
     }
 
     private func appendExecution(_ statement: String, _ parameters: [[UInt8]?], binary: Bool, describe: Bool, rowsMax: Int) {

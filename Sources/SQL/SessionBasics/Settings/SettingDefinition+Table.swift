@@ -72,6 +72,9 @@ extension SettingDefinition {
             "acceleration", .boolean, "on", "Statements",
             "Whether the result cache, partial aggregates and rollups may answer."),
         .init(
+            "use_result_cache", .boolean, "on", "Statements",
+            "Whether results are cached and reused. Turn it off to measure a query with all other acceleration."),
+        .init(
             "max_staleness", .integer(0...longest, unit: "ms"), "0", "Statements",
             "How long ago a cached result or stored subquery may have been current; 0: answers are current."),
         .init(

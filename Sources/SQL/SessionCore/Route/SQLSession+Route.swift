@@ -53,6 +53,7 @@ extension SQLSession {
         _ plan: EnginePlan, _ inputs: RoutedQuery.Inputs, _ text: EngineText, _ parameters: [Value],
         _ profile: ExecutionProfile
     ) -> RoutedQuery.CacheUse {
+        if !(settings.derived ?? derived).usesResultCache { return .unusable("use_result_cache is off") }
         if work.definitions != 0 { return .unusable("the transaction has changed definitions") }
         let facts = plan.routedFacts(inputs)
         // Without facts any change of the catalog may matter. Both numbers only grow.

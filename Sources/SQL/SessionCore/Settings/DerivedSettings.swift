@@ -24,6 +24,7 @@ package final class DerivedSettings: Sendable {
     /// Local times are UTC's.
     let isUTC: Bool
     let scansRows: Bool
+    let usesResultCache: Bool
 
     init(
         _ settings: SessionSettings, catalog: String?, user: String, version: PlanVersion, tableSchemas: [String],
@@ -53,6 +54,7 @@ package final class DerivedSettings: Sendable {
         let defaults: [String?] = [isolation.rawValue, "off", isDeferrable ? "on" : "off"]
         showsDefaultModes = !isReadOnly && shown == defaults
         scansRows = settings.isOn("enable_seqscan")
+        usesResultCache = settings.isOn("use_result_cache")
         isUTC = ["utc", "etc/utc", "gmt"].contains(settings.value("timezone")?.lowercased() ?? "utc")
     }
 }

@@ -1,0 +1,148 @@
+// Three passes over all samples, one query at a time:
+//
+// 1. Both servers answer, which gives the first times. What fails at PostgreSQL is never sent to Leibrix.
+// 2. Leibrix alone repeats them, and so learns what it would from a dashboard.
+// 3. Both answer again, which gives the later times, and checks the answers of what was learned.
+//
+// No answer is kept from one sample to the next: a digest tells whether PostgreSQL's has changed.
+internal import Base
+internal import Platform
+internal import PostgresClient
+internal import SQLSyntax
+
+package final class ComparisonRun {
+    package typealias Progress = (_ phase: String, _ done: Int, _ total: Int) -> Void
+
+    private final class Trial {
+        var sample: Sample
+        var definitions: [SQLText] = []
+        var finding = Finding(.skipped)
+        var skipReason: SkipReason = .failsAtSource
+        var digests: Set<Int> = []
+        var times: [Timing] = []
+
+        init(_ sample: Sample) { self.sample = sample }
+    }
+
+    /// Background builds start when the server is idle.
+    private static let pauseMS: Int = 200
+    private static let timeoutState: String = "57014"
+
+    private let postgres: ReadOnlyServer
+    private let leibrix: ReadOnlyServer
+    private let learningRuns: Int
+    private var definitions: SourceDefinitions
+
+    package init(postgres: ReadOnlyServer, leibrix: ReadOnlyServer, learningRuns: Int) {
+        (self.postgres, self.leibrix, self.learningRuns) = (postgres, leibrix, learningRuns)
+        definitions = SourceDefinitions(postgres)
+    }
+
+    package func run(_ workload: Workload, input: String, progress: Progress) throws -> Report {
+        let advice = try Advice(postgres: postgres, leibrix: leibrix)
+        let shapes: [[Trial]] = workload.shapes.map { $0.samples.map(Trial.init) }
+        let all: [Trial] = shapes.flatMap { $0 }
+        for (done, trial) in all.enumerated() {
+            progress("comparing", done, all.count)
+            if try admit(trial) { trial.finding = try compare(trial, advice) }
+        }
+        let answered: [Trial] = all.filter { !$0.times.isEmpty }
+        for round in 0..<learningRuns where !answered.isEmpty {
+            for (done, trial) in answered.enumerated() {
+                progress("learning", round * answered.count + done, learningRuns * answered.count)
+                _ = try leibrix.run(trial.sample)
+            }
+            Pause.milliseconds(Self.pauseMS)
+        }
+        for (done, trial) in answered.enumerated() {
+            progress("comparing again", done, answered.count)
+            let later: Finding = try compare(trial, advice)
+            trial.finding = Self.conclusion(first: trial.finding, later: later, sourceChanged: trial.digests.count > 1)
+        }
+        var report = Report(input: input, format: workload.format, postgres: postgres.name, leibrix: leibrix.name)
+        (report.skipped, report.notes) = (workload.skipped, advice.notes)
+        for (shape, trials) in zip(workload.shapes, shapes) {
+            guard let worst = trials.min(by: { $0.finding.outcome < $1.finding.outcome }) else { continue }
+            if worst.finding.outcome == .skipped { report.skipped[worst.skipReason, default: 0] += shape.calls }
+            let times: [[Timing]] = trials.map(\.times).filter { $0.count == 2 }
+            report.shapes.append(
+                ShapeResult(
+                    number: report.shapes.count + 1, calls: shape.calls,
+                    samples: trials.count { $0.finding.outcome != .skipped }, sample: worst.sample,
+                    finding: worst.finding, first: Timing(meanOf: times.map { $0[0] }),
+                    learned: Timing(meanOf: times.map { $0[1] })))
+        }
+        return report
+    }
+
+    static func conclusion(first: Finding, later: Finding, sourceChanged: Bool) -> Finding {
+        let worse: Finding = later.outcome <= first.outcome ? later : first
+        guard worse.outcome == .different else { return worse }
+        if later.outcome == .refused { return later }
+        if sourceChanged {
+            return Finding(
+                .changed, "PostgreSQL's own answer changed between its runs",
+                cure: "Compare while nothing writes, or with a range of time that has ended.", row: worse.row)
+        }
+        guard (Outcome.open...Outcome.equal).contains(later.outcome) else { return worse }
+        return Finding(.changed, "Leibrix differed at first and agreed later, as after a refresh", row: worse.row)
+    }
+
+    private func admit(_ trial: Trial) throws -> Bool {
+        let reach: SourceDefinitions.Reach
+        do { reach = try definitions.reach(of: SQLText(trial.sample.sql)) } catch let error as ClientError {
+            trial.finding = Finding(.incomplete, "its views and functions could not be checked: \(error.summary)")
+            return false
+        }
+        if let name = reach.volatileFunction {
+            trial.skipReason = .volatile
+            trial.finding = Finding(.skipped, "it may call \(name)(), which is volatile")
+        } else if let name = reach.systemObject {
+            trial.skipReason = .introspection
+            trial.finding = Finding(.skipped, "\(name) describes the server itself")
+        }
+        trial.definitions = reach.texts
+        return reach.volatileFunction == nil && reach.systemObject == nil
+    }
+
+    private func compare(_ trial: Trial, _ advice: Advice) throws -> Finding {
+        let (expected, actual): (TextAnswer, TextAnswer)
+        switch try askPostgres(trial) {
+        case .success(let answer): expected = answer
+        case .failure(let error) where error.server?.sqlState == Self.timeoutState:
+            return Finding(.incomplete, "PostgreSQL did not finish in time", cure: "Raise --timeout.")
+        case .failure(let error): return Finding(.skipped, "it fails at PostgreSQL: \(error.summary)")
+        }
+        switch try leibrix.run(trial.sample) {
+        case .success(let answer): actual = answer
+        case .failure(let error): return Finding(.refused, error.summary, cure: advice.cure(for: error, trial.sample))
+        }
+        trial.times.append(Timing(postgresMS: expected.milliseconds, leibrixMS: actual.milliseconds))
+        let text = try SQLText(trial.sample.inlined().sql)
+        let outline = QueryOutline(text, names: expected.names, definitions: trial.definitions)
+        let finding: Finding = try AnswerPair(postgres: expected, leibrix: actual, outline: outline).finding { sql in
+            let result = try postgres.run(Sample(sql: sql, settings: trial.sample.settings))
+            return try? result.get()
+        }
+        // A mirror may have a commit that PostgreSQL's answer was too early for.
+        if finding.outcome == .different, trial.times.count == 2 { _ = try askPostgres(trial) }
+        return finding
+    }
+
+    private func askPostgres(_ trial: Trial) throws -> Result<TextAnswer, ClientError> {
+        var result: Result<TextAnswer, ClientError> = try postgres.run(trial.sample)
+        // A log lacks the types that a driver gave its parameters, and the text alone may not determine them.
+        if case .failure(let error) = result, !trial.sample.parameters.isEmpty,
+            ["42P18", "42P08", "42725", "42883", "42804", "22P02"].contains(error.server?.sqlState)
+        {
+            trial.sample = try trial.sample.inlined(unquotingNumbers: true)
+            result = try postgres.run(trial.sample)
+        }
+        if case .success(let answer) = result { trial.digests.insert(answer.digest) }
+        return result
+    }
+}
+
+extension ClientError {
+    var summary: String { server.map { "\($0.message) (\($0.sqlState))" } ?? description }
+}
