@@ -98,3 +98,23 @@ SELECT id, RANK() OVER (PARTITION BY region ORDER BY amount) r, NTILE(4) OVER (O
 SELECT AVG(amount) OVER w FROM sales WINDOW w AS (ORDER BY id ROWS BETWEEN 2 PRECEDING AND CURRENT ROW) ORDER BY id LIMIT 5
 SELECT region, 100 * SUM(quantity) / SUM(SUM(quantity)) OVER () AS pct FROM sales GROUP BY region ORDER BY region
 SELECT /* tile 7 */ SQL_NO_CACHE Region, COUNT(*) 'Rows' FROM sales WHERE 1 = 1 GROUP BY REGION ORDER BY `rows`, 1 # end
+SELECT ROUND(AVG(TIME_TO_SEC(TIMEDIFF(sold_at, '2024-01-01 08:00:00'))) / 3600), SUM(HOUR(TIMEDIFF(sold_at, '2024-01-01 08:00:00')) > 100) FROM sales WHERE id < 12
+SELECT CONCAT(d), TIME_TO_SEC(d), HOUR(d), MINUTE(d), SECOND(d), EXTRACT(HOUR FROM d), EXTRACT(MINUTE FROM d), d + 0, d > '24:00:00', CONCAT(TIME(d)) FROM (SELECT TIMEDIFF(sold_at, '2024-01-01 08:00:00') d FROM sales ORDER BY id LIMIT 17) q ORDER BY d
+SELECT CONCAT(MAX(TIMEDIFF(sold_at, '2024-01-01 08:00:00'))), CONCAT(MIN(TIMEDIFF(sold_at, '2024-01-01 08:00:00'))), SUM(TIMEDIFF(sold_at, '2024-01-01 08:00:00') > TIME('24:00:00')), SUM(TIMEDIFF(sold_at, '2024-01-01 08:00:00') > 0) FROM sales WHERE id < 9
+SELECT TIME_TO_SEC('-30:00:01'), TIME_TO_SEC('-00:00:01.7'), HOUR('2 03:00'), HOUR('900:00:00'), MINUTE('100:05'), TIME_TO_SEC('10:70:00'), MICROSECOND('-30:00:00.25'), HOUR('2024-01-01 09:30:00'), HOUR(NULL), TIME_TO_SEC(CAST('30:00:00' AS TIME))
+SELECT CONCAT(TIMEDIFF('50:00:00', '-01:30:00')), CONCAT(TIMEDIFF(TIME(sold_at), '12:00:00')), TIMEDIFF(sold_at, '09:00:00'), TIMEDIFF(sold_at, NULL), TIME_TO_SEC(IFNULL(TIMEDIFF(sold_at, '2024-01-01 00:00:00'), '00:00:00')) FROM sales ORDER BY id LIMIT 3
+SELECT DATE_FORMAT(TIME(sold_at), '%H:%i %p'), DATE_FORMAT(TIMEDIFF(sold_at, '2024-01-01 08:00:00'), '%T'), DATE(TIME(sold_at)) = CURDATE() FROM sales ORDER BY id LIMIT 6
+SELECT id, amount * quantity AS amount FROM sales HAVING amount > 1200 ORDER BY id
+SELECT quantity * customer_id AS quantity, COUNT(*) FROM sales GROUP BY 1 HAVING quantity > 15
+SELECT quantity * 10 AS quantity FROM sales GROUP BY quantity HAVING quantity > 4
+SELECT SUM(id) AS quantity FROM sales s GROUP BY s.quantity HAVING quantity > 4
+SELECT customer_id * 10 AS quantity FROM sales GROUP BY customer_id HAVING quantity > 20 AND SUM(quantity) < 80
+SELECT UPPER(region) AS region, COUNT(*) FROM sales GROUP BY UPPER(region) HAVING region = 'NORTH'
+SELECT name LIKE CONCAT('%', 'a\\_C', '%'), name NOT LIKE CONCAT('%', LEFT('\\%x', id DIV 5 + 1), '%'), name LIKE REPLACE(name, '_', '\\_'), CONCAT(name, '\\') LIKE CONCAT(name, '\\'), CONCAT(name, '\\') LIKE '%\\\\' FROM customers ORDER BY id
+SELECT name IN ('Ana', 1), name IN ('Ana', 100), name NOT IN ('Carl', 1.5), name IN ('Ana', 1, NULL), id IN ('2', 3, 'x'), email IN ('x', 7) FROM customers ORDER BY id
+SELECT STR_TO_DATE(sold_at, '%Y-%m-%d'), STR_TO_DATE(sold, '%Y-%m-%d %H:%i:%s'), STR_TO_DATE(sold_at, '%Y-%m-%d %H'), STR_TO_DATE(DATE_FORMAT(sold_at, '%a, %e %b %y %r'), '%a, %e %b %Y %r') FROM sales ORDER BY id LIMIT 8
+SELECT STR_TO_DATE(CONCAT(YEARWEEK(sold), ' Monday'), '%X%V %W') w, COUNT(*) FROM sales GROUP BY w ORDER BY w LIMIT 6
+SELECT STR_TO_DATE(CONCAT(2019 + id, '01 Sunday'), '%x%v %W'), STR_TO_DATE(CONCAT(2019 + id, ' 53 ', id % 7), '%X %V %w'), STR_TO_DATE(CONCAT('Sat 00 ', 2019 + id, ' 10:30'), '%a %U %Y %H:%i') FROM sales ORDER BY id LIMIT 9
+SELECT STR_TO_DATE('2/3/26', '%d/%m/%Y'), STR_TO_DATE('69-1-1', '%y-%m-%d'), STR_TO_DATE('70-1-1', '%Y-%m-%d'), STR_TO_DATE('0026-03-02', '%Y-%m-%d'), STR_TO_DATE('1969-03-02', '%Y-%m-%d'), DATE('26-03-02'), YEAR(CONCAT(70 + 29, '-03-02 10:00'))
+SELECT STR_TO_DATE(' 2 march  2026!', '%d %M %Y'), STR_TO_DATE('2026 060', '%Y %j'), STR_TO_DATE('20260302 12', '%Y%m%d %h'), STR_TO_DATE('2026-03-02 12:05 pm', '%Y-%m-%d %l:%i %p'), STR_TO_DATE('2026-03-02T10:11:12.5Z', '%Y-%m-%dT%T.%f'), STR_TO_DATE('10:30', '%T')
+SELECT STR_TO_DATE('2026-02-30', '%Y-%m-%d'), STR_TO_DATE('2026-03', '%Y-%m-%d'), STR_TO_DATE('2026-03-02', '%Y%m%d'), STR_TO_DATE('2026-03-02 x', '%Y-%m-%d %H'), STR_TO_DATE('202610', '%X%V'), STR_TO_DATE('202654 Monday', '%X%V %W'), STR_TO_DATE('2026 10 Monday', '%Y %V %W'), STR_TO_DATE('', '%Y-%m-%d'), STR_TO_DATE(NULL, '%Y-%m-%d')

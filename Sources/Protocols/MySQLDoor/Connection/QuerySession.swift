@@ -20,6 +20,7 @@ final class QuerySession {
         (name: "application_name", value: "mysql"), ("sql_dialect", "duckdb"), ("default_transaction_read_only", "on"),
         ("search_path", SessionState.defaultSchema), ("TimeZone", "UTC"), ("DateStyle", "ISO"), ("bytea_output", "hex"),
         ("extra_float_digits", "1"), ("standard_conforming_strings", "on"), ("client_encoding", "UTF8"),
+        ("IntervalStyle", "postgres"),
     ]
 
     let engine: any TextSession

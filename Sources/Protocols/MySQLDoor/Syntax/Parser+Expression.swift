@@ -143,7 +143,7 @@ extension Parser {
         case "EXTRACT":
             let unit = try unit()
             try expect("FROM")
-            return .call(unit, [try closed(expression())])
+            return .call(Durations.parts[unit] == nil ? unit : "EXTRACT " + unit, [try closed(expression())])
         case "TIMESTAMPADD", "TIMESTAMPDIFF":
             let unit = try unit()
             try expect(",")

@@ -28,7 +28,7 @@ enum DateFunctions {
             return try difference(arguments[1].asTimestamp, arguments[2].asTimestamp, constant(0))
         case ("DATE_FORMAT", 2): return try format(arguments[0], pieces(constant(1)))
         case ("FROM_UNIXTIME", 2): return try format(Functions.call(name, [arguments[0]]), pieces(constant(1)))
-        case ("STR_TO_DATE", 2): return try parse(arguments[0].asText, pieces(constant(1)))
+        case ("STR_TO_DATE", 2): return try DateParser(pieces(constant(1))).parse(arguments[0].asText)
         case ("WEEK", 1...2), ("YEARWEEK", 1...2):
             let mode = arguments.count == 2 ? try Functions.constant(arguments[1], of: name, in: 0...7) : 0
             let week = week(arguments[0].asDate, mode: name == "WEEK" ? mode : mode | 2)
@@ -66,7 +66,7 @@ enum DateFunctions {
         } else {
             throw .unsupported("the unit \(unit)")
         }
-        guard value.type != .time else { throw .unsupported("adding an interval to a TIME") }
+        guard !value.type.isTime else { throw .unsupported("adding an interval to a TIME") }
         let sum = Term("(\(value.asTimestamp) \(sign) \(interval))", .datetime)
         return value.asMoment.type == .date && (months[unit] != nil || unit == "DAY" || unit == "WEEK")
             ? Term(sum.asDate, .date) : sum
@@ -94,9 +94,9 @@ enum DateFunctions {
         return ("year(\(date) + \(shift))", "divide(\(day) + 6, 7)")
     }
 
-    private typealias Piece = (letter: Unicode.Scalar?, pattern: String)
+    typealias Piece = (letter: Unicode.Scalar?, pattern: String)
 
-    private static func pieces(_ format: String) throws(LeibrixError) -> [Piece] {
+    static func pieces(_ format: String) throws(LeibrixError) -> [Piece] {
         guard format.utf8.count <= 256 else { throw .unsupported("a date format of over 256 bytes") }
         var (rest, pieces) = (format.unicodeScalars[...], [Piece]())
         while let next = rest.popFirst() {
@@ -137,15 +137,5 @@ enum DateFunctions {
             """
         default: nil
         }
-    }
-
-    private static func parse(_ text: String, _ pieces: [Piece]) throws(LeibrixError) -> Term {
-        let letters = pieces.compactMap(\.letter)
-        guard !letters.contains("D"), !letters.contains("u") else { throw .unsupported("STR_TO_DATE with %D or %u") }
-        let pattern = pieces.map { $0.letter == "X" ? "%Y" : $0.letter == "V" ? "%U" : $0.pattern }.joined()
-        let parsed = Term("try_strptime(\(text), \(sqlString(pattern)))", .datetime)
-        let timeCount = letters.count { timeLetters[$0] != nil }
-        return timeCount == 0
-            ? Term(parsed.asDate, .date) : timeCount == letters.count ? Term(parsed.asTime, .time) : parsed
     }
 }

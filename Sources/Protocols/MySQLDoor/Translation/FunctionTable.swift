@@ -1,7 +1,7 @@
 // The functions that one template of the engine's SQL expresses.
 //
 // A key is the name and the number of arguments. In a template, `#` and a letter and a digit stand for that argument
-// as: t text, i integer, f double, b condition, m date or datetime, d date, s timestamp, c time of day, v it is.
+// as: t text, i integer, f double, b condition, m date or datetime, d date, s timestamp, v it is.
 
 enum FunctionTable {
     static let synonyms = [
@@ -20,16 +20,12 @@ enum FunctionTable {
         "IS NOT TRUE/1": "(#b1 IS NOT TRUE)",
         "IS FALSE/1": "(#b1 IS FALSE)",
         "IS NOT FALSE/1": "(#b1 IS NOT FALSE)",
-        "LIKE/2": "(#t1 LIKE #t2)",
         "LIKE/3": "(#t1 LIKE #t2 ESCAPE #t3)",
         "REGEXP/2": "regexp_matches(#t1, #t2)",
     ]
 
     private static let texts = [
         "UPPER/1": "upper(#t1)",
-        // A text, since the engine's TIME holds neither a sign nor more than a day.
-        "TIMEDIFF/2":
-            "CAST(to_microseconds(coalesce(epoch_us(#s1) - epoch_us(#s2), epoch_us(#c1) - epoch_us(#c2))) AS VARCHAR)",
         "LOWER/1": "lower(#t1)",
         "REVERSE/1": "reverse(#t1)",
         "MD5/1": "md5(#t1)",
@@ -84,11 +80,6 @@ enum FunctionTable {
         "DAYOFYEAR/1": "dayofyear(#m1)",
         "DAYOFWEEK/1": "(dayofweek(#m1) + 1)",
         "WEEKDAY/1": "(isodow(#m1) - 1)",
-        "HOUR/1": "hour(#c1)",
-        "MINUTE/1": "minute(#c1)",
-        "SECOND/1": "second(#c1)",
-        "MICROSECOND/1": "(microsecond(#c1) % 1000000)",
-        "TIME_TO_SEC/1": "CAST(floor(epoch(#c1)) AS BIGINT)",
         "DATEDIFF/2": "(#d1 - #d2)",
         "TO_DAYS/1": "(#d1 - DATE '1970-01-01' + 719528)",
         "UNIX_TIMESTAMP/0": "CAST(floor(epoch(now())) AS BIGINT)",
@@ -126,7 +117,6 @@ enum FunctionTable {
     ]
 
     private static let times = [
-        "TIME/1": "#c1",
         "CURTIME/0": "CAST(date_trunc('second', CAST(now() AS TIMESTAMP)) AS TIME)",
     ]
 
@@ -157,7 +147,6 @@ enum FunctionTable {
         case "m": value.asMoment.sql
         case "d": value.asDate
         case "s": value.asTimestamp
-        case "c": value.asTime
         default: value.sql
         }
     }

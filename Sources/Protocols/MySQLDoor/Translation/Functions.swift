@@ -8,6 +8,7 @@ enum Functions {
         {
             return term
         }
+        if let term = Durations.call(name, arguments) { return term }
         if let term = try Arithmetic.call(name, arguments) { return term }
         if let term = try DateFunctions.call(name, arguments) { return term }
         if let term = try text(name, arguments) { return term }
@@ -42,11 +43,33 @@ enum Functions {
             case ("=", 2), ("<>", 2), ("<", 2), ("<=", 2), (">", 2), (">=", 2): values.joined(separator: " \(name) ")
             case ("<=>", 2): values.joined(separator: " IS NOT DISTINCT FROM ")
             case ("BETWEEN", 3): "\(values[0]) BETWEEN \(values[1]) AND \(values[2])"
-            case ("IN", 2...): "\(values[0]) IN (\(values.dropFirst().joined(separator: ", ")))"
-            case ("LIKE", 2) where arguments[0].ignoresCase: values.joined(separator: " LIKE ")
+            case ("IN", 2...): membership(arguments[0], arguments.dropFirst())
+            case ("LIKE", 2): like(arguments[0].ignoresCase ? values : arguments.map(\.asText), arguments[1].literal)
             default: nil
             }
         return sql.map { Term("(\($0))", .boolean) }
+    }
+
+    /// Each item is compared by its own type: `x IN ('a', 1)` is `x IN ('a') OR number(x) IN (1)`.
+    private static func membership(_ value: Term, _ items: ArraySlice<Term>) -> String {
+        let groups: [[Term]] =
+            value.type.isNumber || value.type.isMoment
+            ? [Array(items)]
+            : [
+                items.filter(\.type.isNumber), items.filter(\.type.isMoment),
+                items.filter { !$0.type.isNumber && !$0.type.isMoment },
+            ]
+        return groups.filter { !$0.isEmpty }.map { group in
+            let values: [String] = Term.comparable([value] + group)
+            return "\(values[0]) IN (\(values.dropFirst().joined(separator: ", ")))"
+        }.joined(separator: " OR ")
+    }
+
+    /// A backslash escapes, and at the pattern's end stands for itself. The engine is faster without an escape.
+    private static func like(_ operands: [String], _ pattern: String?) -> String {
+        if pattern?.utf8.contains(UInt8(ascii: "\\")) == false { return operands.joined(separator: " LIKE ") }
+        let complete: String = #"regexp_replace(\#(operands[1]), '(^|[^\\])(\\\\)*\\$', '\0\\')"#
+        return #"\#(operands[0]) LIKE \#(complete) ESCAPE '\'"#
     }
 
     private static func conditional(_ name: String, _ arguments: [Term]) -> Term? {
@@ -75,6 +98,8 @@ enum Functions {
 
     private static func text(_ name: String, _ arguments: [Term]) throws(LeibrixError) -> Term? {
         switch (name, arguments.count) {
+        case ("CONCAT", 1...) where arguments.allSatisfy({ $0.type == .text && $0.literal != nil }):
+            return Term(string: arguments.compactMap(\.literal).joined())
         case ("CONCAT", 1...): return Term("(\(arguments.map(\.asText).joined(separator: " || ")))", .text)
         case ("CONCAT_WS", 2...): return Term("concat_ws(\(arguments.map(\.asText).joined(separator: ", ")))", .text)
         case ("FORMAT", 2):
@@ -95,7 +120,7 @@ enum Functions {
         case "UNSIGNED": return Term("CAST(CAST(\(value.asInteger) AS UBIGINT) AS BIGINT)", .integer)
         case "DOUBLE", "REAL", "FLOAT": return Term(value.asDouble, .double)
         case "DATE": return Term(value.asDate, .date)
-        case "TIME": return Term(value.asTime, .time)
+        case "TIME": return Durations.time(value)
         case "DATETIME":
             let dropped = 6 - min(6, sizes.first ?? 0)
             return Term(

@@ -3,6 +3,8 @@ internal import Base
 
 enum ValueType: Equatable {
     case null, boolean, integer, double, text, date, datetime, time
+    /// A TIME that may be negative or exceed a day, which the engine's cannot. It is held as an interval.
+    case duration
     case decimal(scale: Int)
     /// Left to the engine's rules.
     case other
@@ -18,6 +20,7 @@ enum ValueType: Equatable {
 
     var isNumber: Bool { scale != nil || self == .double }
     var isMoment: Bool { self == .date || self == .datetime }
+    var isTime: Bool { self == .time || self == .duration }
 
     /// The type of a CASE, COALESCE or UNION with these branches.
     static func common(_ all: [ValueType]) -> ValueType {
@@ -46,6 +49,7 @@ struct Term {
     var literal: String?
     /// Of the keyword columns of information_schema, which drivers compare in any case.
     var ignoresCase = false
+    var isColumn: Bool = false
 
     init(_ sql: String, _ type: ValueType, isUnrounded: Bool = false) {
         (self.sql, self.type) = (sql, type)
@@ -87,6 +91,7 @@ struct Term {
         case .boolean, .null: return Term("CAST(\(sql) AS INTEGER)", .integer)
         case .date: return Term("CAST(strftime(\(sql), '%Y%m%d') AS BIGINT)", .integer)
         case .datetime: return Term("CAST(strftime(\(sql), '%Y%m%d%H%M%S') AS BIGINT)", .integer)
+        case .time, .duration: return Durations.number(self)
         case .text: return Term(numericPrefix(#"([0-9]+\.?[0-9]*|\.[0-9]+)([eE][-+]?[0-9]+)?"#, as: "DOUBLE"), .double)
         default: return self
         }
@@ -117,11 +122,18 @@ struct Term {
     /// A date or a datetime; NULL for what is neither.
     var asMoment: Term {
         if type.isMoment { return self }
+        if type.isTime { return Term("(CAST(current_date AS TIMESTAMP) + \(Durations.interval(self).sql))", .datetime) }
         if type == .integer || literal.flatMap({ Int($0) }) != nil {
             return Term("try_strptime(rpad(\(asText), 14, '0'), '%Y%m%d%H%M%S')", .datetime)
         }
         let isDate = literal.map { $0.utf8.count <= 10 } ?? false
-        return Term("TRY_CAST(\(sql) AS \(isDate ? "DATE" : "TIMESTAMP"))", isDate ? .date : .datetime)
+        return Term("TRY_CAST(\(withCentury) AS \(isDate ? "DATE" : "TIMESTAMP"))", isDate ? .date : .datetime)
+    }
+
+    /// A year of two digits is one from 1970 to 2069.
+    private var withCentury: String {
+        guard type == .text, literal.map({ $0.prefix(while: \.isNumber).count == 2 }) ?? true else { return sql }
+        return #"regexp_replace(regexp_replace(\#(sql), '^[0-6][0-9][-/]', '20\0'), '^[7-9][0-9][-/]', '19\0')"#
     }
 
     var asDate: String { type == .date ? sql : "CAST(\(asMoment.sql) AS DATE)" }
@@ -141,6 +153,11 @@ struct Term {
     static func comparable(_ terms: [Term]) -> [String] {
         let types = terms.map(\.type)
         if types.contains(where: \.isMoment) { return terms.map { $0.type == .other ? $0.sql : $0.asMoment.sql } }
+        if types.contains(.duration), !types.contains(where: \.isNumber) {
+            // MySQL reads a text as a time beside a column, and beside a function's result it compares texts.
+            let areTexts: Bool = types.contains(.text) && !terms.contains { $0.isColumn && $0.type.isTime }
+            return terms.map { $0.type == .other ? $0.sql : areTexts ? $0.asText : Durations.interval($0).sql }
+        }
         if terms.contains(where: \.ignoresCase) { return terms.map { "lower(\($0.asText))" } }
         guard types.contains(where: \.isNumber) else { return terms.map(\.sql) }
         return terms.map { term in

@@ -18,7 +18,7 @@ extension Translator {
         try expressions.map { item throws(LeibrixError) in try term(item) }
     }
 
-    /// With `prefersAggregates`, the alias of an aggregate hides a column of the same name, as in HAVING.
+    /// With `prefersAggregates`, the alias of an aggregate hides a column of the same name, as in ORDER BY.
     mutating func term(_ expression: Expression, prefersAggregates: Bool = true) throws(LeibrixError) -> Term {
         depth += 1
         defer { depth -= 1 }
@@ -52,13 +52,17 @@ extension Translator {
     private mutating func column(_ path: [String], _ prefersAggregates: Bool) throws(LeibrixError) -> Term {
         let (name, alias) = (path[path.count - 1].lowercased(), path.dropLast().last?.lowercased())
         let output = alias == nil ? scope.outputs[name] : nil
-        if let output, output.isAggregate, prefersAggregates, !scope.isInAggregate { return output.term }
+        if let output, !scope.isInAggregate {
+            // In HAVING every alias hides a column, unless the query is grouped by that column.
+            let hides: Bool = scope.groupedNames.map { !$0.contains(name) } ?? (output.isAggregate && prefersAggregates)
+            if hides { return output.term }
+        }
         var term = Term(path.suffix(2).map(sqlIdentifier).joined(separator: "."), .other)
         for visible in [scope] + outerScopes.reversed() {
             try charge(visible.relations.reduce(1) { $0 + 1 + $1.columns.count })
             for relation in visible.relations where alias == nil || relation.alias == alias {
                 guard let column = relation.columns.first(where: { $0.name == name }) else { continue }
-                term.type = column.type
+                (term.type, term.isColumn) = (column.type, true)
                 term.ignoresCase = relation.isCatalog && InformationSchema.keywordColumns.contains(name)
                 return term
             }

@@ -23,6 +23,8 @@ struct Translator {
         var outputs: [String: (term: Term, name: String, isAggregate: Bool)] = [:]
         var aggregateCount = 0
         var isInAggregate = false
+        /// Set within HAVING: the names that GROUP BY lists by themselves.
+        var groupedNames: Set<String>?
     }
 
     let state: SessionState
@@ -119,7 +121,10 @@ struct Translator {
             // A constant behind an alias is no position.
             return value.literal == nil ? value.sql : "coalesce(\(value.sql))"
         }
+        scope.groupedNames = Set(
+            select.groups.compactMap { if case .column(let path) = $0 { path.last?.lowercased() } else { nil } })
         var having = try terms(select.having.map { [$0] } ?? []).map(\.asCondition)
+        scope.groupedNames = nil
         if groups.isEmpty, scope.aggregateCount == 0 { (filters, having) = (filters + having, []) }
         // MySQL has no grand total of no rows.
         if select.hasRollup { having.append("count(*) > 0") }
