@@ -85,7 +85,7 @@ class Deployment(contextlib.ExitStack):
         with open(ready) as file:
             addresses = json.load(file)
         self.ports = {
-            door: int(addresses[door].split(":")[-1]) for door in addresses.keys() & {"pg", "flight", "mysql"}
+            door: int(addresses[door].split(":")[-1]) for door in addresses.keys() & {"pg", "flight", "mysql", "http"}
         }
 
     def log(self):

@@ -29,15 +29,11 @@ extension Socket {
 
 public final class KeptConnection: Sendable {
     private let descriptor: Atomic<Int32>
-    private let lost = Atomic<Bool>(false)
 
     /// Takes a descriptor of the connection.
     public init(taking descriptor: Int32) { self.descriptor = Atomic(descriptor) }
 
     deinit { close() }
-
-    /// Whether the process that served it has ended before it did. Told before the connection closes.
-    public var isLost: Bool { lost.load(ordering: .sequentiallyConsistent) }
 
     /// Its process is done with it.
     public func close() {
@@ -48,7 +44,6 @@ public final class KeptConnection: Sendable {
     /// Its process has ended: the client hears `farewell`, where it can be told, and sees the connection close. False, with nothing done, while the
     /// client has not taken all that was sent to it; the last call does not wait for that.
     public func lose(_ farewell: [UInt8], isLast: Bool) -> Bool {
-        lost.store(true, ordering: .sequentiallyConsistent)
         let open = descriptor.load(ordering: .sequentiallyConsistent)
         guard open >= 0 else { return true }
         var unsent: Int32 = 0

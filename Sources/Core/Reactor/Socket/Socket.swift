@@ -45,6 +45,14 @@ public final class Socket: EventHandler, @unchecked Sendable {
     /// Another process keeps the connection, too, and is to see when part of a message is out (`KeptConnection`).
     public var isKept = false
     var isWithinMessage = false
+    /// While this is set, closing the socket or the end of the process gives the peer an error, and no orderly end.
+    public var resetsOnClose: Bool = false {
+        didSet {
+            guard isOpen, resetsOnClose != oldValue else { return }
+            var option: Glibc.linger = Glibc.linger(l_onoff: resetsOnClose ? 1 : 0, l_linger: 0)
+            unsafe setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &option, socklen_t(MemoryLayout.size(ofValue: option)))
+        }
+    }
     /// See Socket+Eviction.
     let idleSinceNanos = Atomic<UInt64>(0)
 
@@ -187,9 +195,11 @@ public final class Socket: EventHandler, @unchecked Sendable {
     /// Closes. Waiting tasks wake; later reads see the end and later writes fail.
     public func close() {
         guard isOpen else { return }
-        tls?.shutdown()
+        if !resetsOnClose {
+            tls?.shutdown()
+            linger()
+        }
         tls = nil
-        linger()
         loop.unregister(descriptor)
         _ = Glibc.close(descriptor)
         descriptor = -1

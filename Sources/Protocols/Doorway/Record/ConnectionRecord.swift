@@ -26,6 +26,8 @@ public struct ConnectionRecord: Sendable {
     public var isEncrypted: Bool
     /// What the client had sent already.
     public var bytes: [UInt8]
+    /// Of an HTTP request: what the other process sends after the answer, unless that broke off.
+    public var endMarker: [UInt8] = []
 
     public init(_ opening: SessionOpening, peer: Peer, isEncrypted: Bool, bytes: [UInt8] = []) {
         self.opening = opening
@@ -44,6 +46,7 @@ public struct ConnectionRecord: Sendable {
         ]
         if let key = opening.key { members.append(.init("key", [.integer(Int64(key.processID)), .integer(Int64(key.secret))])) }
         if let token = opening.token { members.append(.init("token", token.json)) }
+        if !endMarker.isEmpty { members.append(.init("end", .string(Base64.encode(endMarker)))) }
         return .object(members)
     }
 
@@ -67,6 +70,7 @@ public struct ConnectionRecord: Sendable {
         opening.token = json["token"].flatMap { TokenIdentity(json: $0) }
         isEncrypted = json["encrypted"]?.bool ?? false
         self.bytes = bytes
+        endMarker = Base64.decode(json["end"]?.string ?? "") ?? []
     }
 }
 

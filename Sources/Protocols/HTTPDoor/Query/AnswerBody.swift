@@ -1,6 +1,7 @@
 // The body of an answer on its way out. While it is small it stays here, and goes out with its length; beyond a piece it
 // goes out in chunks (RFC 9112, section 7.1), each sent before the next is made: a client that does not read stops the query.
 // A failure after the first piece leaves the chunks without an end, which no client takes for a whole answer.
+// HTTP/1.0 has no chunks, and its answers end with the connection: after a failure that is reset.
 internal import Base
 internal import Reactor
 
@@ -65,6 +66,7 @@ final class AnswerBody {
 
     private func begin() throws(LeibrixError) {
         hasBegun = true
+        socket.resetsOnClose = !isChunked
         var head = HTTPHead(status, contentType: contentType, close: close || !isChunked)
         for (name, value) in fields { head.add(name, value) }
         if isChunked { head.add("Transfer-Encoding", "chunked") }
@@ -89,6 +91,17 @@ final class AnswerBody {
             wire.append(bytes: piece)
         }
         try await socket.flush(wire)
+        if isLast { socket.resetsOnClose = false }
+    }
+
+    /// For an answer that another process writes. `pass` tells whether it was whole, and throws only before its first
+    /// byte. False when the connection is to end.
+    func relay(_ pass: () async throws(LeibrixError) -> Bool) async throws(LeibrixError) -> Bool {
+        var isWhole: Bool = true
+        socket.resetsOnClose = !isChunked
+        defer { if isWhole { socket.resetsOnClose = false } }
+        isWhole = try await pass()
+        return isWhole && isChunked && !close
     }
 
     private func compressed(_ piece: [UInt8], isLast: Bool) throws(LeibrixError) -> [UInt8] {

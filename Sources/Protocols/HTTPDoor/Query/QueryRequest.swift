@@ -52,28 +52,28 @@ extension QueryRequest {
     }
 
     /// The parameters as values of the statement's types.
-    func values(_ types: [DataType]) throws(LeibrixError) -> [Value] {
+    func values(_ types: [DataType], _ coding: ValueCoding) throws(LeibrixError) -> [Value] {
         guard parameters.count == types.count else {
             throw LeibrixError(
                 .protocolViolation, "the statement has \(types.count) parameters but \(parameters.count) were given",
                 hint: "Give one value in params for each of $1, $2 ….")
         }
         var values: [Value] = []
-        for (parameter, type) in zip(parameters, types) { values.append(try Self.value(parameter, type)) }
+        for (parameter, type) in zip(parameters, types) { values.append(try Self.value(parameter, type, coding)) }
         return values
     }
 
-    static func value(_ json: JSON, _ type: DataType) throws(LeibrixError) -> Value {
+    static func value(_ json: JSON, _ type: DataType, _ coding: ValueCoding) throws(LeibrixError) -> Value {
         switch (json, type.base) {
         case (.null, _): return .null
         case (.array(let items), .list(let element)):
             var values: [Value] = []
-            for item in items { values.append(try value(item, element)) }
+            for item in items { values.append(try value(item, element, coding)) }
             return .list(values)
-        case (.string(let text), _): return try ValueCoding().value(text, type)
-        case (.bool(let flag), _): return try ValueCoding().value(flag ? "true" : "false", type)
-        case (.integer(let number), _): return try ValueCoding().value(String(number), type)
-        default: return try ValueCoding().value(json.text(), type)
+        case (.string(let text), _): return try coding.value(text, type)
+        case (.bool(let flag), _): return try coding.value(flag ? "true" : "false", type)
+        case (.integer(let number), _): return try coding.value(String(number), type)
+        default: return try coding.value(json.text(), type)
         }
     }
 }

@@ -7,6 +7,7 @@ internal import Platform
 internal import Publishing
 internal import Reactor
 internal import Tracing
+internal import ValueFormats
 internal import Visitors
 internal import Workspace
 
@@ -156,12 +157,15 @@ final class QueryRunner<Service: HTTPService> {
     {
         if let forwarder = service.forwarder {
             let sql = try statement(of: request)?.sql ?? WorkspaceRoute.pageQuery(of: request)
-            let isWhole = try await forwarder.forward(request.relayed, sql: sql, opening, from: socket)
-            return isWhole && request.keepsAlive && request.minorVersion == 1
+            return try await body.relay { () async throws(LeibrixError) in
+                try await forwarder.forward(request.relayed, sql: sql, opening, from: socket)
+            }
         }
         let sessions = try sessions()
         if let taker = try await sessions.taker(for: opening) {
-            return try await RequestRelay(taker, socket).run(request, opening)
+            return try await body.relay { () async throws(LeibrixError) in
+                try await RequestRelay(taker, socket).run(request, opening)
+            }
         }
         if EmbeddedPage.isAsked(for: request, opening) {
             try await visit(try await EmbeddedPage(request, opening, try workspace()), request, sessions, body)
@@ -313,17 +317,19 @@ final class QueryRunner<Service: HTTPService> {
                 .notSupported, "\(command) has no effect here: each request is a session and a transaction of its own",
                 hint: "Settings go with the request: {\"sql\": …, \"settings\": {\"statement_timeout\": \"5s\"}}. A DO block runs several changes as one.")
         }
-        var statement = try await session.prepare(texts[0], parameterTypes: [])
+        var (statement, types) = try await ParameterTypes.prepare(texts[0], for: query.parameters, in: session)
         if hidesEnums, let sql = EnumResults.asText(query.sql, columns: statement.rowColumns) {
-            statement = try await session.prepare(StatementText(sql: sql), parameterTypes: [])
+            statement = try await session.prepare(StatementText(sql: sql), parameterTypes: types)
         }
-        let parameters = try query.values(statement.parameterTypes)
+        let parameters = try query.values(
+            statement.parameterTypes, ValueCoding(settings: session.takeParameterStatus()))
         switch statement.outcome {
         case .rows, .empty, .command: break
         case .copyOut, .copyIn: throw LeibrixError(.notSupported, "COPY needs the PostgreSQL protocol", hint: "Use psql or a driver.")
         }
         var writer = try ResultWriter(query, statement.rowColumns, body)
-        let (executed, execution) = try await session.executeFollowingColumns(statement, parameters: parameters)
+        let (executed, execution) = try await session.executeFollowingColumns(
+            statement, declaredTypes: types, parameters: parameters)
         do throws(LeibrixError) {
             try beforeRows()
             if executed !== statement { writer = try ResultWriter(query, executed.rowColumns, body) }

@@ -5,6 +5,7 @@ internal import Connectors
 internal import Doorway
 internal import DuckDBKit
 internal import PostgresInput
+internal import ValueFormats
 
 struct RowsRequest {
     private let name: String
@@ -72,12 +73,14 @@ struct RowsRequest {
     ) {
         let statement = try await session.prepare(StatementText(sql: "COPY \(sqlIdentifier(name)) FROM STDIN"), parameterTypes: [])
         guard case .copyIn(_, let columns) = statement.outcome else { throw LeibrixError(.notSupported, "\"\(name)\" takes no rows") }
+        let coding: ValueCoding = ValueCoding(settings: session.takeParameterStatus())
         let (batches, omitted, names) = try rows(
-            columns.map { DataType.Field($0.name, BatchBuilder.holds($0.type) ? $0.type : .varchar) })
+            columns.map { DataType.Field($0.name, BatchBuilder.holds($0.type) ? $0.type : .varchar) }, zone: coding.zone
+        )
         let execution = try await session.execute(statement, parameters: []).finished()
         do throws(LeibrixError) {
             execution.useDefaults(for: omitted)
-            for batch in batches { try await execution.copy(try Self.values(batch, columns)) }
+            for batch in batches { try await execution.copy(try Self.values(batch, columns, coding)) }
             try await execution.endCopy()
         } catch {
             await execution.close().finished()
@@ -89,23 +92,26 @@ struct RowsRequest {
     }
 
     /// Tables have more types than sources. Those were read as texts, and are now what they would be as parameters.
-    private static func values(_ batch: Batch, _ columns: [ResultColumn]) throws(LeibrixError) -> [[Value]] {
+    private static func values(_ batch: Batch, _ columns: [ResultColumn], _ coding: ValueCoding) throws(LeibrixError)
+        -> [[Value]]
+    {
         var rows = (0..<batch.rowCount).map { batch.row($0) }
         for (place, column) in columns.enumerated() where !BatchBuilder.holds(column.type) {
             for row in rows.indices {
                 guard case .string(let text) = rows[row][place] else { continue }
                 let array = text.hasPrefix("[") ? try? JSON.parse(utf8: Array(text.utf8), keepsDigits: true) : nil
-                rows[row][place] = try QueryRequest.value(array ?? .string(text), column.type)
+                rows[row][place] = try QueryRequest.value(array ?? .string(text), column.type, coding)
             }
         }
         return rows
     }
 
-    private func rows(_ columns: [DataType.Field]) throws(LeibrixError) -> (
+    private func rows(_ columns: [DataType.Field], zone: TimeZone) throws(LeibrixError) -> (
         batches: [Batch], omitted: OmittedValues, names: [JSON.Member]
     ) {
         let decoder = try RecordDecoder(format, columns, ignoresUnknown: ignoresUnknown)
         let builder = try BatchBuilder(columns.map(\.type))
+        builder.zone = zone
         var batches: [Batch] = []
         var bad: [String] = []
         var next = 0

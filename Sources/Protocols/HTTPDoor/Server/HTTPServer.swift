@@ -59,7 +59,11 @@ public final class HTTPServer<Service: HTTPService>: Sendable {
 
     private func begin(_ socket: Socket, _ record: ConnectionRecord?, _ ended: @escaping @Sendable () -> Void) {
         Task(executorPreference: socket.loop) {
-            if await self.negotiateTLS(socket) { _ = await self.serve(socket, record) }
+            if await self.negotiateTLS(socket), await self.serve(socket, record), let record {
+                let end: ByteBuffer = ByteBuffer()
+                end.append(bytes: record.endMarker)
+                try? await socket.flush(end)
+            }
             socket.close()
             self.sockets.withLock { _ = $0.removeValue(forKey: ObjectIdentifier(socket)) }
             ended()

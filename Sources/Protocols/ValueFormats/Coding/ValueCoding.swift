@@ -1,12 +1,21 @@
 public import Base
 public import Columnar
+package import PostgresInput
 public import Reactor
 
-/// Values as this door reads and writes them, for doors that carry text as well. Times are in UTC.
+/// Values as this door reads and writes them, for doors that carry text as well.
 public struct ValueCoding: Sendable {
-    private let context = FormatContext()
+    private var context = FormatContext()
 
+    /// Times are in UTC.
     public init() {}
+
+    /// With the settings that a session has reported.
+    package init(settings: [(name: String, value: String)]) {
+        for (name, value) in settings { context.apply(name, value) }
+    }
+
+    package var zone: TimeZone { context.zone }
 
     /// A value of the type from PostgreSQL's text. Throws `invalidValue` or `outOfRange`.
     public func value(_ text: String, _ type: DataType) throws(LeibrixError) -> Value {

@@ -2,6 +2,7 @@
 /// order (what is not set is NULL), and it is ended, or left to be written over. Used by one thread at a time.
 public import Base
 public import Columnar
+package import PostgresInput
 
 public final class BatchBuilder {
     public let types: [DataType]
@@ -10,6 +11,8 @@ public final class BatchBuilder {
     /// Rows that were ended since the last `take`.
     public private(set) var count = 0
     let columns: [ColumnBuilder]
+    /// Of a TIMESTAMPTZ whose text has no offset; nil is UTC.
+    package var zone: TimeZone?
 
     private static let typeNames = "BOOLEAN, integers, REAL, DOUBLE, DECIMAL, VARCHAR, JSON, UUID, BYTEA, DATE, TIME, TIMESTAMP and TIMESTAMPTZ"
 

@@ -1,4 +1,5 @@
 internal import Base
+internal import PostgresInput
 
 /// Dates and times: `2026-01-31`, `12:30[:15[.25]]`, both with a space or `T` between, `Z` or `+02[:30]` after. Whatever a sink writes is read:
 /// also `infinity`, `24:00:00` and years before 1, with a sign or with `BC` at the end.
@@ -88,18 +89,22 @@ struct TimeReader {
         return micros
     }
 
-    /// Microseconds since 1970-01-01 00:00:00 UTC.
-    mutating func timestamp() throws(Misfit) -> Int64 {
+    /// Microseconds since 1970-01-01 00:00:00 UTC. A text without an offset is in `localZone`, or else in UTC.
+    mutating func timestamp(in localZone: TimeZone? = nil) throws(Misfit) -> Int64 {
         guard let days = days() else { return try infinite(Int64.self) }
         var micros = Int128(days) * Int128(Self.day)
+        var hasOffset: Bool = false
         if at < end {
             guard take(32) || take(84) || take(116), let clock = clock(), clock <= Self.day else { throw .type }
             _ = take(32)
+            hasOffset = at < end
             guard let zone = zone(), at == end else { throw .type }
             micros += Int128(clock - zone)
         }
         guard micros.magnitude < Int64.max else { throw .range }
-        return Int64(micros)
+        guard let localZone, !hasOffset else { return Int64(micros) }
+        guard micros.magnitude < Int64.max - Self.day else { throw .range }
+        return localZone.instant(localMicros: Int64(micros))
     }
 
     /// What a text that is no date may still be.

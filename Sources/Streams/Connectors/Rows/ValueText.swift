@@ -131,7 +131,7 @@ extension BatchBuilder {
             column.store(try reader.time(), count)
         case .timestamp, .timestampTZ:
             var reader = TimeReader(bytes, range)
-            column.store(try reader.timestamp(), count)
+            column.store(try reader.timestamp(in: zone != nil && column.type == .timestampTZ ? zone : nil), count)
         case .uuid, .blob, .interval:
             guard let value = try? ValueInput(zone: .utc).value(String(decoding: bytes[range], as: UTF8.self), column.type) else { throw .type }
             try set(index, value)
