@@ -3,10 +3,18 @@ enum FlightLimits {
     static let requestBytesMax = 4 << 20
     /// One record batch of DoPut, and one row of it as text.
     static let uploadBytesMax = 64 << 20
-    /// What a session keeps between calls: statement texts, bound values, and rows of RETURNING.
+    /// What a session keeps between calls: statement texts, bound values and settings.
     static let sessionBytesMax = 64 << 20
     static let statementsMax = 1_000
-    static let settingsMax = 256
+    /// Results of statements with effects that a session keeps for their DoGet, and their bytes in memory.
+    static let storedResultsMax: Int = 64
+    static let storedMemoryBytesMax: Int = 64 << 20
+    /// What does not fit there goes to temporary files, up to this much for each user.
+    static let storedFileBytesMax: Int = 4 << 30
+    /// For how long after its GetFlightInfo a query that has not begun to answer holds up later changes.
+    static let orderWaitNanos: UInt64 = 500_000_000
+    /// The time between two looks at what a call waits for.
+    static let pollNanos: UInt64 = 2_000_000
     /// SQL sessions of one client: its running calls and open transactions.
     static let linksMax = 64
     /// Of those, how many stay open unused.

@@ -8,6 +8,7 @@ internal import ValueFormats
 
 package final class RelayedSession: TextSession {
     private static let readBytes = 256 << 10
+    private static let writingTags: [String] = ["INSERT", "UPDATE", "DELETE", "MERGE", "TRUNCATE", "LOCK"]
 
     private let socket: Socket
     let output = ByteBuffer()
@@ -20,6 +21,12 @@ package final class RelayedSession: TextSession {
     /// Whether the answer to a request has yet to end.
     package private(set) var isRunning = true
     package private(set) var isOpen = true
+    /// nil unless the opening asks for reports, and at a worker of a release that has none.
+    package private(set) var report: SessionReport?
+    /// Of the statement that the last request parsed; nil without reports.
+    package private(set) var mayHaveEffects: Bool?
+    /// Whether the open transaction has changed something or run a statement that is meant to, even if it has failed.
+    package private(set) var hasWritten: Bool = false
     private var terminated: (@Sendable () -> Void)?
 
     /// Call on `client`'s loop. Throws what the server says against the session.
@@ -82,7 +89,7 @@ package final class RelayedSession: TextSession {
     }
 
     func submit() async throws(LeibrixError) {
-        (isRunning, tags) = (true, [])
+        (isRunning, tags, mayHaveEffects) = (true, [], nil)
         try await flush()
     }
 
@@ -105,6 +112,7 @@ package final class RelayedSession: TextSession {
             case wanted, other ?? wanted: return type
             case "E": failure = failure ?? Self.error(rows.bytes(at: 5, count: length - 5))
             case "C": tags.append(String(decoding: rows.bytes(at: 5, count: length - 6), as: UTF8.self))
+            case "S": try takeStatus(rows.bytes(at: 5, count: length - 5))
             case "G":
                 // The server waits for rows that nobody will send.
                 close()
@@ -112,6 +120,8 @@ package final class RelayedSession: TextSession {
             case "Z":
                 status = rows[5] == UInt8(ascii: "I") ? .idle : rows[5] == UInt8(ascii: "T") ? .active : .failed
                 isRunning = false
+                let hasTag: Bool = tags.contains { Self.writingTags.contains(where: $0.hasPrefix) }
+                hasWritten = status != .idle && (hasWritten || hasTag || report?.hasWritten == true)
             default: break
             }
             rows.consume(length)
@@ -120,6 +130,32 @@ package final class RelayedSession: TextSession {
         output.release(keeping: 4_096)
         if let failure { throw failure }
         return nil
+    }
+
+    private func takeStatus(_ body: [UInt8]) throws(LeibrixError) {
+        var reader: ByteReader = ByteReader(body)
+        switch reader.cString() {
+        case SessionReport.effectsName: mayHaveEffects = reader.cString() == "on"
+        case SessionReport.name:
+            report = report ?? SessionReport()
+            try report?.apply(message: reader.cString())
+        default: break
+        }
+    }
+
+    /// Changes settings, for the session or until the end of the open transaction.
+    package func apply(_ changes: SettingValues, isLocal: Bool) async throws(LeibrixError) {
+        guard !changes.isEmpty else { return }
+        // Unlike SET, set_config takes a list in the form in which it is reported.
+        let statements: [String] = changes.values.sorted { $0.key < $1.key }.map { name, value in
+            guard let value else {
+                let path: String = name.parts(between: ".").map(sqlIdentifier).joined(separator: ".")
+                return "SET \(isLocal ? "LOCAL " : "")\(path) TO DEFAULT"
+            }
+            return "SELECT pg_catalog.set_config(\(sqlString(name)), \(sqlString(value)), \(isLocal))"
+        }
+        try await submit(query: statements.joined(separator: "; "))
+        try await drain()
     }
 
     func takeColumns() throws(LeibrixError) -> [ColumnDescription] {

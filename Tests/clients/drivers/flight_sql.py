@@ -234,6 +234,164 @@ def settings():
         equal(rows("SHOW TimeZone", on=own), [("Asia/Tokyo",)])
 
 
+def run(on, sql, parameters=None):
+    with on.cursor() as cursor:
+        cursor.execute(sql, parameters)
+
+
+def stored(table):
+    return [number for (number,) in server.execute(f"SELECT id FROM {table} ORDER BY 1")]
+
+
+def read(info):
+    return client.do_get(info.endpoints[0].ticket, ana).read_all()[0].to_pylist()
+
+
+@checked
+def effects():
+    """a query with an effect runs once, fetched or not"""
+    server.execute("""CREATE TABLE paid (id int); CREATE SEQUENCE numbers;
+        CREATE FUNCTION pay(n int) RETURNS int LANGUAGE plpgsql AS $$BEGIN INSERT INTO paid VALUES (n); RETURN n; END$$;
+        CREATE FUNCTION wrapped(n int) RETURNS int LANGUAGE sql AS 'SELECT pay(n)';
+        CREATE VIEW paying AS SELECT pay(6)""")
+    with server.adbc(autocommit=False) as own:
+        for number, end in (1, own.commit), (99, own.rollback), (2, own.commit):
+            run(own, "SELECT pay(?)", (number,))
+            end()
+    equal(rows("SELECT pay(?)", (3,)), [(3,)])
+    for sql in (
+        "SELECT wrapped(4)",
+        "SELECT * FROM pay(5)",
+        "TABLE paying",
+        "WITH added AS (INSERT INTO paid VALUES (7)) SELECT 1",
+        "EXPLAIN ANALYZE INSERT INTO paid VALUES (8)",
+        "PREPARE later(int) AS SELECT pay($1)",
+        "EXECUTE later(9)",
+        "SELECT pay(10) FROM parent WHERE id = 1",
+        "EXPLAIN SELECT pay(99)",
+    ):
+        describe("StatementQuery", sql)
+    with connection.cursor() as cursor:
+        cursor.adbc_execute_schema("SELECT pay(99)")
+    list(client.list_flights(options=ana))
+    equal(stored("paid"), list(range(1, 11)))
+    first, second = (describe("StatementQuery", "SELECT nextval('numbers')") for _ in range(2))
+    equal(read(second) + read(first), [2, 1])
+    refused("expired", read, first)
+
+
+@checked
+def large_effects():
+    """its rows need not fit in the session's memory, and other queries are still streamed"""
+    with connection.cursor() as cursor:
+        cursor.execute("SELECT nextval('numbers'), repeat('x', 1000000) FROM range(70)")
+        table = cursor.fetch_arrow_table()
+        equal((table[0].to_pylist(), table[1][69].as_py()), (list(range(3, 73)), "x" * 1000000))
+        for tail in "range(1000000000000) r(i) WHERE id <> ?", "range(?) r(i)":
+            cursor.execute(f"SELECT random() < 2 FROM parent, {tail}", (2000000000,))
+            equal(cursor.fetchone(), (True,))
+
+
+@checked
+def computed_settings():
+    """what set_config and functions set holds for all later calls, and a policy sees it"""
+    server.add_user("app")
+    server.execute("""CREATE TABLE bills AS SELECT i::text AS org FROM generate_series(0, 9) g(i);
+        GRANT SELECT ON bills TO app; ALTER TABLE bills ENABLE ROW LEVEL SECURITY;
+        CREATE POLICY own ON bills USING (org = current_setting('app.org', true));
+        CREATE FUNCTION enter(org text) RETURNS void LANGUAGE plpgsql
+        AS $$BEGIN PERFORM set_config('app.org', org, false); END$$""")
+    with server.adbc("app", autocommit=False) as own:
+        for org, sql, end, later in (
+            ("1", "SELECT set_config('app.org', ?, false)", own.commit, "1"),
+            ("2", "SELECT enter(?)", own.commit, "2"),
+            ("3", "SELECT enter(?)", own.rollback, "3"),
+            ("4", "SELECT set_config('app.org', ?, true)", own.commit, "0"),
+        ):
+            run(own, "SET app.org = '0'")
+            run(own, sql, (org,))
+            equal(rows("TABLE bills", on=own), [(org,)])
+            end()
+            equal(rows("TABLE bills", on=own), [(later,)])
+    with server.adbc("app") as own:
+        shown = "SELECT current_setting('search_path'), current_setting('TimeZone'), current_setting('app.gone')"
+        with own.cursor() as busy:
+            busy.execute("SELECT * FROM range(1000000000000)")
+            busy.fetchone()
+            for sql in 'SET search_path = "A, b", public', "SET TIME ZONE -7", "SET app.gone = 1", "RESET app.gone":
+                run(own, sql)
+            run(own, "SELECT enter('5')")
+            wanted = rows(shown, on=own)
+        eventually(lambda: not server.is_running("1000000000000"))
+        equal((rows("TABLE bills", on=own), rows(shown, on=own)), ([("5",)], wanted))
+        run(own, "RESET ALL")
+        equal(rows("TABLE bills", on=own), [])
+
+
+@checked
+def order():
+    """a query keeps the settings of its execution, whenever it is fetched"""
+    ask = "SELECT current_setting('app.step')"
+    for command in "SET", "SET LOCAL":
+        transaction = act("BeginTransaction")[-32:] if command == "SET LOCAL" else None
+        describe("StatementQuery", f"{command} app.step = 'first'", transaction)
+        info = describe("StatementQuery", ask, transaction)
+        describe("StatementQuery", f"{command} app.step = 'second'", transaction)
+        equal((read(info), fetch("StatementQuery", ask, transaction)), (["first"], [("second",)]))
+    act("EndTransaction", transaction, 2)
+
+
+@checked
+def end_of_autocommit():
+    """a statement that was prepared under autocommit joins later transactions"""
+    server.execute("CREATE TABLE early (id int)")
+    with server.adbc() as own, own.cursor() as cursor:
+        cursor.execute("INSERT INTO early VALUES (?)", (1,))
+        own.adbc_connection.set_autocommit(False)
+        cursor.execute("INSERT INTO early VALUES (?)", (2,))
+        own.adbc_connection.rollback()
+        own.adbc_connection.set_autocommit(True)
+        cursor.execute("INSERT INTO early VALUES (?)", (3,))
+    equal(stored("early"), [1, 3])
+
+
+@checked
+def ingest_in_transactions():
+    """an ingest joins a transaction that has written, and any under the option"""
+    option, seven = "adbc.flight.sql.session.option.ingest_in_transaction", pa.table({"id": [7]})
+    for joins, first, mode, end, wanted in (
+        ("off", "SET app.org = 1", "append", "rollback", [1, 7]),
+        ("off", "TABLE loaded", "replace", "close", [7]),
+        ("off", "TRUNCATE loaded", "append", "rollback", [1]),
+        ("off", "TRUNCATE loaded", "append", "commit", [7]),
+        ("off", "DELETE FROM loaded WHERE id = 5", "append", "rollback", [1]),
+        ("off", "LOCK TABLE loaded", "append", "rollback", [1]),
+        ("off", "SELECT pay(11)", "replace", "rollback", [1]),
+        ("on", "SELECT 1", "append", "rollback", [1]),
+        ("on", "SELECT 1", "replace", "rollback", [1]),
+        ("on", "SELECT 1", "replace", "commit", [7]),
+    ):
+        server.execute("DROP TABLE IF EXISTS loaded; CREATE TABLE loaded AS SELECT 1 AS id")
+        with server.adbc(autocommit=False) as own:
+            if joins == "on":
+                own.adbc_connection.set_options(**{option: joins})
+            run(own, first)
+            with own.cursor() as cursor:
+                cursor.adbc_ingest("loaded", seven, mode=mode)
+            getattr(own, end)()
+        equal((first, stored("loaded")), (first, wanted))
+    with server.adbc(autocommit=False) as own:
+        refused("invalid value", own.adbc_connection.set_options, **{option: "perhaps"})
+        equal(own.adbc_connection.get_option(option), "off")
+        with own.cursor() as cursor:
+            cursor.adbc_ingest("staged", seven, temporary=True)
+        equal(rows("TABLE staged", on=own), [(7,)])
+        failure(run, own, "INSERT INTO parent VALUES (1)")
+        with own.cursor() as cursor:
+            refused("aborted", cursor.adbc_ingest, "loaded", seven, mode="append")
+    equal(stored("loaded"), [7])
+
+
 @checked
 def wide_rows():
     """batches are limited by bytes"""

@@ -10,7 +10,11 @@ enum RPCListener {
         throws(LeibrixError) -> RPCServer?
     {
         try make(
-            configuration.flight, configuration, group, [], async: [FlightService(sessions, version: Version.current)])
+            configuration.flight, configuration, group, [],
+            async: [
+                FlightService(
+                    sessions, version: Version.current, temporaryFolder: Environment.variables["TMPDIR"] ?? "/tmp")
+            ])
     }
 
     static func make(

@@ -1,5 +1,6 @@
 // The commands of Flight SQL. Field numbers are those of Apache Arrow's Flight.proto and FlightSql.proto.
 internal import Base
+internal import Doorway
 internal import RPCDoor
 
 enum FlightCommand {
@@ -12,6 +13,7 @@ enum FlightCommand {
     case preparedUpdate(handle: String)
     /// Rows that a change has already returned.
     case storedResult(handle: String)
+    case query(QueryTicket)
     case ingest(IngestCommand)
     case catalog(CatalogRequest)
 
@@ -34,7 +36,8 @@ enum FlightCommand {
             self = .statement(first, transaction: fields.nonEmpty(2))
         case "CommandPreparedStatementQuery": self = .prepared(handle: first)
         case "CommandPreparedStatementUpdate": self = .preparedUpdate(handle: first)
-        case "TicketStatementQuery": self = .storedResult(handle: first)
+        case "TicketStatementQuery":
+            self = fields.bytes(2).isEmpty ? .storedResult(handle: first) : .query(try QueryTicket(fields))
         case "CommandStatementIngest": self = .ingest(try IngestCommand(fields))
         case let name:
             guard let kind = CatalogRequest.Kind(rawValue: String(name)) else {
@@ -46,6 +49,29 @@ enum FlightCommand {
 
     static func pack(_ name: String, _ fields: KeyValuePairs<Int, ProtoMessage.Value>) -> [UInt8] {
         ProtoMessage.pack(package + name, fields)
+    }
+}
+
+/// The ticket of a query that runs at DoGet. It carries the settings of its GetFlightInfo, which the reader applies
+/// with its own rights.
+struct QueryTicket {
+    let handle: String
+    /// The query's text, or the command that names its statement or transaction.
+    let command: [UInt8]
+    let settings: SettingValues
+
+    init(command: [UInt8], settings: SettingValues) {
+        (handle, self.command, self.settings) = (randomHandle(), command, settings)
+    }
+
+    init(_ fields: ProtoMessage) throws(LeibrixError) {
+        (handle, command) = (fields.text(1) ?? "", Array(fields.bytes(2)))
+        settings = SettingValues(json: try JSON.parse(utf8: Array(fields.bytes(3))))
+    }
+
+    var bytes: [UInt8] {
+        FlightCommand.pack(
+            "TicketStatementQuery", [1: .text(handle), 2: .bytes(command), 3: .text(settings.json.text())])
     }
 }
 

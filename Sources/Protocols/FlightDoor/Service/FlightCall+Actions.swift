@@ -16,6 +16,8 @@ extension FlightCall {
         "CloseSession": "Ends the session and its token.",
     ]
 
+    private static let ingestOption: String = "ingest_in_transaction"
+
     func listActions() async throws(LeibrixError) {
         for (type, text) in Self.actions {
             try await stream.send(ProtoMessage.encode([1: .text(type), 2: .text(text)]))
@@ -35,7 +37,10 @@ extension FlightCall {
         case "CancelFlightInfo": result = ProtoMessage.encode([1: try cancel(request())])
         case "CancelQuery": result = FlightCommand.pack("ActionCancelQueryResult", [1: try cancel(request())])
         case "CreatePreparedStatement": result = try await prepare(request())
-        case "ClosePreparedStatement": session.statements[try request().text(1) ?? ""] = nil
+        case "ClosePreparedStatement":
+            let handle: String = try request().text(1) ?? ""
+            session.statements[handle] = nil
+            session.pendingQueries.removeAll { $0.statement == handle }
         case "BeginTransaction": result = try await beginTransaction()
         case "EndTransaction": try await endTransaction(request())
         case "BeginSavepoint": result = try await beginSavepoint(request())
@@ -60,6 +65,7 @@ extension FlightCall {
 
     private func prepare(_ request: ProtoMessage) async throws(LeibrixError) -> [UInt8] {
         var statement = FlightStatement(Placeholders.numbered(request.text(1) ?? ""), transaction: request.nonEmpty(2))
+        statement.avoidsTransactions = statement.transaction == nil && !session.transactions.isEmpty
         let (schema, handle) = (try await describe(&statement), randomHandle())
         try session.checkRoom(for: statement.bytes)
         guard session.statements.count < FlightLimits.statementsMax else {
@@ -73,12 +79,14 @@ extension FlightCall {
 
     private func beginTransaction() async throws(LeibrixError) -> [UInt8] {
         let id = randomHandle()
+        await session.waitForPendingQueries()
+        session.begunTransactions = session.begunTransactions.filter { session.transactions.contains($0.key) }
         try await session.withLink(in: nil, for: stream) { link async throws(LeibrixError) in
             try await link.sql.query("BEGIN")
             link.transaction = id
         }
-        // Drivers keep a statement over a commit, and expect it to run in their next transaction.
-        for (handle, statement) in session.statements where statement.hasOutlivedTransaction {
+        // Drivers keep a statement over a commit or the end of autocommit, and expect it in their next transaction.
+        for (handle, statement) in session.statements where !statement.avoidsTransactions {
             session.statements[handle]?.transaction = statement.transaction ?? id
         }
         return FlightCommand.pack("ActionBeginTransactionResult", [1: .text(id)])
@@ -94,6 +102,8 @@ extension FlightCall {
 
     private func endTransaction(_ request: ProtoMessage) async throws(LeibrixError) {
         let (id, commits) = (request.text(1) ?? "", try Self.keeps(request))
+        await session.waitForPendingQueries()
+        defer { if !session.transactions.contains(id) { session.begunTransactions[id] = nil } }
         // One that is already gone has been rolled back.
         if commits || session.transactions.contains(id) {
             try await session.withLink(in: id, for: stream) { link async throws(LeibrixError) in
@@ -109,7 +119,6 @@ extension FlightCall {
         }
         for (handle, statement) in session.statements where statement.transaction == id {
             session.statements[handle]?.transaction = nil
-            session.statements[handle]?.hasOutlivedTransaction = true
         }
     }
 
@@ -122,6 +131,7 @@ extension FlightCall {
 
     private func endSavepoint(_ request: ProtoMessage) async throws(LeibrixError) {
         let id = (request.text(1) ?? "").parts(between: " ")
+        await session.waitForPendingQueries()
         try await query(
             (Self.keeps(request) ? "RELEASE " : "ROLLBACK TO ") + sqlIdentifier(id.last ?? ""), in: id.first ?? "")
     }
@@ -130,6 +140,7 @@ extension FlightCall {
         let sql = """
             SELECT name, setting FROM pg_settings
             UNION ALL SELECT 'catalog', current_database() UNION ALL SELECT 'schema', current_schema()
+            UNION ALL SELECT '\(Self.ingestOption)', '\(session.ingestInTransaction ? "on" : "off")'
             """
         return try await query(sql, in: session.catalogTransaction).flatMap { row in
             ProtoMessage.encode([1: .message([1: .text(row[0] ?? ""), 2: .message([1: .text(row[1] ?? "")])])])
@@ -146,10 +157,15 @@ extension FlightCall {
             let value = values.isEmpty ? "DEFAULT" : values.map(sqlString).joined(separator: ", ")
             let sql = "SET \(sqlIdentifier(name == "schema" ? "search_path" : name)) = \(value)"
             do throws(LeibrixError) {
+                if name == Self.ingestOption {
+                    session.ingestInTransaction = try Self.flag(values)
+                    continue
+                }
+                await session.waitForPendingQueries()
                 try await session.withLink(in: session.catalogTransaction, for: stream) {
                     link async throws(LeibrixError) in
+                    try link.requireReports()
                     try await atomically(link) { () async throws(LeibrixError) in _ = try await link.sql.query(sql) }
-                    try session.record(setting: sql, on: link)
                 }
             } catch {
                 let reason = error.sqlState == "42704" && name != "catalog" ? invalidName : invalidValue
@@ -157,6 +173,14 @@ extension FlightCall {
             }
         }
         return errors
+    }
+
+    private static func flag(_ values: [String]) throws(LeibrixError) -> Bool {
+        switch values.joined(separator: ",").lowercased() {
+        case "on", "true", "1": return true
+        case "off", "false", "0", "": return false
+        default: throw LeibrixError(.invalidOption, "the option requires a Boolean value", hint: "Use on or off.")
+        }
     }
 
     /// A SessionOptionValue as texts; none asks for the default.

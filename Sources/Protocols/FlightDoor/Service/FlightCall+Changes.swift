@@ -11,9 +11,12 @@ extension FlightCall {
         switch upload.command {
         case .prepared(let handle): return try await bind(upload, to: handle)
         case .preparedUpdate: count = try await update(statement(upload.command), upload)
-        case .statement: count = try await change(statement(upload.command)).count
+        case .statement: count = try await change(statement(upload.command))
         case .ingest(let command):
-            count = try await session.withLink(in: command.transaction, for: stream) {
+            await session.waitForPendingQueries()
+            var transaction: String? = command.transaction
+            if transaction == nil { transaction = try session.ingestTransaction(isTemporary: command.isTemporary) }
+            count = try await session.withLink(in: transaction, for: stream) {
                 link async throws(LeibrixError) in
                 try await atomically(link) { () async throws(LeibrixError) in try await command.run(upload, link.sql) }
             }
@@ -40,7 +43,8 @@ extension FlightCall {
     private func update(_ prepared: FlightStatement, _ upload: Upload) async throws(LeibrixError) -> Int {
         var statement = prepared
         try statement.bind(await upload.fields())
-        guard statement.hasParameters else { return try await change(statement).count }
+        guard statement.hasParameters else { return try await change(statement) }
+        await session.waitForPendingQueries()
         return try await session.withLink(in: statement.transaction, for: stream) { link async throws(LeibrixError) in
             try await atomically(link) { () async throws(LeibrixError) in
                 var count = 0
@@ -57,41 +61,40 @@ extension FlightCall {
         }
     }
 
-    /// Runs a statement with its bound values: how many rows it changed, and the record batches that it returned.
-    func change(_ statement: FlightStatement) async throws(LeibrixError) -> (count: Int, batches: [[UInt8]]) {
+    /// Runs a statement with its bound values, and returns how many rows it changed.
+    func change(_ statement: FlightStatement, into result: StoredResult? = nil) async throws(LeibrixError) -> Int {
         let words = statement.words
         guard words.first != "copy" || !(words.contains("stdin") || words.contains("stdout")) else {
             throw LeibrixError(
                 .notSupported, "COPY has no client to copy with here", hint: "Use a query, or bulk ingest.")
         }
-        var (count, batches, bytes) = (0, [[UInt8]](), 0)
+        var count: Int = 0
         func run(_ sql: RelayedSession) async throws(LeibrixError) {
             for values in statement.rows {
                 try stream.checkCancellation()
                 try await sql.execute(statement.sql, types: statement.types, [values], as: .rows)
                 _ = try await sql.nextArrowMessage()
-                while statement.returnsRows, let batch = try await sql.nextArrowMessage() {
-                    bytes += batch.count
-                    try session.checkRoom(for: bytes)
-                    batches.append(batch)
+                while let result, let batch = try await sql.nextArrowMessage() {
+                    try await result.append(batch, in: session)
                 }
                 try await sql.drain()
                 count += sql.affectedRows
             }
         }
-        try await session.withLink(in: statement.transaction, for: stream) { link async throws(LeibrixError) in
-            guard statement.rows.count == 1, !statement.returnsRows else {
-                return try await atomically(link) { () async throws(LeibrixError) in try await run(link.sql) }
+        func perform(_ link: FlightSession.Link) async throws(LeibrixError) {
+            if words.first == "set" || words.contains("set_config") { try link.requireReports() }
+            // Rows that cannot be stored undo their statement. An import is not transactional.
+            if statement.rows.count == 1, !statement.returnsRows || words.first == "import" {
+                return try await run(link.sql)
             }
-            try await run(link.sql)
-            if ["SET", "RESET", "DISCARD ALL"].contains(link.sql.tags.last),
-                !words.prefix(2).contains(where: ["local", "transaction"].contains)
-            {
-                try session.record(setting: statement.sql, on: link)
-            }
-            // COMMIT or ROLLBACK as SQL: the driver still counts on a transaction.
-            if link.transaction != nil, link.sql.status == .idle { try await link.sql.query("BEGIN") }
+            try await atomically(link) { () async throws(LeibrixError) in try await run(link.sql) }
         }
-        return (count, batches)
+        await session.waitForPendingQueries()
+        if result == nil {
+            try await session.withLink(in: statement.transaction, for: stream, perform)
+        } else {
+            try await withSnapshots(in: statement.transaction, perform)
+        }
+        return count
     }
 }

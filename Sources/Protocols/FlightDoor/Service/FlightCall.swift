@@ -1,8 +1,9 @@
-// Describing and reading. A query runs at DoGet. A change runs at GetFlightInfo, because drivers may drop a result
-// without fetching it.
+// Describing and reading. A query runs at DoGet. Whatever may have an effect runs at GetFlightInfo, because drivers
+// may drop a result without fetching it.
 internal import Base
 internal import Doorway
 internal import RPCDoor
+internal import Reactor
 internal import SessionLink
 internal import ValueFormats
 
@@ -61,7 +62,7 @@ struct FlightCall {
     }
 
     /// Runs `body` at the snapshots that the call's epoch token names, if it has one.
-    private func withSnapshots<Result>(
+    func withSnapshots<Result>(
         in transaction: String?, _ body: (FlightSession.Link) async throws(LeibrixError) -> Result
     ) async throws(LeibrixError) -> Result {
         let tokens = stream.metadata.filter { $0.name == "x-epoch-token" }.map(\.value)
@@ -102,7 +103,10 @@ struct FlightCall {
     func describe(_ statement: inout FlightStatement) async throws(LeibrixError) -> [UInt8] {
         try await withSnapshots(in: statement.transaction) { link async throws(LeibrixError) in
             try await statement.describe(link.sql)
-            return statement.returnsRows ? try await statement.resultSchema(link.sql) : ArrowMessage.schema([])
+            guard statement.returnsRows else { return ArrowMessage.schema([]) }
+            let schema: [UInt8] = try await statement.resultSchema(link.sql)
+            statement.noteReports(link.sql)
+            return schema
         }
     }
 
@@ -125,17 +129,29 @@ struct FlightCall {
             guard statement.returnsRows else { throw Self.noQuery }
             ticket = Array(statement.sql.utf8)
         } else if !statement.returnsRows {
-            let count = try await change(statement).count
+            let count = try await change(statement)
             return try await stream.sendInfo(schema: schema, descriptor: descriptor, ticket: nil, records: count)
-        } else if statement.writes {
-            let (handle, batches) = (randomHandle(), try await change(statement).batches)
-            session.results = session.results.suffix(FlightLimits.linksMax) + [(handle, [schema] + batches)]
-            ticket = FlightCommand.pack("TicketStatementQuery", [1: .text(handle)])
-        } else if !statement.hasParameters, statement.transaction == nil {
-            // This ticket needs no state, so any connection to any gateway can read it.
-            ticket = Array(statement.sql.utf8)
+        } else if statement.mayHaveEffects {
+            let result: StoredResult = StoredResult(schema: schema, user: session.user, service.resultFiles)
+            _ = try await change(statement, into: result)
+            session.results = session.results.suffix(FlightLimits.storedResultsMax - 1) + [result]
+            ticket = FlightCommand.pack("TicketStatementQuery", [1: .text(result.handle)])
+        } else {
+            // A ticket with the text needs no state, so any connection to any gateway can read it.
+            let isText: Bool = !statement.hasParameters && statement.transaction == nil
+            let query = QueryTicket(command: isText ? Array(statement.sql.utf8) : ticket, settings: statement.settings)
+            expect(query, of: command)
+            ticket = query.bytes
         }
         try await stream.sendInfo(schema: schema, descriptor: descriptor, ticket: ticket)
+    }
+
+    private func expect(_ query: QueryTicket, of command: FlightCommand) {
+        let now: UInt64 = session.loop.nowNanos
+        let statement: String? = if case .prepared(let handle) = command { handle } else { nil }
+        // A driver that runs a statement again has dropped its last result.
+        session.pendingQueries.removeAll { $0.deadlineNanos < now || statement != nil && $0.statement == statement }
+        session.pendingQueries.append((query.handle, statement, now + FlightLimits.orderWaitNanos))
     }
 
     private static let noQuery = LeibrixError(
@@ -151,25 +167,42 @@ struct FlightCall {
                 throw LeibrixError(
                     .undefinedObject, "the ticket has expired", hint: "The rows of a change can be read once.")
             }
-            for message in session.results.remove(at: index).messages { try await stream.send(arrow: message) }
-        case let command:
-            var statement = try statement(command)
-            try await withSnapshots(in: statement.transaction) { link async throws(LeibrixError) in
-                if !statement.returnsRows { try await statement.describe(link.sql) }
-                guard statement.returnsRows else { throw Self.noQuery }
-                if link.sql.status == .idle { return try await sendRows(statement, link.sql) }
-                // A result that the client drops is cancelled, which must not abort its transaction.
-                try await atomically(link) { () async throws(LeibrixError) in try await sendRows(statement, link.sql) }
+            try await session.results.remove(at: index).send(to: stream)
+        case .query(let ticket):
+            defer { session.pendingQueries.removeAll { $0.handle == ticket.handle } }
+            try await read(statement(FlightCommand(ticket.command[...])), ticket)
+        case let command: try await read(statement(command), nil)
+        }
+    }
+
+    private func read(_ statement: FlightStatement, _ ticket: QueryTicket?) async throws(LeibrixError) {
+        try await withSnapshots(in: statement.transaction) { link async throws(LeibrixError) in
+            let current: SettingValues = link.sql.report?.current ?? SettingValues()
+            let earlier: SettingValues = ticket?.settings.changes(since: current) ?? SettingValues()
+            if link.sql.status == .idle, earlier.isEmpty { return try await sendRows(statement, ticket, link.sql) }
+            // A result that the client drops is cancelled, which must not abort its transaction.
+            try await atomically(link) { () async throws(LeibrixError) in
+                try await link.sql.apply(earlier, isLocal: true)
+                try await sendRows(statement, ticket, link.sql)
+                if let ticket { try await link.sql.apply(current.changes(since: ticket.settings), isLocal: true) }
             }
         }
     }
 
-    private func sendRows(_ statement: FlightStatement, _ sql: RelayedSession) async throws(LeibrixError) {
+    private func sendRows(_ query: FlightStatement, _ ticket: QueryTicket?, _ sql: RelayedSession)
+        async throws(LeibrixError)
+    {
+        var statement: FlightStatement = query
+        if !statement.returnsRows { try await statement.describe(sql) }
+        guard statement.returnsRows else { throw Self.noQuery }
         if statement.rows.isEmpty { try await stream.send(arrow: statement.resultSchema(sql)) }
         for (index, values) in statement.rows.enumerated() {
             try stream.checkCancellation()
             try await sql.execute(statement.sql, types: statement.types, [values], as: .rows)
-            if let schema = try await sql.nextArrowMessage(), index == 0 { try await stream.send(arrow: schema) }
+            let schema: [UInt8]? = try await sql.nextArrowMessage()
+            // It has its snapshot by now.
+            if index == statement.rows.count - 1 { session.pendingQueries.removeAll { $0.handle == ticket?.handle } }
+            if let schema, index == 0 { try await stream.send(arrow: schema) }
             while let batch = try await sql.nextArrowMessage() { try await stream.send(arrow: batch) }
         }
     }

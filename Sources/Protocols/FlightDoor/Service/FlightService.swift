@@ -11,9 +11,11 @@ package final class FlightService: AsyncRPCService {
     package let name = "arrow.flight.protocol.FlightService"
     let version: String
     let sessions: SessionTable
+    let resultFiles: ResultFiles
     private let readings = Lock<[(user: String, ticket: ArraySlice<UInt8>, stream: RPCStream)]>([])
 
-    package init(_ provider: any SessionProvider, version: String) {
+    package init(_ provider: any SessionProvider, version: String, temporaryFolder: String) {
+        resultFiles = ResultFiles(folder: temporaryFolder)
         sessions = SessionTable(provider)
         self.version = version
     }

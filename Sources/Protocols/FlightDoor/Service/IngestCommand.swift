@@ -12,7 +12,7 @@ struct IngestCommand {
     let transaction: String?
     private let table: String
     private let catalog: String?
-    private let isTemporary: Bool
+    let isTemporary: Bool
     private let createsMissing: Bool
     private let ifExists: IfExists
 

@@ -13,12 +13,21 @@ final class FlightSession: @unchecked Sendable {
         var transaction: String?
         /// The call that has the link.
         fileprivate var user: RPCStream?
-        fileprivate var appliedSettings = 0
+        /// Settings at their default that it has been told of. A custom one is then empty, and no longer unknown.
+        fileprivate var knownDefaults: Set<String> = []
         fileprivate var isCancelling = false
         /// Whether the last call left a transaction open, perhaps by BEGIN as SQL.
         fileprivate var isInTransaction = false
 
         fileprivate init(_ sql: RelayedSession) { self.sql = sql }
+
+        /// Without reports a setting would reach this link alone.
+        func requireReports() throws(LeibrixError) {
+            guard sql.report == nil else { return }
+            throw LeibrixError(
+                .notReady, "settings cannot be changed over Flight at a worker of an earlier release",
+                hint: "Finish the upgrade of the workers, and connect again.")
+        }
     }
 
     let login: Login
@@ -26,11 +35,17 @@ final class FlightSession: @unchecked Sendable {
     private let provider: any SessionProvider
     private var links: [Link] = []
     private var connecting = 0
-    /// SET and RESET statements in order, for links that have not run them.
-    private var settings: [(number: Int, sql: String)] = []
+    /// What the client's statements have set, on any link. Each link is brought up to date before it is used.
+    private var settings: SettingValues = SettingValues()
     var statements: [String: FlightStatement] = [:]
-    /// Arrow messages that wait for their DoGet.
-    var results: [(handle: String, messages: [[UInt8]])] = []
+    /// Rows that wait for their DoGet, oldest first.
+    var results: [StoredResult] = []
+    /// Queries that have a ticket, and have not begun to answer.
+    var pendingQueries: [(handle: String, statement: String?, deadlineNanos: UInt64)] = []
+    /// Whether each transaction has written. One whose link is lost stays until the client ends it or begins another.
+    var begunTransactions: [String: Bool] = [:]
+    /// The session option of this name.
+    var ingestInTransaction: Bool = false
 
     init(_ login: Login, client: Socket, _ provider: any SessionProvider) {
         (self.login, self.client, self.provider) = (login, client, provider)
@@ -52,29 +67,63 @@ final class FlightSession: @unchecked Sendable {
         loop.execute { [self] in
             for link in links { link.user?.end() }
             (links, statements, results) = ([], [:], [])
+            begunTransactions = [:]
         }
     }
 
     func checkRoom(for bytes: Int) throws(LeibrixError) {
-        let kept =
-            statements.values.map(\.bytes) + results.flatMap(\.messages).map(\.count) + settings.map(\.sql.utf8.count)
-        guard kept.reduce(bytes, +) > FlightLimits.sessionBytesMax else { return }
+        let kept: Int = statements.values.reduce(settings.bytes) { $0 + $1.bytes }
+        guard kept + bytes > FlightLimits.sessionBytesMax else { return }
         throw LeibrixError(
             .limitExceeded, "the session would keep over \(FlightLimits.sessionBytesMax) bytes of statements and rows",
             hint: "Close prepared statements, or bind fewer rows at a time.")
     }
 
-    /// Notes a setting that `link` has just made.
-    func record(setting sql: String, on link: Link) throws(LeibrixError) {
-        let number = (settings.last?.number ?? 0) + 1
-        settings.removeAll { $0.sql == sql }
-        try checkRoom(for: sql.utf8.count)
-        guard settings.count < FlightLimits.settingsMax else {
-            throw LeibrixError(.limitExceeded, "the session has run too many different SETs", hint: "Connect again.")
+    /// The transaction for an ingest that names none, as ADBC's never does. Unless the client asks for more, only one
+    /// that has written is joined: drivers open one unasked, and a program that only ingests may never commit it.
+    func ingestTransaction(isTemporary: Bool) throws(LeibrixError) -> String? {
+        let joined: [String] = begunTransactions.filter { $0.value || ingestInTransaction || isTemporary }.map(\.key)
+        guard joined.count > 1 else { return joined.first }
+        throw LeibrixError(
+            .invalidOption, "the ingest could belong to \(joined.count) open transactions",
+            hint: "Send a transaction id with it.")
+    }
+
+    /// Drivers return from `execute` while their DoGet is still on its way, and the next change must not overtake it.
+    /// The wait is limited, since a ticket need never be read.
+    func waitForPendingQueries() async {
+        let earlier: Set<String> = Set(pendingQueries.map(\.handle))
+        while pendingQueries.contains(where: { earlier.contains($0.handle) && $0.deadlineNanos > loop.nowNanos }) {
+            await loop.sleep(nanos: FlightLimits.pollNanos)
         }
-        settings.append((number, sql))
-        // A transaction may yet undo it, so its link runs it again afterwards.
-        if link.appliedSettings == number - 1, link.sql.status == .idle { link.appliedSettings = number }
+    }
+
+    private func sendSettings(to link: Link) async throws(LeibrixError) {
+        guard link.sql.status != .failed else { return }
+        var changes: SettingValues = settings.changes(since: link.sql.report?.lasting ?? SettingValues())
+        let defaults: [String: String?] = settings.values.filter { name, value in
+            value == nil && link.sql.report?.current.values[name] == nil && !link.knownDefaults.contains(name)
+        }
+        changes.apply(SettingValues(defaults))
+        try await link.sql.apply(changes, isLocal: false)
+        link.knownDefaults.formUnion(defaults.keys)
+    }
+
+    /// Takes over what a call has done on a link, whose settings were `before`.
+    private func noteEffects(on link: Link, since before: SettingValues) async throws(LeibrixError) {
+        // A rollback undoes no setting: drivers roll back transactions that the program has never asked for.
+        if let after = link.sql.report?.lasting, link.sql.tags.last != "ROLLBACK" {
+            settings.apply(after.changes(since: before))
+        }
+        guard let transaction = link.transaction else { return }
+        begunTransactions[transaction] = link.sql.hasWritten
+        if link.sql.status == .idle { try await prepare(link) }
+    }
+
+    private func prepare(_ link: Link) async throws(LeibrixError) {
+        try await sendSettings(to: link)
+        // After COMMIT or ROLLBACK as SQL the driver still counts on a transaction.
+        if link.transaction != nil, link.sql.status == .idle { try await link.sql.query("BEGIN") }
     }
 
     /// Runs `body` with a link to itself. A call that ends early has its statement cancelled.
@@ -90,11 +139,11 @@ final class FlightSession: @unchecked Sendable {
             links.removeAll { link in spare.contains { $0 === link } }
         }
         do throws(LeibrixError) {
-            for setting in settings where setting.number > link.appliedSettings && link.sql.status == .idle {
-                try await link.sql.query(setting.sql)
-                link.appliedSettings = setting.number
-            }
-            return try await body(link)
+            try await prepare(link)
+            let before: SettingValues = link.sql.report?.lasting ?? SettingValues()
+            let result: Result = try await body(link)
+            try await noteEffects(on: link, since: before)
+            return result
         } catch {
             if link.sql.isRunning {
                 stream.end()
@@ -143,7 +192,7 @@ final class FlightSession: @unchecked Sendable {
                 throw LeibrixError(
                     .objectInUse, "another call is using the transaction", hint: "Read or close its result first.")
             }
-            await loop.sleep(nanos: 2_000_000)
+            await loop.sleep(nanos: FlightLimits.pollNanos)
         }
         return try await addLink(stream)
     }

@@ -10,7 +10,12 @@ internal import ValueFormats
 struct FlightStatement {
     let sql: String
     var transaction: String?
-    var hasOutlivedTransaction = false
+    /// Set if it was prepared without a transaction while one was open: then the client wants it to commit by itself.
+    var avoidsTransactions: Bool = false
+    /// Whether a statement that returns rows may also change something.
+    private(set) var mayHaveEffects: Bool = false
+    /// Those under which it was last described.
+    private(set) var settings: SettingValues = SettingValues()
     private var inferredTypes: [UInt32] = []
     private(set) var types: [UInt32] = []
     private(set) var returnsRows = false
@@ -25,12 +30,16 @@ struct FlightStatement {
     /// The keywords and names, in lower case.
     var words: [String] { (try? SQLText(sql)).map { $0.tokens.compactMap($0.name) } ?? [] }
 
-    /// Whether a statement that returns rows also changes some.
-    var writes: Bool { words.contains("returning") || words.first == "call" }
-
     mutating func describe(_ session: RelayedSession) async throws(LeibrixError) {
         let (parameters, columns) = try await session.describe(sql)
         (inferredTypes, returnsRows) = (parameters, columns != nil)
+    }
+
+    /// Call it after `resultSchema`: which function is called may depend on the types of the bound values.
+    mutating func noteReports(_ session: RelayedSession) {
+        // A worker of an earlier release reports nothing.
+        mayHaveEffects = session.mayHaveEffects ?? (words.contains("returning") || words.first == "call")
+        settings = session.report?.current ?? SettingValues()
     }
 
     var parameterSchema: [UInt8] {

@@ -73,7 +73,7 @@ final class SessionTable: Sendable {
         let socket = stream.socket
         let opening = SessionOpening(
             user: credentials.user, database: stream.header("database") ?? "leibrix",
-            settings: [("application_name", "grpc")],
+            settings: [("application_name", "grpc"), (SessionReport.name, "on")],
             peer: socket.peer.description, door: "flight")
         let login = try await Login(
             opening, secret: credentials.secret, peer: socket.peer, isEncrypted: stream.isEncrypted, provider)

@@ -39,6 +39,7 @@ extension PostgresConnection {
         do throws(LeibrixError) {
             try await service.prepare(user: record.opening.user, database: record.opening.database)
             session = try service.openSession(record.opening)
+            reporter = SessionReporter(session, record.opening)
         } catch {
             try await fail(error)
             return false

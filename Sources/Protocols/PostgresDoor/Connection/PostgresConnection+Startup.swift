@@ -84,6 +84,7 @@ extension PostgresConnection {
             if try await passOn(opening) { return false }
             try await service.prepare(user: opening.user, database: request.database)
             session = try service.openSession(opening)
+            reporter = SessionReporter(session, opening)
         } catch {
             if isBroken { throw error }
             Log.info("postgres.refused", .text("peer", socket.peer.description), .text("reason", error.message))

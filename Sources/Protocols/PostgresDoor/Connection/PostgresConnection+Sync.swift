@@ -43,6 +43,7 @@ extension PostgresConnection {
 
     func ready() {
         sendNotifications()
+        reporter?.reportChanges(to: output)
         output.readyForQuery(session?.transactionStatus ?? .idle)
     }
 

@@ -37,6 +37,7 @@ final class PostgresConnection {
     var unsent: UnsentStatement?
     /// Of a client that does not speak UTF-8.
     var recoder: OutputRecoder?
+    var reporter: SessionReporter?
 
     init(
         service: any DoorService, socket: Socket, configuration: PostgresDoorConfiguration,

@@ -37,6 +37,11 @@ package final class TransactionWork: @unchecked Sendable {
 
     package init() {}
 
+    /// Whether a commit would store something beside the rows and definitions of tables.
+    package var hasChanges: Bool {
+        !pendingRows.isEmpty || !views.isEmpty || !userChanges.isEmpty || !accessChanges.isEmpty
+    }
+
     /// Deferred constraints or ON COMMIT actions.
     package var needsLastSteps: Bool { !deferred.values.isEmpty || !onCommit.isEmpty }
 }
