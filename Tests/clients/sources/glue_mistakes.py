@@ -83,6 +83,17 @@ with Server(program, f"{folder}/server") as server:
 
     @checked
     def _():
+        """the log of a Spark stream neither hides files nor asks for those that were compacted"""
+        log = 'v1\n{"path": "s3://lake/t/stream/first", "action": "add"}'
+        files = {"first": ids(1), "backfill": ids(1, 1), "_spark_metadata/0": log}
+        store.put({f"t/stream/{name}": encoded(content) for name, content in files.items()})
+        define(place="stream")
+        equal(loaded("id"), [0, 1])
+        store.remove("t/stream/first")
+        equal(loaded("id"), [1])
+
+    @checked
+    def _():
         """columns that differ only in case are not confused"""
         define(place="twins")
         refused(server, f"CREATE DATASET x FROM {source}", 'several columns named "id"')

@@ -35,7 +35,8 @@ struct HiveSnapshot: Sendable {
         var (snapshot, files): (HiveSnapshot, [SourceFile]) = (HiveSnapshot(schema: schema), [])
         for (group, listing) in zip(groups, listings) {
             if let table = listing.firstTable { throw table.format.refusal(table.folder) }
-            var found: [SourceFile] = try listing.committedFiles(lake)
+            // The log of a Spark stream does not count: it lacks the files of backfills and compactions.
+            var found: [SourceFile] = try listing.markers.committed(listing.files, lake)
             // A crawler makes a table of a single file.
             if found.isEmpty, let file = try lake.file(listing.folder) {
                 found = [file]
