@@ -212,8 +212,9 @@ struct DeltaAdapter: SourceAdapter {
     private static func sourceFile(_ file: DeltaFile, _ statistics: DeltaStatistics, _ timeColumn: String?) -> SourceFile {
         // A writer may use a file's name again. A checkpoint has the same values as a commit, in another order.
         let values: [String] = (file.partitionValues?.members ?? []).map { "\($0.name)=\($0.value.text())" }.sorted()
-        let mark: String =
-            "\(file.path)|\(file.bytes ?? 0)|\(file.modifiedMS ?? 0)|\(values.joined())|\(file.vector?.text() ?? "")"
+        let members: [JSON.Member] = (file.vector?.members ?? []).filter { !$0.value.isNull }
+        let vector: String = members.map { "\($0.name)=\($0.value.text())" }.sorted().joined()
+        let mark: String = "\(file.path)|\(file.bytes ?? 0)|\(file.modifiedMS ?? 0)|\(values.joined())|\(vector)"
         var found = SourceFile(uri: file.path, bytes: file.bytes, mark: mark.bytewise)
         found.rows = statistics.rows
         found.age = file.modifiedMS ?? 0

@@ -107,14 +107,13 @@ struct IcebergAdapter: SourceAdapter {
         if let extract { manifests.footprints = try IcebergFootprints(extract, schema: IcebergSchema.number(metadata, snapshot: poll.snapshotID), connection) }
         var table = try manifests.table(mark: poll.mark, timeColumn: use.timeColumn, connection)
         table.refuse(IcebergTypes.refusedColumns(document.json, snapshot: poll.snapshotID))
-        table.sharedMark += metadata["table-uuid"]?.string ?? ""
         table.origins = IcebergSchema.origins(metadata, snapshot: poll.snapshotID)
         table.partitionColumns = IcebergSchema.partitionColumns(metadata)
         table.identifierColumns = IcebergSchema.identifierColumns(metadata, snapshot: poll.snapshotID)
-        if table.hasDeletions, let extract, let relation = try IcebergEqualityDeletes.relation(metadata, extract, isPinned ? snapshot : nil, table.columns, connection) {
-            table.relation = relation
-            table.part = nil
+        if table.hasDeletions, let extract {
+            try IcebergEqualityDeletes.apply(to: &table, metadata, extract, isPinned ? snapshot : nil, connection)
         }
+        table.sharedMark += metadata["table-uuid"]?.string ?? ""
         return table
     }
 }

@@ -12,7 +12,7 @@ internal import Platform
 
 struct IcebergEqualityDeletes {
     /// A file of a manifest that is there.
-    private struct Entry {
+    struct Entry {
         var path: String
         var sequence: Int64
         /// The partition's values behind their specification's number; nil for a file without a partition.
@@ -29,18 +29,24 @@ struct IcebergEqualityDeletes {
         var isGlobal: Bool
     }
 
-    /// What reads `columns` of the snapshot, by the schema of `written` or else by the newest; nil without equality deletes, and where the extension
-    /// has to see to them.
-    static func relation(
-        _ metadata: JSON, _ extract: IcebergExtract, _ written: String?, _ columns: [ColumnDefinition], _ connection: Connection
-    ) throws(LeibrixError) -> String? {
+    /// Has the table read by hash joins, by the schema of `written` or else by the newest, and moves its deletes from the
+    /// shared mark to the marks of their data files. Does neither where the extension has to see to equality deletes.
+    static func apply(
+        to table: inout SourceTable, _ metadata: JSON, _ extract: IcebergExtract, _ written: String?,
+        _ connection: Connection
+    ) throws(LeibrixError) {
         do throws(LeibrixError) {
-            guard let deletes = try IcebergEqualityDeletes(metadata, extract, connection) else { return nil }
-            return try deletes.relation(columns, IcebergSchema.paths(metadata, snapshot: written))
+            guard let files = try IcebergEqualityDeletes(metadata, extract, connection) else { return }
+            if files.deletes.contains(where: \.isEquality) {
+                let paths: [Int64: [String]] = IcebergSchema.paths(metadata, snapshot: written)
+                guard let relation = try files.relation(table.columns, paths) else { return }
+                (table.relation, table.part) = (relation, nil)
+            }
+            let marks: IcebergDeleteMarks = try IcebergDeleteMarks(files.deletes, table: metadata, connection)
+            if let marked = marks.marking(table.files, files.data) { (table.files, table.sharedMark) = (marked, "") }
         } catch  where error.code != .cancelled {
             // The extension's own way may do what this one does not: a catalog's credentials, for instance.
             Log.warning("iceberg.deletes", .text("error", error.message))
-            return nil
         }
     }
 
@@ -50,12 +56,13 @@ struct IcebergEqualityDeletes {
     private var data: [Entry] = []
     private var deletes: [Entry] = []
 
-    /// nil without equality deletes.
+    /// nil where a delete has a format that is not known here.
     private init?(_ metadata: JSON, _ extract: IcebergExtract, _ connection: Connection) throws(LeibrixError) {
         self.metadata = metadata
         self.extract = extract
         self.connection = connection
-        guard let deletes = try entries(areDeletes: true), deletes.contains(where: \.isEquality), let data = try entries(areDeletes: false) else { return nil }
+        guard let deletes = try entries(areDeletes: true), !deletes.isEmpty, let data = try entries(areDeletes: false)
+        else { return nil }
         self.data = data
         self.deletes = deletes
     }

@@ -187,7 +187,7 @@ struct SourceTable: Sendable {
     var rowsTotalOrigin = "the source's metadata"
     /// The files' `rows` come from reading them, not from metadata.
     var hasCountedRows = false
-    /// What touches every epoch: delete files, a table-wide marker.
+    /// What touches every epoch: a table-wide marker, and delete files whose data files are not known.
     var sharedMark = ""
     /// What the source knows its columns by where names can move from one to another; by folded name.
     var origins: [String: ColumnOrigin] = [:]
@@ -258,24 +258,5 @@ extension SourceTable {
     func whole() throws(LeibrixError) -> String {
         guard isReadByParts, let part else { return relation }
         return try part(files)
-    }
-
-    /// What of the source these columns of the rows of `range` come from; nil for the rows without a time.
-    func mark(of range: TimeRange?, isWhole: Bool, columns: [ColumnDefinition]) -> String {
-        let ids = origins.isEmpty ? [] : columns.map { origins[$0.foldedName]?.id ?? "" }
-        guard !files.isEmpty else { return MarkHash.of([sharedMark] + ids) }
-        let touching = files.filter { file in
-            if isWhole { return true }
-            guard let range else { return file.mayHaveNullTimes }
-            return file.timeBounds?.overlaps(range) ?? true
-        }
-        return MarkHash.of([sharedMark] + touching.map(\.mark).sorted() + ids)
-    }
-
-    /// Whether what `epoch` holds is still what the source has for its rows and columns.
-    func isUnchanged(_ epoch: EpochRecord, _ range: TimeRange?, isWhole: Bool) -> Bool {
-        guard epoch.sourceMark == mark(of: range, isWhole: isWhole, columns: epoch.columns) else { return false }
-        let held = Set(epoch.columns.map(\.foldedName))
-        return !columns.contains { !held.contains($0.foldedName) && origins[$0.foldedName]?.hasDefault == true }
     }
 }

@@ -22,7 +22,7 @@ extension DatasetEngine {
         let record = flipped(dataset.record, plan)
         let snapshot = try makeSnapshot(record, kept + fresh)
         var writes: [ControlWrite] = [.put(.dataset(record))]
-        writes += fresh.map { .put(.epoch($0.record)) }
+        writes += fresh.map { .put(.epoch($0.record)) } + Self.newMarks(plan, dataset)
         writes += plan.retired.compactMap { gone in
             dataset.epochs[gone.version].map { .put(.epoch(Self.retired($0.record, gone.reason))) }
         }
@@ -44,12 +44,22 @@ extension DatasetEngine {
         let dataset = try requireDataset(plan.dataset, generation: plan.generation)
         let record = flipped(dataset.record, plan)
         let writes: [ControlWrite] = [.put(.dataset(record))] + Self.failures(dataset).map { .delete($0) }
-        try commitUnlessDropped(plan.dataset, dataset, writes)
+        try commitUnlessDropped(plan.dataset, dataset, writes + Self.newMarks(plan, dataset))
         let kept = plan.kept.compactMap { dataset.epochs[$0] }
         let snapshot =
             record.columns == dataset.record.columns && dataset.published != nil && plan.replacement == nil
             ? nil : try makeSnapshot(record, kept)
         _ = show(plan, record, snapshot, [])
+    }
+
+    private static func newMarks(_ plan: LoadOutline, _ dataset: DatasetState) -> [ControlWrite] {
+        plan.kept.compactMap { version in
+            guard let mark = plan.newMarks[version.epochID], var record = dataset.epochs[version]?.record else {
+                return nil
+            }
+            record.sourceMark = mark
+            return .put(.epoch(record))
+        }
     }
 
     private func flipped(_ record: DatasetRecord, _ plan: LoadOutline) -> DatasetRecord {
@@ -116,6 +126,9 @@ extension DatasetEngine {
                 dataset.needsReload = false
                 dataset.epochs = dataset.epochs.filter { $0.value.machine.state == .ready }
                 for epoch in fresh { dataset.epochs[epoch.record.versionKey] = epoch }
+                for version in plan.kept {
+                    if let mark = plan.newMarks[version.epochID] { dataset.epochs[version]?.record.sourceMark = mark }
+                }
                 for (gone, reason) in plan.retired {
                     guard let epoch = dataset.epochs.removeValue(forKey: gone) else { continue }
                     if Self.retire(gone, epoch, reason, &state) { unpinned.append(gone) }

@@ -30,8 +30,9 @@ struct Append: Sendable {
         guard left == 0, count > 0, count < files.count else { return nil }
         (old.files, new.files) = (Array(files[..<count]), Array(files[count...]))
         var epochs: [Int64: EpochRecord] = [:]
+        let marks: EpochMarks = EpochMarks(old, keys, ranges: ready.map(\.range))
         for epoch in ready {
-            guard let key = keys.key(of: epoch), old.isUnchanged(epoch, epoch.range, isWhole: keys.isWhole) else { return nil }
+            guard let key = keys.key(of: epoch), marks.isUnchanged(epoch) else { return nil }
             epochs[key] = epoch
         }
         new.isReadByParts = true
@@ -51,6 +52,11 @@ struct Append: Sendable {
         survey.isPartial = true
         for (key, epoch) in epochs {
             var held = Survey.Epoch(rows: epoch.rows)
+            // An epoch without new rows is kept, so nothing is validated against its bounds.
+            guard survey.epochs[key]?.rows ?? 0 > 0 else {
+                survey.epochs[key] = held
+                continue
+            }
             if let recorded = epoch.timeBounds, let time = epoch.columns.firstIndex(where: { $0.foldedName == keys.timeColumn.map(ColumnDefinition.folded) }) {
                 let exact = EpochValidation.bounds(try segments(epoch), time, epoch.columns[time].type)
                 (held.minMicros, held.maxMicros) = (

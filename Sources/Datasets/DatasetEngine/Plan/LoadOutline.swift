@@ -33,6 +33,8 @@ struct LoadOutline: Sendable {
     /// nil where the source was not read.
     var fileNotes: [FileNote]?
     var sheets: SheetBindings?
+    /// By epoch id: the marks of kept epochs whose rows now come from other files.
+    var newMarks: [String: String] = [:]
 
     /// Rows to write.
     var rows: Int64 { loads.reduce(0) { $0 + $1.expected.rows } }
@@ -45,7 +47,8 @@ extension LoadPlan {
             dataset: dataset, snapshotID: table.snapshotID, mark: SpreadMark(source: table.mark, sinceMS: sinceMS).text,
             timeColumn: keys.timeColumn, columns: columns, loads: loads,
             kept: kept.map(\.versionKey), retired: retired.map { ($0.record.versionKey, $0.reason) }, bytes: roughBytes,
-            reusesRows: !kept.isEmpty || append != nil, fileNotes: table.fileNotes, sheets: table.sheets)
+            reusesRows: !kept.isEmpty || append != nil, fileNotes: table.fileNotes, sheets: table.sheets,
+            newMarks: newMarks)
     }
 }
 
@@ -56,6 +59,7 @@ extension LoadOutline {
             "time_column": .optional(timeColumn), "columns": .array(columns.map(\.json)), "loads": .array(loads.map(\.json)),
             "kept": .array(kept.map(\.json)), "bytes": .integer(bytes), "reuses": .bool(reusesRows),
             "file_notes": .array((fileNotes ?? []).map(\.json)), "sheets": (sheets ?? SheetBindings()).json,
+            "new_marks": .object(newMarks.map { JSON.Member($0.key, .string($0.value)) }),
             "retired": .array(retired.map { .object([JSON.Member("epoch", $0.version.json), JSON.Member("reason", .string($0.reason))]) }),
         ]
     }
@@ -73,6 +77,7 @@ extension LoadOutline {
             columns: columns, loads: loads, kept: kept, retired: retired, bytes: bytes, reusesRows: json["reuses"]?.bool ?? false)
         fileNotes = json["file_notes"]?.all { FileNote(json: $0) }
         sheets = json["sheets"].map { SheetBindings(json: $0) }
+        for member in json["new_marks"]?.members ?? [] { newMarks[member.name] = member.value.string }
     }
 }
 

@@ -21,6 +21,8 @@ struct LoadPlan: Sendable {
     var isPartial = false
     /// Of a spread dataset with `retain`: where its window begins.
     var sinceMS: Int64?
+    /// By epoch id: the marks of kept epochs whose rows now come from other files.
+    var newMarks: [String: String] = [:]
 
     /// Rows to write.
     var rows: Int64 { loads.reduce(0) { $0 + $1.expected.rows } }
@@ -146,9 +148,9 @@ extension LoadPlan {
             return filtered(keys.predicate(from: ranges.map(\.startMS).min(), to: ranges.map(\.endMS).max()))
         }
         guard let part = table.part, keys.timeColumn != nil, ranges.count == group.count else { return try table.whole() }
+        let periods: SortedPeriods = SortedPeriods(ranges)
         let touching = table.files.filter { file in
-            let bounds = file.times.map(TimeBounds.init(micros:)) ?? file.timeBounds
-            return bounds.map { bounds in ranges.contains { bounds.overlaps($0) } } ?? true
+            !periods.overlapping(file.times.map(TimeBounds.init(micros:)) ?? file.timeBounds).isEmpty
         }
         return try touching.isEmpty || touching.count == table.files.count ? table.whole() : part(touching)
     }

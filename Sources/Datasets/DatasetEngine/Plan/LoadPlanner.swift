@@ -34,18 +34,16 @@ struct LoadPlanner {
                 try self.survey(table, keys, widened: widened, connection)
             }
         try survey.check(against: table)
-        let cutoff =
-            if let followed, followed.source == table.mark { followed.sinceMS } else { cutoffMS(of: survey, keys) }
+        let cutoff = cutoffMS(of: survey, keys, table)
         if let cutoff {
             let filter = DatasetSpec.TimeFilter(startMS: max(cutoff, spec.filter.startMS ?? cutoff), endMS: spec.filter.endMS)
             keys = try EpochKeys(spec: spec, filter: filter, columns: table.columns)
         }
-        let wanted = try wantedEpochs(survey, keys, table, columns, cutoff)
+        let wanted = try wantedEpochs(survey, keys, cutoff)
         var plan = LoadPlan(
             dataset: spec.key, table: table, keys: keys, columns: columns, loads: [], kept: [], retired: [], append: append)
-        assign(wanted, survey, widened, cutoff, &plan)
-        // Without files there are no marks for single epochs.
-        if table.files.isEmpty, mayAppend, !reloadsAll, !widened {
+        assign(wanted, widened, cutoff, &plan)
+        if append == nil, mayAppend || !table.files.isEmpty, !reloadsAll, !widened {
             try EpochComparison(dataDirectory: dataDirectory).keepEqual(&plan, connection)
         }
         // Not the cutoff itself, which may move without dropping an epoch.
@@ -59,14 +57,33 @@ struct LoadPlanner {
         if let recentMS, let counted = try table.server?.survey(table, keys, recentMS: recentMS, connection) {
             return counted
         }
-        return try Survey.take(table, keys, known: widened ? [:] : known(table, keys), connection)
+        let known: [Int64: Survey.Epoch] = widened ? [:] : known(table, keys)
+        if let survey = try surveyOfWindow(table, keys, known, connection) { return survey }
+        return try Survey.take(table, keys, known: known, connection)
     }
+
+    /// Skips the files outside the range that is served. Returns nil where that saves nothing, or where the range now
+    /// begins earlier because the newest rows are gone.
+    private func surveyOfWindow(
+        _ table: SourceTable, _ keys: EpochKeys, _ known: [Int64: Survey.Epoch], _ connection: Connection
+    ) throws(LeibrixError) -> Survey? {
+        guard !reloadsAll, let newestEndMS else { return nil }
+        let assumed: Int64? = spec.retain.flatMap {
+            Self.cutoff($0, granularity: spec.granularity, newestEndMS: newestEndMS, nowMS: nowMS)
+        }
+        guard let survey = try SurveyWindow(table, keys, cutoffMS: assumed)?.survey(known: known, connection) else {
+            return nil
+        }
+        return (cutoffMS(of: survey, keys, table) ?? .min) >= (assumed ?? .min) ? survey : nil
+    }
+
+    private var newestEndMS: Int64? { ready.compactMap { $0.rows > 0 ? $0.range?.endMS : nil }.max() }
 
     /// Where the refresh window begins, by the newest rows that are served; nil where every period is read.
     private var recentMS: Int64? {
-        guard let window = spec.selection.refreshWindow, usesWindow, !reloadsAll,
-            let newest = ready.filter({ $0.rows > 0 }).compactMap({ $0.range?.endMS }).max()
-        else { return nil }
+        guard let window = spec.selection.refreshWindow, usesWindow, !reloadsAll, let newest = newestEndMS else {
+            return nil
+        }
         return Self.cutoff(window, granularity: spec.granularity, newestEndMS: newest, nowMS: nowMS)
     }
 
@@ -74,7 +91,8 @@ struct LoadPlanner {
     private func known(_ table: SourceTable, _ keys: EpochKeys) -> [Int64: Survey.Epoch] {
         guard !reloadsAll, keys.granularity != nil, keys.keepsAllRows, !table.files.isEmpty else { return [:] }
         var known: [Int64: Survey.Epoch] = [:]
-        for epoch in ready where table.isUnchanged(epoch, epoch.range, isWhole: false) {
+        let marks: EpochMarks = EpochMarks(table, keys, ranges: ready.map(\.range))
+        for epoch in ready where marks.isUnchanged(epoch) {
             if let key = keys.key(of: epoch) { known[key] = Survey.Epoch(rows: epoch.rows) }
         }
         return known
@@ -106,7 +124,8 @@ struct LoadPlanner {
 
     /// Where the window begins: `retain` before the end of the newest epoch with rows, or before now if that is earlier, as
     /// the end of an epoch; nil without a window.
-    private func cutoffMS(of survey: Survey, _ keys: EpochKeys) -> Int64? {
+    private func cutoffMS(of survey: Survey, _ keys: EpochKeys, _ table: SourceTable) -> Int64? {
+        if let followed, followed.source == table.mark { return followed.sinceMS }
         guard let retain = spec.retain else { return nil }
         let newest = survey.epochs.keys.compactMap { keys.slot($0).range?.endMS }.max()
         guard let newest else { return nil }
@@ -120,9 +139,10 @@ struct LoadPlanner {
         return granularity.range(ofPeriod: granularity.period(holding: start)).startMS
     }
 
-    private func wantedEpochs(
-        _ survey: Survey, _ keys: EpochKeys, _ table: SourceTable, _ columns: [ColumnDefinition], _ cutoff: Int64?
-    ) throws(LeibrixError) -> [PlannedEpoch] {
+    /// Returns them without their marks.
+    private func wantedEpochs(_ survey: Survey, _ keys: EpochKeys, _ cutoff: Int64?) throws(LeibrixError)
+        -> [PlannedEpoch]
+    {
         var wanted = Set(survey.epochs.keys)
         if keys.isWhole { wanted.insert(0) }
         if let start = keys.filter.startMS, let end = keys.filter.endMS, start < end {
@@ -134,29 +154,28 @@ struct LoadPlanner {
                 Int64(wanted.count), 1, spec.granularity ?? Granularity(count: 1, unit: .day)!, CatalogLimits.epochsPerDatasetMax)
         }
         return wanted.sorted().map { key in
-            let slot = keys.slot(key)
-            return PlannedEpoch(
-                key: key, slot: slot, expected: survey.epochs[key] ?? Survey.Epoch(rows: 0),
-                sourceMark: table.mark(of: slot.range, isWhole: keys.timeColumn == nil, columns: columns))
+            PlannedEpoch(
+                key: key, slot: keys.slot(key), expected: survey.epochs[key] ?? Survey.Epoch(rows: 0), sourceMark: "")
         }
     }
 
     /// Sorts epochs into those to keep and those to load; what is READY and not wanted retires.
-    private func assign(
-        _ wanted: [PlannedEpoch], _ survey: Survey, _ widened: Bool, _ cutoff: Int64?, _ plan: inout LoadPlan
-    ) {
+    private func assign(_ wanted: [PlannedEpoch], _ widened: Bool, _ cutoff: Int64?, _ plan: inout LoadPlan) {
         var old = Dictionary(ready.map { ($0.epochID, $0) }, uniquingKeysWith: { $0.version > $1.version ? $0 : $1 })
         let recentMS = recentMS
-        for epoch in wanted {
+        let marks: EpochMarks = EpochMarks(plan.table, plan.keys, ranges: wanted.map(\.slot.range))
+        for var epoch in wanted {
             let existing = old.removeValue(forKey: epoch.slot.epochID)
             let isOld = recentMS.map { (epoch.slot.range?.endMS ?? Int64.min) <= $0 } ?? false
-            if let existing, !reloadsAll, !widened, existing.rows == epoch.expected.rows,
-                isOld && existing.has(plan.columns)
-                    || trustsMarks
-                        && plan.table.isUnchanged(existing, epoch.slot.range, isWhole: plan.keys.timeColumn == nil)
+            let mayStay: Bool = !reloadsAll && !widened && existing?.rows == epoch.expected.rows
+            if let existing, mayStay, isOld && existing.has(plan.columns) || trustsMarks && marks.isUnchanged(existing)
             {
                 plan.kept.append(existing)
+            } else if let existing, mayStay, plan.append != nil || trustsMarks && marks.hasOnlyGainedFiles(existing) {
+                plan.kept.append(existing)
+                plan.newMarks[existing.epochID] = marks.mark(of: existing.range, columns: existing.columns)
             } else {
+                epoch.sourceMark = marks.mark(of: epoch.slot.range, columns: plan.columns)
                 plan.loads.append(epoch)
                 if let existing { plan.retired.append((existing, "replaced by a newer load")) }
             }

@@ -1,5 +1,8 @@
-// A digest of a multiset of rows, as SQL. Each row is encoded so that no two different rows have the same text, and is
+// A digest of a multiset of rows, as SQL. Each row is encoded so that no two different rows have the same bytes, and is
 // hashed to 128 bits. The hashes are added without overflow, so order does not count and duplicates do.
+//
+// A row is DuckDB's sort key of its columns, which costs far less than formatting them. Values that sort as equal but
+// differ, as '1 day' and '24 hours' do, have one key. So all but the plainest types enter it as a text:
 //
 //   number, time, …    its text and ";"                         NULL is ";"
 //   text, binary, …    its length, ":" and its text             NULL is ":"
@@ -14,15 +17,31 @@ internal import Platform
 
 struct RowDigest {
     /// MD5's known collisions are made for a given prefix, so each comparison has a random one.
-    private let salt: String = Value.hexadecimal(Random.bytes(8))
+    private let salt: String = "\(Random.integer(UInt64.self))::UBIGINT"
 
     /// An aggregate over rows that have these columns.
     func sql(_ columns: [ColumnDefinition]) -> String {
-        let cells: [String] = columns.map { Self.encoded(sqlIdentifier($0.name), $0.type, depth: 0) }
-        return Self.sum(of: "concat('\(salt)', \(cells.joined(separator: ", ")))")
+        let cells: [String] = [salt] + columns.flatMap { Self.keys(sqlIdentifier($0.name), $0.type) }
+        return Self.sum(of: "create_sort_key(\(cells.map { "\($0), 'ASC NULLS LAST'" }.joined(separator: ", ")))")
     }
 
-    /// An aggregate over an expression that gives each row as an unambiguous text.
+    private static func keys(_ cell: String, _ type: DataType) -> [String] {
+        switch type.base {
+        case .boolean, .tinyInt, .smallInt, .integer, .bigInt, .decimal, .date, .timestamp, .timestampTZ, .uuid,
+            .varchar:
+            [cell]
+        // The key of -0 is that of 0.
+        case .real, .double: [cell, "signbit(\(cell))"]
+        default: ["concat(\(encoded(cell, type, depth: 0)))"]
+        }
+    }
+
+    /// A cheap aggregate that can show that rows differ, but never that they are equal.
+    static func weakSum(_ columns: [ColumnDefinition]) -> String {
+        "sum(hash(\(columns.map { sqlIdentifier($0.name) }.joined(separator: ", "))))"
+    }
+
+    /// An aggregate over an expression that gives each row as an unambiguous text or blob.
     static func sum(of text: String) -> String {
         let hash: String = "md5_number(\(text))"
         return "concat(sum((\(hash) >> 64)::UBIGINT), '/', sum((\(hash) & \(UInt64.max)::UHUGEINT)::UBIGINT))"

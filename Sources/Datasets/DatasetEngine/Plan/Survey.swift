@@ -28,6 +28,8 @@ struct Survey: Sendable {
     var partitions: [[String?]: Int64] = [:]
     /// `partitions` are of the rows that were read.
     var isPartial = false
+    /// The rows of files that were read only as far as they reach into the dataset's range of time.
+    var uncountedRowsMax: Int64 = 0
     var rowsTotal: Int64 { epochs.values.reduce(rowsOutside) { $0 + $1.rows } }
 
     /// `known`: epochs that hold what the source has still.
@@ -68,7 +70,7 @@ struct Survey: Sendable {
         guard let granularity = keys.granularity, keys.keepsAllRows, !table.files.isEmpty else { return try table.whole() }
         let files = table.files.filter { !Self.isHeld($0, by: known, granularity) }
         if files.isEmpty { return nil }
-        guard let part = table.part else { return Self.relation(table, files, keys, known) }
+        guard let part = table.part else { return Self.relation(table.relation, files, keys, known) }
         var rest: [SourceFile] = []
         for file in files {
             guard let times = file.times, let rows = file.rows, let key = Self.period(times.lowerBound, granularity),
@@ -79,7 +81,10 @@ struct Survey: Sendable {
             }
             if known[key] == nil { epochs[key, default: Epoch(rows: 0)].add(Epoch(rows: rows, minMicros: times.lowerBound, maxMicros: times.upperBound)) }
         }
-        return try rest.isEmpty ? nil : rest.count == table.files.count ? table.whole() : part(rest)
+        guard !rest.isEmpty else { return nil }
+        let relation: String = try rest.count == table.files.count ? table.whole() : part(rest)
+        // A part of an Iceberg table has all files of its manifests.
+        return table.isReadByParts ? relation : Self.relation(relation, rest, keys, known)
     }
 
     /// Whether all of a file's rows are in epochs that are known.
@@ -93,12 +98,14 @@ struct Survey: Sendable {
     }
 
     /// The table, of the time that some files are of: sources skip the others by it.
-    private static func relation(_ table: SourceTable, _ files: [SourceFile], _ keys: EpochKeys, _ known: [Int64: Epoch]) -> String {
+    private static func relation(_ table: String, _ files: [SourceFile], _ keys: EpochKeys, _ known: [Int64: Epoch])
+        -> String
+    {
         let bounds = files.compactMap(\.timeBounds)
         guard !known.isEmpty, bounds.count == files.count, let start = bounds.map(\.minMS).min(), let end = bounds.map(\.maxMS).max(),
             start > .min, end < .max, known[EpochKeys.nullBase] != nil || !files.contains(where: \.mayHaveNullTimes)
-        else { return table.relation }
-        return "(SELECT * FROM \(table.relation) WHERE \(keys.predicate(from: start, to: end + 1)))"
+        else { return table }
+        return "(SELECT * FROM \(table) WHERE \(keys.predicate(from: start, to: end + 1)))"
     }
 
     private static func period(_ micros: Int64, _ granularity: Granularity) -> Int64? {
@@ -108,7 +115,7 @@ struct Survey: Sendable {
     /// What was read must be what the source's metadata says is there. Throws `validationFailed`.
     func check(against table: SourceTable) throws(LeibrixError) {
         let hint = "The source's metadata and its data disagree: repair the table, and it is loaded again by itself."
-        if let expected = table.rowsTotal, expected != rowsTotal {
+        if let expected = table.rowsTotal, expected < rowsTotal || expected > rowsTotal + uncountedRowsMax {
             if let level = table.looseIsolation { throw SourceAdapters.changedWhileRead(isolation: level) }
             throw LeibrixError(.validationFailed, "\(expected) rows by \(table.rowsTotalOrigin), but reading finds \(rowsTotal)", hint: hint)
         }

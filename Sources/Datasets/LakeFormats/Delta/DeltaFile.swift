@@ -19,7 +19,8 @@ package struct DeltaFile: Sendable {
         self.path = path
         bytes = add["size"]?.integer
         modifiedMS = add["modificationTime"]?.integer
-        vector = add["deletionVector"].flatMap { $0.isNull ? nil : $0 }
+        // A checkpoint has the member for every file. The literal `nil` would be JSON's null here.
+        vector = add["deletionVector"].flatMap { $0.isNull ? Optional<JSON>.none : $0 }
         partitionValues = add["partitionValues"] ?? add["partitionValues_parsed"]
         statistics = add["stats"]?.string ?? add["stats_parsed"].flatMap { $0.isNull ? nil : $0.text() }
     }
