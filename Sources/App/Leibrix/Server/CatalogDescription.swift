@@ -184,13 +184,13 @@ final class CatalogDescription: Sendable {
         let described = engine.datasets(tenant: tenant).filter {
             $0.snapshotID != nil || $0.flippedMicros != nil || $0.sourceMark != nil || $0.spec.sourceSchema != nil
         }
+        let sizes: [String: (rows: Int64, bytes: Int64)] = engine.readySizes(tenant: tenant)
         let relations = described.map { dataset in
-            let ready = ((try? engine.epochs(tenant: tenant, dataset: dataset.spec.name)) ?? []).filter { $0.state == .ready }
             let name = dataset.spec.qualifiedName
             var relation = CatalogSnapshot.Relation(
                 schema: name.schema, name: name.name, columns: dataset.knownColumns.map { .init($0) },
                 comment: dataset.spec.comments[""] ?? "dataset of \(dataset.spec.source.joined(separator: "."))",
-                rows: ready.reduce(0) { $0 + $1.rows }, bytes: ready.reduce(0) { $0 + $1.bytes })
+                rows: sizes[dataset.spec.name]?.rows ?? 0, bytes: sizes[dataset.spec.name]?.bytes ?? 0)
             relation.comment(columns: dataset.spec.comments)
             return relation
         }

@@ -108,7 +108,8 @@ final class TenantParts: Sendable {
             Self.sql(tenant, name, configuration, coordinator, replicas), engine: engine, principals: principals,
             datasets: name == nil ? DatasetService(datasets, relations, principals, tenant: tenant.name, cluster: cluster, shards: shards) : nil, tables: tables,
             streams: streams, metrics: metrics,
-            relationNumbers: Self.relationNumbers(in: catalog), home: home, tenant: isHome ? nil : tenant.name)
+            relationNumbers: RelationNumbering(catalog, relations, datasets, principals).lookup, home: home,
+            tenant: isHome ? nil : tenant.name)
         let hasTables: @Sendable () -> Bool = { storage.home?.isClaimed ?? (configuration.gateways == nil) }
         let trims = streams != nil && sql.configuration.follower == nil
         tails = !trims ? nil : TailTrimmer(tenant: tenant.name, datasets, tables, sql, isHome: hasTables)
@@ -142,17 +143,6 @@ final class TenantParts: Sendable {
         let inner = folder(of: database, in: storage.folder)
         try DatabaseDetach.checkStillHere(database, of: tenant.name, in: inner, cluster.view)
         return (storage, inner)
-    }
-
-    private static func relationNumbers(in catalog: PostgresCatalog) -> RelationLookup {
-        { schema, name in
-            catalog.model.relationNumbers(schema: schema, name: name).map { numbers in
-                let columns = numbers.columns.map {
-                    ($0.name, DeclaredType(oid: $0.type.oid, modifier: $0.type.modifier), $0.isDeclared)
-                }
-                return RelationNumbers(oid: numbers.oid, columns: columns)
-            }
-        }
     }
 
     private func start(_ tenant: TenantRecord, _ datasets: DatasetEngine, _ cluster: HomeKeeper?, _ engine: Database)

@@ -137,7 +137,7 @@ extension DatasetEngine {
     public func epochs(tenant: String, dataset name: String) throws(LeibrixError) -> [EpochRecord] {
         let key = TenantName(tenant, name)
         _ = try requireDataset(key)
-        return epochRecords { $0.datasetKey == key }
+        return epochRecords(of: key) { $0.datasetKey == key }
     }
 
     /// Whether a name is a dataset, and whether it can be read.

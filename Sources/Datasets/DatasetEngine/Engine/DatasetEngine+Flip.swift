@@ -108,7 +108,7 @@ extension DatasetEngine {
         _ plan: LoadOutline, _ record: DatasetRecord, _ snapshot: RelationSnapshot?, _ fresh: [ResidentEpoch]
     ) -> Bool {
         let key = plan.dataset
-        var isThere = false
+        var (isThere, isRedefined): (Bool, Bool) = (false, true)
         var old: RelationSnapshot?
         var unpinned: [EpochVersion] = []
         publishing.withLock { _ in
@@ -120,6 +120,8 @@ extension DatasetEngine {
                     dataset.keepForStages(nowMS: steadyMS)
                 }
                 let spec = dataset.spec
+                isRedefined =
+                    dataset.published == nil || dataset.record.columns != record.columns || spec != record.spec
                 dataset.record = record
                 // It may have been altered since the commit.
                 dataset.record.spec = spec.reconciled(with: record)
@@ -142,7 +144,10 @@ extension DatasetEngine {
                 return snapshot == nil || record.spec.isShard ? [] : state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
             }
             guard let snapshot, isThere else { return }
-            for executor in executors { publish(.put(dataset: key.name, snapshot), to: executor) }
+            for executor in executors {
+                let version: UInt64? = publish(.put(dataset: key.name, snapshot), to: executor)
+                if let version, !isRedefined { recordNewRows(in: executor.catalog, version: version) }
+            }
         }
         updateAccelerator()
         withExtendedLifetime(old) {}
@@ -155,11 +160,14 @@ extension DatasetEngine {
         publishing.withLock { _ in state.withLock { look($0) } }
     }
 
-    func publish(_ change: RelationChange, to executor: EngineState.Executor) {
+    /// Returns the catalog's new version.
+    @discardableResult
+    func publish(_ change: RelationChange, to executor: EngineState.Executor) -> UInt64? {
         do throws(LeibrixError) {
-            try executor.catalog.publish([change])
+            return try executor.catalog.publish([change])
         } catch {
             Log.error("dataset.publish", .text("error", error.description))
+            return nil
         }
     }
 }

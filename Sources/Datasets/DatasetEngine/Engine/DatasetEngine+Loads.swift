@@ -101,10 +101,14 @@ extension DatasetEngine {
         }
     }
 
-    /// Every version that is not gone, by dataset and time.
-    func epochRecords(where isWanted: (EpochRecord) -> Bool) -> [EpochRecord] {
-        let all = shown { state in
-            state.datasets.values.flatMap { $0.spec.isShard ? [] : $0.epochs.values.map(\.record) + $0.shardedEpochs } + state.retiring.values.map(\.record)
+    /// Every version that is not gone, by dataset and time. With a `key`, other datasets cost nothing.
+    func epochRecords(of key: TenantName? = nil, where isWanted: (EpochRecord) -> Bool) -> [EpochRecord] {
+        let all = shown { state -> [EpochRecord] in
+            let datasets: [DatasetState] = (key.map { [$0] } ?? Array(state.datasets.keys)).compactMap {
+                state.datasets[$0]
+            }
+            return datasets.flatMap { $0.spec.isShard ? [] : $0.epochs.values.map(\.record) + $0.shardedEpochs }
+                + state.retiring.values.map(\.record)
         }
         return all.filter(isWanted).sorted { a, b in
             (a.tenant, a.dataset, a.range?.startMS ?? .min, a.epochID, a.version)

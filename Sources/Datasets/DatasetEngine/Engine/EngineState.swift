@@ -9,6 +9,8 @@ struct EngineState: Sendable {
         var catalog: RelationCatalog
         /// nil: the datasets of every tenant.
         var tenant: String?
+        /// The latest run of the catalog's versions that differ only in datasets' rows.
+        var alikeVersions: ClosedRange<UInt64> = 0...0
     }
 
     var catalogs: [TenantName: CatalogSpec] = [:]
