@@ -11,8 +11,8 @@ program, folder = sys.argv[1:3]
 ROWS = 1_000_000
 # The type of the time column, the hours that the rows span, and the epochs that they make.
 TABLES = {
-    "hours": ("TIMESTAMP", 12, 12),
-    "nanoseconds": ("TIMESTAMP_NS", 12, 12),
+    "hours": ("TIMESTAMP", 12, 2),
+    "nanoseconds": ("TIMESTAMP_NS", 12, 2),
     "thin_hours": ("TIMESTAMP", 72, 3),
     "dates": ("DATE", 12, 1),
 }
@@ -28,7 +28,7 @@ with Server(program, folder) as server:
 
     @checked
     def granularities():
-        """timestamps get hourly epochs where each has 50,000 rows, and daily ones otherwise"""
+        """timestamps get epochs of six hours where each hour has 50,000 rows, and daily ones otherwise"""
         for name, (_, _, epochs) in TABLES.items():
             server.execute(f"REFRESH DATASET {name}")
             sql = "SELECT count(*), sum(rows) FROM leibrix.epochs WHERE dataset = %s AND state = 'READY'"

@@ -61,6 +61,8 @@ public enum DatasetLimits {
     /// The part of its memory that a partial dataset fills. The rest is for refreshes, rollups and other datasets.
     static let residentShare = 0.85
     static let evictionWaitMS = 5_000
+    /// How long a load waits for another dataset's `Overdraft` before it fails, to be tried again.
+    static let overdraftWaitMS: Int64 = 60_000
     static let reclaimPauseMS: Int64 = 30_000
     /// Places that such a sample is taken at, and its rows and bytes over all of them.
     static let samplePlaces: Int64 = 8

@@ -48,7 +48,7 @@ extension DatasetEngine {
     private func checkQuota(of tenant: String, adding bytes: Int64) throws(LeibrixError) {
         guard let quota = configuration.tenantBytesMax(tenant) else { return }
         let held = state.withLock { state in
-            let epochs = state.datasets.values.flatMap(\.epochs.values) + state.retiring.values
+            let epochs = state.datasets.values.flatMap(\.epochs.values) + state.countedRetiring
             return epochs.reduce(Int64(0)) { $0 + ($1.record.tenant == tenant ? $1.bytes : 0) }
         }
         guard held + bytes > quota else { return }

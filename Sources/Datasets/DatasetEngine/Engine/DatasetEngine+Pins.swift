@@ -79,7 +79,8 @@ extension DatasetEngine {
                 .text("error", error.description))
         }
         let gone = state.withLock { state in
-            versions.map { version in
+            state.overdraft.forget(versions)
+            return versions.map { version in
                 var epoch = state.retiring[version]
                 _ = epoch?.machine.handle(.deleted)
                 return state.retiring.removeValue(forKey: version)

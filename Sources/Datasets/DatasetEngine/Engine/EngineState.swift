@@ -24,6 +24,7 @@ struct EngineState: Sendable {
     var budgetBytes: Int64?
     /// Written by running loads, not yet an epoch's.
     var loadingBytes: Int64 = 0
+    var overdraft: Overdraft = Overdraft()
     var isStopping = false
 
     mutating func add(_ record: DatasetRecord, nowMS: Int64) {
@@ -31,10 +32,12 @@ struct EngineState: Sendable {
         datasets[record.spec.key] = DatasetState(record: record, generation: lastGeneration, nowMS: nowMS)
     }
 
-    /// Bytes of all mapped segments, and of those being written.
+    var countedRetiring: [ResidentEpoch] { retiring.compactMap { overdraft.versions.contains($0) ? nil : $1 } }
+
+    /// Bytes of all mapped segments, and of those being written, without the overdraft.
     var residentBytes: Int64 {
         let mapped = datasets.values.reduce(Int64(0)) { sum, dataset in dataset.epochs.values.reduce(sum) { $0 + $1.bytes } }
-        return retiring.values.reduce(mapped + loadingBytes) { $0 + $1.bytes }
+        return countedRetiring.reduce(mapped + loadingBytes) { $0 + $1.bytes }
     }
 
     func hasRoom(for bytes: Int64) -> Bool { budgetBytes.map { residentBytes + bytes <= $0 } ?? true }

@@ -25,12 +25,12 @@ final class EpochLoad {
     private(set) var disagreement: String?
     /// Of the primary key that the loader was told of.
     private(set) var keyViolation: LeibrixError?
-    private let counted = LoadCounters()
+    private let memory: LoadMemory
     private let folder: String
 
     /// Commits a LOADING record for every epoch.
-    init(engine: DatasetEngine, plan: LoadOutline, loadID: Int64) throws(LeibrixError) {
-        self.engine = engine
+    init(engine: DatasetEngine, plan: LoadOutline, loadID: Int64, memory: LoadMemory) throws(LeibrixError) {
+        (self.engine, self.memory) = (engine, memory)
         self.plan = plan
         self.loadID = loadID
         version = try engine.store.nextVersion()
@@ -84,9 +84,7 @@ final class EpochLoad {
     /// Counted before it is written: what passes the budget ends the load.
     private func reserve(_ bytes: Int) -> JSON {
         do throws(LeibrixError) {
-            try engine.claimForLoad(Int64(bytes), of: plan.dataset.tenant) { () throws(LeibrixError) in
-                try counted.reserve(bytes, engine, plan.dataset.name)
-            }
+            try memory.reserve(Int64(bytes))
             engine.faults.reach(.whileLoading)
             return ["granted": true]
         } catch { return ["error": error.asMessage] }
@@ -176,7 +174,7 @@ final class EpochLoad {
     }
 
     /// The bytes written are the epochs' from now on.
-    func handOver() { counted.giveBack(engine, tenant: plan.dataset.tenant) }
+    func handOver() { memory.giveBack() }
 
     /// Takes its records back, as if it had never begun.
     func forget() throws(LeibrixError) {
@@ -190,33 +188,11 @@ final class EpochLoad {
     /// Deletes everything that was written. The loader is done with it, or ended.
     func abandon() {
         for key in epochs.keys { epochs[key]?.segments = [] }
-        counted.giveBack(engine, tenant: plan.dataset.tenant)
+        memory.giveBack()
         do throws(LeibrixError) {
             try Files.removeTree(directory)
         } catch {
             Log.warning("load.abandon", .text("directory", directory), .text("error", error.description))
         }
-    }
-}
-
-/// Bytes that a running load has written, counted against the budget as they are written.
-final class LoadCounters: Sendable {
-    private let bytes = Lock<Int64>(0)
-
-    func reserve(_ more: Int, _ engine: DatasetEngine, _ dataset: String) throws(LeibrixError) {
-        try engine.state.withLock { state throws(LeibrixError) in
-            try state.checkBudget(Int64(more), for: "the next row group of dataset \"\(dataset)\"")
-            state.loadingBytes += Int64(more)
-        }
-        bytes.withLock { $0 += Int64(more) }
-    }
-
-    func giveBack(_ engine: DatasetEngine, tenant: String) {
-        let all = bytes.withLock { bytes in
-            defer { bytes = 0 }
-            return bytes
-        }
-        engine.state.withLock { $0.loadingBytes -= all }
-        engine.releaseFromLoad(all, of: tenant)
     }
 }

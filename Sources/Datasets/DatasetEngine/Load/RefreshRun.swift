@@ -182,16 +182,20 @@ struct RefreshRun: Sendable {
     }
 
     /// Refuses what will not fit. A load near the budget is begun: its row groups are counted as they come, which is exact.
-    private func checkBudget(_ plan: LoadOutline, _ loader: LoaderWorker) throws(LeibrixError) {
+    private func checkBudget(_ plan: LoadOutline, _ loader: LoaderWorker, replacing replaced: Int64)
+        throws(LeibrixError)
+    {
         if plan.isPartial { return engine.reclaim(plan.bytes, for: key) }
         // A dataset that cannot fit anyway takes nothing from the others before it knows its share.
         if plan.bytes / DatasetLimits.roughBytesError < engine.room(for: key, takingAll: true) {
             engine.reclaim(plan.bytes * DatasetLimits.roughBytesError, for: key)
         }
-        guard !engine.state.withLock({ $0.hasRoom(for: plan.bytes * DatasetLimits.roughBytesError) }) else { return }
+        guard !engine.state.withLock({ $0.hasRoom(for: plan.bytes * DatasetLimits.roughBytesError - replaced) }) else {
+            return
+        }
         let bytes = try loader.ask(["do": "estimate"])["bytes"]?.integer ?? plan.bytes
         try engine.state.withLock { state throws(LeibrixError) in
-            guard !state.hasRoom(for: Int64(Double(bytes) / DatasetLimits.sampledBytesError)) else { return }
+            guard !state.hasRoom(for: Int64(Double(bytes) / DatasetLimits.sampledBytesError) - replaced) else { return }
             try state.checkBudget(bytes, for: "loading \(plan.rows) rows of dataset \"\(key.name)\"")
         }
     }
@@ -205,8 +209,12 @@ struct RefreshRun: Sendable {
             engine.endLoad(loadID, phase: nil)
             return true
         }
-        try checkBudget(plan, loader)
-        let load = try EpochLoad(engine: engine, plan: plan, loadID: loadID)
+        try MappingLimit.check(
+            plan, epochs: engine.state.withLock { $0.datasets.values.reduce(0) { $0 + $1.epochs.count } })
+        let memory: LoadMemory = LoadMemory(engine, plan)
+        defer { memory.end() }
+        try checkBudget(plan, loader, replacing: memory.replacedBytes)
+        let load = try EpochLoad(engine: engine, plan: plan, loadID: loadID, memory: memory)
         do throws(LeibrixError) {
             try load.write(loader)
             try load.validate()

@@ -23,6 +23,8 @@ final class LoaderWorker: Sendable {
     /// How long its source had been silent when it was ended for that; otherwise 0.
     private let silenceMS = Atomic(0)
     private let wasStoppedForMemory = Atomic<Bool>(false)
+    private let wasInterrupted: Atomic<Bool> = Atomic(false)
+    private let wasThrottled: Atomic<Bool> = Atomic(false)
     private let requestCount = Atomic<Int>(0)
     /// When it last had done anything, by its processor time.
     private let seen = Lock<(atMS: Int64, ticks: Int)?>(nil)
@@ -128,8 +130,14 @@ final class LoaderWorker: Sendable {
         interrupt()
     }
 
+    var isInterrupted: Bool { wasInterrupted.load(ordering: .relaxed) }
+
+    /// Whether it has waited for a throttling catalog since the last call.
+    func takeThrottling() -> Bool { wasThrottled.exchange(false, ordering: .relaxed) }
+
     /// Ends it, whatever it does.
     func interrupt() {
+        wasInterrupted.store(true, ordering: .relaxed)
         switch place {
         case .process(let child): child.end()
         case .thread(let service, _):

@@ -36,7 +36,8 @@ struct EpochAdvice {
             guard let hours = try Self.hours(of: candidate, table, connection),
                 let fit = possible.first(where: { hours / $0.value < most })
             else { continue }
-            (column, granularity) = (candidate.name, fit.key)
+            // A dataset's 10,000 epochs are 416 days of hours, and almost seven years of six hours.
+            (column, granularity) = (candidate.name, fit.key == "hour" ? "6 hours" : fit.key)
             return
         }
         return nil

@@ -8,6 +8,12 @@ struct FileSet: Sendable {
     let path: String
     /// What the path named when the source was made.
     let kind: Kind
+    private let warned: WarnedShare = WarnedShare()
+
+    /// In twentieths of the limit on files. Each further one is warned of once, from three quarters on.
+    private final class WarnedShare: Sendable {
+        let twentieths: Lock<Int> = Lock(0)
+    }
 
     init(_ path: String) {
         self.path = path.count > 1 && path.hasSuffix("/") ? String(path.dropLast()) : path
@@ -41,6 +47,13 @@ struct FileSet: Sendable {
             throw LeibrixError(
                 .streamConnector, "\(path) names \(found.count) files, and a source follows at most \(ConnectorLimits.filesMax)",
                 hint: "Move files away that were read, or use several sources.")
+        }
+        let share: Int = found.count * 20 / ConnectorLimits.filesMax
+        if warned.twentieths.withLock({ exchange(&$0, with: share) }) < share, share >= 15 {
+            Log.warning(
+                "source.files", .text("path", path), .number("files", found.count),
+                .number("limit", ConnectorLimits.filesMax),
+                .text("hint", "The source stops at the limit. Move files away that were read."))
         }
         return found
     }
