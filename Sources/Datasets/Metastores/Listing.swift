@@ -22,21 +22,28 @@ enum Listing {
             }
             token = next
         }
-        throw LeibrixError(
+        throw tooLong
+    }
+
+    static var tooLong: LeibrixError {
+        LeibrixError(
             .limitExceeded, "the catalog lists more than \(itemsMax) entries or \(pagesMax) pages",
             hint: "Read a table with so many partitions through Trino, or as Iceberg or Delta.")
     }
 
     /// Collects the tables of several namespaces, without those that are forbidden or were dropped meanwhile.
     static func tables(in namespaces: [[String]], of store: some Metastore) throws(LeibrixError) -> [[String]] {
-        var tables: [[String]] = []
+        var (tables, denials): ([[String]], [LeibrixError]) = ([], [])
         for namespace in namespaces {
             do throws(LeibrixError) { tables += try store.tables(in: namespace) } catch {
                 if error.code == .undefinedSourceTable { continue }
                 guard error.code == .permissionDenied else { throw error }
+                denials.append(error)
                 Log.warning("catalog.forbidden", .text("namespace", namespace.joined(separator: ".")))
             }
         }
+        // An empty list would pass for a catalog without tables.
+        if tables.isEmpty, let denial = denials.first { throw denial }
         return tables
     }
 

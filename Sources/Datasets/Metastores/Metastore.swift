@@ -1,10 +1,12 @@
 package import Base
+package import LakeFormats
 package import Platform
 
 /// A service that knows tables by name, and says where their files are. Calls block.
 package protocol Metastore: Sendable {
     /// `settings` are by the names of a catalog's options. `environment` may name proxies and certificate authorities.
-    init(_ settings: [String: String], environment: [String], clock: Clock) throws(LeibrixError)
+    init(_ settings: [String: String], environment: [String], clock: Clock, wait: RESTTransport.Wait?)
+        throws(LeibrixError)
     /// Tests the address and the login with one request.
     func probe() throws(LeibrixError)
     /// Returns the paths of the tables below a namespace, without views. Tables that will be refused are among them, so
@@ -26,6 +28,8 @@ package struct MetastoreTable: Sendable, Equatable {
     package let location: String
     /// Unity Catalog vends credentials by this.
     var id: String = ""
+    /// Set for a Hive-style table whose partitions are computed, and not listed.
+    package var projection: PartitionProjection?
 
     static func folder(_ location: String) -> String {
         var folder: Substring = location[...]

@@ -223,7 +223,7 @@ with cloud.Seaweed(f"{folder}/weed") as weed, Server(program, f"{folder}/server"
         cases = {
             "Hoodie": {"storage": {"InputFormat": "org.apache.hudi.hadoop.HoodieParquetInputFormat"}},
             "Symlink": {"storage": {"InputFormat": "org.apache.hadoop.hive.ql.io.SymlinkTextInputFormat"}},
-            "projection": {"Parameters": {"projection.enabled": "true"}},
+            "projection": {"keys": {"p": "int"}, "Parameters": {"projection.enabled": "true"}},
             "transactional": {"Parameters": {"transactional": "true"}},
             "a Delta table": {"storage": {"Location": "s3://lake/orders"}},
             "not in S3": {"storage": {"Location": folder}},

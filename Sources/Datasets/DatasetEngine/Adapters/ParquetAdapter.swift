@@ -96,6 +96,17 @@ struct ParquetAdapter: SourceAdapter {
     }
 
     func describe(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection) throws(LeibrixError) -> SourceTable {
+        let nowMS: Int64 = lakes.configuration.clock.wallMicros() / 1_000
+        return try PartitionFolders(poll: poll, use: use, nowMS: nowMS, connection: connection) {
+            (poll) throws(LeibrixError) in
+            try describeAll(table, poll, for: use, connection)
+        }.table()
+    }
+
+    /// Opens every file of the poll.
+    func describeAll(_ table: [String], _ poll: SourcePoll, for use: SourceUse, _ connection: Connection)
+        throws(LeibrixError) -> SourceTable
+    {
         try refusePart(table, poll.files, connection)
         let paths = poll.files.map(\.uri)
         var files = poll.files

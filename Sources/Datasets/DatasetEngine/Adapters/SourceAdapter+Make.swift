@@ -5,7 +5,10 @@ internal import DuckDBKit
 internal import Platform
 
 enum SourceAdapters {
-    static func make(_ catalog: CatalogSpec, _ configuration: DatasetEngineConfiguration) -> any SourceAdapter {
+    /// With a `dataset`, a poll may leave out the partitions that it does not want.
+    static func make(
+        _ catalog: CatalogSpec, _ configuration: DatasetEngineConfiguration, for dataset: DatasetSpec? = nil
+    ) -> any SourceAdapter {
         let lakes = configuration.lakes ?? LakeContext(configuration)
         return switch catalog.type {
         case .parquet: ParquetAdapter(catalog: catalog, lakes: lakes)
@@ -15,7 +18,9 @@ enum SourceAdapters {
                 ? RESTAdapter(catalog: catalog, lakes: lakes) : IcebergAdapter(catalog: catalog, lakes: lakes)
         case .delta: DeltaAdapter(catalog: catalog, lakes: lakes)
         case .ducklake: DuckLakeAdapter(catalog: catalog, lakes: lakes)
-        case .unity, .glue: MetastoreAdapter(catalog: catalog, lakes: lakes)
+        case .unity, .glue:
+            MetastoreAdapter(
+                catalog: catalog, lakes: lakes, dataset: dataset, nowMS: configuration.clock.wallMicros() / 1_000)
         case .postgres: ServerAdapter(catalog: catalog, dialect: .postgres)
         case .starrocks where catalog.tenant == TenantRecord.defaultName:
             ServerAdapter(catalog: catalog, dialect: .mysql, flightDriverDirectory: configuration.extensionDirectory)

@@ -143,11 +143,17 @@ final class LakeContext: Sendable {
         return database
     }
 
+    private var wait: RESTTransport.Wait? {
+        guard let engine else { return nil }
+        return { (milliseconds) throws(LeibrixError) in try engine.waitOutThrottling(milliseconds: milliseconds) }
+    }
+
     /// The catalog's client, which keeps its OAuth token. It is replaced when the server's credentials change.
     func client(_ catalog: CatalogSpec) throws(LeibrixError) -> IcebergRESTClient {
         let settings = try ObjectStore(catalog, self).settings
         if let known = clients.withLock({ $0[catalog] }), known.settings == settings { return known.client }
-        let client = try IcebergRESTClient(settings, environment: ChildProcess.environment, clock: configuration.clock)
+        let client = try IcebergRESTClient(
+            settings, environment: ChildProcess.environment, clock: configuration.clock, wait: wait)
         clients.withLock { $0[catalog] = (settings, client) }
         return client
     }
@@ -159,7 +165,7 @@ final class LakeContext: Sendable {
         if let known = metastores.withLock({ $0[catalog] }), known.settings == settings { return known.client }
         let kind: any Metastore.Type = catalog.type == .glue ? GlueClient.self : UnityClient.self
         let client: any Metastore = try kind.init(
-            settings, environment: ChildProcess.environment, clock: configuration.clock)
+            settings, environment: ChildProcess.environment, clock: configuration.clock, wait: wait)
         metastores.withLock { [settings] in $0[catalog] = (settings, client) }
         return client
     }

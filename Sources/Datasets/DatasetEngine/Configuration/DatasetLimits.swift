@@ -31,6 +31,8 @@ public enum DatasetLimits {
     static let rereadPause = 20
     /// How long a source has to tell its tables, or whether one changed.
     static let answerMS = 60_000
+    /// How many times as long a source has whose catalog throttles its requests.
+    static let throttledAnswersMax: Int = 6
     /// Statements that ask a source for its tables or columns at the same time, each with a loader.
     static let sourceCallsMax = 16
     /// Polls at the same time, in all and of one catalog.

@@ -91,7 +91,9 @@ extension LoaderService {
             let check = try PrimaryKeyCheck(key, of: record.spec, columns: record.columns, self)
             return ["violation": try check.violation(inSegments: paths)?.asMessage ?? .null]
         }
-        let (adapter, table) = (SourceAdapters.make(catalog, configuration), Array(record.spec.source.dropFirst()))
+        let (adapter, table) = (
+            SourceAdapters.make(catalog, configuration, for: record.spec), Array(record.spec.source.dropFirst())
+        )
         let connection = try database.connect(for: adapter, table: table)
         begin(connection)
         do throws(LeibrixError) {

@@ -3,6 +3,7 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import DuckDBKit
+internal import Platform
 internal import TextFiles
 
 extension FilesAdapter {
@@ -27,9 +28,13 @@ extension FilesAdapter {
         }
         let options = FileOptions(catalog.options).overridden(by: use.files)
         let served = ServedTable(columns: use.columns, widens: use.widensColumns, notes: use.fileNotes)
+        let nowMS: Int64 = lakes.configuration.clock.wallMicros() / 1_000
+        let parquet: PartitionFolders = PartitionFolders(poll: poll, use: use, nowMS: nowMS, connection: connection) {
+            (poll) throws(LeibrixError) in try describeParquet(table, poll, use, options, served, connection)
+        }
         var found =
             try poll.files[0].format == "parquet"
-            ? describeParquet(table, poll, use, options, served, connection)
+            ? parquet.table()
             : describeText(table, poll, use, options, served, connection)
         let names = Set(found.columns.map(\.foldedName))
         if let unknown = use.files.types.first(where: { !names.contains($0.foldedName) }) {
@@ -104,7 +109,7 @@ extension FilesAdapter {
             notes = membership.notes + poll.files.compactMap { membership.strangers[$0.uri.bytewise] }
             poll.files.removeAll { membership.strangers[$0.uri.bytewise] != nil }
         }
-        var found = try ParquetAdapter(catalog: catalog, lakes: lakes).describe(table, poll, for: use, connection)
+        var found = try ParquetAdapter(catalog: catalog, lakes: lakes).describeAll(table, poll, for: use, connection)
         found.fileNotes = notes
         return found
     }

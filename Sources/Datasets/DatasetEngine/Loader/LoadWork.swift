@@ -154,6 +154,14 @@ final class EngineLine: Sendable {
         if let error = answer["error"] { throw LeibrixError(message: error) }
     }
 
+    /// Waits for a catalog that throttles, and tells the engine so. Throws once the engine has ended the request.
+    func waitOutThrottling(milliseconds: Int) throws(LeibrixError) {
+        for left in stride(from: milliseconds, to: 0, by: -1_000) {
+            try link.send(["throttled": true])
+            Pause.milliseconds(min(left, 1_000))
+        }
+    }
+
     func tell(rows more: Int) {
         let due = rows.withLock { rows in
             rows += more

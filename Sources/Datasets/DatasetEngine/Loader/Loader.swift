@@ -80,8 +80,14 @@ final class Loader: Sendable {
     func ask(_ tenant: String, dataset: String? = nil, _ request: JSON, _ call: LoaderCall) throws(LeibrixError) -> JSON
     {
         try use(tenant, dataset: dataset) { worker throws(LeibrixError) in
-            let deadline = deadlines.arm(milliseconds: DatasetLimits.answerMS) { worker.giveUp(afterMS: DatasetLimits.answerMS) }
-            defer { deadlines.disarm(deadline) }
+            _ = worker.takeThrottling()
+            let armed: [UInt64] = (1...DatasetLimits.throttledAnswersMax).map { round in
+                deadlines.arm(milliseconds: round * DatasetLimits.answerMS) {
+                    guard !worker.takeThrottling() || round == DatasetLimits.throttledAnswersMax else { return }
+                    worker.giveUp(afterMS: round * DatasetLimits.answerMS)
+                }
+            }
+            defer { armed.forEach(deadlines.disarm) }
             return try call.ask(worker, request)
         }
     }
@@ -208,7 +214,7 @@ extension Loader {
     {
         let request: JSON = [
             "do": "poll", "catalog": catalog.json, "table": Self.table(spec), "snapshot": .optional(spec.snapshot),
-            "wanted": .optional(wanted), "last": .optional(last),
+            "wanted": .optional(wanted), "last": .optional(last), "spec": catalog.type == .glue ? spec.json : .null,
         ]
         let answer = try ask(catalog, request)
         return (answer["mark"]?.string ?? "", answer["certain"]?.bool ?? true)

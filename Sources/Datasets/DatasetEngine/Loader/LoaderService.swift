@@ -6,7 +6,7 @@
 //   greet                                             {}
 //   credentials                                       credentials: the server's own for AWS
 //   tables   catalog, probes                          tables; of files also skipped. Neither for a probe of a bucket
-//   poll     catalog, table, snapshot, last           mark, certain
+//   poll     catalog, table, snapshot, last, spec     mark, certain
 //   polls    catalog, tables                          polls: the same of each, or null
 //   check    catalog, spec, suggests                  schema, protection; time_column and granularity, for a large table
 //   load     catalog, dataset, ready, now_ms, all     plan; bytes if the engine says `estimate`; then it says `write` with a folder, or ends the request;
@@ -15,7 +15,7 @@
 //   shapes   reads (catalog, table, dataset of each)  shapes: name and columns of each
 //   answer   reads, sql, parameters, time_zone, scope, folder  columns, and files of the rows
 //
-// During any request it may ask `check_catalog`, which the engine answers with {} or an error.
+// During any request it may ask `check_catalog`, which the engine answers with {} or an error, and say `throttled`.
 internal import Base
 internal import Catalog
 internal import ColumnStore
@@ -81,7 +81,10 @@ final class LoaderService: Sendable {
 
     private func answerOfOne(_ request: JSON) throws(LeibrixError) -> JSON {
         guard let catalog = request["catalog"].flatMap({ CatalogSpec(json: $0) }) else { throw Self.unknown(request) }
-        let adapter = SourceAdapters.make(catalog, configuration)
+        let spec: DatasetSpec? =
+            request["dataset"].flatMap { DatasetRecord(json: $0)?.spec }
+            ?? request["spec"].flatMap { DatasetSpec(json: $0) }
+        let adapter = SourceAdapters.make(catalog, configuration, for: spec)
         let table = (request["table"]?.array ?? []).compactMap(\.string)
         let connection = try database.connect(for: adapter, table: table)
         begin(connection)

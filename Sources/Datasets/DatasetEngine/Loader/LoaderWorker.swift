@@ -68,6 +68,10 @@ final class LoaderWorker: Sendable {
     func receive() throws(LeibrixError) -> JSON {
         while let message = try link.receive() {
             if let error = message["error"] { throw LeibrixError(message: error) }
+            if message["throttled"]?.bool == true {
+                wasThrottled.store(true, ordering: .relaxed)
+                continue
+            }
             guard let catalog = message["check_catalog"].flatMap({ CatalogSpec(json: $0) }) else { return message }
             var answer: JSON = [:]
             do throws(LeibrixError) { try configuration.check(catalog) } catch { answer = ["error": error.asMessage] }

@@ -26,7 +26,7 @@ struct SourceAnswer {
             guard let catalog = json["catalog"].flatMap({ CatalogSpec(json: $0) }), let record = json["dataset"].flatMap({ DatasetRecord(json: $0) }) else {
                 throw LoaderService.unknown(json)
             }
-            adapter = SourceAdapters.make(catalog, configuration)
+            adapter = SourceAdapters.make(catalog, configuration, for: record.spec)
             table = (json["table"]?.array ?? []).compactMap(\.string)
             self.record = record
             epochs = json["epochs"]?.members == nil ? nil : json["epochs"]

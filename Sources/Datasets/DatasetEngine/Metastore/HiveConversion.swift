@@ -43,6 +43,7 @@ struct HiveConversion {
         // Impala and old versions of Hive write text without saying that it is UTF-8.
         case (.blob, .varchar): return "decode(\(cell))"
         case (.varchar, .blob): return "encode(\(cell))"
+        case (.other("GEOMETRY"), .blob): return "ST_AsWKB(\(cell))"
         case (.timestampTZ, .timestamp): return "timezone('UTC', \(cell))"
         case (.varchar, .varchar), (.uuid, .varchar), (.real, .double), (.date, .timestamp),
             (.timestampSeconds, .timestamp),
@@ -52,7 +53,11 @@ struct HiveConversion {
             let message: String =
                 "\(file), or a file like it, has \(written) in column \"\(column)\", where the catalog declares \(wanted)"
             let isNumeric: Bool = Self.isNumber(written) && Self.isNumber(wanted)
-            let exact: String = isNumeric ? "WHEN TRY_CAST(TRY_\(cast) AS \(written)) = \(cell) THEN \(cast) " : ""
+            var exact: String = isNumeric ? "WHEN TRY_CAST(TRY_\(cast) AS \(written)) = \(cell) THEN \(cast) " : ""
+            // Athena lets a column change from text to an integer.
+            if written == .varchar, Self.integers.contains(wanted) {
+                exact = "WHEN regexp_full_match(\(cell), '[+-]?[0-9]+') AND TRY_\(cast) IS NOT NULL THEN TRY_\(cast) "
+            }
             return "CASE WHEN \(cell) IS NULL THEN NULL::\(wanted) \(exact)ELSE error(\(sqlString(message))) END"
         }
     }

@@ -16,15 +16,16 @@ struct HiveReader: Sendable {
     private var written: [String: [DataType.Field]] = [:]
 
     init(_ snapshot: HiveSnapshot, _ files: [SourceFile], _ connection: Connection) throws(LeibrixError) {
-        func definition(_ column: HiveSchema.Column) -> ColumnDefinition? {
-            column.type.map { ColumnDefinition(column.name, $0) }
-        }
         self.snapshot = snapshot
-        stored = snapshot.schema.columns.compactMap(definition)
-        keys = snapshot.schema.partitionKeys.enumerated().compactMap { place, key in definition(key).map { (place, $0) }
+        stored = snapshot.schema.columns.compactMap(\.definition)
+        keys = snapshot.schema.partitionKeys.enumerated().compactMap { place, key in key.definition.map { (place, $0) }
         }
         footers = try ParquetFooters(SourceFiles.ordered(files), connection)
-        for form in footers.forms.values where written[form.schema] == nil {
+        var counted: [SourceFile] = files
+        try footers.fill(&counted, timeColumn: nil)
+        // Writers leave files without rows, whose columns do not matter.
+        for file in counted where file.rows != 0 {
+            guard let form = footers.forms[file.uri.bytewise], written[form.schema] == nil else { continue }
             let scan: String =
                 "read_parquet(\(SQLText.files(try footers.readable([form.path]))), hive_partitioning = false)"
             let columns: [ColumnDefinition] = try SourceAdapters.columns(of: scan, connection)
@@ -65,7 +66,14 @@ struct HiveReader: Sendable {
         }
         let time: String? = timeColumn.map(ColumnDefinition.folded)
         var files: [SourceFile] = poll.files
-        try footers.fill(&files, timeColumn: stored.first { $0.foldedName == time }?.name, readsFolders: false)
+        // Glue spells names in lower case, and each file has one spelling of its own.
+        let isStored: Bool = stored.contains { $0.foldedName == time }
+        let spellings: [String?] = Set(written.values.joined().map(\.name)).filter {
+            isStored && ColumnDefinition.folded($0) == time
+        }.sorted()
+        for name in spellings.isEmpty ? [nil] : spellings {
+            try footers.fill(&files, timeColumn: name, readsFolders: false)
+        }
         let key: Int? = keys.first { $0.column.foldedName == time && $0.column.type == .date }?.place
         let hasExactTimes: Bool = stated.contains { $0.foldedName == time }
         for index in files.indices where !hasExactTimes {
@@ -92,6 +100,7 @@ struct HiveReader: Sendable {
     }
 
     private func relation(_ files: [SourceFile]) throws(LeibrixError) -> String {
+        let files: [SourceFile] = files.filter { $0.rows != 0 }
         guard !files.isEmpty else {
             return
                 "(SELECT \(columns.map { "NULL::\($0.type) AS \(sqlIdentifier($0.name))" }.joined(separator: ", ")) WHERE false)"

@@ -9,6 +9,9 @@ internal import Metastores
 struct MetastoreAdapter: VendingAdapter {
     let catalog: CatalogSpec
     let lakes: LakeContext
+    /// These choose the partitions of a Hive-style table. All polls of one request have the same time.
+    let dataset: DatasetSpec?
+    let nowMS: Int64
 
     var extensions: [String] { [] }
     var readsInTransaction: Bool { false }
@@ -53,9 +56,11 @@ struct MetastoreAdapter: VendingAdapter {
         case .hive(let schema):
             try SourceAdapters.refuseSnapshot(pinned, catalog)
             let partitions: [HivePartition] =
-                try (lakes.metastore(catalog) as? GlueClient)?.partitions(of: table, path) ?? []
-            return try HiveSnapshot.poll(
-                schema, at: location, partitions, LoaderFiles(catalog, lakes, connection), bucket: bucket(at:))
+                try (lakes.metastore(catalog) as? GlueClient)?.partitions(
+                    of: table, path, nowMS: nowMS, concurrently: SideBySide.map) ?? []
+            var listing: HiveListing = HiveListing(
+                table, schema, partitions, LoaderFiles(catalog, lakes, connection), bucket: bucket(at:))
+            return try listing.poll(for: dataset, nowMS: nowMS)
         }
     }
 

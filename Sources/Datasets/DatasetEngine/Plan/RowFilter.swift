@@ -38,6 +38,40 @@ struct RowFilter {
         }
     }
 
+    /// Checks a condition, and returns those operands of its AND that read only columns with these folded names.
+    func conjuncts(of condition: String, on names: Set<String>, _ connection: Connection) throws(LeibrixError)
+        -> [String]
+    {
+        try check(condition, connection)
+        let subset: RowFilter = RowFilter(columns: columns.filter { names.contains($0.foldedName) })
+        guard let tree = try Self.tree(condition, connection) else { return [] }
+        if (try? subset.walk(tree)) != nil { return [condition] }
+        guard tree["type"]?.string == "CONJUNCTION_AND" else { return [] }
+        let operands: [JSON] = (tree["children"]?.array ?? []).filter { (try? subset.walk($0)) != nil }
+        // Printing a tree can change the types of constants, so the text is cut at each AND. One in a string, in
+        // brackets or of BETWEEN leaves no whole condition before it. A piece counts if it parses to an operand.
+        let (text, word): ([UInt8], [UInt8]) = (Array(condition.utf8), Array("and".utf8))
+        var (found, start): ([String], Int) = ([], 0)
+        for end in text.map({ $0 | 0x20 }).ranges(of: word).map(\.lowerBound) + [text.count] {
+            let neighbours: [UInt8] = [end - 1, end + word.count].filter(text.indices.contains).map { text[$0] }
+            guard end == text.count || neighbours.allSatisfy(" \t\r\n()'\"".utf8.contains) else { continue }
+            let piece: String = String(decoding: text[start..<end], as: UTF8.self)
+            guard let parsed = try Self.tree(piece, connection) else { continue }
+            let parts: [JSON] = parsed["type"]?.string == "CONJUNCTION_AND" ? parsed["children"]?.array ?? [] : [parsed]
+            if parts.allSatisfy(operands.contains) { found.append(piece) }
+            start = end + word.count
+        }
+        return found
+    }
+
+    /// The syntax tree without positions; nil for a text that is no condition.
+    private static func tree(_ condition: String, _ connection: Connection) throws(LeibrixError) -> JSON? {
+        let serialized: String = "json_serialize_sql(\(sqlString("SELECT 1 WHERE " + condition)))::VARCHAR"
+        let rows: [[Value]] = try connection.rows(
+            #"SELECT regexp_replace(\#(serialized), ',"query_location":\d+', '', 'g')"#)
+        return try JSON.parse(rows.first?.first?.text ?? "")["statements"]?.array?.first?["node"]?["where_clause"]
+    }
+
     private func walk(_ node: JSON) throws(LeibrixError) {
         switch node["class"]?.string {
         case "COLUMN_REF": _ = try EpochKeys.column(node["column_names"]?.array?.first?.string ?? "", columns)

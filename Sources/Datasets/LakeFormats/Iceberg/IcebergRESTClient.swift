@@ -44,8 +44,10 @@ package final class IcebergRESTClient: Sendable {
     private let loaded = Lock<[[String]: Loaded]>([:])
 
     /// `settings` are by the names of a catalog's options. `environment` may name proxies and certificate authorities.
-    package init(_ settings: [String: String], environment: [String], clock: Clock) throws(LeibrixError) {
-        transport = try RESTTransport(settings, HTTPEnvironment(environment), clock)
+    package init(_ settings: [String: String], environment: [String], clock: Clock, wait: RESTTransport.Wait? = nil)
+        throws(LeibrixError)
+    {
+        transport = try RESTTransport(settings, HTTPEnvironment(environment), clock, wait: wait)
         warehouse = settings["warehouse"].flatMap { $0.isEmpty ? nil : $0 }
         asksForCredentials = settings["access_delegation"] != "none"
         (hasOwnKeys, self.clock) = (settings["key"] != nil, clock)

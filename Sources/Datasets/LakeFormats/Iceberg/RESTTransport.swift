@@ -5,6 +5,9 @@ package import Platform
 
 /// Sends a REST catalog's requests: signs in, follows redirects, and repeats reads that a busy server turns away.
 package final class RESTTransport: Sendable {
+    /// Waits, and throws if its request is cancelled meanwhile. Only a caller that gives one is kept for minutes.
+    package typealias Wait = @Sendable (_ milliseconds: Int) throws(LeibrixError) -> Void
+
     private enum Authorization {
         case none
         case bearer(String)
@@ -17,6 +20,8 @@ package final class RESTTransport: Sendable {
     private static let redirectsMax = 5
     private static let retryPausesMS = [100, 400, 1_600]
     private static let retryAfterSecondsMax = 10
+    private static let throttledMSMax: Int = 300_000
+    private static let throttledPauseMSMax: Int = 20_000
     /// A request that has timed out is not repeated.
     private static let reconnectNanos: UInt64 = 4_000_000_000
     private static let busyStatuses = [408, 429, 500, 502, 503, 504]
@@ -27,14 +32,15 @@ package final class RESTTransport: Sendable {
     private let authorization: Authorization
     private let environment: HTTPEnvironment
     private let clock: Clock
+    private let wait: Wait?
     private let connections = HTTPConnections()
     private let granted = Lock<(token: String, untilNanos: UInt64)?>(nil)
 
     package init(
         _ settings: [String: String], _ environment: HTTPEnvironment, _ clock: Clock,
-        title: String = "the Iceberg catalog"
+        title: String = "the Iceberg catalog", wait: Wait? = nil
     ) throws(LeibrixError) {
-        self.title = title
+        (self.title, self.wait) = (title, wait)
         (service, self.environment, self.clock) = (try HTTPService(settings["uri"] ?? ""), environment, clock)
         if let name = settings["sigv4_service"] {
             authorization = .aws(
@@ -84,6 +90,7 @@ package final class RESTTransport: Sendable {
         let isRead: Bool = isRead || post.isNull
         let type: String = operation == nil ? "application/json" : "application/x-amz-json-1.1"
         var (pauses, hasRenewed) = (isRead ? Self.retryPausesMS[...] : [], false)
+        var throttledMS: Int = 0
         while true {
             let response = try send(method, target, fields + ["Content-Type: " + type], body, isRead: isRead) {
                 (path, query) throws(LeibrixError) in try credentials(method, path, query, body, operation)
@@ -93,6 +100,12 @@ package final class RESTTransport: Sendable {
             if case .oauth = authorization, [401, 419].contains(response.status), !hasRenewed {
                 granted.withLock { $0 = nil }
                 hasRenewed = true
+            } else if isRead, let wait,
+                isThrottled || response.status == 429 || response.status == 503 && response.retryAfterSeconds != nil
+            {
+                let pause: Int = try pauseMS(after: response, waitedMS: throttledMS)
+                try wait(pause)
+                throttledMS += pause
             } else if isThrottled || Self.busyStatuses.contains(response.status), let pause = pauses.popFirst(),
                 case let asked = response.retryAfterSeconds ?? 0, asked <= Self.retryAfterSecondsMax
             {
@@ -101,6 +114,17 @@ package final class RESTTransport: Sendable {
                 throw Self.refusal(title, response)
             }
         }
+    }
+
+    /// Grows with the time waited, and varies so that the loaders of an import do not ask again together.
+    private func pauseMS(after response: HTTPService.Response, waitedMS: Int) throws(LeibrixError) -> Int {
+        let half: Int = min(max(waitedMS, 200), Self.throttledPauseMSMax) / 2
+        let asked: Int = min(max(response.retryAfterSeconds ?? 0, 0), Self.throttledMSMax) * 1_000
+        let pause: Int = max(half + Int(Random.integer(UInt64.self) % UInt64(half)), asked)
+        guard waitedMS + pause > Self.throttledMSMax else { return pause }
+        var error: LeibrixError = Self.refusal(title, response)
+        error.hint = "It throttles requests for over five minutes. Refresh less often, or have its quota raised."
+        throw error
     }
 
     /// The name of an AWS service's error, without its namespace.

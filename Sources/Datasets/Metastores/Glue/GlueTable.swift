@@ -2,7 +2,7 @@ internal import Base
 
 /// Reads Glue's descriptions of tables and partitions. It sends nothing.
 enum GlueTable {
-    private static let engineHint: String = "Read it through Trino, or through Athena with a catalog of type 'jdbc'."
+    static let engineHint: String = "Read it through Trino, or through Athena with a catalog of type 'jdbc'."
     private static let nullValue: String = "__HIVE_DEFAULT_PARTITION__"
     /// Hudi and manifests of symbolic links have Parquet's SerDe too, but input formats that choose among the files.
     private static let parquetInputs: Set<String> = ["MapredParquetInputFormat", "DeprecatedParquetInputFormat"]
@@ -40,7 +40,17 @@ enum GlueTable {
         if let reason = other ?? obstacle(inStorage: storage) ?? obstacle(inTable: table, schema) {
             throw MetastoreTable.refusal(path, reason, hint: engineHint)
         }
-        return MetastoreTable(format: .hive(schema), location: try folder(location, path))
+        guard isOn("projection.enabled", table), !schema.partitionKeys.isEmpty else {
+            return MetastoreTable(format: .hive(schema), location: try folder(location, path))
+        }
+        let usual: [String] =
+            [MetastoreTable.folder(location ?? "")] + schema.partitionKeys.map { "\($0.name)=${\($0.name)}" }
+        let template: String = try folder(
+            parameter("storage.location.template", table) ?? usual.joined(separator: "/"), path)
+        let projection: PartitionProjection = try PartitionProjection(schema.partitionKeys, template: template, path) {
+            parameter($0, table)
+        }
+        return MetastoreTable(format: .hive(schema), location: projection.root, projection: projection)
     }
 
     static func partition(_ entry: JSON, of schema: HiveSchema, _ path: [String]) throws(LeibrixError) -> HivePartition
@@ -49,17 +59,21 @@ enum GlueTable {
         let storage: JSON = entry["StorageDescriptor"] ?? .null
         // A partition that states no format has its table's.
         let isStated: Bool = !input(storage).isEmpty || storage["SerdeInfo"]?["SerializationLibrary"]?.string != nil
-        var reason: String? = isStated ? obstacle(inStorage: storage) : nil
-        for (key, value) in zip(schema.partitionKeys, values) where value != nullValue && key.wouldAlter(value) {
-            reason = "the value of \"\(key.name)\" does not fit its type \(key.typeName)"
-        }
-        if values.count != schema.partitionKeys.count { reason = "its values do not match the partition keys" }
-        if let reason {
-            throw MetastoreTable.refusal(
+        func refusal(_ reason: String) -> LeibrixError {
+            MetastoreTable.refusal(
                 path, "in partition (\(values.joined(separator: ", "))), \(reason)", hint: engineHint)
         }
-        return HivePartition(
-            values: values.map { $0 == nullValue ? nil : $0 }, location: try folder(storage["Location"]?.string, path))
+        guard values.count == schema.partitionKeys.count else {
+            throw refusal("its values do not match the partition keys")
+        }
+        for (key, value) in zip(schema.partitionKeys, values) where value != nullValue && key.wouldAlter(value) {
+            throw refusal("the value of \"\(key.name)\" does not fit its type \(key.typeName)")
+        }
+        let cells: [String?] = values.map { $0 == nullValue ? nil : $0 }
+        do throws(LeibrixError) {
+            if isStated, let reason = obstacle(inStorage: storage) { throw refusal(reason) }
+            return HivePartition(values: cells, location: try folder(storage["Location"]?.string, path))
+        } catch { return HivePartition(values: cells, location: "", refusal: error) }
     }
 
     private static func restriction(_ table: JSON) -> String? {
@@ -82,9 +96,6 @@ enum GlueTable {
 
     private static func obstacle(inTable table: JSON, _ schema: HiveSchema) -> String? {
         if isOn("transactional", table) { return "it is a transactional Hive table" }
-        if isOn("projection.enabled", table) {
-            return "it uses partition projection, so Glue does not list its partitions"
-        }
         if isOn("parquet.column.index.access", table) { return "its columns are matched by position" }
         if !schema.partitionKeys.isEmpty, parameter("spark.sql.partitionProvider", table) == "filesystem" {
             return "Spark does not list its partitions in Glue"

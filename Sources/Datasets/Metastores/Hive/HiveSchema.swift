@@ -1,3 +1,4 @@
+package import Base
 package import Columnar
 
 /// The columns of a Hive-style table. Its files may lack some of them, and have others.
@@ -41,4 +42,6 @@ package struct HivePartition: Sendable, Equatable {
     /// There is one for each partition key.
     package let values: [String?]
     package let location: String
+    /// Why its files cannot be read, which matters only to a dataset that wants it.
+    package var refusal: LeibrixError?
 }

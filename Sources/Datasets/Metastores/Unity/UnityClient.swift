@@ -2,7 +2,7 @@
 // source server share them.
 package import Base
 internal import HTTPClient
-internal import LakeFormats
+package import LakeFormats
 package import Platform
 
 package final class UnityClient: Metastore {
@@ -19,7 +19,9 @@ package final class UnityClient: Metastore {
     private let prefix: [String]
     private let vended: Lock<[[String]: (response: JSON, untilMS: Int64)]> = Lock([:])
 
-    package init(_ settings: [String: String], environment: [String], clock: Clock) throws(LeibrixError) {
+    package init(_ settings: [String: String], environment: [String], clock: Clock, wait: RESTTransport.Wait?)
+        throws(LeibrixError)
+    {
         let service: HTTPService = try HTTPService(settings["uri"] ?? "")
         var settings: [String: String] = settings
         settings["uri"] =
@@ -27,7 +29,7 @@ package final class UnityClient: Metastore {
         settings.merge(["oauth2_server_uri": service.origin + "/oidc/v1/token", "oauth2_scope": "all-apis"]) {
             given, _ in given
         }
-        transport = try RESTTransport(settings, HTTPEnvironment(environment), clock, title: Self.title)
+        transport = try RESTTransport(settings, HTTPEnvironment(environment), clock, title: Self.title, wait: wait)
         prefix = settings["catalog_name"].map { [$0] } ?? []
         self.clock = clock
     }

@@ -2,7 +2,8 @@ internal import Base
 
 /// Reads Unity Catalog's descriptions of tables and credentials. It sends nothing.
 enum UnityTable {
-    private static let engineHint: String = "Read it through a SQL warehouse, with a catalog of type 'jdbc'."
+    private static let engineHint: String =
+        "Read it through an engine, such as Spark or a Databricks SQL warehouse, with a catalog of type 'jdbc'."
     private static let catalogCommitProperties: [String] = [
         "delta.feature.catalogManaged", "delta.feature.catalogOwned-preview",
         "delta.coordinatedCommits.commitCoordinator-preview",
