@@ -136,10 +136,14 @@ struct IcebergManifests {
         guard let folder = metadata.movedFolder else { return sqlString(location) + pinned }
         // The extension finds moved files only by the table's folder, and takes the metadata's path from there.
         let own = folder + "/metadata/"
-        let root = String(repeating: "../", count: (Files.resolved(own) ?? own).split(separator: "/").count)
+        // It would append paths that begin with "data" whole: see moved_tables.hpp.
+        let written: String = SourceAdapters.path(metadata.json["location"]?.string ?? "")
+        let isMisread: Bool = SourceAdapters.isLocal(folder) && written.lowercased().hasPrefix("data")
+        let detour: String = isMisread ? "/__lbx_moved/\(written)/__lbx_moved" : ""
+        let root = String(repeating: "../", count: ((Files.resolved(own) ?? own) + detour).split(separator: "/").count)
         let version = location.hasPrefix(own) ? location.fileName : root + location.dropFirst()
         return
-            "\(sqlString(folder)), version = \(sqlString(version)), version_name_format = '%s%s', allow_moved_paths = true"
+            "\(sqlString(folder + detour)), version = \(sqlString(version)), version_name_format = '%s%s', allow_moved_paths = true"
             + pinned
     }
 

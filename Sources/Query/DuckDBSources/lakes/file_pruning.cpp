@@ -4,6 +4,7 @@
 #include "live_secrets.hpp"
 #include "manifest_errors.hpp"
 #include "missing_fields.hpp"
+#include "moved_tables.hpp"
 
 #include "lbx_lakes.h"
 
@@ -86,6 +87,7 @@ void lbx_file_pruning_install(duckdb_connection connection) {
 	SecretManager::Get(lbx::ContextOf(connection)).LoadSecretStorage(duckdb::make_uniq<LiveSecrets>());
 	auto &files = *DBConfig::GetConfig(lbx::ContextOf(connection)).file_system;
 	files.RegisterSubSystem(duckdb::make_uniq<BlobScheme>(files));
+	files.RegisterSubSystem(duckdb::make_uniq<MovedTables>(DBConfig::GetConfig(lbx::ContextOf(connection))));
 }
 
 void lbx_file_pruning_add(duckdb_connection connection, const char *path, const char *column, int64_t low,
