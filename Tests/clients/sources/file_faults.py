@@ -157,6 +157,13 @@ with Server(program, folder, "--memory", "1GB") as server:
 
     @checked
     def _():
+        """a first row of dashes is reported, since it may be one of units"""
+        write(lake, {"dashes.csv": "id,name,qty\n,-,-\n1,tea,5\n2,pot,6\n"})
+        found = notes(load(server, f"{files}.dashes"), "warning")
+        equal([line for _, line, text in found if "dashes" in text], [2])
+
+    @checked
+    def _():
         """a name that is repeated is the same column in files with another order"""
         write(lake, {"survey/1.csv": "id,other,other\n1,a,b\n", "survey/2.csv": "other,other,id\nc,d,2\n"})
         equal(read("survey"), [(1, "a", "b"), (2, "c", "d")])

@@ -172,6 +172,13 @@ struct RowLedger {
 
     private mutating func add(_ record: Record) {
         if rows == 0 { firstRowLine = record.line }
+        if rows == 0, width > 1, header.hasHeader, options.headerRows == nil,
+            record.cells.allSatisfy({ record.isBlank($0) || record.text($0).trimmed == "-" })
+        {
+            warn(
+                record, "this row has only dashes, as a row of units may, and is read as data",
+                option: "header_rows = 2")
+        }
         rows += 1
         for index in 0..<min(width, record.cells.count) {
             columns[index].add(record.cells[index], in: record.bytes, line: record.line, context)
