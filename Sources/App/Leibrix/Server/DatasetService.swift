@@ -218,6 +218,8 @@ final class DatasetService: DatasetDefinitions {
         return error
     }
 
+    func staleDataset(_ name: DatasetName) -> StaleDataset? { engine.staleDataset(TenantName(tenant, name.key)) }
+
     var directoryVersion: UInt64 { relations.version }
 
     var directory: DatasetDirectory {

@@ -15,6 +15,10 @@ struct DatasetState: Sendable {
     var schedule: PollSchedule
     /// Of the last refresh; nil after one that succeeded.
     var failure: LeibrixError?
+    /// `failure` is that of a new definition, and says nothing of the rows that are served.
+    var hasOnlyFailedReplacement: Bool = false
+    /// When a refresh last succeeded in this process.
+    var confirmedMicros: Int64?
     /// Why its tail table keeps rows that it should not.
     var tailProblem: String?
     /// Differs from that of a dataset that had this name before: a load that began for one never ends in another.

@@ -5,6 +5,7 @@ internal import Catalog
 internal import DuckDBKit
 internal import Platform
 internal import RemoteCalls
+internal import Synchronization
 
 extension DatasetEngine {
     /// Starts what is due. Runs on the ticker's thread and does not block.
@@ -14,6 +15,7 @@ extension DatasetEngine {
         releaseEarlierShards()
         renewBudget(onlyIfDue: true)
         rebalance()
+        state.withLock { hasFailures.store($0.datasets.values.contains { $0.failure != nil }, ordering: .relaxed) }
         let now = steadyMS
         let (due, near) = state.withLock { state -> ([DatasetSpec], [DatasetSpec]) in
             let due = state.isStopping ? [] : state.datasets.values.filter { !$0.lane.isRunning && $0.schedule.isDue(now) && !$0.spec.isSharded }.map(\.spec)
@@ -124,10 +126,12 @@ extension DatasetEngine {
             dataset.running = nil
             switch result {
             case .success:
-                dataset.failure = nil
+                (dataset.failure, dataset.confirmedMicros) = (nil, nowMicros)
                 dataset.schedule.succeeded(now)
             case .failure(let error):
+                dataset.hasOnlyFailedReplacement = dataset.replacement != nil && dataset.staleSinceMicros == nil
                 dataset.failure = error
+                hasFailures.store(true, ordering: .relaxed)
                 dataset.schedule.failed(now, jitter: jitter)
             }
             let next = dataset.lane.finished()

@@ -36,6 +36,7 @@ extension DatasetEngine {
             .init("bytes", .bigInt), .init("snapshot_id", .varchar), .init("created_at", .timestampTZ),
             .init("refreshed_at", .timestampTZ), .init("reason", .varchar), .init("reread", .boolean), .init("shard_by", .varchar), .init("shards", .bigInt),
             .init("dialect", .varchar), .init("on_limit", .varchar), .init("spread", .varchar),
+            .init("stale_since", .timestampTZ),
         ]
         return SystemTable(schema: "leibrix", name: "datasets", columns: columns) { [self] () throws(LeibrixError) in
             let found = shown { $0.datasets.values.filter { (tenant == nil || $0.spec.tenant == tenant) && !$0.spec.isShard } }
@@ -61,7 +62,7 @@ extension DatasetEngine {
             .boolean(dataset.isReread), .optional(spec.hashSharding?.column),
             .optional(spec.hashSharding.map { Int64($0.count) }),
             .string((spec.dialect ?? .duckDB).rawValue), .optional(spec.onLimit?.rawValue),
-            .optional(spec.sharding?.spread),
+            .optional(spec.sharding?.spread), .optional(micros: dataset.staleSinceMicros),
         ]
     }
 

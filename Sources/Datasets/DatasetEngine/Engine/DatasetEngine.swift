@@ -30,6 +30,8 @@ public final class DatasetEngine: Sendable {
     /// Held from reading a record to showing its next version, so that a flip does not undo an ALTER, nor the reverse.
     let recordVersions = Lock(())
     let sharedBudget = Lock(SharedBudget())
+    /// Whether the last refresh of any dataset has failed. It is written under the lock of `state`.
+    let hasFailures: Atomic<Bool> = Atomic(false)
     /// Asks sources whether they changed.
     let pollPool = SharedPool<TenantName?>(
         name: "dataset-poll", threads: DatasetLimits.pollsMax, threadsPerKey: DatasetLimits.pollsPerCatalogMax)

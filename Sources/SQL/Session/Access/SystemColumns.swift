@@ -60,7 +60,7 @@ struct SystemColumns: Sendable {
             .dataset,
             all: """
                 tenant dataset source state time_column granularity refresh_ms retain replicas fallback epochs rows
-                bytes snapshot_id created_at refreshed_at reread shard_by shards dialect on_limit spread
+                bytes snapshot_id created_at refreshed_at reread shard_by shards dialect on_limit spread stale_since
                 """,
             owner: "reason"),
         "epochs": .init(

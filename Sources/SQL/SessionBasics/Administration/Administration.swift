@@ -34,6 +34,8 @@ public protocol DatasetAdministration: AnyObject, Sendable {
 
     /// Why a dataset cannot be read: the error that names its state, or nil when it can, or when there is no such dataset.
     func notReady(_ name: String) -> LeibrixError?
+    /// Returns nil unless the dataset serves rows while its refreshes fail.
+    func staleDataset(_ name: DatasetName) -> StaleDataset?
     /// Whether the dataset's source may answer while it is not READY.
     func hasFallback(_ name: String) -> Bool
     /// Whether its source runs queries itself.
@@ -69,6 +71,7 @@ extension DatasetAdministration {
     }
 
     public func notReady(_ name: String) -> LeibrixError? { nil }
+    public func staleDataset(_ name: DatasetName) -> StaleDataset? { nil }
     public func hasFallback(_ name: String) -> Bool { false }
     public func recentRows(_ name: String, rowsMax: Int) -> String? { nil }
     public func limitAction(_ name: String) -> LimitAction? { nil }

@@ -21,6 +21,7 @@ package final class BulkChanges: Sendable {
 package final class StaleReads: @unchecked Sendable {
     /// How many statements are running a text of their own.
     package var enclosingStatements: Int = 0
+    package var warnings: StaleDatasetWarnings = StaleDatasetWarnings()
     /// By the monotonic clock, after others could see the write.
     private var wroteAt: UInt64 = 0
 

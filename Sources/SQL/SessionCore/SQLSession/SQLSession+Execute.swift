@@ -161,13 +161,22 @@ extension SQLSession {
                 server.engine.refresh(routed, request, of: plan, timeoutMS: timeoutMS, tables: server.tables)
             }
             server.results.count(isHit: true)
-            return .done(SQLExecution(columns: plan.columns, batches: result.batches, tag: tag, onEnd: ending(record)))
+            return .done(
+                SQLExecution(
+                    columns: plan.columns, batches: result.batches, tag: tag, notices: warnings(plan),
+                    onEnd: ending(record)))
         }
         return .goesOn { [self] () async throws(LeibrixError) in
             defer { if routed.caching != nil { server.results.count(isHit: routed.cached != nil) } }
             findShape(of: routed, plan, parameters)
             let request: EngineRequest = self.request(plan, text, parameters, token, routed)
             return try await runUncached(plan, request, routed, record, tag: tag, isCursor: isCursor)
+        }
+    }
+
+    private func warnings(_ plan: EnginePlan) -> [LeibrixError] {
+        staleReads.warnings.take(for: plan, server.datasets) {
+            (try? context.privileges.requireWhole($0, for: "")) != nil
         }
     }
 
@@ -191,7 +200,8 @@ extension SQLSession {
             if case .serve(let result) = routed.nextStep {
                 // Another session may have cached the same text after the relation got other columns.
                 try plan.columns.requireAlike(result.columns)
-                return SQLExecution(columns: plan.columns, batches: result.batches, tag: tag, onEnd: finish)
+                return SQLExecution(
+                    columns: plan.columns, batches: result.batches, tag: tag, notices: warnings(plan), onEnd: finish)
             }
             let isCounted = try await enterTenant(control)
             defer { if isCounted { server.tenants.leave(user.tenant) } }
@@ -204,7 +214,7 @@ extension SQLSession {
             if !started.isOfSource { lastExecutor = started.stream.executorNumber }
             // A cursor's time is that of each FETCH, not of its life.
             if isCursor { deadline.map(server.deadlines.disarm) }
-            let notices = takeFunctionNotices() + (routed.notice.map { [$0] } ?? [])
+            let notices = takeFunctionNotices() + (routed.notice.map { [$0] } ?? []) + warnings(plan)
             let isHit = started.stream.isPlanHit
             record?.update { $0.isPlanCached = isHit }
             if started.isFinished, !started.isOfSource, !hasAsked { routed.store(plan.columns, started.batches) }

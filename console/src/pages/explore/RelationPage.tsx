@@ -4,6 +4,7 @@ import { Warnings } from "../../components/basics";
 import { Icon } from "../../components/Icon";
 import { SaveDialog } from "../../components/Saved";
 import { relationTitle } from "../../lib/columns";
+import { moment } from "../../lib/format";
 import { attempt, useLoad, useSession, useTitle } from "../../lib/hooks";
 import { SavedItem } from "../../lib/saved";
 import { Dashboard } from "./Dashboard";
@@ -98,9 +99,11 @@ export function RelationPage({ state, saved, show, onSaved }: Props) {
   return (
     <Dashboard state={state} show={show} origin={{ tenant: user.tenant }} heading={heading} actions={actions}>
       <Warnings clauses={notices} />
-      {status.data?.reason && (
+      {(status.data?.stale_since || status.data?.reason) && (
         <p className="warning" role="status">
-          <strong>This data may be out of date.</strong> {status.data.reason}
+          <strong>This data may be out of date.</strong>{" "}
+          {status.data.stale_since && `Its last successful refresh was at ${moment(status.data.stale_since)} UTC. `}
+          {status.data.reason}
         </p>
       )}
     </Dashboard>

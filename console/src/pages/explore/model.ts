@@ -48,11 +48,12 @@ export interface Model extends Source {
 export interface DatasetStatus {
   time_column: string | null;
   reason: string | null;
+  stale_since: string | null;
 }
 
 /** Undefined for a table or a view. */
 export async function datasetStatus(relation: RelationName, tenant: string): Promise<DatasetStatus | undefined> {
-  const sql = "SELECT time_column, reason FROM leibrix.datasets WHERE tenant = $1 AND dataset = $2";
+  const sql = "SELECT time_column, reason, stale_since FROM leibrix.datasets WHERE tenant = $1 AND dataset = $2";
   return (await select<DatasetStatus>(sql, tenant, relationTitle(relation)))[0];
 }
 

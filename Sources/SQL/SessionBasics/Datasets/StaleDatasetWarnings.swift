@@ -1,0 +1,37 @@
+package import Base
+package import Catalog
+internal import DatasetEngine
+internal import DuckDBKit
+
+/// Warns a session once of each dataset that it reads while its refreshes fail, and again after a new outage.
+package struct StaleDatasetWarnings {
+    /// By dataset: the last successful refresh before the outage that the session knows of.
+    private var known: [String: Int64] = [:]
+
+    /// A cause can quote values and paths, so only users for whom `readsWhole` holds get it.
+    package mutating func take(
+        for plan: EnginePlan, _ datasets: (any DatasetAdministration)?, readsWhole: (DatasetSpec) -> Bool
+    ) -> [LeibrixError] {
+        var warnings: [LeibrixError] = []
+        for relation in plan.description.datasetFacts?.relations ?? [] where relation.isDataset {
+            guard let stale = datasets?.staleDataset(DatasetName(schema: relation.schema, name: relation.name)),
+                known.updateValue(stale.sinceMicros, forKey: stale.spec.name) != stale.sinceMicros
+            else { continue }
+            warnings.append(
+                LeibrixError(
+                    .notReady,
+                    "dataset \"\(relation.shownName)\" may be stale: its refreshes fail, and the last successful one "
+                        + "was \(Self.age(seconds: stale.ageSeconds)) ago",
+                    detail: readsWhole(stale.spec) ? stale.failure.message : nil,
+                    hint: "It is tried again by itself. leibrix.datasets shows its state.", sqlState: "01000"))
+        }
+        return warnings
+    }
+
+    private static func age(seconds: Int64) -> String {
+        let units: [(seconds: Int64, name: String)] = [
+            (86_400, "days"), (3_600, "hours"), (60, "minutes"), (1, "seconds"),
+        ]
+        return units.first { seconds >= 2 * $0.seconds }.map { "\(seconds / $0.seconds) \($0.name)" } ?? "1 second"
+    }
+}
