@@ -36,7 +36,8 @@ package struct MaterializedViewHandler: StatementWork {
         return try await host.pool.run { () throws(LeibrixError) in try body(ViewMaintenance(host), catalog) }
     }
 
-    func prepareCommit() async throws(LeibrixError) -> Commit? {
+    func prepareCommit() async throws(LeibrixError) -> ViewCommit? {
+        try StreamDependents(context).checkCommit()
         let changes = context.work.views
         context.work.views = ViewChanges()
         guard let host = context.server.streams, !changes.isEmpty || !ViewMaintenance(host).objects.isEmpty else {

@@ -4,6 +4,7 @@ internal import Platform
 internal import SQLSyntax
 internal import SessionCore
 internal import StreamHost
+internal import TableEngine
 
 /// The streams that read or write a table which is dropped or altered.
 struct StreamDependents: StatementWork {
@@ -45,6 +46,34 @@ struct StreamDependents: StatementWork {
         if !dependents.isEmpty { throw Self.depended("table \(table.name)", dependents) }
     }
 
+    /// Before every commit of definitions, whichever statements made them. All streams share one feed of changes, which
+    /// a table that they cannot follow would end. It also finds a stream that is newer than the statement.
+    func checkCommit() throws(LeibrixError) {
+        guard let committed = context.tables?.committedCatalog, let host = context.server.streams else { return }
+        let followed: Set<TableID> = Set(host.namedObjects.flatMap(\.tables).map { TableID($0.id) })
+        for old in followed.compactMap({ committed.table($0) })
+        where old.mirror == nil && !old.schema.hasPrefix("pg_temp") {
+            guard let new = context.tableCatalog.table(old.id) else {
+                try refuseStreams(on: old)
+                continue
+            }
+            if old.keepsReaders(becoming: new) { continue }
+            let dependents: [StreamObject] = streams(on: old)
+            if !dependents.isEmpty { throw Self.refusal(toAlter: old, under: dependents, at: nil) }
+        }
+    }
+
+    private static func refusal(toAlter table: TableDefinition, under streams: [StreamObject], at position: Int?)
+        -> LeibrixError
+    {
+        LeibrixError(
+            .objectInUse, "cannot alter table \"\(table.name)\" because streams depend on its columns",
+            detail: streams.map { "\($0.kind.rawValue.lowercased()) \($0.name) depends on table \(table.name)" }.joined(
+                separator: "\n"),
+            hint: "Drop them, alter the table, and create them again. What they hold of a source's rows is then lost.",
+            position: position, sqlState: "2BP01")
+    }
+
     private static func depended(_ what: String, _ by: [StreamObject]) -> LeibrixError {
         LeibrixError(
             .objectInUse, "cannot drop \(what) because other objects depend on it",
@@ -64,11 +93,7 @@ struct StreamDependents: StatementWork {
                 case .dropColumn, .setType, .renameColumn, .rename, .setSchema: true
                 default: false
                 }
-            guard isRefused else { continue }
-            throw LeibrixError(
-                .objectInUse, "cannot alter table \"\(table.name)\" because streams depend on its columns",
-                detail: dependents.map { "\($0.kind.rawValue.lowercased()) \($0.name) depends on table \(table.name)" }.joined(separator: "\n"),
-                hint: "Drop them, alter the table, and create them again.", position: alter.name.position, sqlState: "2BP01")
+            if isRefused { throw Self.refusal(toAlter: table, under: dependents, at: alter.name.position) }
         }
     }
 }

@@ -7,7 +7,7 @@ internal import WriteAheadLog
 struct ChangeDecoding {
     /// Columns' types of the tables that are followed. Rows of before or after columns were added have fewer or more: the first ones are the same.
     var types: [TableID: [DataType]]
-    /// Of the mirrors among them: their columns' attribute numbers.
+    /// Of the mirrors among them, and of those that were reshaped: their columns' attribute numbers.
     var attributes: [TableID: [Int16]] = [:]
 
     mutating func setLayout(_ layout: MirrorLayout, of table: TableID) {

@@ -28,11 +28,11 @@ public final class ChangeFeed: @unchecked Sendable {
         self.snapshot = snapshot
         self.position = position
         decoding = ChangeDecoding(types: types)
-        for table in tables {
-            if let layout = MirrorLayout(catalog.table(table)) { decoding.setLayout(layout, of: table) }
+        for table in tables.compactMap({ catalog.table($0) }) where table.mirror != nil {
+            decoding.setLayout(MirrorLayout(table), of: table.id)
         }
         try seek(to: position)
-        if snapshot == nil, !decoding.attributes.isEmpty { try findEarlierLayouts() }
+        if snapshot == nil { try findEarlierLayouts() }
     }
 
     private func seek(to position: ChangePosition) throws(LeibrixError) {
@@ -40,7 +40,7 @@ public final class ChangeFeed: @unchecked Sendable {
         if let log = engine.durability?.log.log { tail = LogTail(try log.read(from: LSN(rawValue: position.rawValue), holds: false)) }
     }
 
-    /// A mirror may have been reshaped since the position. Its rows up to there have the layout from before.
+    /// A table may have been reshaped since the position. Its rows up to there have the layout from before.
     private func findEarlierLayouts() throws(LeibrixError) {
         let (start, end) = (position, engine.changeEnd)
         var found: Set<TableID> = []

@@ -1,18 +1,17 @@
 // A mirror's columns may be dropped or retyped while streams read its other columns. Such a commit has the operation
 // `reshaped` with the layouts before and after it, so a feed decodes each row with the layout that it was written in.
+// So has a commit that changes another table's user-defined types, or the values that its indexes derive.
 internal import Base
-internal import Catalog
+package import Catalog
 internal import Columnar
 
-/// The columns of a mirror's rows in the log.
+/// The columns of a table's rows in the log.
 struct MirrorLayout {
     let types: [DataType]
     /// They identify a column wherever it moves.
     let attributes: [Int16]
 
-    /// nil for any other table.
-    init?(_ table: TableDefinition?) {
-        guard let table, table.mirror != nil else { return nil }
+    init(_ table: TableDefinition) {
         (types, attributes) = (table.storedTypes, table.columns.map(\.attributeNumber))
     }
 
@@ -51,12 +50,11 @@ struct MirrorReshape {
     let old: MirrorLayout
     let new: MirrorLayout
 
-    /// nil unless the table is a mirror, and a column of it has gone, moved or changed its type.
+    /// nil unless a stored column has gone, moved or changed its type, and readers can go on.
     init?(from old: TableDefinition?, to new: TableDefinition?, holdsSameRows: @autoclosure () -> Bool) {
-        guard let id = new?.id, let before = MirrorLayout(old), let after = MirrorLayout(new),
-            !after.starts(with: before)
-        else { return nil }
-        (table, self.old, self.new) = (id, before, after)
+        guard let old, let new, old.keepsReaders(becoming: new) else { return nil }
+        (table, self.old, self.new) = (new.id, MirrorLayout(old), MirrorLayout(new))
+        if self.new.starts(with: self.old) { return nil }
         self.holdsSameRows = holdsSameRows()
     }
 
@@ -91,5 +89,26 @@ struct MirrorReshape {
             }
         }
         return found
+    }
+}
+
+extension TableDefinition {
+    /// Whether those who follow its changes can go on. Outside mirrors they know columns by position.
+    package func keepsReaders(becoming new: TableDefinition) -> Bool {
+        if mirror != nil, new.mirror != nil { return true }
+        return new.columns.starts(with: columns) { after, before in
+            after.attributeNumber == before.attributeNumber
+                && (after.type == before.type || after.userType == before.userType && before.type.changesWithAlterType)
+        }
+    }
+}
+
+extension DataType {
+    fileprivate var changesWithAlterType: Bool {
+        switch base {
+        case .enumeration, .structure: true
+        case .list(let element): element.changesWithAlterType
+        default: false
+        }
     }
 }

@@ -14,7 +14,7 @@
 //  11  files       u32 count · text names                        first of all: the files that `loaded` names, for backups
 //  12  loaded      u32 table · u32 group · u32 rows · text file · u8 1 with a bitmap: (rows + 7) / 8 bytes, 1 = live
 //                                                                a whole row group is inserted from a segment file
-//  13  reshaped    u32 table · u8 1 same rows · two layouts      as `followed`, for a mirror that has lost or retyped columns (MirrorLayout)
+//  13  reshaped    u32 table · u8 1 same rows · two layouts      as `followed`, for a table that has lost or retyped columns (MirrorLayout)
 //
 // Row ids are those of the process that wrote the log; a row has another one after recovery where it lies elsewhere then. Rows that
 // the transaction made and ended itself, and those of stores that it replaced, are not there. What is ended comes before what is
