@@ -96,6 +96,11 @@ final class AggregateState {
             trees[index].store.heap.settle()
             index += 1
         }
+        index = 0
+        while index < distinctSets.count {
+            distinctSets[index].table.heap.settle()
+            index += 1
+        }
     }
 
     /// Forgets all groups.

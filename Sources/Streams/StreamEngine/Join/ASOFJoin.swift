@@ -3,6 +3,7 @@
 // A left row waits until the watermark has passed the last time a partner may have: then every one is there. Left rows leave
 // in the order of their times. A key's right rows are a chain, newest first; those behind the newest that lies before every left row
 // that may still come can be nobody's partner any more and go, so a key that is silent keeps one.
+// With a lower bound that one goes too, once it is out of reach.
 //
 // The partner is chosen among the rows that meet the whole condition. A right row that fails its own part of it is not
 // kept, since it would displace one that passes. If a part compares both sides, all rows within the bounds are kept.
@@ -13,6 +14,7 @@ final class ASOFJoin: JoinOperator {
     /// How long after its time a left row waits.
     private lazy var wait = max(plan.upper, 0)
     private let rightFilter: Program?
+    private var sweeps: SweepSchedule = SweepSchedule()
 
     override init(
         _ name: String, _ plan: JoinPlan, left: PlanNode, right: PlanNode, needed: Set<Int>, limit: Int, next: Operator
@@ -82,12 +84,31 @@ final class ASOFJoin: JoinOperator {
         let newest = Memory(address: link)
         link = newest.next
         newest.next = 0
+        removeRight(from: link)
+    }
+
+    private func removeRight(from first: UInt) {
+        var link: UInt = first
         while link != 0 {
             let old = Memory(address: link)
             link = old.next
             account(old.isMatched)
             right.rows.remove(old)
         }
+    }
+
+    override func sweep() {
+        // A side that is idle may return with rows behind the other's watermark.
+        let watermark: Int64 = min(left.watermark, right.watermark)
+        guard plan.lower > .min, sweeps.isDue(count: right.directory.count, watermark: watermark) else { return }
+        let edge: Int64 = min(watermark, timers.earliest).clampedSum(-wait).clampedSum(plan.lower)
+        for number in 0..<right.directory.used {
+            let key: Memory = right.directory.record(number)
+            guard right.directory.isLive(key), Memory(address: right.chain(key)).time < edge else { continue }
+            removeRight(from: right.chain(key))
+            right.directory.remove(key, number: number)
+        }
+        sweeps.didSweep(right.directory, watermark: watermark)
     }
 
     override func loaded(_ record: Memory, _ key: Memory, isLeft: Bool) {

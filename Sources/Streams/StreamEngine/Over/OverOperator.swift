@@ -54,6 +54,8 @@ final class OverOperator: Operator {
     /// How far rows have been let out.
     var released = Int64.min
     let pinnedMax: Int
+    let lifetime: Int64?
+    var sweeps: SweepSchedule = SweepSchedule()
     private let arena = Arena()
 
     init(_ plan: OverPlan, child: PlanNode, limit: Int, next: Operator) {
@@ -62,6 +64,7 @@ final class OverOperator: Operator {
         rowsAhead = plan.rowsAhead
         timeAhead = plan.timeAhead
         pinnedMax = plan.pinnedMax
+        lifetime = plan.partitionLifetime
         program = ProgramCompiler.compile(plan.keys + plan.arguments, inputTypes: child.types)
         childCount = child.kinds.count
         keyCount = plan.keys.count
@@ -100,7 +103,11 @@ final class OverOperator: Operator {
     }
     override var stateKeys: Int { directory.count }
     override var bounds: [OperatorBound] {
-        var bounds = [OperatorBound(unit: "partition", bytes: directory.bytesPerKey, countMax: limit, timeToLive: nil, note: "stays as long as the stream")]
+        let note: String = lifetime == nil ? "stays as long as the stream" : "goes when no row can reach it any more"
+        var bounds = [
+            OperatorBound(
+                unit: "partition", bytes: directory.bytesPerKey, countMax: limit, timeToLive: lifetime, note: note)
+        ]
         bounds.append(OperatorBound(unit: "row", bytes: rows.rowBytes + 112, countMax: limit, timeToLive: reach, note: "waits for the watermark, then as far back as frames reach"))
         return bounds
     }
@@ -176,6 +183,7 @@ final class OverOperator: Operator {
         let reached = watermark == .max ? watermark : watermark < .min + plan.lag ? .min : watermark - plan.lag
         release(reached)
         flush()
+        if let lifetime, sweeps.isDue(count: directory.count, watermark: reached) { sweep(reached, lifetime) }
         if reached > mark {
             mark = reached
             next!.advance(reached)

@@ -42,6 +42,8 @@ struct OverPlan: Sendable {
     var functionTypes: [DataType]
     /// Which keys decide the core.
     var partition: [Int] = []
+    /// How far apart the times of one partition's rows can be; nil if there is no bound.
+    var partitionSpan: Int64?
 
     struct FrameAggregates: Sendable {
         var arguments: [Int] = []
@@ -54,6 +56,19 @@ struct OverPlan: Sendable {
 
     /// Units of time that must have passed behind a row.
     var timeAhead: Int64 { frames.reduce(0) { $1.unit == .range ? max($0, $1.to) : $0 } }
+
+    /// How long after its last row a partition can affect no result any more; nil if it always can.
+    var partitionLifetime: Int64? {
+        let numbersRows: Bool = functions.contains {
+            switch $0 {
+            case .rowNumber, .rank, .denseRank: true
+            default: false
+            }
+        }
+        let reaches: [Int64] = frames.compactMap { $0.unit == .range ? $0.from.map { -$0 } : nil }
+        let reach: Int64? = numbersRows || reaches.count < frames.count ? nil : reaches.max()
+        return [reach, partitionSpan].compactMap(\.self).min().map { max($0, timeAhead) }
+    }
 
     /// Rows kept from a partition's beginning.
     var pinnedMax: Int {

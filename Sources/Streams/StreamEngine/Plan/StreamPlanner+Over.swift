@@ -162,6 +162,7 @@ struct OverCollector {
     /// The plan with what the aggregates need.
     func finished() -> OverPlan {
         var plan = plan
+        plan.partitionSpan = plan.keys.compactMap { relation.timeSpan(ofKey: $0, time: self.plan.time) }.min()
         for frame in aggregates {
             var arguments: [Int] = []
             for scalar in frame.arguments {

@@ -108,7 +108,7 @@ extension StreamPlanner {
 
 extension PlanNode {
     /// Whether a column is a window's start or end, as the window left it.
-    fileprivate func isWindowBound(_ column: Int) -> Bool {
+    func isWindowBound(_ column: Int) -> Bool {
         switch kind {
         case .window(_, let plan, _, _): return column == plan.keys.count || column == plan.keys.count + 1
         case .filter(let child, _): return child.isWindowBound(column)

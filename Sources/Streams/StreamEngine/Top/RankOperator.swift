@@ -38,6 +38,7 @@ final class RankOperator: Operator {
     private let rowOfOne: Lane<Int32>
     private let found: Lane<Memory>
     private let timers = TimerHeap()
+    private let probe: Vector
     private let expiry: KeyExpiry?
     private var outRows = 0
     private var mark = Int64.min
@@ -63,6 +64,7 @@ final class RankOperator: Operator {
         staged = arena.lane(Vector.self, count: kinds.count)
         rowOfOne = arena.lane(Int32.self, count: 1)
         found = arena.lane(Memory.self, count: 1)
+        probe = arena.vector(.int, count: 1)
         super.init("rank", next: next)
     }
 
@@ -199,9 +201,11 @@ final class RankOperator: Operator {
 
     /// Closes the groups that no row can enter any more.
     override func advance(_ watermark: Int64) {
-        if plan.timeKey != nil && !plan.isFinal {
+        if let timeKey = plan.timeKey, !plan.isFinal {
             while timers.count > 0, timers.earliest.addingReportingOverflow(plan.timeLag).partialValue < watermark {
-                close(Int(timers.removeFirst().owner))
+                // A group that retractions have emptied leaves its timer behind, and its record to another group.
+                let (time, number): (Int64, Int64) = timers.removeFirst()
+                if directory.time(of: Int(number), key: timeKey, using: probe) == time { close(Int(number)) }
             }
         }
         super.advance(watermark)

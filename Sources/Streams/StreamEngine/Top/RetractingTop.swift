@@ -14,6 +14,8 @@ final class RetractingTop: Operator {
     private let limit: Int
     private let rowOfOne: Lane<Int32>
     private let found: Lane<Memory>
+    private let probe: Vector
+    private var sweeps: SweepSchedule = SweepSchedule()
     private var outRows = 0
     private var mark = Int64.min
     private let arena = Arena()
@@ -34,6 +36,7 @@ final class RetractingTop: Operator {
         staged = arena.lane(Vector.self, count: kinds.count)
         rowOfOne = arena.lane(Int32.self, count: 1)
         found = arena.lane(Memory.self, count: 1)
+        probe = arena.vector(.int, count: 1)
         super.init("top", next: next)
     }
 
@@ -108,6 +111,24 @@ final class RetractingTop: Operator {
         counts.rowsOut += outRows
         outRows = 0
         next!.push(chunk)
+    }
+
+    /// Frees the groups of windows that have closed.
+    override func advance(_ watermark: Int64) {
+        defer { super.advance(watermark) }
+        guard let timeKey = plan.timeKey, !plan.isFinal, sweeps.isDue(count: directory.count, watermark: watermark)
+        else { return }
+        for number in 0..<directory.used {
+            guard let time = directory.time(of: number, key: timeKey, using: probe),
+                time.clampedSum(plan.timeLag) < watermark
+            else { continue }
+            let root: UInt = directory.record(number).load(directory.stateOffset, as: UInt.self)
+            counts.buffered -= Int(tree.rows(root))
+            counts.emitted += Int(tree.rows(root))
+            tree.remove(root)
+            directory.remove(directory.record(number), number: number)
+        }
+        sweeps.didSweep(directory, watermark: watermark)
     }
 
     override func finish() {
