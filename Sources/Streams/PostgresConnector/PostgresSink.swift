@@ -34,6 +34,7 @@ final class PostgresSink: ReplacingSink, TallyingSink {
     private let epochTable: String
     private let names: [String]
     let key: [Int]
+    private let deletesByKey: Bool
     let replacesRows: Bool
     let followsSchema = false
     /// Whether the transaction of a replacement is open.
@@ -63,6 +64,7 @@ final class PostgresSink: ReplacingSink, TallyingSink {
         replacesRows = try options.replacesRows(key: key)
         batching = try SinkBatching(rowsMax: 65_536, intervalMS: 100).overridden(by: &options)
         deadLetters = try SinkDeadLetters(spec, context, &options)
+        deletesByKey = context.deletesByKey
         if context.hasChanges, key.isEmpty {
             throw LeibrixError(
                 .streamConnector, "a POSTGRES sink of rows that change needs a key",
@@ -250,7 +252,7 @@ final class PostgresSink: ReplacingSink, TallyingSink {
     /// With a key: one line per key, which ends in whether it is deleted.
     private func lines(_ parts: [SinkRows], _ target: PostgresTarget) throws(LeibrixError) -> [Line] {
         var appended: [Line] = []
-        var changes = NetChanges<[[UInt8]], Line>()
+        var changes = NetChanges<[[UInt8]], Line>(deletesByKey: deletesByKey)
         for (number, part) in parts.enumerated() {
             for row in 0..<part.batch.rowCount {
                 guard let fields = try fields(part.batch.row(row), target) else { continue }

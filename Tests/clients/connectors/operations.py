@@ -189,6 +189,20 @@ with running:
         server.run("CHECKPOINT;\nDROP SOURCE asking CASCADE")
 
     @checked
+    def groups_leave() -> None:
+        """a group leaves PostgreSQL when it fails HAVING or loses its rows, also right after an update"""
+        server.execute("CREATE TABLE ledger (k int, amount int)")
+        for name, having in ("every_sum", ""), ("overdrawn", "HAVING sum(amount) < 0"):
+            postgres.execute(f"CREATE TABLE {name} (k int PRIMARY KEY, total bigint)")
+            server.execute(f"""CREATE SINK {name} AS SELECT k, sum(amount) AS total FROM ledger GROUP BY k {having}
+                INTO POSTGRES ({postgres.options}, table = '{name}', key = 'k')""")
+        server.run("""INSERT INTO ledger VALUES (1, -5), (2, -3), (2, -4), (3, -1);\nCHECKPOINT;
+            INSERT INTO ledger VALUES (1, -1), (1, 50);\nDELETE FROM ledger WHERE k = 2;\nCHECKPOINT""")
+        for name, wanted in ("every_sum", [(1, 44), (3, -1)]), ("overdrawn", [(3, -1)]):
+            eventually(lambda name=name, wanted=wanted: postgres.rows(f"SELECT * FROM {name} ORDER BY k") == wanted)
+        server.execute("DROP TABLE ledger CASCADE")
+
+    @checked
     def arrival_windows() -> None:
         """a window of PROCTIME() closes on a quiet source"""
         server.run("""CREATE SOURCE quiet (id int);\nCREATE TABLE counted (n bigint);

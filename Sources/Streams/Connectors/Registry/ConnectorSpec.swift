@@ -58,6 +58,8 @@ public struct ConnectorContext: Sendable {
     package var shard: SourceShard?
     /// A sink's input never has two rows with one key, and retracts a row before it changes it.
     package var hasUniqueKey = false
+    /// A sink's rows replace each other, so a delete ends its key whatever its other values are.
+    package var deletesByKey: Bool = false
     /// By a sink's column: a name for the table's column that it shows, which stays when that is renamed.
     package var columnOrigins: [String: String] = [:]
 

@@ -12,7 +12,10 @@ package struct NetChanges<Key: Hashable, Row: Equatable> {
     package private(set) var all: [Change] = []
     private var positions: [Key: Int] = [:]
 
-    package init() {}
+    private let deletesByKey: Bool
+
+    /// See `ConnectorContext.deletesByKey`.
+    package init(deletesByKey: Bool = false) { self.deletesByKey = deletesByKey }
 
     /// A key's new row may come before the delete of its old one.
     package mutating func add(_ row: Row, key: Key, isDelete: Bool) {
@@ -24,6 +27,8 @@ package struct NetChanges<Key: Hashable, Row: Equatable> {
         all[position].last = row
         if !isDelete {
             all[position].after = row
+        } else if deletesByKey {
+            (all[position].before, all[position].after) = (all[position].before ?? row, nil)
         } else if all[position].after == row {
             all[position].after = nil
         } else if all[position].before == nil {

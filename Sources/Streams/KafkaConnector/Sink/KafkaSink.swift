@@ -26,6 +26,7 @@ final class KafkaSink: ReplacingSink {
     private let options: KafkaOptions
     private let columns: [DataType.Field]
     private let messageKey: [Int]
+    private let deletesByKey: Bool
     private let messageBytesMax: Int64
     private let deadLetters: SinkDeadLetters?
     private var hasCheckedAccess: Bool
@@ -38,6 +39,7 @@ final class KafkaSink: ReplacingSink {
     init(_ spec: ConnectorSpec, _ context: ConnectorContext, _ reader: inout OptionReader) throws(LeibrixError) {
         options = try KafkaOptions(spec, context, &reader)
         columns = spec.columns
+        deletesByKey = context.deletesByKey
         buffer = try context.reserveBuffer(KafkaLimits.bufferBytes, for: spec)
         messageKey = try reader.columns("key", among: columns)
         headers = try reader.columns("headers", among: columns)
@@ -136,7 +138,7 @@ final class KafkaSink: ReplacingSink {
     private func encode(_ parts: [SinkRows], _ producer: Producer, _ body: (KafkaMessage) throws(LeibrixError) -> Void)
         throws(LeibrixError)
     {
-        var changes = NetChanges<[UInt8]?, KafkaMessage>()
+        var changes = NetChanges<[UInt8]?, KafkaMessage>(deletesByKey: deletesByKey)
         for part in parts {
             let keys = producer.keys?.encode(part.batch)
             for (row, value) in producer.values.encode(part.batch).enumerated() {

@@ -25,6 +25,7 @@ final class LakeSink: ReplacingSink {
     private var hasCheckedPartitioning: Bool
     private let origins: [String: String]
     private let hasUniqueKey: Bool
+    private let deletesByKey: Bool
     /// The files of a replacement, batch by batch.
     private var staged: [[DataFile]] = []
     private var identity = ""
@@ -53,6 +54,7 @@ final class LakeSink: ReplacingSink {
                 hint: "Cast it to a decimal.")
         }
         (self.table, self.key, columns, hasCheckedPartitioning) = (table, key, spec.columns, !context.isNew)
+        deletesByKey = context.deletesByKey
         (origins, hasUniqueKey) = (context.columnOrigins, context.hasUniqueKey)
         replacesRows = try options.replacesRows(key: key)
         followsSchema = try options.boolean("follow_schema") ?? false
@@ -222,7 +224,7 @@ final class LakeSink: ReplacingSink {
         -> [DataFile]
     {
         var rows: [[Value]] = []
-        var changes = NetChanges<[Value], [Value]>()
+        var changes = NetChanges<[Value], [Value]>(deletesByKey: deletesByKey)
         for part in parts {
             for number in 0..<part.batch.rowCount {
                 let row = part.batch.row(number)

@@ -11,6 +11,10 @@ final class Outlet: Operator {
     /// Event time so far.
     private(set) var watermark = Int64.min
     private var isIdle = false
+    /// Set where tombstones may arrive; see `UpsertKey`.
+    private var tombstones: TombstoneFilter?
+    var tombstoneReaders: Set<ObjectIdentifier> = []
+    var emittedRows: EmittedRows?
 
     init(_ name: String, types: [DataType]) {
         self.types = types
@@ -24,6 +28,7 @@ final class Outlet: Operator {
         counts.rowsIn += chunk.count
         counts.emitted += chunk.count
         counts.rowsOut += chunk.count
+        if let tombstones { return push(chunk, visible: emittedRows?.resolved(chunk) ?? tombstones.rows(of: chunk)) }
         var index = 0
         while index < bodies.count {
             bodies[index](StreamRows(chunk: chunk, types: types))
@@ -37,8 +42,22 @@ final class Outlet: Operator {
         }
     }
 
+    func expectTombstones() { tombstones = TombstoneFilter(types.map { $0.laneKind ?? .int }) }
+
+    @inline(never)
+    private func push(_ all: Chunk, visible: Chunk) {
+        for body in bodies where visible.count > 0 { body(StreamRows(chunk: visible, types: types)) }
+        for reader in readers {
+            let chunk: Chunk = tombstoneReaders.contains(ObjectIdentifier(reader)) ? all : visible
+            if chunk.count == 0 { continue }
+            reader.push(chunk)
+            reader.rest()
+        }
+    }
+
     override func advance(_ watermark: Int64) {
         self.watermark = watermark
+        emittedRows?.advance(watermark)
         var index = 0
         while index < readers.count {
             readers[index].advance(watermark)
@@ -80,5 +99,8 @@ final class Outlet: Operator {
         if isIdle { reader.idle(true) }
     }
 
-    func detach(_ reader: Operator) { readers.removeAll { $0 === reader } }
+    func detach(_ reader: Operator) {
+        readers.removeAll { $0 === reader }
+        tombstoneReaders.remove(ObjectIdentifier(reader))
+    }
 }

@@ -111,6 +111,9 @@ extension StreamEngine {
             parts.append(Captured(name: "source.\(Self.fileName(name))", capture: capture))
         }
         for (name, pipeline) in streams {
+            if let emitted = pipeline.outlet.emittedRows {
+                parts.append(Captured(name: "\(Self.fileName(name)).emitted", capture: emitted.capture()))
+            }
             for (core, operators) in pipeline.cores.enumerated() {
                 for (index, made) in operators.enumerated() {
                     let part = "\(Self.fileName(name)).\(index).\(core)"
@@ -181,6 +184,10 @@ extension StreamEngine {
                 }
                 made.counts.rowsIn += made.counts.buffered
             }
+        }
+        if let bytes = loaded.parts["\(name).emitted"] {
+            var reader: StateReader = StateReader(bytes)
+            try pipeline.outlet.emittedRows?.load(&reader)
         }
         if let saved = loaded.body["dropped"]?[pipeline.name.lowercased()] { pipeline.restoreDrops(saved) }
         pipeline.hasLoaded()

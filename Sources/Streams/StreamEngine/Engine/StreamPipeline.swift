@@ -131,6 +131,7 @@ final class StreamPipeline {
     var asInput: PlannedRelation {
         var input = relation
         input.node = PlanNode(kind: .input(name.lowercased()), types: relation.node.types)
+        input.node.inputKey = relation.node.upsertKey
         return input
     }
 

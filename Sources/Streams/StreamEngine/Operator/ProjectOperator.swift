@@ -40,7 +40,12 @@ final class ProjectOperator: Operator {
         var count = 0
         for row in 0..<chunk.count {
             if program.errors[row] != 0 {
-                counts.fail(1, 9_000 + UInt16(program.errors[row]))
+                // A tombstone is no row of the result.
+                if chunk.weight(row) == 0 {
+                    counts.filtered += 1
+                } else {
+                    counts.fail(1, 9_000 + UInt16(program.errors[row]))
+                }
             } else {
                 selection[count] = Int32(row)
                 count += 1

@@ -52,7 +52,9 @@ struct PipelineBuilder {
         case .input: break
         case .filter(let child, let predicate):
             let program = ProgramCompiler.compile([predicate], inputTypes: child.types)
-            build(child, next: add(FilterOperator(program, kinds: child.kinds, needed: needed, next: next)), needed: needed.union(columns([predicate])))
+            let filter: FilterOperator = FilterOperator(program, kinds: child.kinds, needed: needed, next: next)
+            filter.updatedColumns = node.filteredKey.map { needed.subtracting($0.columns) }
+            build(child, next: add(filter), needed: needed.union(columns([predicate])))
         case .project(let child, let scalars):
             let program = ProgramCompiler.compile(scalars, inputTypes: child.types)
             build(child, next: add(ProjectOperator(program, next: next)), needed: columns(scalars))

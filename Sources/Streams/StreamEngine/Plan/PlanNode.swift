@@ -25,6 +25,8 @@ struct PlanNode: Sendable {
 
     var kind: Kind
     var types: [DataType]
+    /// Of an input whose rows replace each other.
+    var inputKey: UpsertKey?
 
     var kinds: [LaneKind] { types.map { $0.laneKind ?? .int } }
 }

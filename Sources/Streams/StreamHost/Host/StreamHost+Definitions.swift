@@ -23,6 +23,7 @@ extension StreamHost {
         try checkRunning()
         var object = object
         (object.failure, object.sharding) = (nil, object.kind == .source ? object.sharding : nil)
+        SinkInput.addQueryForDeletes(to: &object, self)
         object.meaning?.planVersion = .current
         if orReplace, object.query != nil, self.object(object.name) != nil {
             // What cannot be made must not take the place of what is there.

@@ -46,6 +46,7 @@ extension StreamHost {
                 tables, table: table, columns: columns, mark: Self.mark(of: object), statements: sinkStatements.withLock { $0 }, fault: configuration.fault)
             if !isRecovering { try writer.check(retracts: changes == .retract) }
             writer.input = SinkInput(object, changes, self)
+            engine.deleteFilteredRows(of: object.hiddenStream, sinkKey: writer.currentKey)
             return (writer, ConnectorAccess(), SinkPacing())
         }
         var context = ConnectorContext()
@@ -55,6 +56,7 @@ extension StreamHost {
         let inheritedIdentity = isRecovering ? nil : object.delivery.inheritedIdentity
         if inheritedIdentity != nil { context.isNew = false }
         context.hasChanges = changes != .append
+        context.deletesByKey = changes == .upsert
         (context.hasUniqueKey, context.columnOrigins) = (!object.delivery.mayCopyInput, columnOrigins(of: object))
         grant(&context)
         context.tableFormats = configuration.tableFormats
@@ -70,6 +72,7 @@ extension StreamHost {
                 try SinkInput.requireFirstRows(of: object, self)
                 writer.beginReplacement(after: object.createdAt)
             }
+            engine.deleteFilteredRows(of: object.hiddenStream, sinkKey: sink.key)
             if !sink.key.isEmpty { writer.input = SinkInput(object, changes, self) }
             return (writer, access, try configuration.connectors.makePacing(spec, context))
         }

@@ -73,6 +73,16 @@ struct SinkInput {
             && table.columns.allSatisfy { !primaryKey.columns.contains($0.attributeNumber) || key.contains($0.name) }
     }
 
+    /// A stream's subscribers get no deletes for the updates that it filters, so a new sink reads it by its own query.
+    static func addQueryForDeletes(to sink: inout StreamObject, _ host: StreamHost) {
+        guard sink.kind == .sink, sink.query == nil, let input = sink.input, host.engine.filtersUpdates(of: input)
+        else { return }
+        let query: String = "SELECT * FROM \(sqlIdentifier(input))"
+        sink.query = query
+        sink.meaning = QueryMeaning(
+            text: query, dialect: .postgres, dayOrder: .monthFirst, timeZone: "UTC", searchPath: ["public"])
+    }
+
     /// The notice for a new sink that reads only the changes of a view, which has rows already.
     static func skippedRows(of sink: StreamObject, _ host: StreamHost) -> LeibrixError? {
         guard sink.kind == .sink, sink.query == nil, let name = sink.input,

@@ -55,6 +55,12 @@ final class TableWriter: SinkWriter, @unchecked Sendable {
         }
     }
 
+    /// The stream's columns that are the table's primary key now.
+    var currentKey: [Int] {
+        guard let table = try? table(engine.catalog), let places = try? places(table) else { return [] }
+        return key(table, places)
+    }
+
     private func refusal(_ what: String, _ hint: String) -> LeibrixError {
         LeibrixError(.streamNotSupported, "a sink cannot write into table \"\(name[1])\": \(what)", hint: hint)
     }
