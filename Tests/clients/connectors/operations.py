@@ -182,7 +182,7 @@ with running:
         server.run("""INSERT INTO asking VALUES (1, 'longer than twelve bytes', 0), (2, NULL, 1);
             INSERT INTO asking VALUES (NULL, NULL, 5000)""")
         server.reports("stream", "answered", "RUNNING", "wait for a lookup table")
-        server.refuses("CHECKPOINT", "wait for a lookup table")
+        server.run("CHECKPOINT")
         server.restart()
         postgres.start()
         server.expect("TABLE answered", [("longer than twelve bytes", "one", 2)])

@@ -208,6 +208,7 @@ def streams():
         CREATE SINK copier FROM passed INTO TABLE copied; INSERT INTO ids VALUES (1)""")
     admin.execute("INSERT INTO events VALUES (1)")
     until(ana, "TABLE copied", [(1,)])
+    joined = [("a",)]
     for lose, regain in [
         ("REVOKE SELECT ON orders FROM PUBLIC", "GRANT SELECT ON orders TO ana"),
         ("CREATE POLICY own ON orders USING (org = 'a')", "DROP POLICY own ON orders"),
@@ -216,7 +217,8 @@ def streams():
         ana.execute("INSERT INTO ids VALUES (2)")
         fails(ana, "42501", "TABLE named")
         admin.execute(regain)
-        equal(rows(ana, "TABLE named"), [("a",)])
+        joined += rows(admin, "SELECT org FROM orders WHERE id = 2")
+        until(ana, "SELECT org FROM named ORDER BY org", joined)
     with admin.connect("ana") as subscriber:
         run(subscriber, "BEGIN; DECLARE tail CURSOR FOR SUBSCRIBE passed")
         run(admin, "REVOKE readers FROM ana; REVOKE SELECT ON members FROM ana; INSERT INTO events VALUES (2)")

@@ -253,6 +253,7 @@ final class TenantParts: Sendable {
         streams.addressPolicy = { rules.addresses(of: tenant) }
         if let datasets {
             streams.awsCredentials = { () throws(LeibrixError) in try datasets.awsCredentials(for: tenant) }
+            streams.hasDataset = { name in datasets.datasets(tenant: tenant).contains { $0.spec.name == name.key } }
         }
         streams.connectors = configuration.connectors
         configuration.integrations.archive.running?.adjust(&streams)

@@ -1,15 +1,24 @@
+internal import Base
 internal import Synchronization
 
 /// How many rows wait for lookups that are out of reach.
 public final class LookupBacklog: Sendable {
     private let count = Atomic<Int>(0)
 
-    public init() {}
+    private let total: LookupBacklog?
+
+    public init() { total = nil }
+
+    /// Its rows count in `total` too.
+    package init(partOf total: LookupBacklog) { self.total = total }
 
     /// Small chunks count as the rows that their memory could hold.
     public var rows: Int { count.load(ordering: .relaxed) }
 
-    fileprivate func add(_ rows: Int) { count.add(rows, ordering: .relaxed) }
+    fileprivate func add(_ rows: Int) {
+        count.add(rows, ordering: .relaxed)
+        total?.add(rows)
+    }
 }
 
 /// The input of a lookup join since its lookup failed, in order: a watermark must not overtake rows.
@@ -74,4 +83,64 @@ final class WaitingInput {
     }
 
     private static func capacity(_ chunk: Chunk) -> Int { (chunk.count / rowsMin + 1) * rowsMin }
+}
+
+// In a checkpoint: the number of events, then each as its tag and one word. For rows that word is their number, and
+// they follow in RowStore's layout.
+extension WaitingInput {
+    private enum Tag: Int { case rows, weightedRows, watermark, idle, finish }
+
+    func save(_ writer: inout StateWriter) {
+        let store: RowStore = RowStore(kinds)
+        writer.add(events.count)
+        for event in events {
+            let (tag, word): (Tag, Int64) =
+                switch event {
+                case .rows(let chunk, _): (chunk.hasWeights ? .weightedRows : .rows, Int64(chunk.count))
+                case .watermark(let watermark): (.watermark, watermark)
+                case .idle(let isIdle): (.idle, isIdle ? 1 : 0)
+                case .finish: (.finish, 0)
+                }
+            writer.add(tag.rawValue)
+            writer.add(word)
+            guard case .rows(let chunk, _) = event else { continue }
+            writer.add(chunk.mark)
+            for row in 0..<chunk.count {
+                store.save(store.add(chunk, row, time: chunk.mark(row), serial: Int64(chunk.weight(row))), &writer)
+            }
+            store.reset()
+        }
+    }
+
+    /// Returns the number of rows.
+    func load(_ reader: inout StateReader) throws(LeibrixError) -> Int {
+        let (loader, store, buffer): (RowLoader, RowStore, RowBuffer) = (
+            RowLoader(kinds), RowStore(kinds), RowBuffer(kinds)
+        )
+        var total: Int = 0
+        for _ in 0..<max(try reader.integer(), 0) {
+            let (tag, word): (Tag?, Int) = (Tag(rawValue: try reader.integer()), try reader.integer())
+            switch (tag, word) {
+            case (.watermark?, _): append(.watermark(Int64(word)))
+            case (.idle?, _): append(.idle(word == 1))
+            case (.finish?, _): append(.finish)
+            case (_?, 0...StreamLimits.chunkRowsMax):
+                var chunk: Chunk = buffer.chunk(word, mark: try reader.word())
+                (chunk.marks, chunk.hasMarks) = (buffer.marks, true)
+                (chunk.weights, chunk.hasWeights) = (buffer.weights, tag == .weightedRows)
+                for row in 0..<word {
+                    chunk.marks[row] = try reader.word()
+                    _ = try reader.word()
+                    chunk.weights[row] = Int8(truncatingIfNeeded: try reader.word())
+                    try loader.read(&reader)
+                    store.read(store.add(loader.chunk, 0, time: 0, serial: 0), into: chunk.columns, first: 0, row: row)
+                }
+                append(chunk)
+                store.reset()
+                total += word
+            default: throw LeibrixError(.streamStateCorrupt, "the rows that wait for a lookup cannot be read")
+            }
+        }
+        return total
+    }
 }

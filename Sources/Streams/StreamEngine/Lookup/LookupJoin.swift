@@ -42,16 +42,32 @@ final class LookupJoin: Operator {
 
     override var stateBytes: Int { (history?.byteCount ?? 0) + (waiting?.byteCount ?? 0) }
     override var stateKeys: Int { history?.count ?? 0 }
-    override func save(_ writer: inout StateWriter) { history?.save(&writer) }
-    override func load(_ reader: inout StateReader) throws(LeibrixError) { try history?.load(&reader) }
+    /// Waiting rows come last, and only if there are any: earlier releases wrote none.
+    override func save(_ writer: inout StateWriter) {
+        history?.save(&writer)
+        guard let waiting else { return }
+        writer.add(retryMicros)
+        waiting.save(&writer)
+    }
+
+    override func load(_ reader: inout StateReader) throws(LeibrixError) {
+        try history?.load(&reader)
+        if reader.isAtEnd { return }
+        retryMicros = try reader.word()
+        counts.buffered += try startWaiting().load(&reader)
+    }
+
+    private func startWaiting() -> WaitingInput {
+        let backlog: LookupBacklog = plan.definition.source.backlog ?? LookupBacklog()
+        let input: WaitingInput = WaitingInput(Array(out.kinds[..<leftCount]), backlog)
+        waiting = input
+        return input
+    }
 
     override func push(_ chunk: Chunk) {
         counts.rowsIn += chunk.count
         if waiting == nil, process(chunk) { return }
-        if waiting == nil, let backlog = plan.definition.source.backlog {
-            waiting = WaitingInput(Array(out.kinds[..<leftCount]), backlog)
-        }
-        waiting?.append(chunk)
+        (waiting ?? startWaiting()).append(chunk)
         counts.buffered += chunk.count
     }
 
@@ -100,8 +116,12 @@ final class LookupJoin: Operator {
         program.run(chunk)
         mark = chunk.mark
         for key in 0..<plan.keys.count { keys[key] = program.result(key) }
+        return process(chunk, 0..<chunk.count)
+    }
+
+    private func process(_ chunk: Chunk, _ rows: Range<Int>) -> Bool {
         var count = 0
-        for row in 0..<chunk.count where isAsked(row) && (history == nil || chunk.weight(row) > 0) {
+        for row in rows where isAsked(row) && (history == nil || chunk.weight(row) > 0) {
             selection[count] = Int32(row)
             count += 1
         }
@@ -109,15 +129,20 @@ final class LookupJoin: Operator {
         var isFailed = false
         if count > 0 {
             do throws(LeibrixError) {
-                answer = try plan.definition.source.lookUp(asked.fill(keys, selection, count), columns: plan.columns)
+                answer = try plan.lookUp(asked.fill(keys, selection, count))
             } catch {
                 if error.code == .sourceUnavailable, plan.definition.source.backlog != nil { return false }
+                if plan.asksNulls, count > 1 {
+                    // One row's list has failed, which must not take the other rows with it.
+                    let middle: Int = rows.lowerBound + rows.count / 2
+                    return process(chunk, rows.lowerBound..<middle) && process(chunk, middle..<rows.upperBound)
+                }
                 isFailed = true
             }
             if !fits(answer, count) { isFailed = true }
         }
         if isFailed { counts.fail(count, HotPathError.lookupFailed.rawValue) }
-        join(chunk, answer, count, isFailed)
+        join(chunk, rows, answer, count, isFailed)
         flush()
         return true
     }
@@ -143,11 +168,11 @@ final class LookupJoin: Operator {
     }
 
     /// Rows in their order, each with its answers.
-    private func join(_ chunk: Chunk, _ answer: LookupAnswer, _ count: Int, _ isFailed: Bool) {
+    private func join(_ chunk: Chunk, _ rows: Range<Int>, _ answer: LookupAnswer, _ count: Int, _ isFailed: Bool) {
         var asked = 0
         var place = 0
         var read = 0..<0
-        for row in 0..<chunk.count {
+        for row in rows {
             if program.failed && program.errors[row] != 0 {
                 counts.fail(1, 9_000 + UInt16(program.errors[row]))
                 continue

@@ -10,12 +10,34 @@ public protocol LookupSource: AnyObject, Sendable {
     func lookUp(_ keys: Batch, columns: [Int]) throws(LeibrixError) -> LookupAnswer
 
     /// With a backlog, rows whose lookup fails with `sourceUnavailable` wait, and are asked for again at later ticks.
-    /// They are not part of a checkpoint: the caller must make none while the backlog has rows.
     var backlog: LookupBacklog? { get }
 }
 
 extension LookupSource {
     public var backlog: LookupBacklog? { nil }
+}
+
+/// A column of a lookup as a join compares it.
+package struct LookupColumn: Sendable {
+    package let column: Int
+    /// A cast of the column: its SQL over `c0`, and what evaluates that.
+    package var conversion: (sql: String, expression: any ForeignExpression)?
+
+    package init(column: Int) { self.column = column }
+}
+
+/// A lookup that may be able to find rows by casts of its columns, such as `ts::date`.
+package protocol ConvertingLookup: LookupSource {
+    var convertsKeys: Bool { get }
+
+    /// A key with a conversion has values of the conversion's type.
+    func lookUp(_ values: Batch, by keys: [LookupColumn]) throws(LeibrixError) -> LookupAnswer
+}
+
+extension ConvertingLookup {
+    package func lookUp(_ keys: Batch, columns: [Int]) throws(LeibrixError) -> LookupAnswer {
+        try lookUp(keys, by: columns.map { LookupColumn(column: $0) })
+    }
 }
 
 /// What a lookup found.
@@ -42,7 +64,7 @@ struct LookupPlan: Sendable {
     var definition: LookupDefinition
     /// Over the input's columns, of the types of the lookup's `columns`.
     var keys: [Scalar]
-    var columns: [Int]
+    var columns: [LookupColumn]
     /// Rows without an answer leave with NULLs.
     var isLeft: Bool
     /// Over the input's columns and the lookup's behind them.
@@ -53,4 +75,9 @@ struct LookupPlan: Sendable {
     var asksNulls = false
     /// What the operator is called in leibrix.operators.
     var title: String { asksNulls ? "unnest" : "lookup join" }
+
+    func lookUp(_ values: Batch) throws(LeibrixError) -> LookupAnswer {
+        if let source = definition.source as? any ConvertingLookup { return try source.lookUp(values, by: columns) }
+        return try definition.source.lookUp(values, columns: columns.map(\.column))
+    }
 }

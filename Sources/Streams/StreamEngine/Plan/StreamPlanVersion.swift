@@ -7,8 +7,10 @@ public enum StreamPlanVersion: Int, Sendable {
     case second
     /// Hours added to a TIMESTAMPTZ bound a join in every zone. An ASOF join that would need every row is refused.
     case third
+    /// Set operations and subqueries convert times in the stream's zone, and descending percentiles count from the top.
+    case fourth
 
-    public static let current = third
+    public static let current = fourth
 
-    func isAtLeast(_ other: StreamPlanVersion) -> Bool { rawValue >= other.rawValue }
+    package func isAtLeast(_ other: StreamPlanVersion) -> Bool { rawValue >= other.rawValue }
 }

@@ -243,7 +243,7 @@ struct JoinConditions {
     }
 
     /// A pair that `b <> 0` has ruled out must not count as a failure of `a / b > 1`.
-    private static func both(_ first: Scalar?, _ second: Scalar) -> Scalar {
+    static func both(_ first: Scalar?, _ second: Scalar) -> Scalar {
         guard let first else { return second }
         guard second.mayFail else { return .call(.and, [first, second], .boolean) }
         return .choose([.init(first, second)], otherwise: .constant(.boolean(false), .boolean), .boolean)

@@ -53,14 +53,11 @@ extension StreamPlanner {
         _ definition: LookupDefinition, _ parts: JoinConditions, _ left: PlannedRelation, isLeft: Bool, _ position: Int?
     ) throws(LeibrixError) -> LookupPlan {
         var plan = LookupPlan(definition: definition, keys: [], columns: [], isLeft: isLeft, residual: parts.residual)
-        for (ours, theirs) in zip(parts.leftKeys, parts.rightKeys) {
-            var column = theirs
-            if case .cast(let inner, _, _) = theirs { column = inner }
-            guard case .column(let index, let type) = column, let key = Typing.cast(ours, to: type, isTry: true) else {
-                throw LeibrixError(.streamJoin, "a lookup is asked by its columns", hint: "ON s.key = lookup.column AND …", position: position)
-            }
-            plan.keys.append(key)
-            plan.columns.append(index)
+        for (ours, theirs) in zip(parts.leftKeys, parts.rightKeys) { plan.addEquality(ours, theirs, over: left) }
+        guard !plan.keys.isEmpty || parts.leftKeys.isEmpty else {
+            throw LeibrixError(
+                .streamJoin, "a lookup is asked by its columns",
+                hint: "Write ON s.key = lookup.column, and convert the stream's side.", position: position)
         }
         guard !plan.keys.isEmpty else { throw LeibrixError(.streamJoin, "a join with a lookup needs an equality", hint: "ON s.key = lookup.column", position: position) }
         return plan

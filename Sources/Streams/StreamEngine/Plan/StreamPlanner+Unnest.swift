@@ -60,7 +60,8 @@ extension StreamPlanner {
         for type in types where type.laneKind == nil || type.isList { throw refusal("unnest() of a list of \(type)", "Unnest the inner lists with flatten(…), or take a part of each element.", calls[0].location) }
         let columns = types.map { DataType.Field("unnest", $0) }
         let plan = LookupPlan(
-            definition: LookupDefinition(name: "unnest", columns: columns, source: source), keys: text.arguments, columns: Array(text.arguments.indices), isLeft: isLeft, residual: nil,
+            definition: LookupDefinition(name: "unnest", columns: columns, source: source), keys: text.arguments,
+            columns: text.arguments.indices.map { LookupColumn(column: $0) }, isLeft: isLeft, residual: nil,
             asksNulls: true)
         var result = relation
         let boundary = relation.columns.count

@@ -66,8 +66,6 @@ extension StreamHost {
     func checkpointAlone() throws(LeibrixError) -> Int {
         guard let store = checkpointStore, let directory = configuration.directory else { return 0 }
         try StreamMemory(self).prepareCheckpoint()
-        try lookups.requireBacklog(atMost: 0)
-        var waitingRows = 0
         let begun = configuration.clock.monotonicNanos()
         let (logEnd, objects) = state.withLock { ($0.logEnd, $0.objects.values.flatMap(\.numbers)) }
         configuration.fault("checkpoint-begin")
@@ -77,12 +75,10 @@ extension StreamHost {
         let number = try engine.checkpoint(store) { capture in
             order.withLock { _ in
                 capture()
-                waitingRows = lookups.backlog.rows
                 following = state.withLock { $0.following }
             }
         }
         configuration.fault("checkpoint-engine")
-        if waitingRows > 0 { throw LookupRecorder.outage }
         // What the barrier saw is not after this; the views and sinks must have that much.
         // Between two records again: of one that is being told, readers would be shown a part.
         let (position, end) = order.withLock { _ in state.withLock { ($0.position, $0.logEnd) } }

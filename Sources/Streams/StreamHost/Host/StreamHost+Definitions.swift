@@ -190,8 +190,12 @@ extension StreamHost {
         try CutInbox.makeSources(of: object, self)
         for (place, input) in object.lookups.enumerated() {
             let name = input.source(of: object.name)
-            let remote: (any LookupSource)? = try HomeLookup.table(for: object, input: place, self)
-            let source = remote ?? CheckedLookup(RelationLookup(database, input), rightsCheck(of: object.name))
+            let source: any ConvertingLookup
+            if let remote = try HomeLookup.table(for: object, input: place, self) {
+                source = remote
+            } else {
+                source = CheckedLookup(try RelationLookup(input, of: object, self), rightsCheck(of: object.name))
+            }
             try engine.createLookup(name, input.columns, RecordedLookup(name, input.columns, source, lookups))
         }
     }
@@ -201,7 +205,10 @@ extension StreamHost {
             try? engine.drop(name)
             state.withLock { $0.handles[name] = nil }
         }
-        for input in object.lookups { try? engine.dropLookup(input.source(of: object.name)) }
+        for input in object.lookups {
+            try? engine.dropLookup(input.source(of: object.name))
+            lookups.unregister(input.source(of: object.name))
+        }
     }
 
     /// The sources, streams and tables that an object reads, in lower case; a table's source by its name in the engine.

@@ -24,7 +24,7 @@ extension StreamHost {
         }
         try waitForSinks(mayReject: true)
         try StreamTasks(self).waitForRoom(source, isConnector: !position.isEmpty)
-        try lookups.requireBacklog(atMost: StreamHostLimits.lookupBacklogRowsMax)
+        if let refusal = LookupWaits(self).refusal(ofRowsFor: source) { throw refusal }
         let screen = SourceScreen(self, object)
         let batches = try screen.admit(batches.filter { $0.rowCount > 0 }, isFromConnector: !position.isEmpty)
         guard !batches.isEmpty || !position.isEmpty else { return state.withLock { $0.position } }

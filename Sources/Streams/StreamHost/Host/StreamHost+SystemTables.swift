@@ -78,7 +78,7 @@ extension StreamHost {
                     .optional(changes), .integer(position), .optional(buffers[object.name]?.lostThrough),
                     .optional(report.watermark(of: object.name)), .optional(views[object.name].map { Int64($0.rowCount) }),
                     .optional(object.query),
-                ] + host.progress(of: object, failures[object.name]) + [
+                ] + host.progress(of: object, failures[object.name], report) + [
                     .string(label.owner), .timestampTZ(object.createdMicros), .integer(report.droppedCount(of: object)),
                 ]
             }
@@ -86,7 +86,7 @@ extension StreamHost {
     }
 
     /// State, error, and how far behind its tables a stream is: the last commit it was told, and bytes of the tables' log behind that.
-    private func progress(of object: StreamObject, _ rows: String?) -> [Value] {
+    private func progress(of object: StreamObject, _ rows: String?, _ report: StreamEngineReport) -> [Value] {
         let (isLoading, roots, commit) = state.withLock { state in
             (state.loading.contains(object.name), state.roots[object.name.lowercased()] ?? [], state.following.commit)
         }
@@ -99,6 +99,9 @@ extension StreamHost {
             return ["STOPPED", .string(error.message), .null, .null]
         }
         if let denial = denial(of: object.name) { return ["STOPPED", .string(denial.message), .null, .null] }
+        if let wait = LookupWaits(self).wait(of: object, report), wait.isStopped {
+            return ["STOPPED", .string(wait.reason), .null, .null]
+        }
         if isLoading { return ["LOADING", .null, .null, .null] }
         guard let tables, !roots.isEmpty else { return ["RUNNING", .optional(rows), .null, .null] }
         if let error = stopReason(roots) { return ["STOPPED", .string(error.message), .null, .null] }
@@ -122,8 +125,9 @@ extension StreamHost {
             let rows = failure.count == 1 ? "1 row has failed and was left out" : "\(failure.count) rows have failed and were left out"
             texts[stream] = "\(rows)\(reason.map { ", the last because \($0)" } ?? "") (\(failure.code ?? ""))"
         }
-        for made in report.operators where made.kind == "lookup join" && made.buffered > 0 {
-            texts[made.stream] = LookupRecorder.outage.message
+        for object in lookups.backlog.rows > 0 ? objects : [] {
+            guard let wait = LookupWaits(self).wait(of: object, report) else { continue }
+            texts[object.kind == .sink ? object.hiddenStream : object.name] = wait.reason
         }
         return texts
     }
@@ -140,6 +144,7 @@ extension StreamHost {
             return host.objects.filter { $0.kind == .sink }.map { object in
                 var status = host.sinkStatus(object.name)
                 status.error = status.error ?? failures[object.hiddenStream]
+                if LookupWaits(host).wait(of: object, report)?.isStopped == true { status.state = "STOPPED" }
                 if let error = StreamMemory(host).stopReason(object) {
                     (status.state, status.error) = ("STOPPED", error.message)
                 }

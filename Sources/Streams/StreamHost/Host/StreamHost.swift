@@ -64,6 +64,8 @@ public struct StreamHostConfiguration: Sendable {
     package var addressPolicy: @Sendable () -> AddressPolicy? = { nil }
     /// The server's own AWS keys, by the names of a catalog's options, if the tenant may use them now. Blocks.
     package var awsCredentials: (@Sendable () throws(LeibrixError) -> [String: String])?
+    /// Whether the tenant has this dataset, loaded or not.
+    package var hasDataset: @Sendable (DatasetName) -> Bool = { _ in false }
     /// Tells the time; tests have their own.
     public var clock: Clock = .system
     /// nil outside a cluster.

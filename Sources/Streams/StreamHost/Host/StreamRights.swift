@@ -1,4 +1,4 @@
-// A stream reads with its owner's privileges, as they are now. While one is missing, its lookups fail and no row leaves
+// A stream reads with its owner's privileges, as they are now. While one is missing, its lookups wait and no row leaves
 // it or any stream behind it: views cannot be read, subscriptions end, sinks wait. Its state is kept, since a source
 // cannot deliver its rows again, and it resumes with the next GRANT.
 //
@@ -19,6 +19,14 @@ package final class StreamRights: Sendable {
     fileprivate let authority = Lock<Callback<Authority>?>(nil)
     /// By name. Kept here because asking the engine means waiting for it.
     fileprivate let inputs = Lock<[String: [String]]>([:])
+
+    /// An object's name, and those of all that it reads, directly or not.
+    func upstream(of name: String) -> Set<String> {
+        let all: [String: [String]] = inputs.withLock { $0 }
+        var (open, seen): ([String], Set<String>) = ([name], [name])
+        while let next = open.popLast() { open += (all[next] ?? []).filter { seen.insert($0).inserted } }
+        return seen
+    }
 }
 
 extension StreamHost {
@@ -51,7 +59,8 @@ extension StreamHost {
             return LeibrixError(
                 .permissionDenied,
                 "\(stream.kind.rawValue.lowercased()) \"\(CatalogViews(self).label(stream.name).name)\" is stopped: its owner \(missing)",
-                hint: "It resumes when the privilege is granted again.")
+                hint:
+                    "It resumes when the privilege is granted again, or ALTER TABLE … OWNER TO gives it another owner.")
         }
         return nil
     }
@@ -73,16 +82,18 @@ final class CheckedView: LiveRelation {
     }
 }
 
-final class CheckedLookup: LookupSource {
-    private let source: any LookupSource
+final class CheckedLookup: ConvertingLookup {
+    private let source: RelationLookup
     private let check: StreamRights.Check
 
-    init(_ source: any LookupSource, _ check: @escaping StreamRights.Check) {
+    init(_ source: RelationLookup, _ check: @escaping StreamRights.Check) {
         (self.source, self.check) = (source, check)
     }
 
-    func lookUp(_ keys: Batch, columns: [Int]) throws(LeibrixError) -> LookupAnswer {
+    var convertsKeys: Bool { source.convertsKeys }
+
+    func lookUp(_ values: Batch, by keys: [LookupColumn]) throws(LeibrixError) -> LookupAnswer {
         if let denial = check() { throw denial }
-        return try source.lookUp(keys, columns: columns)
+        return try source.lookUp(values, by: keys)
     }
 }

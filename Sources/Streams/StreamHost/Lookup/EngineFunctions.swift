@@ -48,6 +48,9 @@ final class EngineFunctions: FunctionLibrary {
         }
     }
 
+    /// A connection with the stream's time zone and dialect.
+    func connect() throws(LeibrixError) -> Connection { try engine.connect() }
+
     func aggregate(named name: String) -> (any ForeignAggregate)? {
         guard let function = engine.database.aggregate(named: name) else { return nil }
         return StreamAggregate(function) { [weak self] error in self?.last.withLock { $0 = error.message } }

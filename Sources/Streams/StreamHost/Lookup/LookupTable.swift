@@ -11,7 +11,7 @@ internal import LookupCache
 internal import Platform
 internal import StreamEngine
 
-final class LookupTable: LookupSource {
+final class LookupTable: ConvertingLookup {
     /// What has been asked, and what is kept.
     struct Statistics: Sendable {
         var rows = 0
@@ -31,7 +31,7 @@ final class LookupTable: LookupSource {
         var statistics = Statistics()
         // Of a table that is here as a whole.
         var all: [[Value]] = []
-        var indexes: [[Int]: [[Value]: [Int]]] = [:]
+        var indexes: [[String]: [[Value]: [Int]]] = [:]
         var isReading = false
         /// A thread reads the table now; who else wants it waits for its bell.
         var isBeingRead = false
@@ -69,11 +69,15 @@ final class LookupTable: LookupSource {
         if isWhole { try read() } else { _ = try connector.rows(columns: [0], keys: []) }
     }
 
-    func lookUp(_ keys: Batch, columns wanted: [Int]) throws(LeibrixError) -> LookupAnswer {
+    var convertsKeys: Bool { isWhole }
+
+    func lookUp(_ keys: Batch, by wanted: [LookupColumn]) throws(LeibrixError) -> LookupAnswer {
         try access.verify()
         let asked = (0..<keys.rowCount).map { row in wanted.indices.map { keys.value(row: row, column: $0) } }
         let found =
-            if let onDemand { try onDemand.rows(of: asked, columns: wanted, now: clock.wallMicros()) } else {
+            if let onDemand {
+                try onDemand.rows(of: asked, columns: wanted.map(\.column), now: clock.wallMicros())
+            } else {
                 try fromAll(asked, wanted)
             }
         var rows: [[Value]] = []
@@ -91,13 +95,13 @@ final class LookupTable: LookupSource {
     func all() throws(LeibrixError) -> [[Value]] {
         try access.verify()
         guard isWhole else { return try connector.rows(columns: [], keys: nil) }
-        _ = try fromAll([], [0])
+        _ = try fromAll([], [LookupColumn(column: 0)])
         return state.withLock { $0.all }
     }
 
     // MARK: replicated
 
-    private func fromAll(_ asked: [[Value]], _ wanted: [Int]) throws(LeibrixError) -> [[[Value]]] {
+    private func fromAll(_ asked: [[Value]], _ wanted: [LookupColumn]) throws(LeibrixError) -> [[[Value]]] {
         let now = clock.wallMicros()
         let age = state.withLock { state in state.statistics.loadedMicros.map { now - $0 } }
         if age.map({ $0 > settings.ttlMicros || settings.ttlMicros == 0 }) ?? true {
@@ -109,19 +113,33 @@ final class LookupTable: LookupSource {
             }
             if isMine { Self.readers.start { [weak self] in try? self?.read() } }
         }
-        return state.withLock { state in
-            if state.indexes[wanted] == nil {
-                var index: [[Value]: [Int]] = [:]
-                for (place, row) in state.all.enumerated() { index[wanted.map { row[$0] }, default: []].append(place) }
-                state.indexes[wanted] = index
-            }
-            let all = state.all
-            let answers = asked.map { key in state.indexes[wanted]?[key]?.map { all[$0] } ?? [] }
-            let hits = answers.count { !$0.isEmpty }
+        let name: [String] = wanted.map { "\($0.column) \($0.conversion?.sql ?? "")" }
+        let (all, known, loaded) = state.withLock { ($0.all, $0.indexes[name], $0.statistics.loadedMicros) }
+        let index: [[Value]: [Int]] = if let known { known } else { try self.index(of: all, by: wanted) }
+        let answers: [[[Value]]] = asked.map { key in index[key]?.map { all[$0] } ?? [] }
+        let hits: Int = answers.count { !$0.isEmpty }
+        state.withLock { state in
+            if known == nil, state.statistics.loadedMicros == loaded { state.indexes[name] = index }
             state.statistics.hits += hits
             state.statistics.misses += answers.count - hits
-            return answers
         }
+        return answers
+    }
+
+    /// No lock is held, since DuckDB evaluates the conversions.
+    private func index(of rows: [[Value]], by keys: [LookupColumn]) throws(LeibrixError) -> [[Value]: [Int]] {
+        var index: [[Value]: [Int]] = [:]
+        for start in stride(from: 0, to: rows.count, by: StreamLimits.chunkRowsMax) {
+            let part: ArraySlice<[Value]> = rows[start...].prefix(StreamLimits.chunkRowsMax)
+            let values: [[Value]] = try keys.map { (key) throws(LeibrixError) in
+                guard let conversion = key.conversion?.expression else { return part.map { $0[key.column] } }
+                let made: Batch = try conversion.values(
+                    Batch.rows(part.map { [$0[key.column]] }, [columns[key.column]]))
+                return (0..<made.rowCount).map { made.value(row: $0, column: 0) }
+            }
+            for row in 0..<part.count { index[values.map { $0[row] }, default: []].append(start + row) }
+        }
+        return index
     }
 
     private enum Turn {

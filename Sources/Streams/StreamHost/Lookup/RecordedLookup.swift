@@ -4,7 +4,7 @@
 // follows from it is shown before it is durable. A record whose append fails ends the log, so the engine's lead is never seen.
 //
 //   kind 6: i64 micros · u8 kind of the record within · u32 bytes · the record · answers to the end
-//   an answer: u32 bytes · what was asked · u8 1 rows, 0 an error, 2 an outage · u32 rows: i32 key's row · the rows as in BatchCoding, or text of the error
+//   an answer: u32 bytes · what was asked · u8 1 rows, 0 dropped (earlier releases), 2 wait · u32 rows: i32 key's row · the rows as in BatchCoding, or text of the error
 internal import Base
 internal import Columnar
 internal import StreamEngine
@@ -17,7 +17,12 @@ final class LookupRecorder: Sendable {
         var bytes: [UInt8]
     }
 
+    private struct Registered: Sendable {
+        weak var lookup: RecordedLookup?
+    }
+
     private struct State {
+        var lookups: [String: Registered] = [:]
         var recorded: [Answer] = []
         var replayed: [[UInt8]: [[UInt8]]] = [:]
     }
@@ -25,16 +30,14 @@ final class LookupRecorder: Sendable {
     private let state = Lock(State())
     let backlog = LookupBacklog()
 
-    /// Rows that wait for a lookup are only in the log, which a checkpoint would truncate.
-    func requireBacklog(atMost rows: Int) throws(LeibrixError) {
-        if backlog.rows > rows { throw Self.outage }
+    /// By its name in the engine, in lower case.
+    func lookup(named name: String) -> RecordedLookup? { state.withLock { $0.lookups[name] }?.lookup }
+
+    fileprivate func register(_ lookup: RecordedLookup, as name: String) {
+        state.withLock { $0.lookups[name.lowercased()] = Registered(lookup: lookup) }
     }
 
-    static var outage: LeibrixError {
-        LeibrixError(
-            .streamRejected, "rows wait for a lookup table that is out of reach",
-            hint: "leibrix.lookups shows its error. Try again when it is back, or drop the streams that join it.")
-    }
+    func unregister(_ name: String) { state.withLock { $0.lookups[name.lowercased()] = nil } }
 
     func record(_ answer: Answer) { state.withLock { $0.recorded.append(answer) } }
 
@@ -62,29 +65,38 @@ final class LookupRecorder: Sendable {
     }
 }
 
-final class RecordedLookup: LookupSource {
+final class RecordedLookup: ConvertingLookup {
     private let name: String
     private let columns: [DataType.Field]
-    private let source: any LookupSource
+    let source: any ConvertingLookup
+    let backlog: LookupBacklog?
+    /// Why the last call failed; nil after one that was answered.
+    let failure: Lock<LeibrixError?> = Lock(nil)
     private let recorder: LookupRecorder
 
-    init(_ name: String, _ columns: [DataType.Field], _ source: any LookupSource, _ recorder: LookupRecorder) {
+    init(_ name: String, _ columns: [DataType.Field], _ source: any ConvertingLookup, _ recorder: LookupRecorder) {
         self.name = name
         self.columns = columns
         self.source = source
         self.recorder = recorder
+        backlog = LookupBacklog(partOf: recorder.backlog)
+        recorder.register(self, as: name)
     }
 
-    var backlog: LookupBacklog? { recorder.backlog }
+    var convertsKeys: Bool { source.convertsKeys }
 
-    func lookUp(_ keys: Batch, columns wanted: [Int]) throws(LeibrixError) -> LookupAnswer {
+    func lookUp(_ keys: Batch, by wanted: [LookupColumn]) throws(LeibrixError) -> LookupAnswer {
         var asked: [UInt8] = []
         asked.append(text: name)
-        for column in wanted { asked.append(integer: UInt16(column)) }
+        for key in wanted {
+            asked.append(integer: UInt16(key.column))
+            if let sql = key.conversion?.sql { asked.append(text: sql) }
+        }
         BatchCoding.append(keys, to: &asked)
         if let bytes = recorder.replayed(asked) { return try decoded(bytes) }
         do throws(LeibrixError) {
-            let answer = try source.lookUp(keys, columns: wanted)
+            let answer = try source.lookUp(keys, by: wanted)
+            failure.withLock { $0 = nil }
             var bytes: [UInt8] = [1]
             bytes.append(integer: UInt32(answer.keyRows.count))
             for row in answer.keyRows { bytes.append(integer: UInt32(bitPattern: row)) }
@@ -92,11 +104,12 @@ final class RecordedLookup: LookupSource {
             recorder.record(LookupRecorder.Answer(asked: asked, bytes: bytes))
             return answer
         } catch {
-            let isOutage = [.streamSourceFailed, .sourceUnavailable, .io].contains(error.code)
-            var bytes: [UInt8] = [isOutage ? 2 : 0]
+            // Whatever the cause, it is no fault of the rows.
+            failure.withLock { $0 = error }
+            var bytes: [UInt8] = [2]
             bytes.append(text: error.message)
             recorder.record(LookupRecorder.Answer(asked: asked, bytes: bytes))
-            throw isOutage ? LeibrixError(.sourceUnavailable, error.message) : error
+            throw LeibrixError(.sourceUnavailable, error.message)
         }
     }
 

@@ -22,9 +22,9 @@ extension StreamHost {
             directory: configuration.directory, access: ConnectorAccess(spec, context))
     }
 
-    /// Makes it known to the engine. After a restart its connector may lack something: rows that ask then fail, with that for a reason.
+    /// Makes it known to the engine. After a restart its connector may lack something: rows that ask then wait, with that for a reason.
     func buildLookup(_ object: StreamObject) throws(LeibrixError) {
-        let source: any LookupSource
+        let source: any ConvertingLookup
         do throws(LeibrixError) {
             let table = try makeLookup(object)
             state.withLock { $0.lookupTables[object.name] = table }
@@ -44,13 +44,15 @@ extension StreamHost {
 
     func dropLookup(_ object: StreamObject) {
         try? engine.dropLookup(object.name)
+        lookups.unregister(object.name)
         state.withLock { $0.lookupTables[object.name] = nil }
     }
 }
 
 /// A lookup whose connector cannot be made.
-private final class MissingLookup: LookupSource {
+private final class MissingLookup: ConvertingLookup {
+    let convertsKeys: Bool = true
     private let error: LeibrixError
     init(_ error: LeibrixError) { self.error = error }
-    func lookUp(_ keys: Batch, columns: [Int]) throws(LeibrixError) -> LookupAnswer { throw error }
+    func lookUp(_ values: Batch, by keys: [LookupColumn]) throws(LeibrixError) -> LookupAnswer { throw error }
 }

@@ -90,7 +90,7 @@ struct CutInbox {
     private func obstacle(_ object: StreamObject, _ cut: Int, _ task: Int) throws(LeibrixError) -> String? {
         if host.isSinkBehind { return "a sink at the home is too far behind" }
         if host.tasks.scheduler?.isFull(for: object.cutSources[cut]) == true { return "the home is too far behind" }
-        try host.lookups.requireBacklog(atMost: StreamHostLimits.lookupBacklogRowsMax)
+        if let refusal = LookupWaits(host).refusal(ofRowsFor: object.name) { throw refusal }
         // Every pane that the slowest task has not passed is an open window here.
         guard let sharding = object.sharding, let width = sharding.cuts[cut].paneWidth else { return nil }
         let distance = Int64(clamping: Int128(width) * Int128(TaskLimits.panesAheadMax))

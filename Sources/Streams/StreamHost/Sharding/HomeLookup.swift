@@ -85,11 +85,9 @@ final class HomeLookup: LookupConnector {
             return (table, object.columns)
         }
         guard let asked = object.lookups.dropFirst(max(input, 0)).first else { throw TaskMessage.unreadable }
-        let relation = home.registry.state.withLock { state in
-            let relation = state.lookups[asked] ?? RelationLookup(home.host.database, asked)
-            state.lookups[asked] = relation
-            return relation
+        guard let lookup = home.host.lookups.lookup(named: asked.source(of: object.name)) else {
+            throw LeibrixError(.notReady, "\"\(object.name)\" is not running at its home", hint: "See leibrix.streams.")
         }
-        return (CheckedLookup(relation, home.host.rightsCheck(of: object.name)), asked.columns)
+        return (lookup.source, asked.columns)
     }
 }

@@ -13,7 +13,6 @@ package final class TaskRegistry: Sendable {
         /// By the group's id.
         var progress: [String: TaskProgress] = [:]
         var definitions: [String: (objects: [StreamObject], version: String)] = [:]
-        var lookups: [LookupInput: RelationLookup] = [:]
         /// When a group was first found without a source.
         var orphanedMS: [String: Int64] = [:]
     }
@@ -135,7 +134,6 @@ package struct TaskHome: Sendable {
             let made = (objects: objects, version: String(Random.integer(UInt64.self), radix: 36))
             state.definitions[group] = made
             state.progress[group]?.keepCuts(Set(objects.flatMap { $0.cutSources.indices.map($0.cutName) }))
-            state.lookups = [:]
             return made
         }
     }

@@ -40,13 +40,13 @@ package final class SourceInterruptions: Sendable {
         if sources.isEmpty || isOutage || Self.refusesRows(host) { return sources }
         return sources.filter { source in
             host.tasks.scheduler?.isFull(for: source.name) == true
+                || LookupWaits(host).refusal(ofRowsFor: source.name) != nil
                 || source.connector != nil && host.runners.withLock { $0[source.name] }?.isListening != true
         }
     }
 
     private static func refusesRows(_ host: StreamHost) -> Bool {
-        host.isSinkBehind || host.lookups.backlog.rows > StreamHostLimits.lookupBacklogRowsMax
-            || host.state.withLock { $0.refusal != nil }
+        host.isSinkBehind || host.state.withLock { $0.refusal != nil }
     }
 
     /// Applies a record of kind 2 again: an interruption if it names sources, and otherwise a tick.
