@@ -106,6 +106,16 @@ public final class Workspace: Sendable {
         if !isInCluster { try Files.removeTree(Uploads.folder(of: tenant, in: dataDirectory)) }
     }
 
+    /// Gives a user's saved items another owner. Blocks.
+    package func reassignItems(of user: UserRecord, to owner: String) throws(LeibrixError) {
+        for (key, item) in try items(of: user.tenant).load() where item["owner"]?.string == user.name {
+            let members: [JSON.Member] = (item.members ?? []).map {
+                $0.name == "owner" ? .init("owner", .string(owner)) : $0
+            }
+            try principals.store.commit([.put(.setting(name: key, value: JSON.object(members).text()))])
+        }
+    }
+
     /// A user of the tenant whom no row policy restricts.
     public func administrator(of tenant: String) -> String? {
         principals.users.filter { $0.tenant == tenant && $0.isAdministrator }.map(\.name).min()

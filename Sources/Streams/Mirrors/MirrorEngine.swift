@@ -36,6 +36,10 @@ package final class MirrorEngine: Sendable {
         configuration.server.statements.withLock { $0 = statements }
     }
 
+    package func followedCatalog(ownedBy role: String) -> String? {
+        SchemaFollowing.all(in: tables).first { $0.schemas.contains { $0.owner == role } }?.catalog
+    }
+
     /// Whether a mirror of the catalog was created with `keep_definitions`.
     package func keepsDefinitions(of catalog: String) -> Bool {
         MirroredTable.all(in: tables.catalog).contains { $0.origin.catalog == catalog && $0.source.keepsDefinitions }

@@ -66,6 +66,12 @@ def check_sharing(admin, acme, ana):
 
 
 def check_drop(server, admin):
+    ana = Client(server, ("ana", "p"))
+    save(ana, "left behind")
+    admin.rows("DROP USER ana")
+    admin.rows("CREATE USER ana PASSWORD 'p' TENANT acme")
+    eventually(lambda: ana.query("SELECT 1").ok)
+    delete(ana, "left behind", 403)
     admin.rows("DROP USER acme, ana")
     admin.rows("DROP TENANT acme")
     acme, _ = add_tenant(server, admin)

@@ -156,6 +156,7 @@ final class TenantParts: Sendable {
             StreamMemory(streams).setLimit(tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory)
         }
         try streams?.open()
+        if let streams { StreamOwners(streams).removeUnknownRoles { sql.principals.user($0) != nil } }
         try archive.start(streams, mirrors, sql, engine)
         try streams?.attach(relations)
         sql.renewViews()
@@ -166,6 +167,11 @@ final class TenantParts: Sendable {
         mirrors?.runStatements(by: ServerStatements(sql, engine: engine))
         mirrors?.start()
         tails?.start()
+    }
+
+    /// Something of this database that a role owns or has privileges for, in words.
+    func object(naming role: String) -> String? {
+        RoleDependents(tables.catalog, streams: streams?.namedObjects ?? [], mirrors: mirrors).object(naming: role)
     }
 
     /// A relation of schema leibrix.

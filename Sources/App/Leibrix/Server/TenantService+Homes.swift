@@ -121,7 +121,11 @@ extension TenantService: HomeEngines {
                     Optional($0.name)
                 })
             {
-                if let object = try open(TenantPlace(tenant, database: database)).tables.catalog.object(of: request["role"]?.string ?? "") { return .string(object) }
+                if let object = try open(TenantPlace(tenant, database: database)).object(
+                    naming: request["role"]?.string ?? "")
+                {
+                    return .string(object)
+                }
             }
         case "drop":
             try requireEmpty(tenant)

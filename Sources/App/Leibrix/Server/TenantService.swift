@@ -256,6 +256,16 @@ final class TenantService: TenantKeeper {
         return try foreign.withLock { $0 }?.call(user.name)
     }
 
+    func reassignOrphans(namedLike user: UserRecord, to heir: String) throws(LeibrixError) {
+        try workspace.reassignItems(of: user, to: heir)
+        guard principals.tenant(user.tenant)?.databases.contains(where: { $0.owner == user.name }) == true else {
+            return
+        }
+        try principals.alterDatabases(of: user.tenant) { (databases) throws(LeibrixError) in
+            for place in databases.indices where databases[place].owner == user.name { databases[place].owner = heir }
+        }
+    }
+
     private func dataset(naming role: String, of tenant: String) -> String? {
         // From the store: the tenant's datasets may be another process's.
         let stored = (try? principals.store.load())?.datasets.values.filter { $0.spec.tenant == tenant }
@@ -277,7 +287,9 @@ final class TenantService: TenantKeeper {
                     continue
                 }
                 guard tenant.name == first || processes != nil else { continue }
-                if let object = try open(TenantPlace(tenant.name, database: database)).tables.catalog.object(of: role) { return object }
+                if let object = try open(TenantPlace(tenant.name, database: database)).object(naming: role) {
+                    return object
+                }
             }
         }
         return nil

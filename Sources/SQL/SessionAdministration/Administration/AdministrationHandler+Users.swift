@@ -80,6 +80,11 @@ extension AdministrationHandler {
         }
         var user = UserRecord(name: name.name, tenant: context.user.tenant)
         try await change(by: attributes)(&user)
+        if context.users.user(name.name) == nil, let keeper = context.server.tenantKeeper {
+            try await blocking { [user, heir = context.user.name] () throws(LeibrixError) in
+                try keeper.reassignOrphans(namedLike: user, to: heir)
+            }
+        }
         try await make(.create(user))
         return nil
     }

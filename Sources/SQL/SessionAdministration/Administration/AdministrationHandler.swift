@@ -7,6 +7,7 @@ internal import Reactor
 internal import SQLSyntax
 internal import SessionCore
 internal import SessionDefinitions
+internal import StreamHost
 internal import Synchronization
 internal import TableEngine
 
@@ -167,9 +168,13 @@ struct AdministrationHandler: StatementWork {
                 throw LeibrixError(.objectInUse, "current user cannot be dropped", hint: "Connect as another administrator.", position: name.position)
             }
             try await TablePolicyHandler(context).reconcileHostViews()
-            var object = context.tableCatalog.object(of: name.name)
+            let streams: [StreamObject] = context.server.streams?.namedObjects ?? []
+            let kept: [StreamObject] = streams.filter { context.work.views.dropped[$0.name] == nil }
+            let mirrors: (any MirrorAdministration)? = context.server.mirrors.withLock { $0 }
+            var object = RoleDependents(context.tableCatalog, streams: kept, mirrors: mirrors).object(naming: name.name)
             // What the transaction has dropped is still there for others.
-            let gone = object == nil ? context.server.tables?.catalog.object(of: name.name) : nil
+            let committed = context.server.tables.map { RoleDependents($0.catalog, streams: streams, mirrors: mirrors) }
+            let gone = object == nil ? committed?.object(naming: name.name) : nil
             if object == nil, let keeper = context.server.tenantKeeper {
                 object = try await context.takeTurn { () throws(LeibrixError) in try keeper.object(naming: record) }
             }

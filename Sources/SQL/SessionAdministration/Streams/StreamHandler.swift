@@ -126,6 +126,7 @@ package struct StreamHandler: StatementWork {
     private func made(
         _ object: StreamObject, _ name: SQLSyntax.ObjectName, _ orReplace: Bool, _ query: StreamText?, _ host: StreamHost
     ) async throws(LeibrixError) {
+        try context.privileges.require(.create, onSchema: TableCatalog.publicSchema)
         try checkFree(name.last)
         if orReplace, let old = host.object(object.name) { try context.privileges.requireOwner(old.owner, old.kind.rawValue.lowercased(), old.name) }
         do throws(LeibrixError) {

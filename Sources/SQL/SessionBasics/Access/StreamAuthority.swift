@@ -28,11 +28,14 @@ package struct StreamAuthority: Sendable {
         // The stream behind a view of the catalog also reads what is behind other views, which their owners answer for.
         let view = stream.backedView.flatMap(catalog.view)
         let owner = view?.owner ?? stream.owner
-        guard principals.user(owner)?.isAdministrator == false else { return nil }
+        // Only statements that began before its view was dropped can still read such a stream.
+        if stream.backedView != nil, view == nil { return nil }
+        guard let user = principals.user(owner) else { return "\(owner) does not exist" }
+        if user.isAdministrator { return nil }
         let roles = principals.roles(of: owner)
         let tables = view?.reads ?? (stream.tables.map(\.id) + stream.lookups.compactMap(\.table)).map { TableID($0) }
         var needs = tables.compactMap(catalog.asTable).flatMap { Need.of([.select], on: $0, catalog) }
-        needs += inputs.filter { view?.reads(stream: $0.name) ?? true }.map(Need.init)
+        needs += inputs.filter { view?.reads(stream: $0.name) ?? true }.flatMap { Need.of($0, catalog) }
         if let path = stream.table, path.count == 2, let target = catalog.table(schema: path[0], name: path[1]) {
             needs += Need.of([.insert, .update, .delete], on: target, catalog)
         }
@@ -54,7 +57,7 @@ package struct StreamAuthority: Sendable {
         let catalog = tables?.catalog
         if catalog.flatMap(policies)?.restriction(reading: stream, roles: roles) != nil { return false }
         guard let catalog, let view = stream.backedView.flatMap(catalog.asTable) else {
-            return Need(stream).isMet(by: roles)
+            return Need.of(stream, catalog ?? TableCatalog()).allSatisfy { $0.isMet(by: roles) }
         }
         return view.owner == user || Need.of([.select], on: view, catalog).allSatisfy { $0.isMet(by: roles) }
     }
@@ -82,6 +85,10 @@ private struct Need {
             + privileges.map {
                 Need(privilege: $0, object: "table \(table.name)", owner: table.owner, grants: table.privileges)
             }
+    }
+
+    static func of(_ stream: StreamObject, _ catalog: TableCatalog) -> [Need] {
+        usage(of: TableCatalog.publicSchema, catalog, exempt: stream.owner) + [Need(stream)]
     }
 
     static func usage(of name: String, _ catalog: TableCatalog, exempt: String? = nil) -> [Need] {

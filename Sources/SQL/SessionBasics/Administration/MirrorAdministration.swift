@@ -23,6 +23,8 @@ package protocol MirrorAdministration: Sendable {
         _ source: [String], into schema: String?, except: [[String]], owner: String, options: [SpecOption],
         check: @escaping @Sendable () throws(LeibrixError) -> Void
     ) async throws(LeibrixError)
+    /// A catalog whose new tables are imported in this role's name.
+    func followedCatalog(ownedBy role: String) -> String?
     func refresh(_ table: TableDefinition, check: @escaping @Sendable () throws(LeibrixError) -> Void)
         async throws(LeibrixError)
     /// Returns a notice with the result. Throws where the rows differ and are not repaired.

@@ -9,6 +9,7 @@ package import StreamHost
 
 extension Privileges {
     func require(_ privilege: TablePrivilege, on object: StreamObject) throws(LeibrixError) {
+        if object.owner != context.user.name { try requireUsage(of: TableCatalog.publicSchema) }
         guard !mayUse(privilege, object.privileges, owner: object.owner) else { return }
         throw denied(object.kind.rawValue.lowercased(), object.name, privilege, object.owner)
     }

@@ -5,6 +5,12 @@ extension TableCatalog {
         all += views.map { ("view \($0.name)", $0.owner, $0.privileges) }
         all += sequences.map { ("sequence \($0.name)", $0.owner, $0.privileges) }
         all += functions.map { ("function \($0.name)", $0.owner, $0.grants) }
+        all += types.map { ("type \($0.name)", $0.owner, []) }
+        for schema in schemas {
+            all += schema.defaults.filter { !$0.grants.isEmpty }.map {
+                ("default privileges in schema \(schema.name)", $0.creator, [])
+            }
+        }
         for schema in schemas { all.append(("schema \(schema.name)", schema.owner, schema.privileges + schema.defaults.flatMap(\.grants))) }
         for (what, owner, grants) in all {
             if owner == role { return "owner of \(what)" }

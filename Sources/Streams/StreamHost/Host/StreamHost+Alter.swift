@@ -48,7 +48,9 @@ extension StreamHost {
     /// Who may read an object, or insert into it, besides its owner. Blocks. Throws `streamUndefined`.
     public func setPrivileges(_ privileges: [PrivilegeGrant], of name: String) throws(LeibrixError) { try amend(name) { $0.privileges = privileges } }
 
-    public func setOwner(_ owner: String, of name: String) throws(LeibrixError) { try amend(name) { $0.owner = owner } }
+    public func setOwner(_ owner: String, of name: String) throws(LeibrixError) {
+        try StreamOwners(self).setOwner(owner, of: name)
+    }
 
     /// `column` is nil for the object's own.
     public func setComment(_ text: String?, of name: String, column: String?) throws(LeibrixError) { try amend(name) { $0.comments[column ?? ""] = text } }

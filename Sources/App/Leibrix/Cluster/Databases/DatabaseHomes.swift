@@ -75,7 +75,7 @@ final class DatabaseHomes: PartEngines {
         }
         switch request.action {
         case .findObject(let role):
-            return .optional(try tenants.open(TenantPlace(home.tenant, database: name)).tables.catalog.object(of: role))
+            return .optional(try tenants.open(TenantPlace(home.tenant, database: name)).object(naming: role))
         case .drop(let isForced): try lifecycle.dropHere(name, home, isForced: isForced)
         case .copy(let target): try lifecycle.copyHere(name, home, to: target)
         case .measure: return .integer(try tenants.ownBytes(ofDatabase: name, tenant: home.tenant))

@@ -84,7 +84,9 @@ struct AlterTableHandler: StatementWork {
 
     func alterRelation(_ alter: AlterTable, _ parsed: ParsedQuery, _ control: StatementControl) async throws(LeibrixError) -> Defined {
         guard let relation = try context.names.lookup(alter.name) else {
-            if let view = context.names.streamObject(alter.name), view.kind == .view { return try await alterKept(view, alter) }
+            if let kept = context.names.streamObject(alter.name), kept.kind == .view || alter.onlySetsOwner {
+                return try await alterKept(kept, alter)
+            }
             guard alter.ifExists else { throw try context.names.missing(alter.name, wanted: alter.kind.rawValue.lowercased()) }
             return Defined(notices: [LeibrixError(.undefinedRelation, "relation \"\(alter.name.text)\" does not exist, skipping", sqlState: "00000")])
         }
@@ -106,9 +108,9 @@ struct AlterTableHandler: StatementWork {
         try await ViewHandler(context).pinReaders(of: id, against: Set(alter.addedColumns.map(\.name.name)).subtracting(known), control)
     }
 
-    /// Of a materialized view that a stream keeps only the owner changes.
+    /// Of a source, stream, sink or materialized view that a stream keeps, only the owner changes.
     private func alterKept(_ view: StreamObject, _ alter: AlterTable) async throws(LeibrixError) -> Defined {
-        try context.privileges.requireOwner(view.owner, "materialized view", view.name)
+        try context.privileges.requireOwner(view.owner, view.kind.rawValue.lowercased(), view.name)
         guard alter.actions.count == 1, case .owner(let name) = alter.actions[0] else {
             throw LeibrixError(
                 .notSupported, "only the owner of materialized view \"\(view.name)\" can be changed", detail: "A stream keeps it.",
@@ -336,6 +338,7 @@ struct AlterTableHandler: StatementWork {
 }
 
 extension AlterTable {
+    fileprivate var onlySetsOwner: Bool { if case .owner? = actions.first { actions.count == 1 } else { false } }
     fileprivate var addedColumns: [ColumnSyntax] { actions.compactMap { if case .addColumn(let column, _) = $0 { column } else { nil } } }
 }
 
