@@ -94,11 +94,14 @@ extension StreamHandler {
                     ?? "SHOW MATERIALIZED VIEWS lists what there is.", position: last.position)
         }
         try context.privileges.requireOwner(object.owner, "materialized view", object.name)
-        try await host.pool.run { () throws(LeibrixError) in
-            defer { ViewMaintenance(host).finish() }
+        let notices: [LeibrixError] = try await host.pool.run { () throws(LeibrixError) in
+            let views: ViewMaintenance = ViewMaintenance(host)
+            defer { views.finish() }
             try host.refresh(object)
+            guard let made = host.object(object.name), made.number != object.number else { return [] }
+            return views.notices(of: made.name, hasLostEvents: views.readsEvents(made))
         }
-        return try await MaterializedViewHandler(context).showOwnWrites(in: object)
+        return try await notices + MaterializedViewHandler(context).showOwnWrites(in: object)
     }
 
     /// RESTORE FROM CHECKPOINT: the streams go back to it.

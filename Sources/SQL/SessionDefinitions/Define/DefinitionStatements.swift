@@ -41,7 +41,3 @@ package struct DefinitionStatements: StatementFamily {
         }
     }
 }
-
-extension MaterializedViewHandler.Commit: PreparedCommit {
-    func publish() async throws(LeibrixError) {}
-}

@@ -98,6 +98,8 @@ package struct ComputedViewHandler: StatementWork {
     {
         var view = CreateView(name: create.name, orReplace: create.orReplace, query: create.query)
         (view.isMaterialized, view.columns) = (true, create.columns)
+        let isStandalone: Bool =
+            try computedView(create.name) == nil && !context.transaction.isBlock && context.tables?.hasWritten != true
         _ = try await DefinitionHandler(context).defined(.createView(view), parsed)
         guard let made = try computedView(create.name) else { return [] }
         try context.privileges.requireUnrestricted(behind: made)
@@ -105,6 +107,7 @@ package struct ComputedViewHandler: StatementWork {
         if let host = context.server.streams {
             let (catalog, meaning) = (context.tableCatalog, meaning(of: made))
             context.work.views.created[made.id] = meaning
+            if isStandalone { context.work.views.standalone = made.id }
             // Streams cannot plan with functions and types that are not committed.
             guard context.work.drafts == nil else { return [] }
             refusal = try await host.pool.run { () throws(LeibrixError) in

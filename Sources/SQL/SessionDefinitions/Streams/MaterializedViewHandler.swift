@@ -8,20 +8,6 @@ package import StreamHost
 internal import TableEngine
 
 package struct MaterializedViewHandler: StatementWork {
-    /// Views that wait for the outcome of a commit.
-    struct Commit {
-        let host: StreamHost
-        let parked: [String]
-        let dropped: [String: Int64]
-
-        func finish(isCommitted: Bool) async {
-            guard !parked.isEmpty || !dropped.isEmpty else { return }
-            try? await host.pool.run { () throws(LeibrixError) in
-                ViewMaintenance(host).finish(parked, dropping: isCommitted ? dropped : [:])
-            }
-        }
-    }
-
     let context: StatementContext
 
     package init(context: StatementContext) { self.context = context }
@@ -44,10 +30,12 @@ package struct MaterializedViewHandler: StatementWork {
             return nil
         }
         let base = context.tables?.committedCatalog
-        let parked = try await maintaining { (views, catalog) throws(LeibrixError) in
-            try views.prepare(changes, catalog, base: base)
+        let (parked, changesEvents) = try await maintaining { (views, catalog) throws(LeibrixError) in
+            let changesEvents: Bool = try views.callersOfChangedFunctions(changes, catalog).hasOthers
+            if changesEvents { try views.checkpointEvents() }
+            return (try views.prepare(changes, catalog, base: base), changesEvents)
         }
-        return Commit(host: host, parked: parked, dropped: changes.dropped)
+        return ViewCommit(context, host, changes, parked: parked, changesEvents: changesEvents)
     }
 
     /// Makes the transaction's statements see its changes.

@@ -108,7 +108,10 @@ extension Final {
         switch kind {
         case .treeGreatest: index = rows - 1
         // As DuckDB rounds: the fraction's complement downwards.
-        case .treeDiscrete: index = max(1, rows - Int64((Double(rows) - Double(rows) * fraction).rounded(.down))) - 1
+        case .treeDiscrete:
+            index = max(1, rows - Int64((Double(rows) - Double(rows) * abs(fraction)).rounded(.down))) - 1
+            // A negative fraction counts from the greatest value.
+            if fraction < 0 { index = max(rows - 1 - index, 0) }
         default: break
         }
         if kind == .treeContinuous { return readBetween(root, rows, out, row) }

@@ -43,7 +43,7 @@ struct AggregateBinder {
 
     /// The number of the call's result, and its type. Equal calls have one.
     mutating func add(_ written: FunctionCall, _ expression: Expression) throws(LeibrixError) -> (index: Int, type: DataType) {
-        let call = Self.plain(withConstantFraction(written))
+        let call = plain(withConstantFraction(written))
         var bare = expression
         bare.alias = nil
         bare.location = nil
@@ -195,15 +195,22 @@ struct AggregateBinder {
         return call
     }
 
+    private static let descendingQuantile: String = "quantile_disc DESC"
+
     /// quantile_cont(fraction) WITHIN GROUP (ORDER BY value) as quantile_cont(value, fraction); names that other engines have.
-    private static func plain(_ written: FunctionCall) -> FunctionCall {
+    private func plain(_ written: FunctionCall) -> FunctionCall {
         var call = written
         if call.name == "approx_distinct" { call.name = "approx_count_distinct" }
         if call.name == "approx_percentile_cont" || call.name == "approx_percentile" { call.name = "approx_quantile" }
         guard call.name.hasPrefix("quantile"), call.order.count == 1, call.arguments.count == 1 else { return call }
         if call.order[0].direction == .descending {
-            guard let fraction = constantFraction(call.arguments[0]) else { return call }
-            call.arguments = [Expression(.constant(.double(1 - fraction), .double))]
+            guard let fraction = Self.constantFraction(call.arguments[0]) else { return call }
+            // The complement of a discrete quantile's fraction would round to the other side.
+            if call.name != "quantile_cont", fraction > 0, binder.scope.planVersion.isAtLeast(.fourth) {
+                call.name = Self.descendingQuantile
+            } else {
+                call.arguments = [Expression(.constant(.double(1 - fraction), .double))]
+            }
         }
         call.arguments = [call.order[0].expression] + call.arguments
         call.order = []
@@ -385,6 +392,9 @@ struct AggregateBinder {
         if !isMedian {
             guard let given = Self.fraction(bound[1]), (0...1).contains(given) else { return nil }
             fraction = given
+        }
+        if call.name == Self.descendingQuantile {
+            return (ofTree(.treeDiscrete, bound[0], fraction: -fraction), bound[0].type)
         }
         // An approximate one is the exact one here.
         if call.name == "quantile" || call.name == "quantile_disc" || call.name == "approx_quantile" { return (ofTree(.treeDiscrete, bound[0], fraction: fraction), bound[0].type) }

@@ -39,6 +39,10 @@ extension Binder {
         if let time = try bindTime(call, expression) { return time }
         var arguments: [Scalar] = []
         for argument in call.arguments { arguments.append(try bind(argument)) }
+        // These unify their arguments, and would fold a constant in UTC.
+        if scope.planVersion.isAtLeast(.fourth), Self.choice(call.name, arguments) != nil {
+            try checkZone(arguments.map(\.type).filter { $0 != .boolean }, expression)
+        }
         guard let scalar = Self.json(call.name, arguments) ?? Self.number(call.name, arguments) ?? Self.text(call.name, arguments) ?? Self.choice(call.name, arguments) ?? Self.moreNumber(call.name, arguments)
             ?? Self.moreText(call.name, arguments) ?? Self.days(call.name, arguments) else {
             throw Self.known.contains(call.name)

@@ -27,6 +27,7 @@ extension Binder {
                 "a value of type \(made.type)", expression, hint: "unnest(…) makes rows of a list's elements, to_json(…) a text of any value; inside of expressions lists are there.")
         }
         guard text.arguments.isEmpty else { return .call(.foreign(ForeignCall(sql: sql, expression: made)), text.arguments, made.type) }
+        if let dependency = made.dependency { throw .varying(dependency) }
         return (try? made.constant()).map { .constant($0, made.type) }
     }
 }

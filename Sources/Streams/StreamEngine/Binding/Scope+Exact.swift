@@ -18,9 +18,33 @@ extension Scope {
         needsKey(scalar.type) ? try computed("CASE WHEN c0 IS NOT NULL THEN system.pg_catalog.lbx_order_key(c0) END", [scalar]) : scalar
     }
 
+    /// Whether a conversion between these types depends on the stream's zone. Older plans convert in UTC, and their
+    /// state holds those values.
+    func convertsInZone(_ from: DataType, _ to: DataType) -> Bool {
+        hasOwnZone && planVersion.isAtLeast(.fourth) && (from.base == .timestampTZ) != (to.base == .timestampTZ)
+            && from.base != .null && to.base != .null
+    }
+
+    /// `Typing.cast` in the stream's zone, for conversions that the query does not spell out.
+    func cast(_ scalar: Scalar, to type: DataType) throws(LeibrixError) -> Scalar? {
+        convertsInZone(scalar.type, type)
+            ? try computed("CAST(c0 AS \(type))", [scalar]) : Typing.cast(scalar, to: type)
+    }
+
+    /// `Typing.unify` in the stream's zone.
+    func unify(_ left: Scalar, _ right: Scalar) throws(LeibrixError) -> (Scalar, Scalar)? {
+        guard convertsInZone(left.type, right.type) else { return Typing.unify(left, right) }
+        guard let type = Typing.common(left.type, right.type), let a = try cast(left, to: type),
+            let b = try cast(right, to: type)
+        else { return nil }
+        return (a, b)
+    }
+
     /// The keys of two values in their common type; nil where they have none, or only the library could make it.
     func keys(_ left: Scalar, _ right: Scalar) throws(LeibrixError) -> (Scalar, Scalar)? {
-        guard let (a, b) = Typing.unify(left, right), a.type == b.type || !needsKey(a.type) && !needsKey(b.type) else { return nil }
+        guard let (a, b) = try unify(left, right), a.type == b.type || !needsKey(a.type) && !needsKey(b.type) else {
+            return nil
+        }
         return (try key(a), try key(b))
     }
 

@@ -44,11 +44,18 @@ extension FunctionLibrary {
 public protocol ForeignExpression: AnyObject, Sendable {
     var type: DataType { get }
 
+    /// In words, what its value depends on beside its arguments; nil for nothing.
+    var dependency: String? { get }
+
     /// One column with a value for each row, which may be 0 to `StreamLimits.chunkRowsMax`. Throws where one of them fails.
     func values(_ rows: Batch) throws(LeibrixError) -> Batch
 
     /// The value of an expression without columns.
     func constant() throws(LeibrixError) -> Value
+}
+
+extension ForeignExpression {
+    public var dependency: String? { nil }
 }
 
 /// A call of one; equal texts over equal arguments are the same.

@@ -16,12 +16,30 @@ private struct PlanWarnings {
         let plan: PlanNode = wholePlan(of: stream)
         var found: [LeibrixError] = []
         if let step = stepThatIgnoresLateness(in: plan) {
-            var warning: LeibrixError = LeibrixError(
-                .streamWindow, "ALLOW LATENESS does not apply to \(step), which drops late rows first",
-                hint: "Raise the delay of its sources instead: WATERMARK FOR ts AS ts - INTERVAL '…'.",
-                sqlState: "01000")
-            warning.level = .warning
-            found.append(warning)
+            found.append(
+                .streamWarning(
+                    .streamWindow, "ALLOW LATENESS does not apply to \(step), which drops late rows first",
+                    hint: "Raise the delay of its sources instead: WATERMARK FOR ts AS ts - INTERVAL '…'."))
+        }
+        if plan.contains({ if case .arrival(_, let arrival) = $0.kind { arrival.isTestedOnce } else { false } }) {
+            found.append(
+                .streamWarning(
+                    .streamNotSupported,
+                    "a condition on now() is tested only when a row arrives, so no row expires by it",
+                    hint: "Rows expire by WHERE ts > now() - INTERVAL '31 days': no months, and no OR or FILTER."))
+        }
+        if let dependency = plan.calls.compactMap(\.expression.dependency).first {
+            found.append(
+                .streamWarning(
+                    .streamNotSupported,
+                    "a function that depends on \(dependency) is evaluated only when a row arrives",
+                    hint: "After a crash the latest rows may get other values. Pass what varies as an argument."))
+        }
+        if engine.filtersUpdates(plan), stream.outlet.emittedRows == nil {
+            found.append(
+                .streamWarning(
+                    .streamEmitMode, "no delete is sent for a row that no longer meets HAVING or WHERE",
+                    hint: "Use EMIT CHANGES, or a sink whose key is the columns of GROUP BY."))
         }
         if plan.contains(keepsEveryEvent) {
             found.append(
@@ -75,5 +93,13 @@ private struct PlanWarnings {
         case .arrival(_, let plan) where plan.validity != nil: false
         default: node.children.contains(where: hasRowPerEvent)
         }
+    }
+}
+
+extension LeibrixError {
+    fileprivate static func streamWarning(_ code: ErrorCode, _ message: String, hint: String) -> LeibrixError {
+        var warning: LeibrixError = LeibrixError(code, message, hint: hint, sqlState: "01000")
+        warning.level = .warning
+        return warning
     }
 }

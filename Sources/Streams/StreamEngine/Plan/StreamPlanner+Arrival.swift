@@ -10,6 +10,8 @@ struct ArrivalPlan: Sendable {
     var isTime: Bool
     /// Rows are there for a time, and that time is not told.
     var validity: ValidityPlan?
+    /// A view's condition compares with now(), and is tested only when a row arrives.
+    var isTestedOnce: Bool = false
 }
 
 extension StreamPlanner {
@@ -17,6 +19,18 @@ extension StreamPlanner {
 
     static func asks(_ expression: Expression) -> Bool {
         expression.contains { if case .call(let call) = $0.kind { names.contains(call.name) && call.arguments.isEmpty } else { false } }
+    }
+
+    /// PROCTIME() says that the time of arrival is meant.
+    private static func comparesWithNow(_ expression: Expression) -> Bool {
+        expression.contains { part in
+            switch part.kind {
+            case .comparison, .between, .inList:
+                asks(part)
+                    && !part.contains { if case .call(let call) = $0.kind { call.name == "proctime" } else { false } }
+            default: false
+            }
+        }
     }
 
     /// The relation with the time at which each row comes, where the SELECT asks for it.
@@ -38,7 +52,9 @@ extension StreamPlanner {
         }
         var result = relation
         let place = relation.columns.count
-        result.node = PlanNode(kind: .arrival(relation.node, ArrivalPlan(clock: clock, isTime: isTime)), types: relation.node.types + [.timestamp])
+        let isTestedOnce: Bool = options.isView && all.contains(where: Self.comparesWithNow)
+        let plan: ArrivalPlan = ArrivalPlan(clock: clock, isTime: isTime, isTestedOnce: isTestedOnce)
+        result.node = PlanNode(kind: .arrival(relation.node, plan), types: relation.node.types + [.timestamp])
         result.columns.append(Scope.Column(relation: "\u{1}", name: "\u{1}", type: .timestamp, isHidden: true))
         result.arrival = place
         if isTime { (result.times, result.microsPerUnit) = ([place: 0], 1) }

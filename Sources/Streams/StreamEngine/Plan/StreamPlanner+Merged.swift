@@ -28,11 +28,13 @@ extension StreamPlanner {
                 add(index, all[index])
                 continue
             }
-            guard let both = Typing.unifyAll([.column(index, all[index].type), .column(other, all[other].type)]) else {
+            guard let both = try relation.scope.unify(.column(index, all[index].type), .column(other, all[other].type))
+            else {
                 throw LeibrixError(.typeMismatch, "USING columns of types \(all[index].type) and \(all[other].type)", hint: "CAST one of them.")
             }
-            scalars.append(.choose([.init(.call(.isNotNull, [both[0]], .boolean), both[0])], otherwise: both[1], both[0].type))
-            columns.append(Scope.Column(relation: nil, name: all[index].name, type: both[0].type))
+            scalars.append(
+                .choose([.init(.call(.isNotNull, [both.0], .boolean), both.0)], otherwise: both.1, both.0.type))
+            columns.append(Scope.Column(relation: nil, name: all[index].name, type: both.0.type))
         }
         for index in leftCount..<all.count where !isMerged(all[index]) { add(index, all[index]) }
         for index in all.indices where isMerged(all[index]) {

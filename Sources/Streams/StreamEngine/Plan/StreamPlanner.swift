@@ -71,6 +71,7 @@ struct StreamPlanner {
         var planned = try plan(query, [:])
         (planned.node, planned.keyedTime) = try withKeyedTime(planned.node)
         try checkEmit(planned)
+        try checkRetractedCalls(planned.node)
         try checkStateTTL(planned.node)
         return try options.split?.applied(to: planned) ?? planned
     }
@@ -252,7 +253,9 @@ struct StreamPlanner {
         var result = left
         result.node = PlanNode(kind: .union([try cast(left, types), try cast(right, types)]), types: types)
         for index in types.indices { result.columns[index].type = types[index] }
-        result.times = left.times.filter { right.times[$0.key] != nil }
+        result.times = left.times.filter {
+            right.times[$0.key] != nil && !left.scope.convertsInZone(left.node.types[$0.key], right.node.types[$0.key])
+        }
         for (column, lag) in result.times { result.times[column] = max(lag, right.times[column] ?? 0) }
         guard left.changes == right.changes || left.changes != .upsert && right.changes != .upsert else {
             throw LeibrixError(.streamOverChanges, "UNION of a stream whose rows replace each other with one whose do not", hint: "Give both the same EMIT.")
@@ -280,7 +283,7 @@ struct StreamPlanner {
         if relation.node.types == types { return relation.node }
         var scalars: [Scalar] = []
         for (index, type) in types.enumerated() {
-            guard let cast = Typing.cast(.column(index, relation.node.types[index]), to: type) else {
+            guard let cast = try relation.scope.cast(.column(index, relation.node.types[index]), to: type) else {
                 throw LeibrixError(.typeMismatch, "UNION cannot cast \(relation.node.types[index]) to \(type)")
             }
             scalars.append(cast)

@@ -36,6 +36,11 @@ indirect enum Scalar: Hashable, Sendable {
         }
     }
 
+    var foreignCalls: [ForeignCall] {
+        let inner: [ForeignCall] = parts.flatMap(\.foreignCalls)
+        return if case .call(.foreign(let call), _, _) = self { inner + [call] } else { inner }
+    }
+
     var size: Int { parts.reduce(1) { $0 + $1.size } }
 
     /// Whether it or a part of it passes the test.

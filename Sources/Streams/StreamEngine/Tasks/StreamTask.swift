@@ -61,23 +61,3 @@ final class StreamTask: @unchecked Sendable {
         if let lane { lane.add(action: body) } else { body() }
     }
 }
-
-extension PlanNode {
-    /// Whether this node evaluates anything by a `FunctionLibrary`.
-    fileprivate var callsFunctions: Bool {
-        let scalars: [Scalar]
-        switch kind {
-        case .input, .union, .arrival: scalars = []
-        case .filter(_, let predicate): scalars = [predicate]
-        case .project(_, let list): scalars = list
-        case .group(_, let plan, _), .window(_, let plan, _, _):
-            for primitive in plan.layout.primitives { if case .foreign = primitive.operation { return true } }
-            scalars = plan.keys + plan.arguments
-        case .join(_, _, let plan): scalars = plan.leftKeys + plan.rightKeys + [plan.residual].compactMap(\.self)
-        case .top(_, let plan): scalars = plan.keys + plan.order.map(\.scalar)
-        case .over(_, let plan): scalars = plan.keys + plan.arguments
-        case .lookup: return true
-        }
-        return scalars.contains { $0.contains { if case .call(.foreign, _, _) = $0 { true } else { false } } }
-    }
-}

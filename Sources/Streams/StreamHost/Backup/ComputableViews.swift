@@ -44,16 +44,26 @@ package final class ComputableViews: Sendable {
         let inputs = host.inputs(of: object)
         let read = earlier.filter { inputs.contains($0.name.lowercased()) }
         let known = read.map(\.name) + object.tables.map { $0.source(of: object.name) }
-        guard Set(inputs).isSubset(of: known.map { $0.lowercased() }), let fields = host.columns(of: object.name),
-            let query = ViewMaintenance(host).query(computing: object, in: catalog)
+        guard Set(inputs).isSubset(of: known.map { $0.lowercased() }), let fields = host.columns(of: object.name)
         else { return nil }
+        return definition(
+            of: object, id: TableReplica.viewID(object.number), fields,
+            reads: object.tables.map(\.tableID) + read.map(\.id), host, catalog)
+    }
+
+    /// A view of the host as one of the catalog, with its owner, privileges and policies.
+    static func definition(
+        of object: StreamObject, id: TableID, _ fields: [DataType.Field], reads: [TableID], _ host: StreamHost,
+        _ catalog: TableCatalog
+    ) -> ViewDefinition? {
+        guard let query = ViewMaintenance(host).query(computing: object, in: catalog) else { return nil }
         let mark = object.meaning?.dialect == .duckDB ? SQLDialect.duckDB.viewMark : ""
         let columns = fields.map { field in
             object.declared.first { $0.field == field } ?? ColumnDefinition(field.name, field.type)
         }
         var view = ViewDefinition(
-            id: TableReplica.viewID(object.number), schema: TableCatalog.publicSchema, name: object.name,
-            sql: TwinNames.shown(query) + mark, columns: columns, reads: object.tables.map(\.tableID) + read.map(\.id),
+            id: id, schema: TableCatalog.publicSchema, name: object.name,
+            sql: TwinNames.shown(query) + mark, columns: columns, reads: reads,
             owner: object.owner, privileges: object.privileges, comment: object.comments[""])
         (view.definition, view.isMaterialized) = (object.query ?? query, true)
         view.columnComments = object.comments.filter { !$0.key.isEmpty }

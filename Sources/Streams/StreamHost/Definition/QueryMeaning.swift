@@ -27,6 +27,8 @@ public struct QueryMeaning: Sendable, Hashable {
     var roundsNumerics = false
     /// The final ORDER BY of a view over a source is left out.
     var ignoresOrder = false
+    /// The relations that its names meant when it was created, each as its schema and name.
+    var relations: [[String]] = []
 
     public init(text: String, dialect: SQLDialect, dayOrder: DayOrder, timeZone: String, searchPath: [String]) {
         (self.text, self.dialect, self.dayOrder, self.timeZone, self.searchPath) = (text, dialect, dayOrder, timeZone, searchPath)
@@ -41,6 +43,7 @@ extension QueryMeaning {
             "path": .array(searchPath.map { .string($0) }), "exact": .bool(isExact), "scales": .bool(gathersScales), "digits": .bool(provesDigits),
             "plan": .integer(Int64(planVersion.rawValue)), "rounds": .bool(roundsNumerics),
             "unordered": .bool(ignoresOrder),
+            "relations": .array(relations.map { .array($0.map(JSON.string)) }),
         ]
     }
 
@@ -58,6 +61,9 @@ extension QueryMeaning {
         planVersion = version
         roundsNumerics = json["rounds"] == .bool(true)
         ignoresOrder = json["unordered"] == .bool(true)
+        relations = (json["relations"]?.array ?? []).compactMap { $0.array?.compactMap(\.string) }.filter {
+            $0.count == 2
+        }
     }
 }
 
@@ -66,4 +72,16 @@ extension StreamObject {
 
     /// Schemas in which its query's names are looked for.
     var searchPath: [String] { meaning?.searchPath ?? ["public"] }
+
+    /// The same for one name. When it is made again, a namesake that has appeared since must not take its place.
+    func searchPath(for name: String) -> [String] {
+        let known: [String] = resolvedRelations.filter { $0[1].lowercased() == name.lowercased() }.map { $0[0] }
+        return searchPath.first(where: known.contains).map { [$0] } ?? searchPath
+    }
+
+    /// Objects of earlier releases know their tables and lookups only.
+    var resolvedRelations: [[String]] {
+        if let stored = meaning?.relations, !stored.isEmpty { return stored }
+        return tables.map { [$0.schema, $0.name] } + lookups.map { [$0.schema, $0.name] }
+    }
 }

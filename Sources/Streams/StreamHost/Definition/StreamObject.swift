@@ -50,7 +50,7 @@ public struct StreamObject: Sendable, Hashable {
     /// The statement, for SHOW CREATE.
     public var text: String
 
-    // A source's; the columns a lookup table's too.
+    // A source's; the columns a lookup table's too, and a view's as of when it was last parked.
     public var columns: [DataType.Field] = []
     public var eventTime: SourceDefinition.EventTime?
     /// What it was before each ALTER SOURCE, oldest first.

@@ -30,7 +30,7 @@ package struct RemoteDefinition: Sendable {
         try await host.pool.run { () throws(LeibrixError) in
             // Views that read the one which is replaced.
             defer { if orReplace { ViewMaintenance(host).finish() } }
-            try host.create(prepared: object, orReplace: orReplace)
+            try host.create(prepared: object, orReplace: orReplace, check: check)
         }
         do throws(LeibrixError) {
             if let made = host.object(object.name) { try await TaskHome(host)?.waitUntilRunning(made, check: check) }

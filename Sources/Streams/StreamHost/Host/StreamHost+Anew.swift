@@ -35,7 +35,7 @@ extension StreamHost {
         guard (try? checkRunning()) != nil else { return }
         let begun = state.withLock { $0.following.begun.union($0.following.members) }
         for object in objects where !object.tables.isEmpty && !begun.contains(object.number) {
-            do throws(LeibrixError) { try followAgain(object) } catch {
+            do throws(LeibrixError) { try InitialLoad(self).followAgain(object) } catch {
                 Log.warning("streams.follow", .text("stream", object.name), .text("error", error.message))
             }
         }

@@ -5,6 +5,7 @@ internal import Connectors
 internal import ControlStore
 internal import DuckDBKit
 internal import Platform
+internal import RemoteCalls
 internal import SQLPlanning
 internal import StreamEngine
 internal import TableEngine
@@ -19,7 +20,7 @@ extension StreamHost {
         try create(prepared: RemoteDefinition(self).prepared(object, orReplace: orReplace), orReplace: orReplace)
     }
 
-    func create(prepared object: StreamObject, orReplace: Bool) throws(LeibrixError) {
+    func create(prepared object: StreamObject, orReplace: Bool, check: StopCheck? = nil) throws(LeibrixError) {
         try checkRunning()
         var object = object
         (object.failure, object.sharding) = (nil, object.kind == .source ? object.sharding : nil)
@@ -37,8 +38,10 @@ extension StreamHost {
         }
         let failed = self.object(object.name).flatMap { $0.staysUntilReplaced ? $0 : nil }
         defer { if let failed { state.withLock { $0.objects[failed.name] = $0.objects[failed.name] ?? failed } } }
-        if !object.tables.isEmpty || object.options.contains(where: { $0.name == "replace_rows" }) {
-            return try createFollowing(ShardPlanner(self).placed(object), orReplace: orReplace)
+        let readsView: Bool =
+            object.kind == .view && object.resolvedRelations.contains { self.object($0[1])?.kind == .view }
+        if !object.tables.isEmpty || readsView || object.options.contains(where: { $0.name == "replace_rows" }) {
+            return try InitialLoad(self, check: check).create(ShardPlanner(self).placed(object), orReplace: orReplace)
         }
         try defining { () throws(LeibrixError) in
             try finish(begin(ShardPlanner(self).placed(object), orReplace: orReplace))

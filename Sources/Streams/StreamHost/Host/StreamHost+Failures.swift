@@ -56,8 +56,13 @@ extension StreamHost {
         let kind = object.kind.rawValue
         switch object.kind {
         case .late: return "It comes back with \"\(object.input ?? "")\", whose late rows it has."
-        case .view: return "REFRESH MATERIALIZED VIEW \(object.name) makes it anew; DROP MATERIALIZED VIEW ends it."
-        default: return "CREATE OR REPLACE \(kind) \(object.name) makes it anew (SHOW CREATE \(kind) has its definition); DROP \(kind) ends it."
+        case .view:
+            return "REFRESH MATERIALIZED VIEW \(object.name) makes it anew; DROP MATERIALIZED VIEW ends it. "
+                + lossWarning
+        default:
+            return
+                "CREATE OR REPLACE \(kind) \(object.name) makes it anew (SHOW CREATE \(kind) has its definition); DROP \(kind) ends it. "
+                + lossWarning
         }
     }
 

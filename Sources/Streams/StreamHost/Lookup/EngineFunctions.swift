@@ -12,10 +12,15 @@ final class EngineFunctions: FunctionLibrary {
     private let refusals: FunctionRefusals
     let isExact: Bool
     private let carriesEnums: Bool
+    /// False while stored streams are planned again, which must not be refused for a function that was replaced.
+    private let isCreating: @Sendable () -> Bool
 
-    init(_ database: Database, _ refusals: FunctionRefusals, _ meaning: QueryMeaning? = nil, carriesEnums: Bool = false)
-    {
+    init(
+        _ database: Database, _ refusals: FunctionRefusals, _ meaning: QueryMeaning? = nil, carriesEnums: Bool = false,
+        isCreating: @escaping @Sendable () -> Bool = { false }
+    ) {
         self.carriesEnums = carriesEnums
+        self.isCreating = isCreating
         (engine, self.refusals, isExact) = (Engine(database: database, meaning: meaning), refusals, meaning?.isExact ?? false)
     }
 
@@ -32,6 +37,12 @@ final class EngineFunctions: FunctionLibrary {
 
     func expression(_ sql: String, _ types: [DataType], functions: [String]) throws(LeibrixError) -> any ForeignExpression {
         try refusals.check(functions)
+        let dependency: String? = functions.isEmpty ? nil : self.dependency(of: sql, types)
+        func queried(_ sql: String, _ types: [DataType], as type: DataType? = nil) throws(LeibrixError)
+            -> QueriedExpression
+        {
+            try self.queried(sql, types, as: type, dependency: dependency)
+        }
         let made = try queried(sql, types)
         // Other streams compute with decimals. Checkpoints hold quotients with 16 digits behind the point.
         if made.type == .numeric, !isExact { return try queried("CAST(\(sql) AS \(sql.contains("/") ? .decimal(width: 38, scale: 16) : made.type.followed))", types) }
@@ -42,8 +53,25 @@ final class EngineFunctions: FunctionLibrary {
         return made.type.isList ? try queried("CAST(to_json(\(sql)) AS VARCHAR)", types, as: isExact ? made.type : made.type.followed) : made
     }
 
-    private func queried(_ sql: String, _ types: [DataType], as type: DataType? = nil) throws(LeibrixError) -> QueriedExpression {
-        try QueriedExpression(engine, "SELECT \(sql) AS v FROM \(rows(types))", types, as: type) { [weak self] error in
+    /// What the functions in an expression have declared, through their bodies.
+    private func dependency(of sql: String, _ types: [DataType]) -> String? {
+        guard planVersion.isAtLeast(.fourth), isCreating() else { return nil }
+        let columns: [String] = ["0 AS i"] + types.enumerated().map { "CAST(NULL AS \(name($1))) AS c\($0)" }
+        // What cannot be bound is refused when it is prepared.
+        guard
+            let found = try? connect().stateDependencies(
+                of: "SELECT \(sql) FROM (SELECT \(columns.joined(separator: ", ")))"),
+            !found.isSubset(of: [.opaque, .undeclared])
+        else { return nil }
+        if !found.isDisjoint(with: [.clock, .minute]) { return "the clock" }
+        return found.contains(.chance) ? "chance" : "the state of the session or the server"
+    }
+
+    private func queried(_ sql: String, _ types: [DataType], as type: DataType? = nil, dependency: String? = nil)
+        throws(LeibrixError) -> QueriedExpression
+    {
+        try QueriedExpression(engine, "SELECT \(sql) AS v FROM \(rows(types))", types, as: type, dependency: dependency)
+        { [weak self] error in
             self?.last.withLock { $0 = error.message }
         }
     }
@@ -64,6 +92,7 @@ final class EngineFunctions: FunctionLibrary {
     func elements(_ sql: [String], _ types: [DataType], functions: [String]) throws(LeibrixError) -> (columns: [DataType], source: any LookupSource) {
         try refusals.check(functions)
         let list = sql.enumerated().map { "unnest(\($0.element)) AS u\($0.offset)" }.joined(separator: ", ")
+        if let dependency = dependency(of: list, types) { throw .varying(dependency) }
         let made = try QueriedExpression(engine, "SELECT i, \(list) FROM \(rows(types))", types)
         return (Array(made.columns.dropFirst()), QueriedElements(made))
     }
@@ -165,15 +194,18 @@ private final class QueriedExpression: ForeignExpression {
     private let types: [DataType]
     let columns: [DataType]
     let type: DataType
+    let dependency: String?
     private let idle: Lock<[Prepared]>
     /// Told why there is no value for a single row.
     private let failed: @Sendable (LeibrixError) -> Void
 
     /// `type` is what its values are told to be, where that is not the query's own.
     init(
-        _ engine: Engine, _ sql: String, _ types: [DataType], as type: DataType? = nil, failed: @escaping @Sendable (LeibrixError) -> Void = { _ in }
+        _ engine: Engine, _ sql: String, _ types: [DataType], as type: DataType? = nil, dependency: String? = nil,
+        failed: @escaping @Sendable (LeibrixError) -> Void = { _ in }
     ) throws(LeibrixError) {
         self.failed = failed
+        self.dependency = dependency
         (self.engine, self.sql, self.types) = (engine, sql, types)
         let prepared = try Prepared(engine, sql)
         columns = try Self.run(prepared, Batch(rowCount: 0, columns: [], owner: nil), types).columns.map(\.type)

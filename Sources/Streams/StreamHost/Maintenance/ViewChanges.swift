@@ -10,6 +10,9 @@ package struct ViewChanges: Sendable, Equatable {
     /// The queries by which those are read that were refreshed after a write, by name.
     package var recomputed: [String: String] = [:]
 
+    /// The view whose CREATE began a transaction that is no block. It goes again if its filling is cancelled.
+    package var standalone: TableID?
+
     package init() {}
 
     package var isEmpty: Bool { created.isEmpty && dropped.isEmpty && recomputed.isEmpty }

@@ -55,12 +55,12 @@ extension ViewMaintenance {
     }
 
     /// The views that must be made again with a transaction's functions: a row must be retracted with the value that
-    /// it was added with. Throws where a stream cannot follow the change.
+    /// it was added with. Throws where a stream cannot follow the change. The others go on with their state.
     package func callersOfChangedFunctions(_ changes: ViewChanges, _ catalog: TableCatalog) throws(LeibrixError)
-        -> [StreamObject]
+        -> (outdated: [StreamObject], hasOthers: Bool)
     {
-        guard let committed = host.tables?.catalog else { return [] }
-        var outdated: [StreamObject] = []
+        guard let committed = host.tables?.catalog else { return ([], false) }
+        var (outdated, hasOthers): ([StreamObject], Bool) = ([], false)
         for old in committed.functions where catalog.function(old.id)?.behaviour != old.behaviour {
             let isCallable = catalog.functions.contains {
                 $0.schema == old.schema && $0.name == old.name && !$0.runsStatements
@@ -68,25 +68,30 @@ extension ViewMaintenance {
             for caller in callers(of: old, in: committed)
             where caller.failure == nil && changes.dropped[caller.name] == nil {
                 // Events are never retracted: later ones get the new function.
-                if isCallable, host.inputs(of: caller).allSatisfy({ host.engine.changes(of: $0) != .retract }) {
+                let retracted: String = host.engine.retractedCalls(of: caller.queryStream).joined(separator: ", ")
+                if isCallable, host.inputs(of: caller).allSatisfy({ host.engine.changes(of: $0) != .retract }),
+                    !committed.functions(calledBy: retracted).contains(where: { $0.id == old.id })
+                {
+                    hasOthers = true
                     continue
                 }
                 guard isCallable, isRebuildable(caller) else {
                     throw LeibrixError(
                         .objectInUse, "cannot change function \(old.name) because other objects depend on it",
                         detail: "\(caller.kind.rawValue.lowercased()) \(caller.name) depends on function \(old.name)",
-                        hint: "Drop it, change the function, and create it again.", sqlState: "2BP01")
+                        hint: "Drop it, change the function, and create it again. \(StreamHost.lossWarning)",
+                        sqlState: "2BP01")
                 }
                 outdated.append(caller)
             }
         }
-        return outdated
+        return (outdated, hasOthers)
     }
 
     /// The SELECT that computes one of the host's views; nil where only a stream can.
     package func query(computing view: StreamObject, in catalog: TableCatalog) -> String? {
         guard isDerived(view), let meaning = view.meaning, let text = try? SQLText(meaning.text),
-            let columns = host.columns(of: view.name)
+            case let columns = host.columns(of: view.name) ?? view.columns, !columns.isEmpty
         else { return nil }
         let calls = zip(text.tokens, text.tokens.dropFirst()).filter { $1.kind == .leftParen }.compactMap {
             text.name($0.0)
@@ -95,7 +100,7 @@ extension ViewMaintenance {
             return nil
         }
         let sql = text.qualifying { name in
-            view.searchPath.first { catalog.lookup(schema: $0, engineName: name) != nil }
+            view.searchPath(for: name).first { catalog.lookup(schema: $0, engineName: name) != nil }
         }
         let list = columns.enumerated().map { "CAST(c\($0) AS \($1.type)) AS \(sqlIdentifier($1.name))" }
         let aliases = columns.indices.map { "c\($0)" }.joined(separator: ", ")

@@ -8,9 +8,12 @@
 // After a crash the next start does step 3.
 package import Base
 package import Catalog
+internal import Columnar
 internal import ControlStore
 internal import Platform
+package import RemoteCalls
 internal import SQLPlanning
+internal import StreamEngine
 internal import TableEngine
 
 /// Parked views that commits under way do not want made again yet.
@@ -56,7 +59,7 @@ package struct ViewMaintenance: Sendable {
             guard let base, ViewBacking(backing.view, in: base) == wanted else { return true }
             return backing.mayBeChanged(from: base, to: catalog)
         }
-        let invalid = try withReaders(outdated + callersOfChangedFunctions(changes, catalog)).map(\.name)
+        let invalid = try withReaders(outdated + callersOfChangedFunctions(changes, catalog).outdated).map(\.name)
         let created = changes.created.compactMap { CatalogViews(host).definition($0, in: catalog, $1) }
         let names = invalid + created.map(\.name)
         if names.isEmpty { return [] }
@@ -105,7 +108,11 @@ package struct ViewMaintenance: Sendable {
     }
 
     /// Step 3. The commit is decided, so what fails here is recorded with the view and not thrown.
-    package func finish(_ names: [String] = [], dropping dropped: [String: Int64] = [:]) {
+    /// `check` can stop the filling of the views in `created`, which are then computed.
+    package func finish(
+        _ names: [String] = [], dropping dropped: [String: Int64] = [:], created: Set<TableID> = [],
+        check: StopCheck? = nil
+    ) {
         guard !names.isEmpty || !dropped.isEmpty || host.objects.contains(where: { $0.failure == Self.rebuilding })
         else { return }
         logged { () throws(LeibrixError) in
@@ -116,7 +123,7 @@ package struct ViewMaintenance: Sendable {
                 }
                 if !names.isEmpty { host.configuration.fault("views-committed") }
                 for view in host.objects where view.failure == Self.rebuilding && !suspended.contains(view.name) {
-                    try rebuild(view)
+                    try rebuild(view, check: view.backedView.map(created.contains) == true ? check : nil)
                 }
             }
         }
@@ -126,6 +133,9 @@ package struct ViewMaintenance: Sendable {
     package func recover() {
         guard let catalog = host.tables?.catalog, (try? host.checkRunning()) != nil else { return }
         logged { () throws(LeibrixError) in
+            try host.defining { () throws(LeibrixError) in
+                try park(withReaders(host.objects.filter { mayBeWrong($0, catalog) }))
+            }
             finish(try prepare(ViewChanges(), catalog))
             for object in host.objects where object.failure == nil { try CatalogViews(host).attach(object) }
         }
@@ -135,7 +145,7 @@ package struct ViewMaintenance: Sendable {
         do throws(LeibrixError) { try body() } catch { Log.warning("streams.views", .text("error", error.message)) }
     }
 
-    private func rebuild(_ parked: StreamObject) throws(LeibrixError) {
+    private func rebuild(_ parked: StreamObject, check: StopCheck?) throws(LeibrixError) {
         guard let catalog = host.tables?.catalog else { return }
         let views = CatalogViews(host)
         let wanted = parked.backing.map { views.definition($0.view, in: catalog, parked.meaning) } ?? parked
@@ -145,8 +155,11 @@ package struct ViewMaintenance: Sendable {
         view.number = parked.number
         host.suspensions.rebuilt.withLock { [view] in $0 = [view] }
         defer { host.suspensions.rebuilt.withLock { $0 = [] } }
-        do throws(LeibrixError) { try host.create(views.resolved(view, in: catalog), orReplace: true) } catch {
+        do throws(LeibrixError) {
+            try host.create(prepared: views.resolved(view, in: catalog), orReplace: true, check: check)
+        } catch {
             if error.code == .shuttingDown { throw error }
+            if error.code == .streamNotSupported, (try? makeComputed(view, reason: error.message)) == true { return }
             return try host.defining { () throws(LeibrixError) in
                 if host.object(view.name)?.number == view.number { try store(view, failure: error.message) }
             }
@@ -166,6 +179,9 @@ package struct ViewMaintenance: Sendable {
         if objects.isEmpty { return }
         let parked = objects.map { object in
             var object = object
+            let relations: [[String]] = object.resolvedRelations
+            object.meaning?.relations = relations
+            if object.kind == .view { object.columns = host.columns(of: object.name) ?? object.columns }
             (object.failure, object.tables) = (reason, [])
             return object
         }

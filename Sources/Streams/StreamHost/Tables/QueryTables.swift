@@ -111,12 +111,13 @@ extension StreamHost {
     /// there is no stream either, `notSupported` for views.
     public func tables(in object: StreamObject) throws(LeibrixError) -> [TableDefinition] {
         guard tables != nil else { return [] }
-        return try mentioned(parser.read(object), object.searchPath).tables.map(\.table)
+        return try mentioned(parser.read(object), object).tables.map(\.table)
     }
 
     /// What a query reads beside sources and streams: tables, followed or asked by key, and datasets, which are asked.
-    private func mentioned(_ query: Query, _ path: [String], _ catalog: TableCatalog? = nil) throws(LeibrixError) -> (
-        tables: [(table: TableDefinition, isAsked: Bool)], datasets: [TableName]
+    private func mentioned(_ query: Query, _ reader: StreamObject, _ catalog: TableCatalog? = nil) throws(LeibrixError)
+        -> (
+            tables: [(table: TableDefinition, isAsked: Bool)], datasets: [TableName]
     ) {
         guard let catalog = catalog ?? tables?.catalog else { return ([], []) }
         var found: [(table: TableDefinition, isAsked: Bool)] = []
@@ -125,7 +126,7 @@ extension StreamHost {
             // Sources and streams are in the schema public.
             let isStream = Self.schema(name) == "public" && (object(name.name.lowercased()) != nil || object(name.name) != nil)
             var named: NamedRelation?
-            for schema in Self.schemas(name, path) where named == nil {
+            for schema in Self.schemas(name, reader.searchPath(for: name.name)) where named == nil {
                 if isStream, schema == "public" { return nil }
                 named = catalog.lookup(schema: schema, engineName: name.name)
             }
@@ -159,10 +160,12 @@ extension StreamHost {
         let named = Set(parsed.relations.filter { Self.schema($0) == "public" }.map { $0.name.lowercased() })
         object.asked = objects.filter { $0.kind == .lookup }.map { $0.name.lowercased() }.filter(named.contains)
         guard self.tables != nil else { return }
-        let (tables, datasets) = try mentioned(parsed, object.searchPath, catalog)
+        let (tables, datasets) = try mentioned(parsed, object, catalog)
+        let earlier: StreamObject = object
         object.lookups = tables.filter(\.isAsked).map { Self.lookup($0.table) }
         for name in datasets {
-            let schemas = name.schema.map { [$0 == "main" ? "public" : $0] } ?? object.searchPath + ["public"]
+            let schemas =
+                name.schema.map { [$0 == "main" ? "public" : $0] } ?? earlier.searchPath(for: name.name) + ["public"]
             if let input = schemas.compactMap({ dataset(name.name, in: $0) }).first { object.lookups.append(input) }
         }
         if isUndecided, object.lookups.contains(where: { $0.table == nil }) {
@@ -172,6 +175,10 @@ extension StreamHost {
         let inputs = QueryInputs(
             self, parsed, serialized: serialized, followed: tables.filter { !$0.isAsked }.map(\.table))
         try inputs.resolve(&object, catalog ?? self.tables?.catalog ?? TableCatalog())
+        let streams: [[String]] = objects.filter { named.contains($0.name.lowercased()) }.map { ["public", $0.name] }
+        let relations: [[String]] =
+            object.tables.map { [$0.schema, $0.name] } + object.lookups.map { [$0.schema, $0.name] }
+        object.meaning?.relations = relations + streams
     }
 
     private static func lookup(_ table: TableDefinition) -> LookupInput {

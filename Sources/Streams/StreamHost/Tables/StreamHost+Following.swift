@@ -193,8 +193,10 @@ extension StreamHost {
         if stopReason(roots) == nil { return try waitForTables(tables.snapshot, roots) }
         guard !object.tables.isEmpty else {
             throw LeibrixError(
-                .streamStopped, "what \"\(object.name)\" reads no longer follows its tables", hint: "REFRESH the materialized view that it reads, or create that stream again.")
+                .streamStopped, "what \"\(object.name)\" reads no longer follows its tables",
+                hint: "REFRESH the materialized view that it reads, or create that stream again. \(Self.lossWarning)")
         }
+        if try ViewMaintenance(self).rebuildWithReaders(object) { return }
         try create(object, orReplace: true)
     }
 
@@ -210,8 +212,11 @@ extension StreamHost {
     static func stopped(_ error: LeibrixError) -> LeibrixError {
         LeibrixError(
             .streamStopped, "the materialized view no longer follows its tables: \(error.message)", detail: error.detail,
-            hint: "REFRESH MATERIALIZED VIEW begins anew, with a new snapshot.")
+            hint: "REFRESH MATERIALIZED VIEW begins anew, with a new snapshot. \(lossWarning)")
     }
+
+    /// For every hint that advises creating something again.
+    static let lossWarning: String = "What it holds of a source's rows is then lost."
 
     /// No commit is told after this. Blocks.
     func closeFollower() {

@@ -104,6 +104,8 @@ public final class TableTransaction: @unchecked Sendable {
     /// Whether it has changed anything, rows or catalog.
     public var hasWritten: Bool { !writes.isEmpty || ownVersion != nil || !sequencePositions.isEmpty || !sinkEdits.isEmpty }
 
+    package var hasWrittenRows: Bool { !writes.isEmpty }
+
     /// Whether it has changed the catalog.
     public var hasDefined: Bool { ownVersion != nil }
 

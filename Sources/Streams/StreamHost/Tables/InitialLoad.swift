@@ -10,55 +10,97 @@
 //
 // A crash before 5 leaves records of an object that nobody knows, which the replay passes over, and a reader that is dropped.
 internal import Base
-public import Catalog
+internal import Catalog
 internal import Columnar
 internal import Platform
+internal import RemoteCalls
 internal import StreamEngine
 internal import Synchronization
 internal import TableEngine
 internal import WriteAheadLog
 
-extension StreamHost {
-    func createFollowing(_ wanted: StreamObject, orReplace: Bool) throws(LeibrixError) {
-        let result = follower.making.withLock { _ -> Result<Void, LeibrixError> in
-            do throws(LeibrixError) {
-                let made = try defining { () throws(LeibrixError) in
-                    let made = try begin(wanted, orReplace: orReplace)
-                    state.withLock { _ = $0.loading.insert(made.object.name) }
-                    return made
-                }
-                defer { state.withLock { _ = $0.loading.remove(made.object.name) } }
-                do throws(LeibrixError) {
-                    // What it writes it writes while rows come: nobody holds a whole table in memory.
-                    startSink(made.object)
-                    if !made.object.tables.isEmpty { try load(made.object) }
-                    try commitReplacement(of: made.object)
-                } catch {
-                    try? defining { () throws(LeibrixError) in for one in made.all.reversed() { try? forget(one) } }
-                    throw error
-                }
-                try defining { () throws(LeibrixError) in try finish(made) }
-                return .success(())
-            } catch { return .failure(error) }
+/// Its calls block.
+struct InitialLoad {
+    private let host: StreamHost
+    /// Throws once the statement is cancelled or has timed out.
+    private var check: StopCheck?
+    private var follower: TableFollower { host.follower }
+    private var tables: TableEngine? { host.tables }
+
+    init(_ host: StreamHost, check: StopCheck? = nil) { (self.host, self.check) = (host, check) }
+
+    func create(_ wanted: StreamObject, orReplace: Bool) throws(LeibrixError) {
+        // The wait for another stream's load can be cancelled too.
+        try wait { check != nil && host.state.withLock { !$0.loading.isEmpty } }
+        let maintenance: ViewMaintenance = ViewMaintenance(host)
+        var load: InitialLoad = self
+        var replaced: StreamObject? = host.object(wanted.name).flatMap { $0.failure == nil ? $0 : nil }
+        // What is replaced goes first, so a cancel must not leave neither of them.
+        if let old = replaced, !maintenance.isRebuildable(old) { (load.check, replaced) = (nil, nil) }
+        let result = follower.making.withLock { _ in
+            Result { () throws(LeibrixError) in try load.fill(wanted, orReplace: orReplace) }
+        }
+        if case .failure = result, var old = replaced {
+            old.tables = []
+            try? host.defining { () throws(LeibrixError) in
+                if host.object(old.name) == nil { try maintenance.store(old, failure: ViewMaintenance.rebuilding) }
+            }
         }
         try result.get()
     }
 
+    private func fill(_ wanted: StreamObject, orReplace: Bool) throws(LeibrixError) {
+        let made = try host.defining { () throws(LeibrixError) in
+            let made = try host.begin(wanted, orReplace: orReplace)
+            host.state.withLock { _ = $0.loading.insert(made.object.name) }
+            return made
+        }
+        defer { host.state.withLock { _ = $0.loading.remove(made.object.name) } }
+        do throws(LeibrixError) {
+            // What it writes it writes while rows come: nobody holds a whole table in memory.
+            host.startSink(made.object)
+            if !made.object.tables.isEmpty { try load(made.object) }
+            try waitForBacklog(of: made.object)
+            try host.commitReplacement(of: made.object)
+        } catch {
+            try? host.defining { () throws(LeibrixError) in for one in made.all.reversed() { try? host.forget(one) } }
+            throw error
+        }
+        try host.defining { () throws(LeibrixError) in try host.finish(made) }
+    }
+
     /// Steps 2 to 4 for an object that there is.
     func followAgain(_ object: StreamObject) throws(LeibrixError) {
-        let result = follower.making.withLock { _ -> Result<Void, LeibrixError> in
-            do throws(LeibrixError) { return .success(try load(object)) } catch { return .failure(error) }
+        try follower.making.withLock { _ in Result { () throws(LeibrixError) in try load(object) } }.get()
+    }
+
+    private func wait(while isBusy: () -> Bool) throws(LeibrixError) {
+        while true {
+            try check?()
+            guard isBusy() else { return }
+            if host.state.withLock({ $0.isClosed }) { throw LeibrixError(.shuttingDown, "the server is shutting down") }
+            Pause.milliseconds(1)
         }
-        try result.get()
+    }
+
+    private func waitForRoom() throws(LeibrixError) {
+        try wait { host.isSinkBehind || host.tasks.scheduler?.isFull(for: TaskScheduler.tables) == true }
+    }
+
+    /// A slow query works on its rows in a lane. Definitions are not locked meanwhile, so other DDL goes on.
+    private func waitForBacklog(of object: StreamObject) throws(LeibrixError) {
+        guard let buffer = host.state.withLock({ $0.buffers[object.queryStream] }) else { return }
+        let wanted: Int64 = buffer.state.withLock { min($0.offered, $0.expected) }
+        try wait { buffer.state.withLock { $0.complete < wanted && !$0.isAbandoned } }
     }
 
     /// Steps 2 to 4.
     private func load(_ object: StreamObject) throws(LeibrixError) {
         guard let tables else { throw LeibrixError(.notSupported, "this host has no tables", hint: "Read sources and streams.") }
-        let reader = readerPrefix + String(object.number)
+        let reader = host.readerPrefix + String(object.number)
         // A DROP takes its view's tables out of the registered readers only. One that came in between would leave them
         // in this reader, which would be lost when they are dropped.
-        let (feed, isAlone) = try defining { () throws(LeibrixError) -> (ChangeFeed, Bool) in
+        let (feed, isAlone) = try host.defining { () throws(LeibrixError) -> (ChangeFeed, Bool) in
             let (others, isAlone) = living
             let wanted = Set((others + [object]).flatMap { $0.tables.map(\.tableID) })
             return (try tables.changes(of: wanted.sorted(), reader: reader), isAlone)
@@ -70,16 +112,17 @@ extension StreamHost {
                 defer { snapshot.rollback() }
                 try copy(snapshot, to: object)
             }
-            configuration.fault("tables-snapshot")
+            try waitForBacklog(of: object)
+            host.configuration.fault("tables-snapshot")
             let commit = try catchUp(feed, object, begun)
-            configuration.fault("tables-caught-up")
+            host.configuration.fault("tables-caught-up")
             follower.isJoining.store(true, ordering: .releasing)
             defer { follower.isJoining.store(false, ordering: .releasing) }
             let result = follower.feeding.withLock { _ -> Result<Void, LeibrixError> in
                 do throws(LeibrixError) { return .success(try join(feed, object, all, commit, isAlone: isAlone)) } catch { return .failure(error) }
             }
             try result.get()
-            wakeFollower()
+            host.wakeFollower()
         } catch {
             try? tables.dropReader(reader)
             throw error
@@ -89,7 +132,9 @@ extension StreamHost {
     /// Those whose feed the new one takes along; none where it has stopped.
     private var living: (objects: [StreamObject], isAlone: Bool) {
         let isStopped = follower.state.withLock { $0.error != nil }
-        let members = state.withLock { state in state.objects.values.filter { state.following.members.contains($0.number) } }
+        let members = host.state.withLock { state in
+            state.objects.values.filter { state.following.members.contains($0.number) }
+        }
         return isStopped ? ([], true) : (members, members.isEmpty)
     }
 
@@ -97,20 +142,21 @@ extension StreamHost {
     private func copy(_ snapshot: TableTransaction, to object: StreamObject) throws(LeibrixError) {
         for input in object.tables {
             let empty = ChangedRows(input.id, isAdded: true, Batch.rows([], input.columns.map { DataType.Field($0.name, $0.type.carried) }), input.places)
-            var last = try tell(ChangeRecord(object: object.number, commit: snapshot.snapshot, position: 0, rows: [empty]))
+            var last = try host.tell(
+                ChangeRecord(object: object.number, commit: snapshot.snapshot, position: 0, rows: [empty]))
             var rows = 0
             let attributes = snapshot.catalog.table(input.tableID)?.columns.map(\.attributeNumber)
             try snapshot.scan(input.tableID) { (batch) throws(LeibrixError) in
-                try waitForSinks()
+                try waitForRoom()
                 let run = ChangedRows(input.tableID, isAdded: true, batch).renumbered(from: attributes, for: [input])
-                last = try tell(
+                last = try host.tell(
                     ChangeRecord(object: object.number, commit: snapshot.snapshot, position: 0, rows: [run]))
                 rows += batch.rowCount
                 guard rows >= StreamHostLimits.followedRowsMax else { return }
-                try settle(last.number, last.end)
+                try host.settle(last.number, last.end)
                 rows = 0
             }
-            try settle(last.number, last.end)
+            try host.settle(last.number, last.end)
         }
     }
 
@@ -123,7 +169,8 @@ extension StreamHost {
         // What came while the snapshot was read, then what came meanwhile; the rest is little, and the others wait for it.
         var (end, rounds) = (tables.changeEnd, 0)
         while let set = try feed.next() {
-            last = try tell(set, to: object.number)
+            try check?()
+            last = try host.tell(set, to: object.number)
             commit = set.commit
             if feed.position >= end {
                 rounds += 1
@@ -132,10 +179,10 @@ extension StreamHost {
             }
             rows += 1 + set.rowCount
             guard rows >= StreamHostLimits.followedRowsMax, let told = last else { continue }
-            try settle(told.number, told.end)
+            try host.settle(told.number, told.end)
             rows = 0
         }
-        if let last { try settle(last.number, last.end) }
+        if let last { try host.settle(last.number, last.end) }
         return commit
     }
 
@@ -146,8 +193,8 @@ extension StreamHost {
         // The others come as far as the new feed is.
         let old = isAlone ? nil : follower.state.withLock { $0.feed }
         if let old {
-            while old.position < feed.position, let set = try old.next() { told = try tell(set, to: 0) }
-            commit = max(commit, state.withLock { $0.following.commit })
+            while old.position < feed.position, let set = try old.next() { told = try host.tell(set, to: 0) }
+            commit = max(commit, host.state.withLock { $0.following.commit })
         }
         // What they have the new one gets, too; what came since is for all.
         let end = old?.position ?? feed.position
@@ -158,54 +205,26 @@ extension StreamHost {
                 next = set
                 break
             }
-            told = try tell(set, to: object.number)
+            told = try host.tell(set, to: object.number)
             commit = max(commit, set.commit)
             position = feed.position
         }
         if next == nil { position = feed.position }
-        if let told { try settle(told.number, told.end) }
-        let before = state.withLock { $0.following.reader }
+        if let told { try host.settle(told.number, told.end) }
+        let before = host.state.withLock { $0.following.reader }
         let record = FollowRecord(
             object: object.number, commit: commit, position: position.rawValue, reader: feed.reader, tables: all, isAlone: isAlone)
-        var last = try self.told(log == nil ? [] : record.encoded, InputRecord.followKind, urgency: .now) { () in self.join(record) }
-        try settle(last.number, last.end)
+        var last = try host.told(host.log == nil ? [] : record.encoded, InputRecord.followKind, urgency: .now) { () in
+            host.join(record)
+        }
+        try host.settle(last.number, last.end)
         follower.follow(feed, from: position)
         if let next {
-            last = try tell(next, to: 0)
-            try settle(last.number, last.end)
+            last = try host.tell(next, to: 0)
+            try host.settle(last.number, last.end)
         }
-        acknowledge(feed)
+        host.acknowledge(feed)
         follower.reached(feed.position)
         if !before.isEmpty, before != feed.reader { try tables?.dropReader(before) }
-    }
-
-    /// Streams and views that read a table, and sinks that read it or write into it.
-    public func dependents(on table: TableDefinition) -> [StreamObject] {
-        namedObjects.filter { object in
-            object.tables.contains { $0.id == table.id.rawValue } || object.lookups.contains { $0.table == table.id.rawValue } || object.table == [table.schema, table.name]
-        }
-    }
-
-    /// Tables that no object reads any more may be altered, emptied and dropped without ending the feed of the others.
-    func leaveTables() throws(LeibrixError) {
-        guard let tables else { return }
-        let wanted = state.withLock { state in Set(state.objects.values.flatMap { $0.tables.map(\.tableID) }) }
-        for (name, _, isLost) in tables.changeReaderNames where name.hasPrefix(readerPrefix) && !isLost { try tables.narrowReader(name, to: wanted) }
-    }
-
-    /// Nobody follows any more: the tables' log is held for nobody.
-    func retireFollower() {
-        let isIdle = state.withLock { state in
-            state.following.members.isEmpty && !state.objects.values.contains { !$0.tables.isEmpty && state.loading.contains($0.name) }
-        }
-        guard isIdle else { return }
-        let reader = follower.feeding.withLock { _ -> String in
-            follower.stop(nil)
-            return state.withLock { state in
-                defer { state.following.reader = "" }
-                return state.following.reader
-            }
-        }
-        if !reader.isEmpty { try? tables?.dropReader(reader) }
     }
 }
