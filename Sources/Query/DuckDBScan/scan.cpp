@@ -412,6 +412,17 @@ static TableCatalogEntry &EntryOfCopy(ClientContext &context, const string &cata
 	                                            UnnamedLookup(table).GetErrorContext());
 }
 
+// Shards are bound under DatasetName.key. The catalog ignores the case of names, and so does this.
+static TableCatalogEntry &EntryOfShard(const StageShards &shards, const string &schema, const string &table) {
+	auto key = schema == "public" || schema == DEFAULT_SCHEMA ? table : schema + "\".\"" + table;
+	for (auto &[name, entry] : shards.entries) {
+		if (StringUtil::CIEquals(name, key)) {
+			return *entry;
+		}
+	}
+	throw InvalidInputException("LBX-5004: the stage reads \"%s\", but its request names no shard of it", key);
+}
+
 // Plans are copied by writing and reading them: the reader looks the relation up again, in the same transaction.
 static void Serialize(Serializer &serializer, const optional_ptr<FunctionData> bind_data, const TableFunction &) {
 	auto &bind = bind_data->Cast<ScanBindData>();
@@ -428,7 +439,7 @@ static unique_ptr<FunctionData> Deserialize(Deserializer &deserializer, TableFun
 	auto facts = deserializer.ReadProperty<uint64_t>(103, "facts");
 	auto &context = deserializer.Get<ClientContext &>();
 	auto shards = context.registered_state->Get<StageShards>(StageShards::KEY);
-	auto &entry = shards ? *shards->entries.at(table) : EntryOfCopy(context, catalog, schema, table);
+	auto &entry = shards ? EntryOfShard(*shards, schema, table) : EntryOfCopy(context, catalog, schema, table);
 	unique_ptr<FunctionData> data;
 	function = entry.GetScanFunction(context, data);
 	auto result = unique_ptr_cast<FunctionData, ScanBindData>(std::move(data));

@@ -203,7 +203,13 @@ char *lbx_stage_execute(lbx_stage *stage) {
 			return;
 		}
 		auto statement = make_uniq<LogicalPlanStatement>(std::move(stage->plan));
+		// DuckDB hands the plan to the hooks that follow binding, whose rules are not made for an optimized one.
+		auto state = FactsState::Of(*stage->connection.context);
+		auto admit = state ? std::exchange(state->admit, nullptr) : nullptr;
 		stage->result = stage->connection.context->Query(std::move(statement), QueryResultOutputType::ALLOW_STREAMING);
+		if (state) {
+			state->admit = admit;
+		}
 	});
 }
 

@@ -1,6 +1,7 @@
 // Every plan pass, in the order in which it runs. A pass is named after the file that defines it.
 #include "passes.hpp"
 #include "../optimizer/optimizer.hpp"
+#include "Query/DuckDBScan/scan.hpp"
 #include "duckdb/optimizer/optimizer.hpp"
 
 namespace lbx {
@@ -58,6 +59,11 @@ const Pass PASSES[] = {
 // Runs one phase of all passes. A broken invariant is reported with the name of the pass that met it.
 template <auto PHASE, class Input, class Subject>
 void RunPhase(Input &input, Subject &subject) {
+	// A stage was cut from a plan that had all passes and was optimized. A second run would break its projection maps
+	// and the order of its columns, on which the asking worker relies.
+	if (input.context.registered_state->template Get<StageShards>(StageShards::KEY)) {
+		return;
+	}
 	bool is_reference = IsReferenceMode(input.context);
 	for (auto &pass : PASSES) {
 		try {
