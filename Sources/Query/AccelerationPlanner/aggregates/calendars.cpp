@@ -101,10 +101,22 @@ void AddConditionsOfJoin(RangeFinder &finder, const Path &path, idx_t place, con
 	}
 }
 
+// Whether stored rows are joined by an equality too. Then that finds the partners, and the range costs little.
+bool IsKeyedJoin(LogicalOperator &join, LogicalOperator &other) {
+	auto generates_rows = [](LogicalOperator &op) { return op.children.empty() && !ScanOf(op); };
+	if (join.type != LogicalOperatorType::LOGICAL_COMPARISON_JOIN || AnyOperator(other, generates_rows)) {
+		return false;
+	}
+	auto &conditions = join.Cast<LogicalComparisonJoin>().conditions;
+	return std::any_of(conditions.begin(), conditions.end(),
+	                   [](auto &condition) { return condition.comparison == ExpressionType::COMPARE_EQUAL; });
+}
+
 } // namespace
 
 std::optional<Calendar> Calendar::Find(JoinSearch &search, const Path &path, const JoinTree &tree,
-                                       TermSplitter &splitter, const CopyOf &copy_of, vector<Bound> &filters) {
+                                       TermSplitter &splitter, const CopyOf &copy_of, vector<Bound> &filters,
+                                       bool &joins_periods) {
 	for (idx_t place = 1; search.may_derive && place < path.size(); place++) {
 		auto &op = **path[place];
 		idx_t side = path[place - 1] - op.children.data();
@@ -115,7 +127,11 @@ std::optional<Calendar> Calendar::Find(JoinSearch &search, const Path &path, con
 		}
 		RangeFinder finder(splitter, *op.children[1 - side]);
 		AddConditionsOfJoin(finder, path, place, copy_of);
-		if (finder.times.empty() || splitter.EstimateGroups({finder.times[0]->get()}).in_all <= GROUPED_TIMES_MAX) {
+		if (finder.times.empty()) {
+			continue;
+		}
+		if (splitter.EstimateGroups({finder.times[0]->get()}).in_all <= GROUPED_TIMES_MAX) {
+			joins_periods |= !IsKeyedJoin(op, *op.children[1 - side]);
 			continue;
 		}
 		auto input = Derive(search, op.children[1 - side]);
@@ -140,6 +156,7 @@ std::optional<Calendar> Calendar::Find(JoinSearch &search, const Path &path, con
 		std::tie(calendar.number, calendar.series) = std::tie(input->number, input->plan);
 		calendar.bounds = std::move(finder.bounds);
 		NoteRewrite(search.context, parts::CALENDAR);
+		joins_periods |= !IsKeyedJoin(op, *op.children[1 - side]);
 		return calendar;
 	}
 	return {};

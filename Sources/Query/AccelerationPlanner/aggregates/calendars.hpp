@@ -20,8 +20,10 @@ public:
 	using CopyOf = std::function<Bound *(Bound &place)>;
 
 	// Finds one such join, rewrites the copies of its conditions, and adds to the fact's `filters`.
+	// Sets `joins_periods` also where the fact has so few times that it is grouped by them, and needs no calendar.
 	static std::optional<Calendar> Find(JoinSearch &search, const Path &path, const JoinTree &tree,
-	                                    TermSplitter &splitter, const CopyOf &copy_of, vector<Bound> &filters);
+	                                    TermSplitter &splitter, const CopyOf &copy_of, vector<Bound> &filters,
+	                                    bool &joins_periods);
 
 	// Once the copies are in the plan. The series is read twice, so it becomes a WITH item.
 	void TakeSeries(JoinSearch &search, DerivedInputs &inputs);

@@ -103,14 +103,16 @@ public:
 		splitter.is_null_filled = filling_join < path.size();
 		bool wants_lookups = options.lookups != RewriteOptions::Lookups::NONE;
 		aggregate->has_joins &= !wants_lookups;
-		if (auto reason = Admit({}); reason) {
-			return reason;
+		// Whether a join is one to a series of periods shows only once its conditions are collected.
+		auto too_small = Admit({});
+		if (too_small && (too_small.kind != Obstacle::FEW_ROWS_BELOW_JOIN || !scan || tree.JoinsLeft() > 1)) {
+			return too_small;
 		}
 		if (wants_lookups && !FindLookups()) {
 			return Obstacle::NO_LOOKUP;
 		}
 		if (auto reason = CollectSimplified(); reason) {
-			return reason;
+			return too_small ? too_small : reason;
 		}
 		if (!ReachesHolders(filters.expressions)) {
 			return Obstacle::NOT_AT_HOLDERS;
@@ -118,6 +120,9 @@ public:
 		auto needs_set = [&](auto &copy) { return IsCall(*copy) && splitter.NeedsSet(*copy); };
 		bool filters_dimension = std::any_of(filters.expressions.begin(), filters.expressions.end(), ReadsDimension);
 		FindCalendar();
+		if (too_small && !joins_periods) {
+			return too_small;
+		}
 		AddFilters();
 		is_split_exactly = options.may_split_exactly && IsPlainAggregate() &&
 		                   (derived || std::any_of(copies.expressions.begin(), copies.expressions.end(), needs_set));
@@ -185,7 +190,7 @@ private:
 			return found == places.end() ? nullptr : &copies.expressions[found - places.begin()];
 		};
 		if (scan && aggregate->has_joins && state.IsEnabled(parts::CALENDAR)) {
-			calendar = Calendar::Find(search, path, tree, splitter, copy_of, filters.expressions);
+			calendar = Calendar::Find(search, path, tree, splitter, copy_of, filters.expressions, joins_periods);
 		}
 	}
 
@@ -412,6 +417,10 @@ private:
 			return {};
 		}
 		auto estimate = EstimateOf(*aggregate, *dataset, groups);
+		// A join by a range costs far more for each row than the aggregate, so a small fact gains too.
+		if (joins_periods && tree.JoinsLeft() == 1 && Ask(state, estimate).kind == Obstacle::FEW_ROWS_BELOW_JOIN) {
+			estimate.has_joins = false;
+		}
 		if (aggregate->kernel) {
 			// With a limit few groups are returned, but all are computed. Below a join they lose the join's filters.
 			auto all = groups.in_all * (aggregate->has_joins ? 2 : 1);
@@ -636,6 +645,7 @@ private:
 	const shared_ptr<EpochAggregate> aggregate;
 	TermSplitter splitter;
 	std::optional<Calendar> calendar;
+	bool joins_periods = false;
 	const idx_t filling_join = FirstFillingJoin(path);
 	// Conditions on the dataset alone, and where they stood.
 	LogicalFilter filters;
