@@ -13,6 +13,7 @@
 #include "duckdb/common/types/timestamp.hpp"
 #include "duckdb/planner/expression/list.hpp"
 #include "duckdb/planner/logical_operator_visitor.hpp"
+#include "duckdb/transaction/meta_transaction.hpp"
 
 namespace lbx {
 
@@ -404,6 +405,24 @@ void SpeedUpAge(ScalarFunction &function) {
 	function.SetFunctionCallback(RunAge);
 }
 
+// age(timestamp) counts from current_date. DuckDB's own takes the date in UTC.
+void RunAgeToday(DataChunk &input, ExpressionState &state, Vector &result) {
+	Vector now(Value::TIMESTAMPTZ(timestamp_tz_t(state.GetContext().ActiveTransaction().start_timestamp)));
+	Vector local(LogicalType::TIMESTAMP, idx_t(1));
+	ExecuteFunctionState::GetFunctionState(state)->Cast<AgeState>().Localize(now, local, 1);
+	auto midnight = Timestamp::FromDatetime(Timestamp::GetDate(local.GetValue(0).GetValue<timestamp_t>()), dtime_t(0));
+	auto age = [&](const Row &row) {
+		auto start = row.Get<timestamp_t>(0);
+		return Timestamp::IsFinite(start) ? std::optional(Interval::GetAge(midnight, start)) : std::nullopt;
+	};
+	RunRows(input, result, age, false);
+}
+
+void CountAgeFromLocalDate(ScalarFunction &function) {
+	SpeedUpAge(function);
+	function.SetFunctionCallback(RunAgeToday);
+}
+
 } // namespace
 
 void AvoidCalendarCalls(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
@@ -422,6 +441,7 @@ void SpeedUpZones(ClientContext &context) {
 	change("timezone", {TEXT, LogicalType::TIMESTAMP}, SpeedUpNamedZone);
 	change("timezone", {TEXT, LogicalType::TIMESTAMP_TZ}, SpeedUpNamedZone);
 	change("age", {LogicalType::TIMESTAMP_TZ, LogicalType::TIMESTAMP_TZ}, SpeedUpAge);
+	change("age", {LogicalType::TIMESTAMP}, CountAgeFromLocalDate);
 }
 
 } // namespace lbx
