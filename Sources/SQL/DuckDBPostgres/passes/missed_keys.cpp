@@ -1,4 +1,5 @@
-// Where the engine compares values without asking for their keys (order.cpp): DISTINCT inside an aggregate, min and max of arrays, and ANY of intervals.
+// Where the engine compares values without asking for their keys (order.cpp): DISTINCT inside an aggregate, mode, min
+// and max of arrays, and ANY of intervals.
 #include "../functions/numeric/open_type.hpp"
 #include "unnesting.hpp"
 
@@ -21,6 +22,12 @@ static Bound Keyed(ClientContext &context, const Expression &value) {
 	return key;
 }
 
+// The argument of an ordered-set aggregate comes together with its key.
+static Bound WithoutRank(ClientContext &context, const Expression &value) {
+	bool may_have_rank = value.return_type.HasAlias() || value.return_type.IsNested();
+	return may_have_rank ? OwnCall(context, "lbx_unranked", Arguments(value.Copy())) : value.Copy();
+}
+
 // Each value becomes one and the same of those in its group that equal it.
 static void MakeAlike(Binder &binder, LogicalAggregate &aggregate, BoundAggregateExpression &call) {
 	auto &value = call.children[0];
@@ -31,7 +38,7 @@ static void MakeAlike(Binder &binder, LogicalAggregate &aggregate, BoundAggregat
 	if (call.filter) {
 		value = make_uniq<BoundCaseExpression>(call.filter->Copy(), std::move(value), make_uniq<BoundConstantExpression>(Value(chosen.type)));
 	}
-	window.partitions.push_back(Keyed(binder.context, *value));
+	window.partitions.push_back(Keyed(binder.context, *WithoutRank(binder.context, *value)));
 	for (auto &group : aggregate.groups) {
 		if (aggregate.grouping_sets.size() < 2 && !group->IsVolatile()) {
 			window.partitions.push_back(group->Copy());
@@ -51,12 +58,17 @@ static void ChooseByKey(ClientContext &context, BoundAggregateExpression &call) 
 }
 
 static void UseKeys(Binder &binder, LogicalAggregate &aggregate, BoundAggregateExpression &call) {
-	if (call.children.size() != 1 || !HasUnlikeEquals(call.children[0]->return_type) || call.IsVolatile()) {
+	if (call.children.size() != 1 || call.IsVolatile()) {
+		return;
+	}
+	bool is_mode = call.function.name == "mode";
+	auto &value = *call.children[0];
+	if (!HasUnlikeEquals(is_mode ? WithoutRank(binder.context, value)->return_type : value.return_type)) {
 		return;
 	}
 	if (call.return_type.id() == LogicalTypeId::LIST && (call.function.name == "min" || call.function.name == "max")) {
 		ChooseByKey(binder.context, call);
-	} else if (call.IsDistinct() && !IsCallOf(*call.children[0], "lbx_open_trim_scale")) {
+	} else if (is_mode || (call.IsDistinct() && !IsCallOf(value, "lbx_open_trim_scale"))) {
 		// That sorts the rows, whose order the other calls may show.
 		for (auto &other : aggregate.expressions) {
 			LineUp(other->Cast<BoundAggregateExpression>(), [&] { return NumberRows(binder, aggregate.children[0]); });
