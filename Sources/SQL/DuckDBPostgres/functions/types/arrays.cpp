@@ -202,12 +202,17 @@ static void AddShapes(Functions &functions) {
 		}
 		return result.empty() ? std::nullopt : std::optional<string>(result);
 	}));
+	functions.Add(Planned("lbx_entries_if_map", 1, [](FunctionBindExpressionInput &input) {
+		bool is_map = input.children[0]->return_type.id() == LogicalTypeId::MAP;
+		return is_map ? EngineCall(input.context, "map_entries", std::move(input.children))
+		              : std::move(input.children[0]);
+	}));
 	// The engine has macros of these names, which functions cannot replace.
 	functions.Macro("array_length(a, d := 1) AS lbx_array_length(a, d)");
 	functions.Macro("array_upper(a, d) AS lbx_array_upper(a, d)");
 	functions.Macro("array_lower(a, d) AS lbx_array_lower(a, d)");
 	functions.Macro("array_ndims(a) AS lbx_array_ndims(a)");
-	functions.Macro("cardinality(a) AS lbx_cardinality(a)");
+	functions.Macro("cardinality(a) AS lbx_cardinality(lbx_entries_if_map(a))");
 	functions.Macro("array_dims(a) AS lbx_array_dims(a)");
 	functions.Macro("generate_subscripts(a, d) AS unnest(lbx_subscripts(a, d))");
 	functions.Macro("generate_subscripts(a, d) AS TABLE SELECT unnest(lbx_subscripts(a, d)) AS generate_subscripts");

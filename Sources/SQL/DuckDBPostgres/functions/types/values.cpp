@@ -192,6 +192,40 @@ void AppendItem(string &result, const string &item, bool is_record) {
 	result += '"';
 }
 
+// A map, or a value inside one. Clients know a map as json, and this is the text that they get (JSONText.swift).
+string MapJson(const LogicalType &type, const Values &values, idx_t row) {
+	auto place = values.unified.sel->get_index(row);
+	if (!values.unified.validity.RowIsValid(place)) {
+		return "null";
+	}
+	string result;
+	if (type.id() == LogicalTypeId::STRUCT) {
+		auto &fields = StructType::GetChildTypes(type);
+		for (idx_t i = 0; i < fields.size(); i++) {
+			result += (i == 0 ? "" : ", ") + Json::String(fields[i].first).ToText() + ": " +
+			          MapJson(fields[i].second, values.children[i], row);
+		}
+		return "{" + result + "}";
+	}
+	bool is_map = type.id() == LogicalTypeId::MAP;
+	if (!is_map && type.id() != LogicalTypeId::LIST) {
+		return HasEra(type) ? Json::String(*WrittenText(type, values, row)).ToText() : WrittenJson(type, values, row);
+	}
+	auto entry = UnifiedVectorFormat::GetData<list_entry_t>(values.unified)[place];
+	auto &items = values.children[0];
+	for (idx_t item = entry.offset; item < entry.offset + entry.length; item++) {
+		CheckRunningCall(result.size());
+		result += item == entry.offset ? "" : ", ";
+		if (is_map) {
+			auto key = WrittenText(MapType::KeyType(type), items.children[0], item).value_or("");
+			result += Json::String(key).ToText() + ": " + MapJson(MapType::ValueType(type), items.children[1], item);
+		} else {
+			result += MapJson(ListType::GetChildType(type), items, item);
+		}
+	}
+	return is_map ? "{" + result + "}" : "[" + result + "]";
+}
+
 } // namespace
 
 std::optional<string> WrittenText(const LogicalType &type, const Values &values, idx_t row) {
@@ -230,7 +264,7 @@ std::optional<string> WrittenText(const LogicalType &type, const Values &values,
 		}
 		return "(" + result + ")";
 	}
-	return Filled(type, Leaf(values, place));
+	return type.id() == LogicalTypeId::MAP ? MapJson(type, values, row) : Filled(type, Leaf(values, place));
 }
 
 // '2024-01-01 02:00:00-08' as "2024-01-01T02:00:00-08:00".
@@ -270,6 +304,9 @@ string WrittenJson(const LogicalType &type, const Values &values, idx_t row, con
 		}
 		return "{" + result + "}";
 	}
+	if (type.id() == LogicalTypeId::MAP) {
+		return MapJson(type, values, row);
+	}
 	auto text = Filled(type, Leaf(values, place));
 	// Quotes and backslashes become twice as many.
 	CheckRunningCall(2 * text.size());
@@ -298,6 +335,9 @@ LogicalType WrittenType(const LogicalType &type) {
 			fields.emplace_back(field.first, WrittenType(field.second));
 		}
 		return LogicalType::STRUCT(std::move(fields));
+	}
+	if (type.id() == LogicalTypeId::MAP) {
+		return LogicalType::MAP(WrittenType(MapType::KeyType(type)), WrittenType(MapType::ValueType(type)));
 	}
 	return IsNative(type) ? type : LogicalType::VARCHAR;
 }
@@ -579,7 +619,7 @@ static unique_ptr<FunctionData> BindText(ClientContext &context, ScalarFunction 
 	bool is_ours = !is_vector && !IsOpen(type) &&
 	               (id == LogicalTypeId::LIST || id == LogicalTypeId::STRUCT || id == LogicalTypeId::DOUBLE || id == LogicalTypeId::FLOAT || id == LogicalTypeId::BLOB ||
 	                id == LogicalTypeId::INTERVAL || HasEra(type) || LacksZero(type));
-	if (is_ours) {
+	if (is_ours || id == LogicalTypeId::MAP) {
 		return Bind<Shown>(context, function, arguments);
 	}
 	function.arguments[0] = LogicalType::VARCHAR;
