@@ -8,6 +8,8 @@ internal import DuckDBKit
 struct CatalogCasts: Sendable {
     /// The current model, or that of a transaction which alone knows the relation of this number.
     let model: @Sendable (_ relation: UInt32?) -> PostgresModel
+    /// What the calling transaction sees, with the objects that it has not committed.
+    let callersModel: @Sendable () -> PostgresModel
 
     /// Casts by representation, with their cost where they may go unwritten.
     func plain(_ body: (DataType, DataType, Int64?) throws(LeibrixError) -> Void) throws(LeibrixError) {
@@ -44,7 +46,7 @@ struct CatalogCasts: Sendable {
             let read: @Sendable (Value) throws(LeibrixError) -> Value = { value throws(LeibrixError) in
                 if value.text == "-" { return 0 }
                 if let number = UInt32(value.text.trimmed) { return .integer(Int64(number)) }
-                return .integer(Int64(try lookup(model(nil), value.text)))
+                return .integer(Int64(try lookup(callersModel(), value.text)))
             }
             let state: StateDependencies = name == "regconfig" ? [] : name == "regrole" ? .roles : .catalog
             return [

@@ -176,7 +176,7 @@ public final class PostgresCatalog: Sendable {
     }
 
     private func installCasts(_ connection: Connection) throws(LeibrixError) {
-        let casts = CatalogCasts { [self] in model(knowing: $0) }
+        let casts = CatalogCasts(model: { [self] in model(knowing: $0) }, callersModel: { [self] in callersModel })
         try casts.plain { (source, target, cost) throws(LeibrixError) in
             try connection.makeSystemCast(from: source, to: target, implicitCost: cost)
         }

@@ -16,6 +16,8 @@ struct SQLName: Hashable {
         var current = ""
         var quoted = false
         var wasQuoted = false
+        // Blanks around a part mean nothing. Those inside one stay, as in `double precision`.
+        var blanks: String = ""
         for character in text.unicodeScalars {
             switch character {
             case "\"":
@@ -26,7 +28,12 @@ struct SQLName: Hashable {
                 parts.append(current)
                 current = ""
                 wasQuoted = false
-            default: current.append(contentsOf: quoted ? String(character) : String(character).lowercased())
+                blanks = ""
+            case _ where !quoted && character.isASCII && character.properties.isWhitespace:
+                if !current.isEmpty { blanks.unicodeScalars.append(character) }
+            default:
+                current += blanks + (quoted ? String(character) : String(character).lowercased())
+                blanks = ""
             }
         }
         parts.append(current)
