@@ -6,6 +6,7 @@
 #include "functions/text/wildcards.hpp"
 #include "functions/time/zone_shifts.hpp"
 #include "functions/time/zoned_steps.hpp"
+#include "functions/types/array_searches.hpp"
 #include "passes/passes.hpp"
 #include "preparation.hpp"
 #include "rewrites/shapes.hpp"
@@ -34,6 +35,7 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	BoundWildcards(context);
 	SpeedUpCaseFolding(context);
 	SpeedUpZones(context);
+	SpeedUpArraySearches(context);
 	AddConstants(functions);
 	AddArithmetic(context, functions);
 	AddDivision(functions);

@@ -1,5 +1,6 @@
 // Every plan pass, in the order in which it runs. A pass is named after the file that defines it.
 #include "passes.hpp"
+#include "range_bounds.hpp"
 #include "../optimizer/optimizer.hpp"
 #include "Query/DuckDBScan/scan.hpp"
 #include "duckdb/optimizer/optimizer.hpp"
@@ -38,6 +39,7 @@ const Pass PASSES[] = {
 	{"keyed_plans", nullptr, CompareBySortKeys, KeyNestedBounds},
 	{"truncation", nullptr, RewriteTruncatedComparisons, nullptr},
 	{"moment_casts", nullptr, CastZonedTexts, nullptr},
+	{"range_bounds", nullptr, CompareWithRangeBounds, nullptr, FOR_SPEED},
 	{"buckets", nullptr, ComputeBucketsAsIntegers, nullptr, FOR_SPEED},
 	{"zone_shifts", nullptr, AvoidCalendarCalls, nullptr, FOR_SPEED},
 	{"wide_decimals", nullptr, UseNativeWideDecimals, nullptr, FOR_SPEED},

@@ -67,17 +67,48 @@ const std::pair<const char *, SpansTest> POSITIONS[] = {
 	{"-|-", [](const RangeSpans &a, const RangeSpans &b) { return AreAdjacent(a.back().upper, b.front().lower) || AreAdjacent(b.back().upper, a.front().lower); }},
 };
 
+// The spans of a call's two arguments. A constant, or a value that a join repeats, is parsed once for each chunk.
+class ParsedRanges {
+public:
+	explicit ParsedRanges(const RangeKind &kind) : kind(kind) {}
+
+	const RangeSpans &At(const Row &row, idx_t column) {
+		if (auto text = row.Text(column); texts[column] != text) {
+			spans[column] = StoredSpans(kind, text);
+			texts[column] = text;
+		}
+		return spans[column];
+	}
+
+private:
+	const RangeKind &kind;
+	std::optional<std::string_view> texts[2];
+	RangeSpans spans[2];
+};
+
+template <class F>
+ScalarFunction RangeTest(const char *name, const RangeKind &kind, vector<LogicalType> arguments, F test) {
+	auto run = [&kind, test](DataChunk &input, ExpressionState &state, Vector &result) {
+		ParsedRanges ranges(kind);
+		auto body = [&](const Row &row) { return test(row, ranges); };
+		RunRows(input, result, body, false, &state);
+	};
+	return ScalarFunction(name, std::move(arguments), LogicalType::BOOLEAN, run);
+}
+
 void AddTests(Functions &functions, const RangeKind &kind, const LogicalType &left, const LogicalType &right) {
 	for (auto &position : POSITIONS) {
-		functions.Replace(Each(position.first, {left, right}, LogicalType::BOOLEAN, [&kind, test = position.second](const Row &row) {
-			auto a = StoredSpans(kind, row.Text(0));
-			auto b = StoredSpans(kind, row.Text(1));
+		auto holds = [test = position.second](const Row &row, ParsedRanges &ranges) {
+			auto &a = ranges.At(row, 0), &b = ranges.At(row, 1);
 			return !a.empty() && !b.empty() && test(a, b);
-		}));
+		};
+		functions.Replace(RangeTest(position.first, kind, {left, right}, holds));
 	}
 	for (idx_t outer : {0, 1}) {
-		functions.Replace(Each(outer == 0 ? "@>" : "<@", {left, right}, LogicalType::BOOLEAN,
-		                       [&kind, outer](const Row &row) { return Remainder(StoredSpans(kind, row.Text(1 - outer)), StoredSpans(kind, row.Text(outer))).empty(); }));
+		auto contains = [outer](const Row &row, ParsedRanges &ranges) {
+			return Remainder(ranges.At(row, 1 - outer), ranges.At(row, outer)).empty();
+		};
+		functions.Replace(RangeTest(outer == 0 ? "@>" : "<@", kind, {left, right}, contains));
 	}
 }
 
@@ -141,14 +172,20 @@ ScalarFunction EndFunction(const RangeKind &kind, const LogicalType &type, const
 	            [&kind, is_lower = name == "lower"](const Row &row) { return ValueOf(kind, EndOf(StoredSpans(kind, row.Text(0)), is_lower)); });
 }
 
+bool SpansContain(const RangeSpans &spans, const RangeBound &element) {
+	auto ends_before = [&](const RangeSpan &span) { return RangeBound::Compare(span.upper, element) < 0; };
+	auto span = std::partition_point(spans.begin(), spans.end(), ends_before);
+	return span != spans.end() && RangeBound::Compare(span->lower, element) <= 0;
+}
+
 void AddQuestions(Functions &functions, const RangeKind &kind, const LogicalType &type) {
 	for (idx_t outer : {0, 1}) {
 		vector<LogicalType> arguments{kind.element, kind.element};
 		arguments[outer] = type;
-		functions.Replace(TakingElements(Each(outer == 0 ? "@>" : "<@", arguments, LogicalType::BOOLEAN, [&kind, outer](const Row &row) {
-			auto point = BoundAt(kind, row, 1 - outer, true);
-			return !Common(StoredSpans(kind, row.Text(outer)), {{point, point}}).empty();
-		})));
+		auto contains = [&kind, outer](const Row &row, ParsedRanges &ranges) {
+			return SpansContain(ranges.At(row, outer), BoundAt(kind, row, 1 - outer, true));
+		};
+		functions.Replace(TakingElements(RangeTest(outer == 0 ? "@>" : "<@", kind, arguments, contains)));
 	}
 	functions.Add(Each("isempty", {type}, LogicalType::BOOLEAN, [&kind](const Row &row) { return StoredSpans(kind, row.Text(0)).empty(); }));
 	for (bool is_lower : {true, false}) {
@@ -177,7 +214,7 @@ void AddEnds(ClientContext &context, Functions &functions) {
 
 // 3. Constructors and aggregates
 
-string MadeRange(const RangeKind &kind, const Row &row) {
+RangeSpans MadeRange(const RangeKind &kind, const Row &row) {
 	if (row.Count() > 2 && row.IsNull(2)) {
 		Fail(failures::INVALID_VALUE, "22000", "range constructor flags argument must not be null\nLeave it out for [).");
 	}
@@ -185,13 +222,20 @@ string MadeRange(const RangeKind &kind, const Row &row) {
 	if (flags.size() != 2 || !strchr("[(", flags[0]) || !strchr("])", flags[1])) {
 		Fail(failures::INVALID_VALUE, "42601", "invalid range bound flags\nValid values are \"[]\", \"[)\", \"(]\", and \"()\".");
 	}
-	return RangeText(kind, SpansBetween(kind, BoundAt(kind, row, 0, flags[0] == '['), BoundAt(kind, row, 1, flags[1] == ']')), false);
+	return SpansBetween(kind, BoundAt(kind, row, 0, flags[0] == '['), BoundAt(kind, row, 1, flags[1] == ']'));
 }
 
 void AddConstructors(Functions &functions, const RangeKind &kind) {
-	auto made = [&kind](const Row &row) { return MadeRange(kind, row); };
+	auto made = [&kind](const Row &row) { return RangeText(kind, MadeRange(kind, row), false); };
 	functions.Add(TakingElements(EachWithNull(kind.range.GetAlias().c_str(), {kind.element, kind.element}, kind.range, made)));
 	functions.Add(TakingElements(EachWithNull(kind.range.GetAlias().c_str(), {kind.element, kind.element, TEXT}, kind.range, made)));
+	// For range_bounds.cpp: the constructor's arguments, and an element.
+	auto contains = [&kind](const Row &row) {
+		auto spans = MadeRange(kind, row);
+		return row.IsNull(3) ? std::nullopt : std::optional(SpansContain(spans, BoundAt(kind, row, 3, true)));
+	};
+	functions.Add(EachWithNull(("lbx_in_" + kind.range.GetAlias()).c_str(),
+	                           {kind.element, kind.element, TEXT, kind.element}, LogicalType::BOOLEAN, contains));
 	auto all = [&kind](const Row &row) {
 		RangeSpans spans;
 		for (idx_t i = 0; i < row.Count(); i++) {

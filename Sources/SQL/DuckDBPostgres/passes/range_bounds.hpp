@@ -1,0 +1,8 @@
+#pragma once
+#include "passes.hpp"
+
+namespace lbx {
+
+PlanPass CompareWithRangeBounds;
+
+} // namespace lbx
