@@ -7,6 +7,8 @@
 #include "functions/time/zone_shifts.hpp"
 #include "functions/time/zoned_steps.hpp"
 #include "functions/types/array_searches.hpp"
+#include "functions/types/points.hpp"
+#include "functions/types/tuple_ids.hpp"
 #include "passes/passes.hpp"
 #include "preparation.hpp"
 #include "rewrites/shapes.hpp"
@@ -58,6 +60,8 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	AddVariance(functions);
 	AddRegressions(functions);
 	AddNetworks(context, functions);
+	AddTupleIds(context, functions);
+	AddPoints(context, functions);
 	AddHstore(context, functions);
 	AddCitext(context, functions);
 	AddTrigrams(functions);

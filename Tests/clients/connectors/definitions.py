@@ -42,7 +42,7 @@ with running:
         source.execute("""CREATE EXTENSION citext; CREATE TYPE size AS ENUM ('small', 'large');
             CREATE DOMAIN percent AS int CHECK (VALUE <= 100);
             CREATE TABLE visits (id int PRIMARY KEY, s size, p percent, ip inet, stay tstzrange, n int4range,
-                words tsvector, paid money, mail citext, spot point);
+                words tsvector, paid money, mail citext, spot point, area circle);
             CREATE TABLE hosts (ip inet, mail citext, PRIMARY KEY (ip, mail))""")
         insert = """INSERT INTO visits VALUES ({0}1, 'large', 9, '10.0.0.1', '[2026-01-01 01:00+02,2026-02-01)',
                 '[1,5]', to_tsvector('english', 'sailing ships'), 1234.5, 'Ana@x', '(1,2)'),
@@ -57,10 +57,11 @@ with running:
                    """SELECT id, ip << '10.0.0.0/8', n @> 4, stay @> '2026-01-05'::timestamptz, p = 9::percent,
                           words @@ to_tsquery('english', 'ship'), ts_rank(words, to_tsquery('english', 'ship')) > 0
                       FROM visits ORDER BY 1""",
+                   "SELECT spot, spot[0], spot[1] FROM visits ORDER BY id",
                    "SELECT ip, mail FROM hosts WHERE ip > '9.0.0.1' ORDER BY 1",
                    "SELECT count(*) FROM hosts WHERE ip = '10.0.0.2' AND mail = 'a'")
         same(*reports)
-        equal(left_out("public.visits"), [("spot", "its type point is mirrored as text")])
+        equal(left_out("public.visits"), [("area", "its type circle is mirrored as text")])
         source.execute("CREATE TABLE texts (id int PRIMARY KEY, s text, ip text, n text)")
         server.run(f"""CREATE SINK texts AS SELECT id, s, ip, n FROM visits WHERE s <> 'none'
                 INTO POSTGRES (uri = '{source.uri}', table = 'texts', key = 'id');

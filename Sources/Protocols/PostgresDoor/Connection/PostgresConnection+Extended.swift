@@ -122,7 +122,7 @@ extension PostgresConnection {
         case .portal(let name):
             // A cursor of SQL's DECLARE is a portal too; its rows are fetched as text unless FETCH itself is bound otherwise.
             if portals[name] == nil, let columns = session?.cursorColumns(name) {
-                return output.rowDescription(columns, [WireFormat](repeating: .text, count: columns.count))
+                return output.rowDescription(columns, [WireFormat](repeating: .text, count: columns.count), context)
             }
             let portal = try portal(name)
             describe(portal.statement, portal.formats)
@@ -130,7 +130,11 @@ extension PostgresConnection {
     }
 
     private func describe(_ statement: PreparedStatement, _ formats: [WireFormat]) {
-        if statement.describesRows { descriptions.append(statement, formats, to: output) } else { output.noData() }
+        if statement.describesRows {
+            descriptions.append(statement, formats, context, to: output)
+        } else {
+            output.noData()
+        }
     }
 
     func execute(_ portal: Portal, _ rowsMax: Int) throws(LeibrixError) -> Step<Void> {

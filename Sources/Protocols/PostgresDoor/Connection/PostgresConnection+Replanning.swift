@@ -60,7 +60,7 @@ extension PostgresConnection {
         statements.declare(declared, of: "")
         (portal.statement, portal.formats) = (fresh, formats)
         output.truncate(to: range.lowerBound)
-        output.rowDescription(fresh.columns, formats)
+        output.rowDescription(fresh.columns, formats, context)
         unsent = known.redescribed(at: range.lowerBound..<output.count)
     }
 }

@@ -53,7 +53,9 @@ extension PostgresConnection {
         throws(LeibrixError) -> Bool
     {
         portal.execution = execution
-        if describes, case .rows(let columns) = portal.statement.outcome { output.rowDescription(columns, portal.formats) }
+        if describes, case .rows(let columns) = portal.statement.outcome {
+            output.rowDescription(columns, portal.formats, context)
+        }
         while rowsMax == 0 {
             switch try execution.poll() {
             case .end:

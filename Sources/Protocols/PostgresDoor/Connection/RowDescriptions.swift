@@ -11,12 +11,16 @@ struct RowDescriptions {
     private static let countMax = 24
     private static let bytesMax = 1_024
 
-    mutating func append(_ statement: PreparedStatement, _ formats: [WireFormat], to out: ByteBuffer) {
+    mutating func append(
+        _ statement: PreparedStatement, _ formats: [WireFormat], _ context: FormatContext, to out: ByteBuffer
+    ) {
         for place in known.indices where known[place].statement === statement && known[place].formats == formats {
             return out.append(bytes: known[place].bytes)
         }
         let before = out.count
-        out.rowDescription(statement.columns, formats)
+        out.rowDescription(statement.columns, formats, context)
+        // A struct's type follows a setting.
+        if statement.columns.contains(where: \.type.hasStructElements) { return }
         guard out.count - before <= Self.bytesMax else { return }
         let made = (statement, formats, out.bytes(at: before, count: out.count - before))
         if known.count < Self.countMax {

@@ -122,15 +122,16 @@ extension ByteBuffer {
     }
 
     /// `formats` has one entry a column.
-    func rowDescription(_ columns: [ResultColumn], _ formats: [WireFormat]) {
+    func rowDescription(_ columns: [ResultColumn], _ formats: [WireFormat], _ context: FormatContext) {
         message("T") { out in
             out.append(integer: Int16(truncatingIfNeeded: columns.count))
             for (index, column) in columns.enumerated() {
                 let (oid, modifier) = column.declared.map { ($0.oid, $0.modifier) } ?? column.type.postgres
+                let composite: UInt32? = column.declared == nil ? context.compositeOID(of: column.type) : nil
                 out.append(cString: column.name)
                 out.append(integer: column.tableOID)
                 out.append(integer: column.attributeNumber)
-                out.append(integer: oid)
+                out.append(integer: composite ?? oid)
                 out.append(integer: column.postgresLength)
                 out.append(integer: modifier)
                 out.append(integer: formats[index].rawValue)

@@ -35,6 +35,7 @@ struct ValueBinary {
             if let range = RangeCoding(column.type) { return try range.append(column.text(at: row), to: out) }
             if case .alias(let name, _) = column.type {
                 if name.lowercased() == "jsonb" { out.append(UInt8(1)) }
+                if let pair = PairBinary(column.type) { return try pair.append(column.text(at: row), to: out) }
                 if name == "hstore" { return HstoreBinary.append(text: column.text(at: row), to: out) }
                 if name == "tsvector" || name == "tsquery" {
                     throw LeibrixError(.notSupported, "\(name) has no binary form here", hint: "Ask for the column as text, or cast it to text.")
@@ -148,7 +149,7 @@ struct ValueBinary {
         out.append(integer: Int32(isEmpty ? 0 : lengths.count))
         let flagAt = out.count
         out.append(integer: Int32(0))
-        out.append(integer: leaf.type.postgres.oid)
+        out.append(integer: context.compositeOID(of: leaf.type) ?? leaf.type.postgres.oid)
         if isEmpty { return }
         for length in lengths {
             out.append(integer: Int32(length))
@@ -229,7 +230,7 @@ extension DataType {
     fileprivate var mayBeUsers: Bool {
         switch self {
         case .enumeration, .structure: true
-        case .list(let element): element.mayBeUsers
+        case .list(let element), .array(let element, _): element.mayBeUsers
         default: false
         }
     }

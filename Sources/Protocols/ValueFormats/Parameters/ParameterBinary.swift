@@ -40,6 +40,7 @@ struct ParameterBinary {
             let number = try integer(bytes, width, type.description)
             return .unsigned(width == 4 ? UInt64(UInt32(truncatingIfNeeded: number)) : UInt64(bitPattern: number))
         }
+        if let pair = PairBinary(type) { return .string(try pair.text(binary: bytes)) }
         if let range = RangeCoding(type) { return .string(try range.text(binary: bytes)) }
         switch type.base {
         case .list(let element), .array(let element, _): return try array(bytes, element, depth)

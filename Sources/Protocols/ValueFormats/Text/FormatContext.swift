@@ -1,4 +1,4 @@
-internal import Columnar
+package import Columnar
 package import Doorway
 internal import PostgresInput
 
@@ -21,6 +21,11 @@ package struct FormatContext: Sendable {
     /// Whether the writers that know no settings of dates and numbers will do.
     package var isUsual: Bool { dateStyle == nil && floatDigitsLess == nil }
 
+    /// The number of the composite type that the session gives a struct, or of its array for lists of one.
+    package func compositeOID(of type: DataType) -> UInt32? {
+        type.hasStructElements ? userTypes?.userTypeOID(type) : nil
+    }
+
     /// Settings that the session reports to the door, and PostgreSQL to no client.
     package static let unannounced = ["bytea_output", "extra_float_digits"]
 
@@ -33,6 +38,17 @@ package struct FormatContext: Sendable {
         case "datestyle": dateStyle = DateStyle(setting: value)
         case "extra_float_digits": floatDigitsLess = Int(value).flatMap { $0 > 0 ? nil : -$0 }
         default: break
+        }
+    }
+}
+
+extension DataType {
+    /// Whether it is a struct, inside any number of lists.
+    package var hasStructElements: Bool {
+        switch self {
+        case .structure: true
+        case .list(let element), .array(let element, _): element.hasStructElements
+        default: false
         }
     }
 }

@@ -49,16 +49,22 @@ extension PostgresModel {
             let type = PostgresType[column.typeOID]
             let facets = TypeFacets(column)
             let identity = column.identity.isEmpty ? nil : relations.lazy.compactMap(\.sequence).first { $0.ownerOID == relation.oid && $0.ownerColumn == index + 1 }
+            let composite: DescribedRelation? = column.compositeOID.flatMap {
+                self.relation(rowType: $0) ?? self.relation(arrayType: $0)
+            }
+            let typeName: String? = composite.map { (type?.isArray == true ? "_" : "") + $0.name } ?? type?.name
             let collation = type?.name == "name" ? "C" : column.collation
             return shape.row([
                 "table_catalog": catalog, "table_schema": .string(relation.schema), "table_name": .string(relation.name),
                 "column_name": .string(column.name), "ordinal_position": .integer(Int64(index + 1)), "is_nullable": yes(!column.isNotNull),
-                "data_type": .string(type?.isArray == true ? "ARRAY" : TypeNames.sqlName(column.typeOID, modifier: nil, self)),
+                "data_type": .string(
+                    type?.isArray == true ? "ARRAY" : TypeNames.sqlName(column.shownTypeOID, modifier: nil, self)),
                 "character_octet_length": .optional(facets.octets), "numeric_precision": .optional(facets.precision),
                 "numeric_precision_radix": .optional(facets.radix), "numeric_scale": .optional(facets.scale),
                 "datetime_precision": .optional(facets.fraction), "collation_catalog": collation == nil ? .null : catalog,
                 "collation_schema": collation == nil ? .null : "pg_catalog", "collation_name": .optional(collation),
-                "udt_catalog": catalog, "udt_schema": "pg_catalog", "udt_name": .string(type?.name ?? "text"),
+                "udt_catalog": catalog, "udt_schema": .string(composite?.schema ?? "pg_catalog"),
+                "udt_name": .string(typeName ?? "text"),
                 "dtd_identifier": .string(String(index + 1)), "is_self_referencing": "NO", "is_identity": yes(!column.identity.isEmpty),
                 "identity_start": .optional(identity.map { String($0.start) }), "identity_increment": .optional(identity.map { String($0.increment) }),
                 "identity_minimum": .optional(identity.map { String($0.minimum) }), "identity_maximum": .optional(identity.map { String($0.maximum) }),

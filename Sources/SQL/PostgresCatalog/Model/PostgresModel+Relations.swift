@@ -37,7 +37,9 @@ extension PostgresModel {
             "relam": oid(isTable ? SystemOID.heap : relation.kind == "i" ? relation.accessMethod : 0),
             "relfilenode": oid(hasFile ? relation.oid : 0),
             "reltablespace": oid(relation.isShared ? SystemOID.globalTablespace : 0),
-            "relpages": .integer(Int64(clamping: min((relation.bytes + 8_191) / 8_192, Int64(Int32.max)))),
+            // Clients split a relation with pages into ranges of ctid. Each range would be a whole scan here, and
+            // replicas, shards and sources do not number rows alike.
+            "relpages": 0,
             "reltuples": .real(Float(relation.rows)), "relisshared": .boolean(relation.isShared),
             "relpersistence": relation.schema.hasPrefix("pg_temp_") ? "t" : "p",
             "relkind": .string(relation.kind), "relnatts": .integer(Int64(relation.columns.count)), "relispopulated": true,
@@ -66,7 +68,8 @@ extension PostgresModel {
             let type = PostgresType[base(column).oid]
             let isEnumeration = type == nil && snapshot.types.contains { $0.id.rawValue == column.typeOID && $0.domain == nil && $0.fields.isEmpty }
             return shape.row([
-                "attrelid": oid(relation.oid), "attname": .string(column.name), "atttypid": oid(column.typeOID), "attstattarget": -1,
+                "attrelid": oid(relation.oid), "attname": .string(column.name), "atttypid": oid(column.shownTypeOID),
+                "attstattarget": -1,
                 "attlen": .integer(Int64(type?.length ?? (isEnumeration ? 4 : -1))), "attnum": .integer(Int64(index + 1)),
                 "attndims": .integer(column.dimensions), "attcacheoff": -1, "atttypmod": .integer(Int64(column.modifier)),
                 "attbyval": .boolean(type?.isByValue ?? isEnumeration), "attalign": .string(String(type?.alignment ?? "i")),

@@ -41,7 +41,8 @@ public final class PostgresModel: Sendable {
     /// System relations first, then users' by schema and name, which fixes who gets which number.
     private static func relations(_ snapshot: CatalogSnapshot, _ allocator: inout OIDAllocator) -> [DescribedRelation] {
         let users = snapshot.relations.sorted { ($0.schema, $0.name) < ($1.schema, $1.name) }
-        var relations = TableShape.all.map(DescribedRelation.init(shape:))
+        var relations: [DescribedRelation] = []
+        var structs: StructTypes = StructTypes(beside: snapshot.types)
         for relation in users {
             let (schema, name) = (relation.schema, relation.name)
             let type = relation.kind == .composite ? snapshot.types.first { $0.schema == schema && $0.name == name } : nil
@@ -50,9 +51,10 @@ public final class PostgresModel: Sendable {
                     relation, oid: allocator.take(relation.oid ?? SystemOID.derived("relation", schema, name)),
                     rowTypeOID: relation.sequence != nil ? 0 : allocator.take(type?.id.rawValue ?? SystemOID.derived("row type", schema, name)),
                     arrayTypeOID: relation.sequence != nil ? 0 : allocator.take(type?.arrayOID ?? SystemOID.derived("array type", schema, name))))
+            structs.assign(to: &relations[relations.count - 1], relation.columns, &allocator)
             relations += relation.indexes.map { DescribedRelation($0, of: relation, oid: allocator.take($0.oid)) }
         }
-        return relations
+        return TableShape.all.map(DescribedRelation.init(shape:)) + structs.relations + relations
     }
 
     private static func roles(_ snapshot: CatalogSnapshot, _ allocator: inout OIDAllocator) -> [DescribedRole] {
@@ -156,6 +158,10 @@ struct DescribedRelation: Sendable {
         var identity = ""
         /// Whether more was declared than the stored type says.
         var isDeclared = false
+        /// Of a struct, or of lists of one: see `StructTypes`. To statements it stays a record.
+        var compositeOID: UInt32?
+
+        var shownTypeOID: UInt32 { compositeOID ?? typeOID }
     }
 
     let oid: UInt32
@@ -164,7 +170,7 @@ struct DescribedRelation: Sendable {
     let schema: String
     let name: String
     let kind: String
-    let columns: [Column]
+    var columns: [Column]
     let comment: String?
     let rows: Int64
     let bytes: Int64

@@ -47,4 +47,12 @@ struct OIDAllocator {
         while !used.insert(oid).inserted { oid += 1 }
         return oid
     }
+
+    /// The first of so many consecutive numbers.
+    mutating func take(_ wanted: UInt32, count: UInt32) -> UInt32 {
+        var first: UInt32 = wanted
+        while !used.isDisjoint(with: first..<first + count) { first += 1 }
+        used.formUnion(first..<first + count)
+        return first
+    }
 }

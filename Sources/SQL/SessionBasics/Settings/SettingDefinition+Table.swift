@@ -29,6 +29,9 @@ extension SettingDefinition {
             "extra_float_digits", .integer(-15...3, unit: ""), "1", reported: true, "Client",
             "Above 0 floating-point numbers are written with the digits they need; otherwise with 15, or 6, and this many."),
         .init("bytea_output", .choice(["hex", "escape"]), "hex", reported: true, "Client", "How binary strings are written."),
+        .init(
+            "struct_types", .choice(["record", "composite"]), "record", "Client",
+            "Whether results describe a struct as an anonymous record, or by its composite type in pg_catalog."),
         .init("xmloption", .choice(["content"]), "content", "Client", "There are no XML values."),
         .init("search_path", .list, "\"$user\", public", "Client", "Schemas in which unqualified names are looked up."),
         .init("standard_conforming_strings", .choice(["on"]), "on", reported: true, "Client", "Backslashes in '…' are ordinary."),

@@ -51,7 +51,10 @@ extension Names {
 
     func userTypeOID(_ type: DataType) -> UInt32? {
         let types = context.tableCatalog.types.filter { $0.domain == nil }
-        return types.first { $0.storedType == type }?.id.rawValue ?? types.first { .list($0.storedType) == type }?.arrayOID
+        if let own = types.first(where: { $0.storedType == type }) { return own.id.rawValue }
+        if let own = types.first(where: { .list($0.storedType) == type }) { return own.arrayOID }
+        guard context.settings.value("struct_types") == "composite" else { return nil }
+        return StructTypes.oid(of: type) { context.server.relationNumbers("pg_catalog", $0)?.oid }
     }
 
     private func fields(of names: some Collection<String>) throws(LeibrixError) -> [TableColumn]? {

@@ -15,8 +15,6 @@ enum TableFunctions {
         CREATE OR REPLACE MACRO lbx_bits(x, n, exact) AS CASE WHEN x IS NULL OR bit_length(x) = n OR (NOT exact AND bit_length(x) < n) THEN x \
         ELSE error('\(ErrorCode.invalidValue.rawValue): bit string length ' || bit_length(x) || ' does not match type bit(' || n || ')') END
         """,
-        // As RowID has them: 17 bits of slot, counted from 1.
-        "CREATE OR REPLACE MACRO lbx_ctid(r) AS '(' || (r >> 17) || ',' || ((r & 131071) + 1) || ')'",
     ]
 
     /// How the engine says that a text is too long: recognised in `LeibrixError.inAssignment`.

@@ -33,7 +33,7 @@ extension DataType {
     package var mirroredText: DataType {
         switch self {
         case .enumeration: .varchar
-        case .alias where isSpelledByEngine || self == .citext: .varchar
+        case .alias where isSpelledByEngine || self == .citext || self == .alias("point", .varchar): .varchar
         default: self
         }
     }

@@ -42,6 +42,9 @@ extension SourceTable.Column {
         if arrays > 0 {
             let isScalar = if case .list = type { false } else { known != nil && oid != 1042 || labels != nil }
             type = arrays == 1 && isScalar ? .list(type) : .varchar
+        } else if let known, known == .alias("point", .varchar) {
+            // As text, its subscripts would be characters.
+            type = known
         }
         let isPadded = arrays == 0 && oid == 1042 && modifier > 4
         self.init(name: name, type: type, declared: declared, paddedLength: isPadded ? modifier - 4 : nil)

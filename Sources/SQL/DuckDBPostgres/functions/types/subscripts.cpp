@@ -1,6 +1,7 @@
 // x[i] by the type of x: an element of an array, a part of a jsonb, a value of a map. And slices.
 #include "../binding.hpp"
 #include "hstore.hpp"
+#include "points.hpp"
 #include "../rows.hpp"
 #include "../../rewrites/shapes.hpp"
 
@@ -34,6 +35,10 @@ static Bound BindPart(FunctionBindExpressionInput &input) {
 	if (!COUNTS_FROM_END && type.id() == LogicalTypeId::LIST && !type.HasAlias() && !IsKnownFrom1(*index)) {
 		auto zero = make_uniq<BoundConstantExpression>(Value::BIGINT(0));
 		index = EngineCall(input.context, "greatest", Arguments(CastTo(input.context, std::move(index), INT8), Bound(std::move(zero))));
+	}
+	// Mirrors that were created before they kept the type have their points as text.
+	if (!COUNTS_FROM_END && type == TEXT) {
+		input.children[0] = RefusingPoints(input.context, std::move(input.children[0]));
 	}
 	return EngineCall(input.context, "array_extract", std::move(input.children));
 }
