@@ -112,7 +112,7 @@ with Server(program, f"{folder}/server", *OPTIONS) as server:
         equal(last_query(admin, "JOIN kinds", "fast_paths"), (taken,))
         assert "key repeats in products" in explain(admin, sql.format("products"))["no join index"]
         assert ("Fast Paths: " + taken,) in admin.execute("EXPLAIN " + sql.format("kinds")).fetchall()
-        assert "key repeats" in value(admin, "EXPLAIN (FORMAT json) " + sql.format("products"))
+        assert "key repeats" in str(value(admin, "EXPLAIN (FORMAT json) " + sql.format("products")))
         latest = "SELECT id FROM visits ORDER BY ts DESC LIMIT 3"
         equal(explain(admin, latest)["fast paths"], "latest rows first")
         admin.execute("SET acceleration = off")

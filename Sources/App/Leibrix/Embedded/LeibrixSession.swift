@@ -45,8 +45,9 @@ public final class LeibrixSession: Sendable {
             throw LeibrixError(.syntax, "parameters go with one statement, not \(texts.count)", hint: "Execute them one by one.")
         }
         var tag = ""
-        for text in texts {
+        for (place, text) in texts.enumerated() {
             let rows = try await start(text, parameters, closesSession: false)
+            rows.isLastOfScript = place == texts.count - 1
             while try await rows.nextBatch() != nil {}
             tag = rows.tag
         }
@@ -123,6 +124,7 @@ public final class QueryRows: AsyncSequence, AsyncIteratorProtocol, @unchecked S
     /// The command's tag, when all rows were taken.
     public private(set) var tag = ""
     let names: ColumnIndex
+    var isLastOfScript: Bool = true
     private let execution: SQLExecution
     private let session: SQLSession
     private let owner: LeibrixSession?
@@ -161,7 +163,10 @@ public final class QueryRows: AsyncSequence, AsyncIteratorProtocol, @unchecked S
             }
             tag = execution.commandTag(rows: count)
             await execution.close().finished()
-            try await session.endImplicitTransaction(failed: false).finished()
+            // A script's statements commit one by one, but SET LOCAL and SET TRANSACTION are meant for the rest of it.
+            if isLastOfScript || !session.hasLocalState {
+                try await session.endImplicitTransaction(failed: false).finished()
+            }
         } catch {
             await end(failed: true)
             throw error

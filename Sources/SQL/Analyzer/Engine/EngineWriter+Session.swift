@@ -43,7 +43,9 @@ extension EngineWriter {
         }
         guard EngineWords.settingCalls.contains(function) else { return nil }
         do {
-            let reference = try EngineWords.setting(function, count: values.count, constants: arguments.compactMap(Self.constant))
+            let reference = try EngineWords.setting(
+                function, count: values.count, constants: arguments.compactMap(Self.constant),
+                isDeferred: defersSettingCalls)
             return reference.map { "\(session: $0)" } ?? "lbx_\(sql: function)(\(values))"
         } catch {
             return decline()

@@ -22,6 +22,7 @@ final class EngineWriter {
     }
     /// Functions of rows whose column the text asks for by the function's name.
     lazy var namedColumns = EngineWords.setFunctions.filter(text.namesColumn)
+    lazy var defersSettingCalls: Bool = text.defersSettingCalls
     private(set) var isDeclined = false
 
     init(_ text: SQLText, _ database: String) { (self.text, self.database) = (text, database) }

@@ -79,7 +79,7 @@ package struct Namespace: Sendable {
 
     // MARK: Functions
 
-    package static func isBuiltIn(function name: String) -> Bool { !Signature.builtIn(name).isEmpty }
+    package static func isBuiltIn(function name: String) -> Bool { Signature.isBuiltIn(name) }
 
     /// Users' by their names, whatever their schemas.
     var functions: [String: [FunctionDefinition]] { Dictionary(grouping: catalog.functions.filter { !$0.isProcedure }, by: \.name) }

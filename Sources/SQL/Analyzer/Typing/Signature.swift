@@ -38,6 +38,8 @@ struct Signature: Sendable {
 }
 
 extension Signature {
+    static func isBuiltIn(_ name: String) -> Bool { rows[name[...]] != nil }
+
     static func builtIn(_ name: String) -> [Signature] {
         guard let row = rows[name[...]] else { return [] }
         if let known = read.withLock({ $0[name] }) { return known }

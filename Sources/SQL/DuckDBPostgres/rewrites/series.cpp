@@ -72,16 +72,20 @@ void ShapeSeries(unique_ptr<TableRef> &ref) {
 	ref = std::move(made);
 }
 
-// Integers give integers, dates timestamps with time zone; anything else what the engine makes of it.
+// Integers give integers, dates timestamps with time zone. The bounds decide, since the engine disregards the type of
+// one that is NULL.
 static LogicalType SeriesType(const LogicalType &made, const vector<LogicalType> &bounds) {
-	bool is_integer = made.id() == LogicalTypeId::BIGINT;
-	for (auto &bound : bounds) {
-		is_integer = is_integer && (bound.id() == LogicalTypeId::INTEGER || bound.id() == LogicalTypeId::SMALLINT || bound.id() == LogicalTypeId::TINYINT);
-		if (bound.id() == LogicalTypeId::DATE) {
-			return LogicalType::TIMESTAMP_TZ;
-		}
+	auto count = [&](LogicalTypeId id) -> idx_t {
+		return std::count_if(bounds.begin(), bounds.end(), [&](const LogicalType &bound) { return bound.id() == id; });
+	};
+	if (count(LogicalTypeId::DATE) || count(LogicalTypeId::TIMESTAMP_TZ)) {
+		return LogicalType::TIMESTAMP_TZ;
 	}
-	return is_integer ? INT4 : made;
+	if (count(LogicalTypeId::TIMESTAMP)) {
+		return LogicalType::TIMESTAMP;
+	}
+	idx_t integers = count(LogicalTypeId::INTEGER) + count(LogicalTypeId::SMALLINT) + count(LogicalTypeId::TINYINT);
+	return integers + count(LogicalTypeId::SQLNULL) == bounds.size() ? INT4 : made;
 }
 
 static vector<LogicalType> TypesOf(const vector<Bound> &expressions, idx_t first) {
@@ -106,7 +110,8 @@ static Bound Listed(FunctionBindExpressionInput &input) {
 		return OwnCall(input.context, "lbx_open_series", std::move(input.children));
 	}
 	auto list = EngineCall(input.context, "generate_series", std::move(input.children));
-	auto type = LogicalType::LIST(SeriesType(ListType::GetChildType(list->return_type), bounds));
+	bool is_typed = list->return_type.id() == LogicalTypeId::LIST;
+	auto type = LogicalType::LIST(SeriesType(is_typed ? ListType::GetChildType(list->return_type) : INT8, bounds));
 	return CastTo(input.context, std::move(list), type);
 }
 
@@ -123,6 +128,7 @@ void AddSeries(Functions &functions) {
 	for (bool is_list : {false, true}) {
 		ScalarFunction series(is_list ? "lbx_series" : "lbx_counted", {LogicalType::ANY}, LogicalType::ANY, nullptr, BindBounds);
 		series.varargs = LogicalType::ANY;
+		series.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
 		series.SetBindExpressionCallback(is_list ? Listed : Counted);
 		functions.Add(series);
 	}

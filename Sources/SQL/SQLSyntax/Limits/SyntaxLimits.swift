@@ -20,6 +20,8 @@ public enum SyntaxLimits {
     public static let liftedMax = 256
     /// Bytes of a name.
     public static let nameBytesMax = 255
+    /// Parts of a setting's name, as in request.jwt.claim.sub.
+    static let settingPartsMax: Int = 100
     /// Columns of a table, as in PostgreSQL.
     public static let columnsMax = 1_600
     /// Options in one WITH (…).

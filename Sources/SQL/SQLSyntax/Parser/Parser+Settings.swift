@@ -82,7 +82,7 @@ extension Parser {
 
     /// A setting's name, which may have dots; folded to lower case even in quotes, as settings are.
     mutating func settingName() throws(LeibrixError) -> Identifier {
-        let name = try objectName("a setting")
+        let name = try objectName("a setting", partsMax: SyntaxLimits.settingPartsMax)
         return Identifier(name.text.lowercased(), position: name.position)
     }
 

@@ -104,14 +104,16 @@ package enum EngineWords {
             && count() == (function == "has_column_privilege" ? 3 : 2)
     }
 
-    /// One of `settingCalls`. nil where not all of its `count` arguments are constants.
-    package static func setting(_ function: String, count: Int, constants: [SessionReference.Argument]) throws(LeibrixError) -> SessionReference? {
+    /// One of `settingCalls`. nil where not all of its `count` arguments are constants, or the call `isDeferred`.
+    package static func setting(
+        _ function: String, count: Int, constants: [SessionReference.Argument], isDeferred: Bool
+    ) throws(LeibrixError) -> SessionReference? {
         guard count == (function == "set_config" ? 3 : 1) || (function, count) == ("current_setting", 2) else {
             throw LeibrixError(
                 .undefinedFunction, "function \(function) does not take \(count) arguments",
                 hint: "current_setting(name [, missing_ok]), set_config(name, value, is_local), current_schemas(implicit).")
         }
-        switch (function, constants.count == count ? count : 0) {
+        switch (function, constants.count == count && !isDeferred ? count : 0) {
         case ("current_schemas", _):
             guard case .text(let flag)? = constants.first else { throw LeibrixError(.notSupported, "current_schemas() takes a constant", hint: "Write true or false.") }
             return .currentSchemas(flag == "true" || flag == "t")

@@ -96,11 +96,13 @@ extension Rewriter {
         return true
     }
 
-    /// nil where an argument is computed.
-    private func sessionCall(_ word: String, name: Int, end: Int) throws(LeibrixError) -> SessionReference? {
+    /// nil where the call is made while the statement runs.
+    private mutating func sessionCall(_ word: String, name: Int, end: Int) throws(LeibrixError) -> SessionReference? {
         let count = kind(name + 2) == .rightParen ? 0 : commas(name + 1).count + 1
         do throws(LeibrixError) {
-            return try EngineWords.setting(word, count: count, constants: constantArguments(from: name + 2, to: end - 1) ?? [])
+            return try EngineWords.setting(
+                word, count: count, constants: constantArguments(from: name + 2, to: end - 1) ?? [],
+                isDeferred: defersSettingCalls)
         } catch {
             var error = error
             error.position = text.position(token(at: name))

@@ -46,6 +46,7 @@ struct Rewriter {
     var swaps: [Int: String] = [:]
     /// Words that stand in front of a dot, and none behind; nil until somebody asks.
     var qualifiers: Set<String>?
+    lazy var defersSettingCalls: Bool = text.defersSettingCalls
 
     init(_ text: SQLText, _ range: Range<Int>) {
         self.text = text

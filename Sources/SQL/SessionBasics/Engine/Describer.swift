@@ -45,6 +45,8 @@ package struct Describer {
 
     private static let guesses: [DataType] = [.varchar, .bigInt, .double, .timestamp, .date]
     private static let attemptsMax = 64
+    /// A text that the engine does not compute while it plans. A call of a constant NULL would lose its type.
+    private static let opaqueText: String = "(SELECT CAST(NULL AS VARCHAR))"
 
     /// On a pool thread, with the session's settings applied.
     package func describe(_ executor: Executor) throws(LeibrixError) -> Description {
@@ -236,6 +238,7 @@ package struct Describer {
             open.filter { clientType($0) != nil || places[$0]?.first.flatMap(parsed.text.castType) != nil })
         var indexes = [Int](repeating: 0, count: open.count)
         var first: LeibrixError?
+        var unsampled: (plan: any QueryPlan, casts: [Int: DataType])?
         for _ in 0..<Self.attemptsMax {
             let casts = Dictionary(uniqueKeysWithValues: zip(open, zip(choices, indexes).map { $0[$1] }))
             do throws(LeibrixError) {
@@ -243,10 +246,14 @@ package struct Describer {
                 if let columns = plan.columns ?? sampledColumns(executor, casts, declared) {
                     return (plan, casts, columns)
                 }
+                unsampled = unsampled ?? (plan, casts)
             } catch {
                 first = first ?? error
             }
             guard advance(&indexes, choices.map(\.count)) else { break }
+        }
+        if let (plan, casts) = unsampled, let columns = sampledColumns(executor, casts, Set(open), [Self.opaqueText]) {
+            return (plan, casts, columns)
         }
         throw first ?? LeibrixError(
             .syntax, "the types of the parameters cannot be determined", hint: "Cast them: $1::integer.", sqlState: "42P18")
@@ -274,12 +281,13 @@ package struct Describer {
 
     /// A table function's arguments (range($1)) and a percentile's fractions need values to be planned at all: the columns are
     /// then those of the statement with a small constant of each type. The engine plans again with the real values.
-    private func sampledColumns(_ executor: Executor, _ casts: [Int: DataType], _ declared: Set<Int>) -> [DataType
-        .Field]?
-    {
-        // No constant suits every text, which may have to be a unit or a time zone. But NULL passes for any type, so
-        // it cannot test a guess, and stands only for the `declared` parameters.
-        for text in ["'1'", "CAST(NULL AS VARCHAR)"] {
+    private func sampledColumns(
+        _ executor: Executor, _ casts: [Int: DataType], _ declared: Set<Int>,
+        _ texts: [String] = ["'1'", Self.opaqueText, "CAST(NULL AS VARCHAR)"]
+    ) -> [DataType.Field]? {
+        // No constant suits every text, which may have to be a unit or a time zone. The other samples pass every cast,
+        // so they cannot test a guess, and stand only for the `declared` parameters.
+        for text in texts {
             let assembled: AssembledSQL = rewritten.assemble(session: session) { number, _ in
                 casts[number].map { Self.sample(of: $0, text: declared.contains(number) ? text : "'1'") } ?? "NULL"
             }

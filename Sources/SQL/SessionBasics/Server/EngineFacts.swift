@@ -1,24 +1,32 @@
+internal import Analyzer
 package import Base
 internal import Columnar
 package import DuckDBKit
 
 /// What the server learns of its engine when it starts, and the locks it puts on it.
-package struct EngineFacts {
+package struct EngineFacts: Sendable {
     package let zones: TimeZoneNames
     /// Functions, in lower case, whose answer may change while nothing else does.
     package let volatileNames: Set<String>
+    /// Those of PostgreSQL's functions that the engine has.
+    package let builtInNames: Set<String>
 
     /// What stays open of the engine's settings: what executors apply, and a tenant's bounds. Statements of clients reach none.
     private static let open = [
         "search_path", "schema", "TimeZone", "memory_limit", "threads", "enable_progress_bar", "enable_progress_bar_print", "progress_bar_time",
     ]
 
-    package init(_ database: Database, watching watched: some Sequence<String>) throws(LeibrixError) {
+    /// `own` are the names of users' functions.
+    package init(_ database: Database, watching watched: some Sequence<String>, own: Set<String>) throws(LeibrixError) {
         let connection = try database.connect()
         zones = TimeZoneNames(try connection.rows("SELECT name FROM pg_timezone_names()").compactMap(\.first?.text))
         let functions = try connection.rows(
-            "SELECT DISTINCT function_name FROM duckdb_functions() WHERE stability IS DISTINCT FROM 'CONSISTENT' AND function_type = 'scalar'")
-        volatileNames = Set(functions.compactMap(\.first?.text).map { $0.lowercased() }).union(Self.knownVolatile)
+            """
+            SELECT DISTINCT lower(function_name), stability IS DISTINCT FROM 'CONSISTENT' AND function_type = 'scalar'
+            FROM duckdb_functions()
+            """)
+        volatileNames = Self.knownVolatile.union(functions.filter { $0[1] == .boolean(true) }.compactMap { $0[0].text })
+        builtInNames = Set(functions.compactMap { $0[0].text }.filter(Namespace.isBuiltIn)).subtracting(own)
         try connection.hidePaths()
         for name in watched { try connection.watch(function: name) }
         try Self.lock(connection)

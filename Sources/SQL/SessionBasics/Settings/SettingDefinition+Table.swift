@@ -115,7 +115,7 @@ extension SettingDefinition {
         .init("role", .text, "none", "Client", "The role whose rights count; none is the session's user."),
         .init("max_connections", .fixed, "", "Server", "Sessions at a time."),
         .init("max_prepared_transactions", .fixed, "0", "Server", "There is no two-phase commit."),
-        .init("max_identifier_length", .fixed, "255", "Server", "Bytes of a name."),
+        .init("max_identifier_length", .fixed, "63", "Server", "Bytes of a name that is kept whole everywhere."),
         .init("max_index_keys", .fixed, "32", "Server", "Columns of an index."),
         .init("block_size", .fixed, "8192", "Server", "Bytes of a page, as clients compute with it."),
         .init("wal_level", .fixed, "minimal", "Server", "There is no replication."),

@@ -34,6 +34,7 @@ package final class TransactionWork: @unchecked Sendable {
     package var accessChanges: [AccessChange] = []
     /// What the transaction says with NOTIFY and LISTEN.
     package var notifications = PendingNotifications()
+    package var openQueries: OpenQueries = OpenQueries()
 
     package init() {}
 

@@ -32,7 +32,8 @@ extension CursorOrigin {
             }
         }
         let writers = session.tableCatalog.functions.filter { $0.runsStatements && $0.volatility == "VOLATILE" }
-        guard Set(writers.map(\.name)).isDisjoint(with: text.tokens.compactMap { text.name($0) }) else { return nil }
+        guard Set(writers.map(\.name) + ["set_config"]).isDisjoint(with: text.tokens.compactMap { text.name($0) })
+        else { return nil }
         self.init(
             plan: plan, parameters: parameters, user: session.user, isScroll: isScroll,
             view: session.tables.map { TableTransaction.KeptView($0) })

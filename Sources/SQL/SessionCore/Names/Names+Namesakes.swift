@@ -1,6 +1,6 @@
 // The engine has one name space of types and one of functions. The first that has a name is known by it; a later one, a namesake, only with its schema.
 // Where the search path leads to a namesake, its schema is written into the statement. Defaults, checks and views keep that text, so they go on meaning
-// what they meant when they were made.
+// what they meant when they were made. The path never leads to a namesake of one of PostgreSQL's functions.
 package import Base
 package import Catalog
 package import SQLSyntax
@@ -18,7 +18,7 @@ extension Names {
             var schema: String?
             if isSpelled || text.standsForType(place) && text.token(at: place + 1).kind != .dot {
                 schema = schemas.lazy.compactMap { catalog.type(schema: $0, name: name) }.first.flatMap { $0.isNamesake ? $0.schema : nil }
-            } else if text.isCall(place) {
+            } else if text.isCall(place), !context.server.facts.builtInNames.contains(name.lowercased()) {
                 schema = catalog.functions(named: name, in: schemas).first(where: \.isNamesake)?.schema
             }
             guard let schema else { continue }
@@ -26,6 +26,12 @@ extension Names {
             isChanged = true
         }
         return isChanged ? edits.sql : nil
+    }
+
+    package var qualifiedCalls: QualifiedCalls {
+        QualifiedCalls(
+            context.tableCatalog, context.datasetDirectory, database: context.server.configuration.database,
+            temporarySchema: temporarySchema)
     }
 
     /// The type that a definition names. One without a schema is found outside the search path, too.

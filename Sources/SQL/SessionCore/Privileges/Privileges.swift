@@ -61,6 +61,16 @@ package struct Privileges: StatementWork {
     /// USAGE on a schema, which is everybody's of `public` until somebody grants or revokes there.
     func requireUsage(of schema: String) throws(LeibrixError) { try require(.usage, onSchema: schema) }
 
+    /// The schemas that count in search_path, which skips those without USAGE.
+    var usableSchemas: [String] {
+        let schemas = context.tableCatalog.schemas
+        let implied: [String] = schemas.contains { $0.name == "public" } ? [] : ["public"]
+        guard !context.user.isAdministrator else { return implied + schemas.map(\.name) }
+        let roles: Set<String> = roles.union([context.user.name])
+        return implied
+            + schemas.filter { roles.contains($0.owner) || $0.shownPrivileges.allows(.usage, to: roles) }.map(\.name)
+    }
+
     package func require(_ privilege: TablePrivilege, onSchema name: String) throws(LeibrixError) {
         guard !context.user.isAdministrator, let schema = context.tableCatalog.schema(name) else { return }
         guard !mayUse(privilege, schema.shownPrivileges, owner: schema.owner) else { return }

@@ -69,7 +69,7 @@ extension SQLSession {
     func staleness(of parsed: ParsedQuery, _ plan: EnginePlan?) -> Staleness? {
         let derived = derived
         guard derived.profile.maxStalenessMS > 0, !transaction.isBlock, nesting.depth == 0, replica == nil, !isOfSink,
-            derived.isolation != .repeatableRead, derived.isolation != .serializable,
+            isolation != .repeatableRead, isolation != .serializable,
             plan?.mayBeStale(isInCluster: server.configuration.cluster != nil) != false
         else { return nil }
         return staleReads.staleness(

@@ -55,7 +55,7 @@ extension SQLSession {
         case .local(let parsed):
             guard case .transaction(.begin(let modes, let isStart)) = parsed.statement else { break }
             try refuseInFailedBlock(parsed.statement)
-            return .done(begin(modes, tag: isStart ? "START TRANSACTION" : "BEGIN"))
+            return .done(try begin(modes, tag: isStart ? "START TRANSACTION" : "BEGIN"))
         case .engine(let query) where query.isPlain && query.description.datasetFacts?.readsOnlyDatasets == true:
             // Looking for its cached result changes nothing that a restart would have to undo, and never waits.
             guard server.configuration.cluster == nil else { break }
@@ -224,6 +224,7 @@ extension SQLSession {
                 columns: plan.columns, started, tag: tag, engine: server.engine, control: control,
                 rowsMax: tenant?.maxResultRows.map { Int($0) }, notices: notices, willRead: willRead,
                 onEnd: finish)
+            if !started.isFinished { work.openQueries.add(execution) }
             if held != nil && !started.isFinished { openOnHeld = execution }
             return execution
         } catch {

@@ -6,7 +6,10 @@ internal import SQLSyntax
 extension SQLSession {
     /// Statements that need no engine, or use it only in parts.
     func perform(_ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
-        if case .transaction(.setConstraints) = parsed.statement { return try await performInFamily(parsed) }
+        if case .transaction(.setConstraints) = parsed.statement {
+            try enterTransaction(parsed)
+            return try await performInFamily(parsed)
+        }
         if case .transaction(let statement) = parsed.statement { return try await perform(statement) }
         try enterTransaction(parsed)
         switch parsed.statement {
@@ -29,52 +32,18 @@ extension SQLSession {
     private func perform(_ statement: SettingStatement) async throws(LeibrixError) -> SQLExecution {
         switch statement {
         case .set(let scope, let name, let value):
-            try await set(scope, name, value)
-            if scope == .local && !transaction.isBlock {
-                let warning = LeibrixError(.noActiveTransaction, "SET LOCAL can only be used in transaction blocks")
-                return SQLExecution(tag: .fixed("SET"), notices: [warning])
-            }
-            return SQLExecution(tag: .fixed("SET"))
+            let values: [String]? = if case .values(let values) = value { values } else { nil }
+            try assign(name.name, values, isLocal: scope == .local, position: name.position)
+            let warnings: [LeibrixError] = scope == .local ? transaction.warnings(for: "SET LOCAL") : []
+            return SQLExecution(tag: .fixed("SET"), notices: warnings)
         case .reset(let name):
-            try settings.reset(name.name, position: name.position)
+            try assign(name.name, nil, isLocal: false, position: name.position)
             return SQLExecution(tag: .fixed("RESET"))
         case .resetAll:
             settings.resetAll()
             return SQLExecution(tag: .fixed("RESET"))
         case .discard(let what): return try await discard(what)
         }
-    }
-
-    private func set(_ scope: SettingScope, _ name: Identifier, _ value: SettingValue) async throws(LeibrixError) {
-        if name.name.hasPrefix("transaction_") { try checkTransactionSetting(name) }
-        switch value {
-        case .default: try settings.reset(name.name, isLocal: scope == .local, position: name.position)
-        case .values(let values):
-            if scope == .local && !transaction.isBlock {
-                var trial = settings
-                try trial.set(name.name, values, .local, position: name.position)
-            } else {
-                try settings.set(name.name, values, name.name.hasPrefix("transaction_") ? .local : scope, position: name.position)
-            }
-        }
-        if name.name.hasPrefix("transaction_") { applyTransactionSettings() }
-    }
-
-    /// transaction_isolation and the like are the running block's.
-    private func checkTransactionSetting(_ name: Identifier) throws(LeibrixError) {
-        guard ["transaction_isolation", "transaction_read_only", "transaction_deferrable"].contains(name.name) else { return }
-        guard !transaction.hasRead || name.name != "transaction_isolation" else {
-            throw LeibrixError(
-                .failedTransaction, "SET TRANSACTION ISOLATION LEVEL must be called before any query",
-                hint: "Set it right after BEGIN.", position: name.position, sqlState: "25001")
-        }
-    }
-
-    private func applyTransactionSettings() {
-        guard transaction.isBlock else { return }
-        transaction.apply(
-            isolation: settings.value("transaction_isolation").flatMap { IsolationLevel(rawValue: $0) } ?? .readCommitted,
-            readOnly: settings.isOn("transaction_read_only"))
     }
 
     private func discard(_ what: String) async throws(LeibrixError) -> SQLExecution {

@@ -78,6 +78,7 @@ extension SQLSession {
     ) async throws(LeibrixError) -> PreparedStatement {
         // The body of PREPARE is planned by itself, each time under the search_path of that time.
         if case .prepared(.prepare) = parsed.statement { return try await plannedOnce(parsed, text, types) }
+        if let missing = context.names.qualifiedCalls.firstMissing(in: parsed.text) { throw missing }
         let parsed = try context.names.withNamesakes(parsed.text, in: searchSchemas).map(server.parsed.parse) ?? parsed
         return try await context.planner.correcting(parsed) { (parsed) async throws(LeibrixError) in try await plannedOnce(parsed, text, types) }
     }

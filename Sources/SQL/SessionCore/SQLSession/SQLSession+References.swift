@@ -18,10 +18,11 @@ extension SQLSession {
         }
     }
 
-    /// SQL for each reference when the statement runs; set_config takes its effect here.
+    /// SQL for each reference when the statement runs; an unconditional set_config takes its effect here.
     func resolve(_ references: [SessionReference], _ parameters: [Value]) throws(LeibrixError) -> [SessionReference: String] {
         var resolved: [SessionReference: String] = [:]
-        for reference in references where resolved[reference] == nil {
+        for reference in references {
+            if case .setConfig = reference {} else if resolved[reference] != nil { continue }
             switch reference {
             case .currentSetting(let name, let missingOK):
                 let name = try text(name, parameters).lowercased()
@@ -42,11 +43,8 @@ extension SQLSession {
     /// set_config(); NULL is RESET. Returns the value that the setting has then.
     func setConfig(_ name: String?, _ value: String?, isLocal: Bool) throws(LeibrixError) -> String {
         guard let name = name?.lowercased() else { throw LeibrixError(.invalidValue, "SET requires parameter name", hint: "Name a setting.", sqlState: "22004") }
-        if let value {
-            try settings.set(name, SettingDefinition.table[name]?.isList == true ? SessionSettings.listElements(value) : [value], isLocal ? .local : .session)
-        } else {
-            try settings.reset(name, isLocal: isLocal)
-        }
+        let isList: Bool = SettingDefinition.table[name]?.isList == true
+        try assign(name, value.map { isList ? SessionSettings.listElements($0) : [$0] }, isLocal: isLocal)
         return settings.value(name) ?? ""
     }
 

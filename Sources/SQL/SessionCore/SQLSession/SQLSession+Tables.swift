@@ -23,12 +23,7 @@ extension SQLSession {
     /// The running transaction over tables, begun if there is none.
     package func tableTransaction() throws(LeibrixError) -> TableTransaction {
         if let tables { return tables }
-        let level: TransactionIsolation =
-            switch transaction.isBlock ? transaction.isolation : derived.isolation {
-            case .repeatableRead: .repeatableRead
-            case .serializable: .serializable
-            default: .readCommitted
-            }
+        let level: TransactionIsolation = TransactionIsolation(isolation)
         let isReadOnly = isReadOnly
         if let spare = spareTables, try spare.beginAgain(level, readOnly: isReadOnly) {
             tables = spare
@@ -53,7 +48,7 @@ extension SQLSession {
 
     var isReadOnly: Bool {
         server.defaults.isFollower || server.defaults.fence?() != nil
-            || (transaction.isBlock ? transaction.isReadOnly : derived.isReadOnly)
+            || (transaction.isReadOnly ?? derived.isReadOnly)
     }
 
     package func refuseReadOnly(_ command: String) throws(LeibrixError) {

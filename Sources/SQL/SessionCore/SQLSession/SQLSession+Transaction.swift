@@ -7,7 +7,7 @@ internal import TableEngine
 extension SQLSession {
     package func perform(_ statement: TransactionStatement) async throws(LeibrixError) -> SQLExecution {
         switch statement {
-        case .begin(let modes, let isStart): return begin(modes, tag: isStart ? "START TRANSACTION" : "BEGIN")
+        case .begin(let modes, let isStart): return try begin(modes, tag: isStart ? "START TRANSACTION" : "BEGIN")
         case .commit(let chain): return try await end(commits: true, chain: chain)
         case .rollback(let chain): return try await end(commits: false, chain: chain)
         case .savepoint(let name): return try savepoint(name)
@@ -16,7 +16,10 @@ extension SQLSession {
             try transaction.release(name)
             return SQLExecution(tag: .fixed("RELEASE"))
         case .rollbackTo(let name): return try await rollBack(to: name)
-        case .setTransaction(let modes, let position): return try setTransaction(modes, position)
+        case .setTransaction(let modes, let position):
+            if transaction.enter() { settings.beginTransaction() }
+            try setModes(modes, position: position)
+            return SQLExecution(tag: .fixed("SET"), notices: transaction.warnings(for: "SET TRANSACTION"))
         case .setConstraints: throw LeibrixError(.internal, "SET CONSTRAINTS belongs to the family of changes")
         case .setSessionCharacteristics(let modes):
             if transaction.enter() { settings.beginTransaction() }
@@ -25,45 +28,33 @@ extension SQLSession {
         }
     }
 
-    func begin(_ modes: TransactionModes, tag: String) -> SQLExecution {
+    func begin(_ modes: TransactionModes, tag: String) throws(LeibrixError) -> SQLExecution {
         if transaction.isBlock {
-            apply(modes)
+            try setModes(modes)
             let warning = LeibrixError(.failedTransaction, "there is already a transaction in progress", sqlState: "25001")
             return SQLExecution(tag: .fixed(tag), notices: [warning])
         }
         // What came before BEGIN in the same query joins the block.
         if transaction.phase == .none { settings.beginTransaction() }
-        transaction.begin(server.nextTransaction())
+        // Its queries do not keep BEGIN from choosing modes, unless some were chosen for them.
+        if transaction.isolation == nil, transaction.isReadOnly == nil { transaction.hasRead = false }
+        openBlock()
         _ = transaction.moment(server.clock.wallMicros())
         let derived = derived
-        if derived.showsDefaultModes, modes.isolation == nil, modes.readOnly == nil, modes.deferrable == nil {
-            transaction.apply(isolation: derived.isolation, readOnly: derived.isReadOnly)
-        } else {
-            apply(
+        if !derived.showsDefaultModes || modes != TransactionModes() || tables != nil {
+            try setModes(
                 TransactionModes(
-                    isolation: modes.isolation ?? derived.isolation, readOnly: modes.readOnly ?? derived.isReadOnly,
+                    isolation: modes.isolation ?? isolation, readOnly: modes.readOnly ?? transaction.isReadOnly,
                     deferrable: modes.deferrable ?? derived.isDeferrable))
         }
         noteState("idle in transaction")
         return SQLExecution(tag: .fixed(tag))
     }
 
-    private func apply(_ modes: TransactionModes) {
-        if let isolation = modes.isolation { settings.impose("transaction_isolation", isolation.rawValue) }
-        if let readOnly = modes.readOnly { settings.impose("transaction_read_only", readOnly ? "on" : "off") }
-        if let deferrable = modes.deferrable { settings.impose("transaction_deferrable", deferrable ? "on" : "off") }
-        transaction.apply(
-            isolation: modes.isolation ?? transaction.isolation, readOnly: modes.readOnly ?? transaction.isReadOnly)
-    }
-
     private func end(commits: Bool, chain: Bool) async throws(LeibrixError) -> SQLExecution {
         guard transaction.isBlock else {
             if chain { try context.requireBlock(commits ? "COMMIT AND CHAIN" : "ROLLBACK AND CHAIN") }
-            if commits { try await commitTables() } else { rollBackTables() }
-            if transaction.phase == .implicit {
-                settings.endTransaction(committed: commits)
-                transaction.end()
-            }
+            try await endImplicitWork(failed: !commits)
             let warning = LeibrixError(.noActiveTransaction, "there is no transaction in progress")
             return SQLExecution(tag: .fixed(commits ? "COMMIT" : "ROLLBACK"), notices: [warning])
         }
@@ -80,7 +71,7 @@ extension SQLSession {
         await releaseHeld()
         settings.endTransaction(committed: committed)
         transaction.end()
-        if chain { _ = begin(modes, tag: "") } else { noteState("idle") }
+        if chain { _ = try begin(modes, tag: "") } else { noteState("idle") }
         return SQLExecution(tag: .fixed(committed ? "COMMIT" : "ROLLBACK"))
     }
 
@@ -103,7 +94,7 @@ extension SQLSession {
                 pendingCount: work.pendingRows.count,
                 notificationCount: work.notifications.mark, lockCount: advisory.transaction.count, userChangeCount: work.userChanges.count,
                 accessChangeCount: work.accessChanges.count,
-                constraints: work.deferred.chosen))
+                constraints: work.deferred.chosen, isReadOnly: transaction.isReadOnly))
         return SQLExecution(tag: .fixed("SAVEPOINT"))
     }
 
@@ -113,6 +104,7 @@ extension SQLSession {
         try context.requireBlock("ROLLBACK TO SAVEPOINT")
         let savepoint = try transaction.rollBack(to: name)
         settings.restore(savepoint.settings)
+        tables?.change(to: TransactionIsolation(isolation), allowingWrites: !isReadOnly)
         work.deferred.chosen = savepoint.constraints
         if work.pendingRows.count > savepoint.pendingCount { work.pendingRows.removeSubrange(savepoint.pendingCount...) }
         work.notifications.rollBack(to: savepoint.notificationCount)
@@ -131,25 +123,6 @@ extension SQLSession {
         await closeCursors(Set(cursors.keys).subtracting(savepoint.cursors))
         noteState("idle in transaction")
         return SQLExecution(tag: .fixed("ROLLBACK"))
-    }
-
-    private func setTransaction(_ modes: TransactionModes, _ position: Int) throws(LeibrixError) -> SQLExecution {
-        guard transaction.isBlock else {
-            let warning = LeibrixError(.noActiveTransaction, "SET TRANSACTION can only be used in transaction blocks")
-            return SQLExecution(tag: .fixed("SET"), notices: [warning])
-        }
-        if let isolation = modes.isolation, isolation != transaction.isolation, transaction.hasRead {
-            throw LeibrixError(
-                .failedTransaction, "SET TRANSACTION ISOLATION LEVEL must be called before any query",
-                hint: "Set it right after BEGIN.", position: position, sqlState: "25001")
-        }
-        if modes.readOnly == false, transaction.isReadOnly, transaction.hasRead {
-            throw LeibrixError(
-                .failedTransaction, "transaction read-write mode must be set before any query",
-                hint: "Set it right after BEGIN.", position: position, sqlState: "25001")
-        }
-        apply(modes)
-        return SQLExecution(tag: .fixed("SET"))
     }
 
     private func setDefaults(_ modes: TransactionModes) throws(LeibrixError) {

@@ -143,6 +143,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
             let query =
                 if let known = recentQuery, known.sql.hasSameBytes(as: sql) { known } else { try RecentQuery(sql) }
             recentQuery = query
+            transaction.isInScript = query.statements.count > 1
             tracer?.received(sql)
             return query.statements
         } catch {
@@ -181,12 +182,20 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         notBusy()
         if failed { transaction.fail() }
         suspendPortal()
-        if transaction.isBlock { return .done }
-        guard !failed, endReading() else {
+        transaction.isInScript = false
+        if transaction.isBlock { return .done(releaseIdleSnapshot()) }
+        guard !failed, held == nil, endReading() else {
             return .goesOn { [self] () async throws(LeibrixError) in try await endImplicitWork(failed: failed) }
         }
         endImplicitPhase(committed: true)
         return .done
+    }
+
+    /// The next statement of a READ COMMITTED block takes a new snapshot, so only an unfinished query needs this one.
+    private func releaseIdleSnapshot() {
+        guard let tables, tables.canReleaseSnapshot, work.openQueries.isEmpty else { return }
+        // One that has only read need not keep dropped and truncated tables in memory either.
+        if tables.mayHoldLocks || work.definitions != 0 || !endReading() { tables.releaseSnapshot() }
     }
 
     /// Ends a transaction that has nothing to commit; false, with nothing done, for any other.
@@ -205,6 +214,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     private func endImplicitPhase(committed: Bool) {
         guard transaction.phase == .implicit else { return }
         settings.endTransaction(committed: committed)
+        work.deferred = DeferredKeys()
         transaction.end()
     }
 
@@ -217,12 +227,16 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         }
     }
 
-    private func endImplicitWork(failed: Bool) async throws(LeibrixError) {
+    func endImplicitWork(failed: Bool) async throws(LeibrixError) {
         var isCommitted = false
         defer { endImplicitPhase(committed: isCommitted) }
-        if failed { return rollBackTables() }
-        try await commitTables()
-        isCommitted = true
+        var failure: LeibrixError?
+        do throws(LeibrixError) { if failed { rollBackTables() } else { try await commitTables() } } catch {
+            failure = error
+        }
+        await releaseHeld()
+        if let failure { throw failure }
+        isCommitted = !failed
     }
 
     public func close() async {
@@ -315,7 +329,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
             catalog: server.configuration.relationCatalog, user: user.name, version: version,
             temporary: context.names.temporaryIfAny, access: access
         ) {
-            server.tables == nil ? [] : tableCatalog.schemas.map(\.name)
+            context.privileges.usableSchemas
         }
     }
 

@@ -43,7 +43,8 @@ public final class SQLServer: Sendable {
     package let audit: AuditLog?
     let deadlines: Deadlines
     package let defaults: SettingsDefaults
-    let volatileNames: Set<String>
+    package let facts: EngineFacts
+    var volatileNames: Set<String> { facts.volatileNames }
     /// Names, in lower case, that CREATE FUNCTION has made known to the engine, of functions that are gone, too.
     package let ownFunctions: Lock<Set<String>>
     let counters: ServerCounters
@@ -106,8 +107,7 @@ public final class SQLServer: Sendable {
             for macro in FunctionMacros(name, functions).statements(replacing: &names) { try connection.makeDialectMacro(macro) }
         }
         ownFunctions = Lock(names)
-        let facts = try EngineFacts(database, watching: Privileges.readersByText + Privileges.ofAdministrators)
-        volatileNames = facts.volatileNames
+        facts = try EngineFacts(database, watching: Privileges.readersByText + Privileges.ofAdministrators, own: names)
         defaults = SettingsDefaults(configuration, zones: facts.zones)
         results = ResultCache(
             bytesMax: configuration.resultCacheBytesMax, entryBytesMax: configuration.resultCacheEntryBytesMax,

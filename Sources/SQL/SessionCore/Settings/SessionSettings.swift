@@ -99,6 +99,8 @@ package struct SessionSettings: Sendable {
         return digest
     }
 
+    package var isLocallyReadOnly: Bool { layers.local["transaction_read_only"] == "on" }
+
     package func isOn(_ name: String) -> Bool { value(name) == "on" }
 
     /// The value, or `undefinedObject` with the nearest name.
@@ -203,11 +205,13 @@ package struct SessionSettings: Sendable {
         touched.insert(name)
     }
 
-    /// The role stays.
+    /// The role and the transaction's modes stay.
     mutating func resetAll() {
         touched.formUnion(layers.session.keys)
         touched.formUnion(layers.local.keys)
-        layers = Layers(session: layers.session.filter { $0.key == "role" }, local: layers.local.filter { $0.key == "role" })
+        layers = Layers(
+            session: layers.session.filter { $0.key == "role" },
+            local: layers.local.filter { $0.key == "role" || Self.ofTransaction.contains($0.key) })
     }
 
     /// Puts back an older state of the layers: ROLLBACK, ROLLBACK TO.
@@ -287,15 +291,15 @@ extension SessionSettings {
         return elements.filter { !$0.isEmpty }
     }
 
-    /// The schemas that exist among search_path's, in order; `main` is public.
-    func schemas(user: String, _ tableSchemas: [String] = []) -> [String] {
-        let known = ["public", "pg_catalog", "information_schema", "leibrix"] + tableSchemas
+    /// The usable schemas among search_path's, in order; `main` is public.
+    func schemas(user: String, _ tableSchemas: [String]) -> [String] {
+        let known = ["pg_catalog", "information_schema", "leibrix"] + tableSchemas
         let wanted = Self.listElements(value("search_path") ?? "").map { $0 == "main" ? "public" : $0 == "$user" ? user : $0 }
         return wanted.filter { known.contains($0) }
     }
 
     /// What an executor must have applied. Unqualified names are looked up in search_path, then in pg_catalog.
-    func profile(catalog: String?, user: String, tableSchemas: [String] = [], temporary: String? = nil) -> ExecutionProfile {
+    func profile(catalog: String?, user: String, tableSchemas: [String], temporary: String? = nil) -> ExecutionProfile {
         let zone = value("timezone") ?? "UTC"
         let dialect = value("sql_dialect").flatMap { SQLDialect(rawValue: $0) } ?? .automatic
         let order = value("datestyle").flatMap { DayOrder(rawValue: String($0.suffix(3))) } ?? .monthFirst

@@ -26,12 +26,16 @@ package struct TransactionState: Sendable {
         let accessChangeCount: Int
         /// What SET CONSTRAINTS had said.
         let constraints: DeferredKeys.Chosen
+        let isReadOnly: Bool?
     }
 
     private(set) var phase = Phase.none
     package private(set) var savepoints: [Savepoint] = []
-    private(set) var isolation = IsolationLevel.readCommitted
-    private(set) var isReadOnly = false
+    /// nil in an implicit transaction that has not chosen: it follows the session's defaults.
+    private(set) var isolation: IsolationLevel?
+    private(set) var isReadOnly: Bool?
+    /// The client's message has several statements, which PostgreSQL calls an implicit transaction block.
+    var isInScript: Bool = false
     /// Whether a query has read a snapshot in this block: then its isolation is decided.
     package var hasRead = false
     /// Of an implicit transaction 0, until somebody asks.
@@ -40,9 +44,11 @@ package struct TransactionState: Sendable {
     private var startedMicros: Int64 = 0
 
     package var isBlock: Bool { phase == .block || phase == .failedBlock }
+    /// Whether further statements are known to belong to it. In a pipeline they may, unannounced.
+    package var spansStatements: Bool { isBlock || isInScript }
     var isFailed: Bool { phase == .failedBlock }
-    /// One snapshot for the whole block.
-    package var holdsSnapshot: Bool { phase == .block && (isolation == .repeatableRead || isolation == .serializable) }
+    /// One snapshot for the whole transaction.
+    package var holdsSnapshot: Bool { !isFailed && (isolation == .repeatableRead || isolation == .serializable) }
 
     var status: TransactionStatus {
         switch phase {
@@ -69,18 +75,19 @@ package struct TransactionState: Sendable {
         phase = .block
         self.number = number
         savepoints = []
-        hasRead = false
     }
 
     /// What was a block for the sake of its savepoints goes on as the transaction of its statement.
-    package mutating func resumeImplicit() {
+    package mutating func resumeImplicit(_ before: TransactionState, isMadeReadOnly: Bool) {
         phase = .implicit
+        (isolation, hasRead) = (before.isolation, hasRead || before.hasRead)
+        isReadOnly = isMadeReadOnly ? true : before.isReadOnly
         savepoints = []
     }
 
-    package mutating func apply(isolation: IsolationLevel, readOnly: Bool) {
-        self.isolation = isolation
-        isReadOnly = readOnly
+    package mutating func apply(isolation: IsolationLevel?, readOnly: Bool?) {
+        self.isolation = isolation ?? self.isolation
+        isReadOnly = readOnly ?? isReadOnly
     }
 
     mutating func end() {
@@ -88,8 +95,7 @@ package struct TransactionState: Sendable {
         startedMicros = 0
         savepoints = []
         hasRead = false
-        isolation = .readCommitted
-        isReadOnly = false
+        (isolation, isReadOnly) = (nil, nil)
     }
 
     /// A statement failed.
@@ -119,7 +125,7 @@ package struct TransactionState: Sendable {
     mutating func rollBack(to name: Identifier) throws(LeibrixError) -> Savepoint {
         let index = try index(name)
         savepoints.removeSubrange((index + 1)...)
-        phase = .block
+        (phase, isReadOnly) = (.block, savepoints[index].isReadOnly)
         return savepoints[index]
     }
 }

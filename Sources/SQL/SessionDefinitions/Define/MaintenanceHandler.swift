@@ -60,7 +60,7 @@ struct MaintenanceHandler: StatementWork {
         // pg_dump locks all that pg_class calls a table. Nobody writes to a dataset, so a weak lock has nothing to do.
         let names = lock.names.filter { !lock.isWeak || (try? AccessHandler(context).dataset($0)) == nil }
         let all = try names.map(context.names.wholeTable)
-        try context.requireBlock("LOCK TABLE")
+        if !context.transaction.spansStatements { try context.requireBlock("LOCK TABLE") }
         // Readers and writers of rows do not stand in each other's way; the stronger modes keep writers out.
         guard !lock.isWeak else { return Defined() }
         for table in all where ![.update, .delete].contains(where: { (try? context.privileges.require($0, on: table)) != nil }) {

@@ -1,8 +1,14 @@
 // A plan's JSON in EXPLAIN's other formats.
 internal import Base
+internal import Columnar
 internal import SQLSyntax
+internal import SessionCore
 
 extension ExplainStatement.Format {
+    /// Drivers decode the plan by this type.
+    var field: DataType.Field { DataType.Field("QUERY PLAN", self == .json ? .json : .varchar) }
+    var columns: [ResultColumn] { [ResultColumn(field.name, field.type)] }
+
     func written(_ plan: JSON) -> String {
         switch self {
         case .text, .json: plan.text(indent: true)

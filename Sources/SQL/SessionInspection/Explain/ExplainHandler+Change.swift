@@ -19,7 +19,8 @@ extension ExplainHandler {
         guard case .change(let change) = inner.statement else { return nil }
         if let written = try WrittenHandler(context).written(inner, StatementText(sql: inner.sql), change) {
             return PreparedStatement(
-                text: text, parameterTypes: [], outcome: .rows([ResultColumn("QUERY PLAN", .varchar)]), plan: StatementPlan.explainWritten(written, explain))
+                text: text, parameterTypes: [], outcome: .rows(explain.format.columns),
+                plan: StatementPlan.explainWritten(written, explain))
         }
         let plan = try await ChangeHandler(context).makeChangePlan(inner, StatementText(sql: inner.sql), types, change)
         let point = PointPlanning(context).pointChange(inner, StatementText(sql: inner.sql), types, plan.general)
@@ -30,7 +31,7 @@ extension ExplainHandler {
             }
         }
         return PreparedStatement(
-            text: text, parameterTypes: plan.parameterTypes, outcome: .rows([ResultColumn("QUERY PLAN", .varchar)]),
+            text: text, parameterTypes: plan.parameterTypes, outcome: .rows(explain.format.columns),
             plan: StatementPlan.explainChange(plan, point, plans, explain))
     }
 

@@ -18,7 +18,7 @@ struct ExplainReport {
     private var showsBuffers: Bool { options.analyze && options.buffers }
 
     func execution() -> SQLExecution {
-        let field = DataType.Field("QUERY PLAN", .varchar)
+        let field: DataType.Field = options.format.field
         let lines = options.format == .text ? text : [options.format.written(json)]
         return SQLExecution(columns: [ResultColumn(field.name, field.type)], batches: [Batch.rows(lines.map { [.string($0)] }, [field])], tag: .fixed("EXPLAIN"))
     }

@@ -23,7 +23,7 @@ extension SQLSession {
             parsed, types, range: query, prefix: "EXPLAIN (\(explain.analyze ? "ANALYZE, " : "")FORMAT json) ",
             tag: "EXPLAIN")
         let point = explain.rewrites ? nil : try await PointPlanning(context).explainedPoint(parsed, text, types, query)
-        return prepared(text, plan, [ResultColumn("QUERY PLAN", .varchar)], .explain(plan, point, explain))
+        return prepared(text, plan, explain.format.columns, .explain(plan, point, explain))
     }
 
     /// What the engine explains: a query, without the clause that locks its rows.

@@ -29,7 +29,7 @@ final class StreamExplainPlan: Sendable {
     }
 
     var fields: [DataType.Field] {
-        if wanted != .state { return [.init("QUERY PLAN", .varchar)] }
+        if wanted != .state { return [format.field] }
         return [
             .init("position", .bigInt), .init("operator", .varchar), .init("unit", .varchar), .init("bytes", .bigInt), .init("units_max", .bigInt),
             .init("bytes_max", .bigInt), .init("time_to_live_ms", .bigInt), .init("kept", .varchar), .init("units_now", .bigInt), .init("bytes_now", .bigInt),

@@ -33,7 +33,8 @@ extension SQLSession {
 
     private func owningTransaction<T>(_ body: () async throws(LeibrixError) -> T) async throws(LeibrixError) -> T {
         let outer = nesting.ownsTransaction
-        nesting.ownsTransaction = outer || !transaction.isBlock
+        // A COMMIT would end the role or READ ONLY that the rest of the message relies on.
+        nesting.ownsTransaction = outer || !transaction.isBlock && !hasLocalState
         defer { nesting.ownsTransaction = outer }
         return try await body()
     }
@@ -69,10 +70,8 @@ extension SQLSession {
     /// Runs a block's statements, which may want savepoints: the implicit transaction is a transaction block meanwhile.
     func asBlock<T: Sendable>(_ body: () async throws(LeibrixError) -> T) async throws(LeibrixError) -> T {
         let isOwn = !transaction.isBlock
-        if isOwn {
-            transaction.begin(server.nextTransaction())
-            transaction.apply(isolation: derived.isolation, readOnly: derived.isReadOnly)
-        }
+        let before: TransactionState = transaction
+        if isOwn { openBlock() }
         let result: Result<T, LeibrixError>
         do throws(LeibrixError) {
             result = .success(try await body())
@@ -86,8 +85,8 @@ extension SQLSession {
             await closeCursors(Set(cursors.values.filter { !$0.isHold }.map(\.name)))
             // A cursor WITH HOLD outlives the transaction whose view it would start again with.
             for cursor in cursors.values { cursor.origin = nil }
-            await releaseHeld()
-            transaction.resumeImplicit()
+            if !before.holdsSnapshot { await releaseHeld() }
+            transaction.resumeImplicit(before, isMadeReadOnly: settings.isLocallyReadOnly)
         }
         return try result.get()
     }

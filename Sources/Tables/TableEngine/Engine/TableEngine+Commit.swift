@@ -191,6 +191,7 @@ extension TableTransaction {
             finish()
             return false
         }
+        retakeSnapshot()
         return true
     }
 

@@ -84,8 +84,8 @@ extension TableEngine {
     /// Before an allocation that the tables will not keep. Throws `memoryBudget`.
     func requireFreeMemory(_ bytes: Int) throws(LeibrixError) {
         if isRecovering.load(ordering: .relaxed) || configuration.hasFreeMemory(bytes) { return }
-        throw LeibrixError(
-            .memoryBudget, "the server has too little free memory for this change",
+        throw outOfMemory(
+            "the server has too little free memory for this change",
             hint: "Commit in smaller parts, or give the server more memory.")
     }
 
@@ -97,10 +97,26 @@ extension TableEngine {
             try requireFreeMemory(0)
             return memory.passedCheck()
         }
-        throw LeibrixError(
-            .memoryBudget, "the tables would need more than the \(most) bytes of memory that they may take",
+        throw outOfMemory(
+            "the tables would need more than the \(most) bytes of memory that they may take",
             detail: "They hold \(used) bytes: indexes, versions that are in use, and rows that no checkpoint has yet.",
             hint: "Commit in smaller parts, delete rows, drop indexes, or raise table_memory.")
+    }
+
+    /// Names who keeps old row versions from being freed, if anybody does.
+    private func outOfMemory(_ message: String, detail: String? = nil, hint: String) -> LeibrixError {
+        var error: LeibrixError = LeibrixError(.memoryBudget, message, detail: detail, hint: hint)
+        let newest: UInt64 = snapshot
+        guard let (owner, oldest) = snapshots.oldestHolder(newest: newest) else { return error }
+        let holder: String = owner == 0 ? "a background task, such as a checkpoint or a stream" : "session \(owner)"
+        let age: String = newest - oldest == 1 ? "1 commit" : "\(newest - oldest) commits"
+        error.detail = (detail.map { $0 + " " } ?? "") + "The oldest snapshot is \(age) old, and held by \(holder)."
+        if owner != 0 {
+            error.hint =
+                "To free old row versions, end the transaction of \(holder), or run "
+                + "SELECT pg_terminate_backend(\(owner)). \(hint)"
+        }
+        return error
     }
 
     /// Whether a checkpoint would give memory back that is needed soon.

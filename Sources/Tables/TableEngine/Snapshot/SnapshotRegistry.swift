@@ -1,4 +1,5 @@
 // Which snapshots are in use: one slot a transaction, holding its snapshot's commit number plus one; 0 is free.
+// A transaction without a snapshot keeps its slot as `parked`. The word behind a slot has the number of its session.
 //
 // The horizon is the oldest commit number that anybody still looks from. What ended at or before it is nobody's. Two races:
 // 1. A transaction reads the last commit number, and the horizon moves past it before its slot says so. Therefore a collector
@@ -11,6 +12,7 @@ internal import Synchronization
 @safe
 final class SnapshotRegistry: @unchecked Sendable {
     private static let stride = 8
+    private static let parked: UInt64 = .max
     private let slots: UnsafeMutablePointer<Atomic<UInt64>>
     private let used = Atomic<Int>(0)
     private let announced = Atomic<UInt64>(0)
@@ -29,10 +31,16 @@ final class SnapshotRegistry: @unchecked Sendable {
     func enter(_ current: borrowing Atomic<UInt64>, preferring preferred: Int? = nil) -> (slot: Int, snapshot: UInt64)? {
         let seen = current.load(ordering: .acquiring)
         guard let slot = preferred.flatMap({ take($0, seen) ? $0 : nil }) ?? claim(seen) else { return nil }
+        setOwner(0, of: slot)
+        return (slot, register(current, in: slot))
+    }
+
+    /// Puts the newest snapshot into a slot that protects none.
+    func register(_ current: borrowing Atomic<UInt64>, in slot: Int) -> UInt64 {
         while true {
             let snapshot = current.load(ordering: .acquiring)
             unsafe slots[slot * Self.stride].store(snapshot + 1, ordering: .sequentiallyConsistent)
-            if announced.load(ordering: .sequentiallyConsistent) <= snapshot { return (slot, snapshot) }
+            if announced.load(ordering: .sequentiallyConsistent) <= snapshot { return snapshot }
         }
     }
 
@@ -57,6 +65,24 @@ final class SnapshotRegistry: @unchecked Sendable {
     func move(_ slot: Int, to snapshot: UInt64) { unsafe slots[slot * Self.stride].store(snapshot + 1, ordering: .sequentiallyConsistent) }
     func leave(_ slot: Int) { unsafe slots[slot * Self.stride].store(0, ordering: .releasing) }
 
+    func park(_ slot: Int) { unsafe slots[slot * Self.stride].store(Self.parked, ordering: .releasing) }
+
+    func setOwner(_ owner: Int32, of slot: Int) {
+        unsafe slots[slot * Self.stride + 1].store(UInt64(truncatingIfNeeded: owner), ordering: .relaxed)
+    }
+
+    /// Who has the oldest snapshot, if that is older than `newest`. For messages: it may have ended meanwhile.
+    func oldestHolder(newest: UInt64) -> (owner: Int32, snapshot: UInt64)? {
+        var found: (owner: Int32, snapshot: UInt64)?
+        for slot in 0..<used.load(ordering: .relaxed) {
+            let value: UInt64 = unsafe slots[slot * Self.stride].load(ordering: .relaxed)
+            guard value > 0, value - 1 < found?.snapshot ?? newest else { continue }
+            let owner: UInt64 = unsafe slots[slot * Self.stride + 1].load(ordering: .relaxed)
+            found = (Int32(truncatingIfNeeded: owner), value - 1)
+        }
+        return found
+    }
+
     /// The oldest snapshot in use, at most `newest`. O(slots ever used at once).
     func horizon(newest: UInt64) -> UInt64 {
         let first = oldest(newest)
@@ -68,12 +94,12 @@ final class SnapshotRegistry: @unchecked Sendable {
         var result = newest
         for slot in 0..<used.load(ordering: .sequentiallyConsistent) {
             let value = unsafe slots[slot * Self.stride].load(ordering: .sequentiallyConsistent)
-            if value > 0 { result = min(result, value - 1) }
+            if value > 0, value != Self.parked { result = min(result, value - 1) }
         }
         return result
     }
 
-    /// Whether every transaction that began before this call has ended.
+    /// Whether every transaction that began before this call has ended or released its snapshot.
     var isIdle: Bool { oldest(.max) == .max }
 
     /// Transactions that run now.

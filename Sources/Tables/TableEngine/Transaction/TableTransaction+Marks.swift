@@ -20,6 +20,7 @@ extension TableTransaction {
 
     /// Undoes what was written since the mark, rows and definitions. Locks are kept. O(what was written).
     public func rollBack(to mark: Mark) {
+        retakeSnapshot()
         let abandoned = abandonStores(madeAfter: mark)
         while writes.count > mark.writes {
             let entry = writes.removeLast()

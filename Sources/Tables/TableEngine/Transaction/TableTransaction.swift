@@ -13,9 +13,10 @@ internal import Synchronization
 @safe
 public final class TableTransaction: @unchecked Sendable {
     let engine: TableEngine
-    public let isolation: TransactionIsolation
-    public let isReadOnly: Bool
+    public private(set) var isolation: TransactionIsolation
+    public private(set) var isReadOnly: Bool
     private var slot: Int
+    private var hasSnapshot: Bool = true
     var view: ReadView
     /// Of the statements that wait for the functions they have called, the outermost first.
     var sights: [(view: ReadView, version: CatalogVersion, isScanned: Bool)] = []
@@ -33,10 +34,10 @@ public final class TableTransaction: @unchecked Sendable {
     /// nil until the first write or lock.
     private(set) var number: TransactionID?
     /// Whose it is, for `TableEngine.locks`. To be set before anything is written.
-    public var owner: Int32 = 0
+    public var owner: Int32 = 0 { didSet { engine.snapshots.setOwner(owner, of: slot) } }
 
     /// What was read, for SERIALIZABLE.
-    let reads: ReadSet?
+    private(set) var reads: ReadSet?
     var writes: ContiguousArray<WriteEntry> = []
     /// About what its new rows take, including those that were rolled back.
     var writtenBytes = 0
@@ -126,10 +127,41 @@ public final class TableTransaction: @unchecked Sendable {
     /// Between statements: READ COMMITTED plans the next one by what others have defined since the last.
     public func renewDefinitions() {
         let isCurrent = engine.publishedVersion.load(ordering: .sequentiallyConsistent) == version.catalog.version
-        if isolation == .readCommitted, !isCurrent { refresh() }
+        if isolation == .readCommitted, !isCurrent || !hasSnapshot { refresh() }
+    }
+
+    /// For a BEGIN or SET TRANSACTION that comes after the transaction's first use. A new level starts at a new snapshot.
+    package func change(to level: TransactionIsolation, allowingWrites: Bool) {
+        if allowingWrites { isReadOnly = false }
+        guard level != isolation else { return }
+        if isolation == .serializable { engine.serializables.subtract(1, ordering: .sequentiallyConsistent) }
+        if level == .serializable { engine.serializables.add(1, ordering: .sequentiallyConsistent) }
+        isolation = .readCommitted
+        refresh()
+        (isolation, reads) = (level, level == .serializable ? ReadSet() : nil)
+    }
+
+    package var mayHoldLocks: Bool { number != nil }
+
+    package var canReleaseSnapshot: Bool { isolation == .readCommitted && sights.isEmpty && !hasEnded }
+
+    /// Between statements, when no query of it runs: old row versions are collected as if it had ended. Its own writes
+    /// and locks stay. The next statement, commit or rollback takes a snapshot again.
+    package func releaseSnapshot() {
+        guard canReleaseSnapshot else { return }
+        hasSnapshot = false
+        engine.snapshots.park(slot)
+    }
+
+    /// Before any row is touched: a registered snapshot also keeps replaced memory from being freed.
+    func retakeSnapshot() {
+        guard !hasSnapshot, !hasEnded else { return }
+        hasSnapshot = true
+        view.snapshot = engine.snapshots.register(engine.committed, in: slot)
     }
 
     private func refresh() {
+        retakeSnapshot()
         let known = version.catalog.version
         if engine.publishedVersion.load(ordering: .sequentiallyConsistent) == known {
             let snapshot = engine.committed.load(ordering: .acquiring)
@@ -163,7 +195,8 @@ public final class TableTransaction: @unchecked Sendable {
         self.slot = slot
         self.version = version
         view = ReadView(snapshot: snapshot, own: 0, command: 0)
-        hasEnded = false
+        (hasEnded, hasSnapshot) = (false, true)
+        engine.snapshots.setOwner(owner, of: slot)
         return true
     }
 

@@ -9,11 +9,13 @@ import { ResultChart } from "./ResultChart";
 
 interface Props { result: Result; view: string; setView: (view: string) => void }
 
+const planText = (line: unknown) => typeof line === "object" ? JSON.stringify(line, null, 2) : cellText(line);
+
 function Content({ result, view }: Props) {
   const { columns, rows, statistics } = result;
   if (!columns.length) return <Empty icon="query" title={statistics.command}>The statement succeeded.</Empty>;
   if (!rows.length) return <Note>No rows. The columns are {columns.map(({ name }) => name).join(", ")}.</Note>;
-  if (columns[0].name === "QUERY PLAN") return <pre>{rows.map(([line]) => cellText(line)).join("\n")}</pre>;
+  if (columns[0].name === "QUERY PLAN") return <pre>{rows.map(([line]) => planText(line)).join("\n")}</pre>;
   return view === "Chart" ? <ResultChart result={result} /> : <Grid columns={columns} rows={rows} />;
 }
 

@@ -81,10 +81,6 @@ extension ConstraintChecks {
     }
 
     func setConstraints(_ names: [SQLSyntax.ObjectName], isDeferred: Bool) async throws(LeibrixError) -> SQLExecution {
-        guard context.transaction.isBlock else {
-            let warning = LeibrixError(.noActiveTransaction, "SET CONSTRAINTS can only be used in transaction blocks")
-            return SQLExecution(tag: .fixed("SET CONSTRAINTS"), notices: [warning])
-        }
         var chosen: Set<TableID> = []
         for name in names {
             let keys = constraints(named: name)
@@ -105,6 +101,7 @@ extension ConstraintChecks {
             context.work.deferred.chosen = DeferredKeys.Chosen(all: isDeferred)
         }
         if !isDeferred { try await checkDeferred(names.isEmpty ? nil : chosen) }
-        return SQLExecution(tag: .fixed("SET CONSTRAINTS"))
+        let tag: String = "SET CONSTRAINTS"
+        return SQLExecution(tag: .fixed(tag), notices: context.transaction.warnings(for: tag))
     }
 }

@@ -13,6 +13,8 @@ internal import TableEngine
 struct FunctionHandler: StatementWork {
     let context: StatementContext
 
+    private static let ofGrammar: Set<String> = ["position", "unnest", "generate_series"]
+
     func createFunction(_ create: CreateFunction, _ parsed: ParsedQuery, _ control: StatementControl) async throws(LeibrixError) -> Defined {
         do throws(LeibrixError) {
             var function = try defined(create, parsed)
@@ -31,7 +33,12 @@ struct FunctionHandler: StatementWork {
             error.position = create.name.position
             throw context.planner.explained(error)
         }
-        return Defined()
+        let name: String = create.name.last.name
+        guard !create.isProcedure, context.server.facts.builtInNames.contains(name) else { return Defined() }
+        let notice: LeibrixError = LeibrixError(
+            .duplicateObject, "function \"\(name)\" has the name of a built-in function",
+            hint: "Only a call that names its schema reaches it.", sqlState: "00000")
+        return Defined(notices: [notice])
     }
 
     private func put(_ function: FunctionDefinition, _ control: StatementControl) async throws(LeibrixError) {
@@ -147,7 +154,7 @@ struct FunctionHandler: StatementWork {
         return context.tableCatalog.functions.filter { $0.name.lowercased() == new.name.lowercased() && $0.id != new.id && signature($0) == types }
     }
 
-    /// Whether a call by its name alone would be another's. Throws for PostgreSQL's own names, which no search path takes away.
+    /// Whether a call by its name alone would be another's. Throws for a name that no call could reach.
     private func isNamesake(_ new: FunctionDefinition, _ control: StatementControl) async throws(LeibrixError) -> Bool {
         if context.tableCatalog.functions(named: new.name, in: [new.schema]).contains(where: \.isNamesake) || alike(new).contains(where: { !$0.isNamesake }) {
             return true
@@ -156,7 +163,12 @@ struct FunctionHandler: StatementWork {
         let isTaken = try await context.server.engine.withExecutor(context.profile, control) { (executor) throws(LeibrixError) in
             try !executor.connection.rows("SELECT 1 FROM duckdb_functions() WHERE lower(function_name) = lower($1) LIMIT 1", [.string(new.name)]).isEmpty
         }
-        guard isTaken, Namespace.isBuiltIn(function: new.name.lowercased()) || new.name.lowercased().hasPrefix("lbx_") else { return isTaken }
+        // The engine is not told pg_temp, and its grammar reads these names as something else even behind a schema.
+        let name: String = new.name.lowercased()
+        let isUnreachable: Bool = new.schema == context.names.temporarySchema || Self.ofGrammar.contains(name)
+        guard isTaken, isUnreachable && Namespace.isBuiltIn(function: name) || name.hasPrefix("lbx_") else {
+            return isTaken
+        }
         throw LeibrixError(.notSupported, "there is a function \"\(new.name)\" already", hint: "Choose another name.")
     }
 
@@ -172,7 +184,13 @@ struct FunctionHandler: StatementWork {
         let mayFail = !context.settings.isOn("check_function_bodies")
         let unknown = function.language == "sql" ? try Self.unknownParameter(of: function) : nil
         if let unknown, !mayFail { throw LeibrixError(.undefinedParameter, "there is no parameter $\(unknown)", hint: "Declare it, or name one of the function's.") }
-        let query = unknown == nil ? try FunctionQuery(bound, among: context.tableCatalog.functions, in: context.planner.namespace) : nil
+        var query =
+            unknown == nil
+            ? try FunctionQuery(bound, among: context.tableCatalog.functions, in: context.planner.namespace) : nil
+        if query != nil, let missing = context.names.qualifiedCalls.firstMissing(in: try SQLText(bound.body)) {
+            guard mayFail else { throw missing }
+            query = nil
+        }
         let queries = try await orderedBodies(of: query, function, control) + (try query?.bodies ?? []) + (try query?.asWritten.bodies ?? [])
         if !mayFail, function.language == "sql", !function.returnsVoid { try Self.requireRows(function) }
         var failure: LeibrixError?

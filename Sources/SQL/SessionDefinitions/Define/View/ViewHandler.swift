@@ -146,7 +146,8 @@ struct ViewHandler: StatementWork {
         }
         guard plan.rewritten.references.allSatisfy({ $0.isFixed || $0.question != nil }) else {
             throw LeibrixError(
-                .notSupported, "a view cannot ask for this state of a session", hint: "Leave nextval(), set_config() and their kind to the query that reads the view.",
+                .notSupported, "a view cannot ask for this state of a session",
+                hint: "Leave nextval() and its kind to the query that reads the view.",
                 position: create.name.position)
         }
     }

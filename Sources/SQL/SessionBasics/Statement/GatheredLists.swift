@@ -1,7 +1,7 @@
 // x IN ($1, …, $5000) is planned as x = ANY ($1): every step of planning would look at each parameter, and lists of any length then share one plan.
 internal import Base
 package import Columnar
-internal import SQLSyntax
+package import SQLSyntax
 
 package struct GatheredLists: Sendable {
     /// The client's parameters that one of the shorter text stands for.
@@ -10,14 +10,14 @@ package struct GatheredLists: Sendable {
         case list([Int])
     }
 
-    let sql: String
+    package let sql: String
     private(set) var sources: [Source] = []
 
     /// Shorter lists are the engine's, which skips row groups by their values.
     private static let itemsMin = 256
 
     /// nil where no list is long.
-    init?(_ text: SQLText) {
+    package init?(_ text: SQLText) {
         guard text.tokens.count > 2 * Self.itemsMin else { return nil }
         var edits = TextEdits(text)
         var numbers: [Int: Int] = [:]
@@ -54,7 +54,7 @@ package struct GatheredLists: Sendable {
     }
 
     /// What the client's types make of the shorter text's parameters; nil where those of a list differ. Drivers give each integer the smallest type.
-    func types(given: [DataType?]) -> [DataType?]? {
+    package func types(given: [DataType?]) -> [DataType?]? {
         func type(_ number: Int) -> DataType? { given.indices.contains(number - 1) ? given[number - 1] : nil }
         var types: [DataType?] = []
         for source in sources {
@@ -70,7 +70,7 @@ package struct GatheredLists: Sendable {
     }
 
     /// The types of the client's parameters, where the shorter text's have these; nil unless each is known once.
-    func parameterTypes(_ planned: [DataType], given: [DataType?]) -> [DataType]? {
+    package func parameterTypes(_ planned: [DataType], given: [DataType?]) -> [DataType]? {
         var types: [Int: DataType] = [:]
         for (source, type) in zip(sources, planned) {
             switch (source, type) {
@@ -86,26 +86,12 @@ package struct GatheredLists: Sendable {
         return all.count == max(types.count, given.count) && planned.count == sources.count ? all : nil
     }
 
-    func values(_ given: [Value]) -> [Value] {
+    package func values(_ given: [Value]) -> [Value] {
         sources.map { source in
             switch source {
             case .one(let number): given[number - 1]
             case .list(let numbers): .list(numbers.map { given[$0 - 1] })
             }
         }
-    }
-}
-
-extension SQLSession {
-    /// nil where the statement is to be planned as it was written, which then also says what is wrong with it.
-    package func gatheredPlan(_ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?]) async
-        -> PreparedStatement?
-    {
-        guard let lists = GatheredLists(parsed.text), !context.planner.mayBeDuckDB(parsed.text), let shorter = try? server.parsed.parse(lists.sql),
-            let given = lists.types(given: types),
-            let inner = try? await plan(shorter, StatementText(sql: lists.sql), given), let plan = inner.sessionPlan,
-            let parameterTypes = lists.parameterTypes(inner.parameterTypes, given: types)
-        else { return nil }
-        return PreparedStatement(text: text, parameterTypes: parameterTypes, outcome: inner.outcome, plan: StatementPlan.gathered(plan, lists))
     }
 }

@@ -2,14 +2,12 @@
 // long list of integers is therefore planned as one constant, which is taken apart when the query runs:
 //
 //   id IN (1, 2, …)   ->   id IN (SELECT CAST(unnest(string_to_array('1, 2, …', ',')) AS bigint))
-package import Base
-internal import Catalog
-package import Columnar
-internal import SQLSyntax
+internal import Base
+package import SQLSyntax
 
 extension SQLText {
     /// nil without such a list. Shorter ones may be answered by an index.
-    fileprivate var withPackedLists: String? {
+    package var withPackedLists: String? {
         guard tokens.count > SessionLimits.pointTokensMax else { return nil }
         var edits: TextEdits?
         for open in tokens.indices.dropFirst() where tokens[open].kind == .leftParen && isWord(tokens[open - 1], "in") {
@@ -40,21 +38,6 @@ extension SQLText {
             }
             list += ","
             place += 2
-        }
-    }
-}
-
-extension SQLSession {
-    /// nil where the statement is to be planned as it was written, as where no subquery may stand.
-    package func packedPlan(
-        _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?]
-    ) async throws(LeibrixError) -> PreparedStatement? {
-        guard let sql = parsed.text.withPackedLists, !context.planner.mayBeDuckDB(parsed.text) else { return nil }
-        do throws(LeibrixError) {
-            return try await plan(try ParsedQuery(sql), text, types)
-        } catch {
-            guard error.isOfMeaning else { throw error }
-            return nil
         }
     }
 }

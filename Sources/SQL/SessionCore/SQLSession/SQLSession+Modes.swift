@@ -1,0 +1,72 @@
+// A transaction's isolation level and access mode. BEGIN, SET TRANSACTION, SET and set_config() all change them here,
+// in a block and in the implicit transaction of a message or pipeline alike.
+package import Base
+internal import SQLSyntax
+internal import TableEngine
+
+extension SQLSession {
+    var isolation: IsolationLevel { transaction.isolation ?? derived.isolation }
+
+    /// Whether the implicit transaction has settings or modes that its end would take from the following statements.
+    package var hasLocalState: Bool {
+        transaction.phase == .implicit && (!settings.layers.local.isEmpty || transaction.holdsSnapshot)
+    }
+
+    /// Makes the running transaction a block with the modes that it has.
+    package func openBlock() {
+        let derived: DerivedSettings = derived
+        transaction.begin(server.nextTransaction())
+        transaction.apply(
+            isolation: transaction.isolation ?? derived.isolation,
+            readOnly: transaction.isReadOnly ?? derived.isReadOnly)
+    }
+
+    func setModes(_ modes: TransactionModes, position: Int? = nil) throws(LeibrixError) {
+        func tooLate(_ message: String) -> LeibrixError {
+            LeibrixError(
+                .failedTransaction, "\(message) before any query", hint: "Set it first in the transaction.",
+                position: position, sqlState: "25001")
+        }
+        if transaction.hasRead, let wanted = modes.isolation, wanted != isolation {
+            throw tooLate("SET TRANSACTION ISOLATION LEVEL must be called")
+        }
+        if transaction.hasRead, modes.readOnly == false, transaction.isReadOnly ?? derived.isReadOnly {
+            throw tooLate("transaction read-write mode must be set")
+        }
+        if let isolation = modes.isolation { settings.impose("transaction_isolation", isolation.rawValue) }
+        if let readOnly = modes.readOnly { settings.impose("transaction_read_only", readOnly ? "on" : "off") }
+        if let deferrable = modes.deferrable { settings.impose("transaction_deferrable", deferrable ? "on" : "off") }
+        transaction.apply(isolation: modes.isolation, readOnly: modes.readOnly)
+        tables?.change(to: TransactionIsolation(isolation), allowingWrites: !isReadOnly)
+    }
+
+    /// SET, or RESET if `values` is nil.
+    func assign(_ name: String, _ values: [String]?, isLocal: Bool, position: Int? = nil) throws(LeibrixError) {
+        if let values {
+            let isLocal: Bool = isLocal || SessionSettings.ofTransaction.contains(name)
+            try settings.set(name, values, isLocal ? .local : .session, position: position)
+        } else {
+            try settings.reset(name, isLocal: isLocal, position: position)
+        }
+        if name == "transaction_isolation" {
+            let level: IsolationLevel? = settings.value(name).flatMap { IsolationLevel(rawValue: $0) }
+            try setModes(TransactionModes(isolation: level), position: position)
+        } else if name == "transaction_read_only" {
+            try setModes(TransactionModes(readOnly: settings.isOn(name)), position: position)
+        }
+    }
+}
+
+extension TransactionState {
+    /// For a command whose effect ends with the transaction. As in PostgreSQL, it has that effect all the same.
+    package func warnings(for command: String) -> [LeibrixError] {
+        if spansStatements { return [] }
+        return [LeibrixError(.noActiveTransaction, "\(command) can only be used in transaction blocks")]
+    }
+}
+
+extension TransactionIsolation {
+    init(_ level: IsolationLevel) {
+        self = level == .serializable ? .serializable : level == .repeatableRead ? .repeatableRead : .readCommitted
+    }
+}
