@@ -81,17 +81,19 @@ enum CompareCommand: Command {
 
     /// Reads in order and never seeks, so that a pipe will do.
     private static func reader(of path: String, _ bar: ProgressBar) throws -> () throws -> [UInt8] {
-        let file: File? = path == "-" ? nil : try File(path, .read)
         let size: Int = Files.status(path)?.size ?? 0
         var done: Int = 0
-        return {
+        func next(_ descriptor: Int32) throws -> [UInt8] {
             bar.show("reading", done, size)
             var piece = [UInt8](repeating: 0, count: Console.pieceBytes)
-            let count: Int = unsafe Glibc.read(file?.descriptor ?? 0, &piece, Console.pieceBytes)
+            let count: Int = unsafe Glibc.read(descriptor, &piece, Console.pieceBytes)
             guard count >= 0 else { throw LeibrixError.io("read", path) }
             done += count
             return Array(piece[..<count])
         }
+        if path == "-" { return { try next(STDIN_FILENO) } }
+        let file: File = try File(path, .read)
+        return { try next(file.descriptor) }
     }
 
     private static func server(_ address: ConnectionURI, isLeibrix: Bool, timeoutMS: Int) throws -> ReadOnlyServer {
