@@ -126,8 +126,10 @@ package struct PolicyText {
                     continue
                 }
                 if isConstant, let end = text.endOfConstantCall(call) {
-                    edits.insert(at: call.lowerBound, "(SELECT ")
-                    edits.insert(at: end, ")")
+                    // ANY ((SELECT …)) would compare with the subquery's rows, and not with an array's elements.
+                    let isArray: Bool = text.isQuantified(call)
+                    edits.insert(at: call.lowerBound, isArray ? "coalesce((SELECT " : "(SELECT ")
+                    edits.insert(at: end, isArray ? "))" : ")")
                 }
                 guard (old.schema, old.name) != (new.schema, new.name) else { continue }
                 edits.replace(call, sqlIdentifierIfNeeded(new.schema == "public" ? "" : new.schema, new.name))
@@ -184,6 +186,13 @@ extension SQLText {
             if isWord(current, "only"), isInFrom { edits.replace(current.range, "") }
         }
         return edits.sql
+    }
+
+    fileprivate func isQuantified(_ call: Range<Int>) -> Bool {
+        guard let before = tokens[..<firstToken(from: call.lowerBound)].last(where: { $0.kind != .leftParen }) else {
+            return false
+        }
+        return ["any", "some", "all"].contains { isWord(before, $0) }
     }
 
     /// The byte behind a call's closing bracket, if its arguments are literals and it does not stand in FROM.
