@@ -114,5 +114,9 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
         tolerances[seconds] = now
     }
 
-    mutating func stopPatching(_ reason: String) { (patching, rebuildReason) = (nil, reason) }
+    /// Only statements that miss the rows from now on ask for a rebuild.
+    mutating func stopPatching(_ reason: String) {
+        (patching, rebuildReason) = (nil, reason)
+        forgetCredit()
+    }
 }

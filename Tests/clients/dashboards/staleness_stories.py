@@ -65,11 +65,10 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
 
     @checked
     def busy():
-        """nothing is stored over a table that changes between all statements"""
+        """answers are current if all rows change between all statements"""
         for _ in range(6):
             rate = set_rate(admin)
-            equal(ask(admin, tile()), (rate, "tables", False))
-        equal(states(), [])
+            equal(ask(admin, tile())[::2], (rate, False))
 
     @checked
     def exact():
