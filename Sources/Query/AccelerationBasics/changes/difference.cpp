@@ -5,6 +5,9 @@
 #include "difference.hpp"
 #include "Query/DuckDBScan/decode_values.hpp"
 
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 namespace lbx {
 using namespace duckdb;
 
@@ -131,6 +134,32 @@ private:
 	RecursiveUnifiedVectorFormat format;
 };
 
+// Keeps the rows for whose bytes `keeps` is true.
+template <class Test>
+void Filter(const Snapshot &snapshot, const vector<column_t> &columns, RowSet &rows, Test keeps) {
+	string bytes;
+	for (auto &[group, own] : std::exchange(rows, {})) {
+		snapshot.Verify(group, columns);
+		for (idx_t first = 0; first < own.size(); first += STANDARD_VECTOR_SIZE) {
+			Slice slice{0, &own[first], MinValue<idx_t>(own.size() - first, STANDARD_VECTOR_SIZE)};
+			std::deque<Cells> cells;
+			for (auto column : columns) {
+				cells.emplace_back(snapshot, group, column, slice);
+			}
+			for (idx_t i = 0; i < slice.count; i++) {
+				bytes.clear();
+				for (auto &column : cells) {
+					column.Append(i, bytes);
+				}
+				if (keeps(bytes)) {
+					rows[group].push_back(slice.rows[i]);
+				}
+			}
+		}
+		snapshot.CheckMemory(group);
+	}
+}
+
 class Comparison {
 public:
 	Comparison(const Snapshot &before, const Snapshot &after, const vector<column_t> &columns, idx_t rows_max)
@@ -226,32 +255,6 @@ private:
 		return changed;
 	}
 
-	// Keeps the rows for whose bytes `keeps` is true.
-	template <class Test>
-	void Filter(const Snapshot &snapshot, RowSet &rows, Test keeps) const {
-		string bytes;
-		for (auto &[group, own] : std::exchange(rows, {})) {
-			snapshot.Verify(group, columns);
-			for (idx_t first = 0; first < own.size(); first += STANDARD_VECTOR_SIZE) {
-				Slice slice{0, &own[first], MinValue<idx_t>(own.size() - first, STANDARD_VECTOR_SIZE)};
-				std::deque<Cells> cells;
-				for (auto column : columns) {
-					cells.emplace_back(snapshot, group, column, slice);
-				}
-				for (idx_t i = 0; i < slice.count; i++) {
-					bytes.clear();
-					for (auto &column : cells) {
-						column.Append(i, bytes);
-					}
-					if (keeps(bytes)) {
-						rows[group].push_back(slice.rows[i]);
-					}
-				}
-			}
-			snapshot.CheckMemory(group);
-		}
-	}
-
 	// False if they take too much memory.
 	bool CancelEqualRows() {
 		constexpr idx_t ENTRY_BYTES = 80;
@@ -260,7 +263,7 @@ private:
 		}
 		std::unordered_map<string, idx_t> unmatched;
 		idx_t held = 0;
-		Filter(before, result.went, [&](const string &bytes) {
+		Filter(before, columns, result.went, [&](const string &bytes) {
 			if (held <= HELD_BYTES_MAX && unmatched[bytes]++ == 0) {
 				held += bytes.size() + ENTRY_BYTES;
 			}
@@ -273,8 +276,8 @@ private:
 			auto found = unmatched.find(bytes);
 			return found != unmatched.end() && found->second > 0 && found->second--;
 		};
-		Filter(after, result.came, [&](const string &bytes) { return !take(bytes); });
-		Filter(before, result.went, take);
+		Filter(after, columns, result.came, [&](const string &bytes) { return !take(bytes); });
+		Filter(before, columns, result.went, take);
 		return true;
 	}
 
@@ -290,6 +293,27 @@ private:
 std::optional<Difference> DifferenceOf(const Snapshot &before, const Snapshot &after, const vector<column_t> &columns,
                                        idx_t rows_max) {
 	return &before == &after ? Difference() : Comparison(before, after, columns, rows_max).Run();
+}
+
+string DigestOfRows(const Snapshot &rows, const vector<column_t> &columns, uint64_t seed) {
+	RowSet visible;
+	for (idx_t group = 0; group < rows.GroupCount(); group++) {
+		auto bits = VisibleBits(rows.Group(group));
+		auto &own = visible[group];
+		for (idx_t row = 0; row < rows.Group(group).rows; row++) {
+			if (bits[row / 64] >> row % 64 & 1) {
+				own.push_back(row);
+			}
+		}
+	}
+	// A sum does not depend on the order of the rows.
+	unsigned __int128 sum = 0;
+	Filter(rows, columns, visible, [&](const string &bytes) {
+		auto hash = XXH3_128bits_withSeed(bytes.data(), bytes.size(), seed);
+		sum += static_cast<unsigned __int128>(hash.high64) << 64 | hash.low64;
+		return false;
+	});
+	return std::to_string(uint64_t(sum >> 64)) + "." + std::to_string(uint64_t(sum));
 }
 
 } // namespace lbx

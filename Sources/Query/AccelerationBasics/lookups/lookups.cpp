@@ -1,6 +1,7 @@
 #include "lookups.hpp"
 #include "join_index.hpp"
 #include "calendar_steps.hpp"
+#include "content_version.hpp"
 #include "row_evaluator.hpp"
 
 namespace lbx {
@@ -174,6 +175,8 @@ Lookup::Lookup(shared_ptr<const Dimension> given, optional_idx column, bool numb
 		auto rows = dimension->Rows();
 		name += " " + VersionOf(*rows, {column.GetIndex()}) + " " + rows->names[column.GetIndex()];
 	}
+	// The numbers of keys follow the order of the rows.
+	name = numbers_key ? name : NameByContent(*dimension, column, name);
 }
 
 // The last argument is not read. It puts the name into the call's signature.

@@ -1,0 +1,63 @@
+"""Partials through a join outlast exactly those changes of a dimension that they do not read.
+
+dimension_changes.py LEIBRIX FOLDER
+"""
+
+import sys
+
+import visits
+from check import checked, done, equal
+from own_server import Server
+
+program, folder = sys.argv[1:]
+RIDERS = "SELECT i::int AS id, 'r' || i % 3 AS region, i % 4 > 0 AS is_real, 0 AS seen FROM range(1900) r(i)"
+REPORT = "SELECT region, sum(km) FROM rides LEFT JOIN {} r ON r.id = rider AND is_real GROUP BY 1"
+CHANGES = [
+    ("UPDATE riders SET seen = 1 WHERE id < 9", True),
+    ("UPDATE riders SET region = region", True),
+    # Each column keeps its values, but in other rows.
+    ("UPDATE riders SET id = -3 + id WHERE id IN (1, 2); UPDATE riders SET id = -id WHERE id < 0", False),
+    ("UPDATE riders SET region = NULL WHERE id = 5", False),
+    ("UPDATE riders SET region = '' WHERE id = 5", False),
+    ("UPDATE riders SET is_real = true WHERE id = 4", False),
+    ("INSERT INTO riders VALUES (1950, 'r9', true, 0)", False),
+    ("DELETE FROM riders WHERE id = 7", False),
+]
+
+
+def is_cached(dimension):
+    return visits.judge(admin, REPORT.format(dimension))["route"] == "partial"
+
+
+with Server(program, f"{folder}/server", "--plan-by-cost=false", "--result-cache=0") as server:
+    admin = server.connect()
+    visits.write(f"{folder}/lake/people.parquet", RIDERS)
+    for sql in (
+        f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{folder}/lake')",
+        "IMPORT DATASETS FROM lake",
+        "REFRESH DATASET people",
+        "CREATE TABLE riders AS SELECT * FROM people",
+        "CREATE TABLE rides AS SELECT (i * 31 % 2000)::int AS rider, i AS km FROM generate_series(1, 400000) i",
+        "SET disabled_rewrites = 'stored subquery'",
+    ):
+        admin.execute(sql)
+
+    @checked
+    def table():
+        """a table"""
+        visits.wait_until(lambda: is_cached("riders"), "partials")
+        for change, is_kept in CHANGES:
+            admin.execute(change)
+            equal((change, is_cached("riders")), (change, is_kept))
+
+    @checked
+    def dataset():
+        """a dataset that is written again, in another order"""
+        visits.wait_until(lambda: is_cached("people"), "partials")
+        for replaced, is_kept in ("id AS seen", True), ("true AS is_real", False):
+            visits.write(f"{folder}/lake/people.parquet", f"SELECT * REPLACE ({replaced}) FROM ({RIDERS}) ORDER BY -id")
+            admin.execute("REFRESH DATASET people")
+            equal((replaced, is_cached("people")), (replaced, is_kept))
+
+
+done()
