@@ -209,9 +209,10 @@ let rooms: [Room] = [
     Room(4, "Query/QueryChecks", uses: ["Backoff", "Platform", "Columnar", "Caching", "DuckDBKit"]),
     Room(4, "Query/QueryRouter", uses: ["Base", "Platform", "Columnar", "Caching", "Doorway", "DuckDBKit", "Acceleration", "QueryChecks"]),
     Room(4, "Query/StoredSubqueries", uses: ["Caching", "Scheduling", "Base", "Platform", "Columnar", "DuckDBKit", "ColumnStore", "Acceleration"]),
+    Room(4, "Query/Recipes", uses: ["Base", "Platform", "Columnar", "Catalog", "ColumnStore", "QueryChecks"]),
     Room(4, "Query/QueryExecution", uses: [
         "Doorway", "Base", "Platform", "Columnar", "Caching", "SQLSyntax", "DuckDBKit", "Acceleration", "QueryChecks",
-        "QueryRouter", "Scheduling", "StoredSubqueries",
+        "QueryRouter", "Recipes", "Scheduling", "StoredSubqueries",
     ]),
     Room(4, "SQL/SessionBasics", uses: [
         "Acceleration", "Analyzer", "Base", "Caching", "Catalog", "Columnar", "ControlStore", "DatasetEngine",
@@ -343,6 +344,7 @@ let tests: [(path: String, uses: [String])] = [
         "Acceleration", "Analyzer", "Base", "ColumnStore", "Columnar", "DuckDBKit", "Platform", "SQLSyntax", "StoredSubqueries",
     ]),
     ("Query/StoredSubqueriesTests", ["StoredSubqueries", "DuckDBKit"]),
+    ("Query/RecipesTests", ["Recipes", "QueryChecks", "Columnar", "Base", "Platform"]),
     ("Query/SchedulingTests", ["Scheduling", "DuckDBKit", "Base", "Platform"]),
     ("Query/QueryChecksTests", ["QueryChecks", "DuckDBKit", "Columnar"]),
     ("Query/QueryRouterTests", ["QueryRouter", "Acceleration", "Doorway", "DuckDBKit", "Columnar", "Base", "Platform"]),

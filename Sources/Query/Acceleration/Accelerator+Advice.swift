@@ -1,6 +1,6 @@
 // What was learned about a dataset, in a form that another process with the same dataset can adopt.
 package import Base
-internal import DuckDBKit
+package import DuckDBKit
 internal import Platform
 internal import ScanKernels
 
@@ -35,6 +35,21 @@ extension Accelerator {
             Advice(key: $0.signature, hits: $0.hits, subject: .index(signature: $0.signature, column: $0.column))
         }
         return rollups + indexes
+    }
+
+    /// By the table's name, since its id lasts for one process.
+    package func tableIndexes(tenant: String) -> [String: [JSON]] {
+        let own: [DatasetStatus] = tables.withLock { $0.values.map(\.status) }.filter { $0.tenant == tenant }
+        let indexes: [(String, [JSON])] = own.map { table in
+            (table.name, advice(dataset: table.id).map(\.json).filter { $0["index"]?.string != nil })
+        }
+        return Dictionary(indexes, uniquingKeysWith: +)
+    }
+
+    /// After `follow`.
+    package func adopt(tableIndexes: [String: [JSON]], for aggregate: EpochAggregate) {
+        guard let name = tables.withLock({ $0[aggregate.dataset]?.status.name }) else { return }
+        _ = adopt(tableIndexes[name] ?? [], dataset: aggregate.dataset)
     }
 
     /// Takes another process's advice as if this one had stored it before a restart. False for an unknown dataset.

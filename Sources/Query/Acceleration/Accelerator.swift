@@ -11,7 +11,7 @@ public final class Accelerator: Sendable {
     /// Whether rollups are chosen automatically.
     let learns: Bool
     let datasets = Lock<[String: RollupMaintenance]>([:])
-    private let tables: Lock<[String: FollowedTable]> = Lock([:])
+    let tables: Lock<[String: FollowedTable]> = Lock([:])
     private let owners: Lock<[WeakStoredRelations]> = Lock([])
     /// What `update` was last told. Its lock orders the changes of `datasets`.
     private let told: Lock<(datasets: [DatasetStatus], spareBytes: Int?)> = Lock(([], nil))

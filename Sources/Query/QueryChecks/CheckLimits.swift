@@ -2,7 +2,7 @@
 package enum CheckLimits {
     /// Shapes of one database that are remembered, and those with a mismatch besides.
     static let shapesMax: Int = 4_096
-    static let distrustedShapesMax: Int = 4_096
+    package static let distrustedShapesMax: Int = 4_096
     /// Rows of leibrix.query_shapes. The cheapest give way.
     static let totaledShapesMax: Int = 1_024
     static let totaledTextLengthMax: Int = 4_096

@@ -14,6 +14,19 @@ package struct Shape: Hashable, Sendable {
     }
 }
 
+/// What a shape is made of. Unlike the shape, it means the same in another process.
+package struct ShapeName: Hashable, Sendable {
+    package let text: Substring
+    package let role: String
+    package let settings: String
+
+    package init(text: Substring, role: String, settings: String) {
+        (self.text, self.role, self.settings) = (text, role, settings)
+    }
+
+    package var shape: Shape { Shape(text: text, role: role, settings: settings) }
+}
+
 /// One statement of a shape.
 package struct ShapedStatement: Sendable {
     package let shape: Shape
@@ -41,6 +54,7 @@ package final class ShapeRun: Sendable {
     }
 
     package let statement: ShapedStatement
+    package let name: ShapeName
     package let origin: Origin
     /// False if it cannot run again, and for EXPLAIN.
     package let isObserved: Bool
@@ -48,7 +62,10 @@ package final class ShapeRun: Sendable {
     package let text: String
     private let state: Lock<(plan: ShapePlan, verdict: Verdict?)>
 
-    package init(_ statement: ShapedStatement, origin: Origin, text: String, plan: ShapePlan, isObserved: Bool) {
+    package init(
+        _ statement: ShapedStatement, name: ShapeName, origin: Origin, text: String, plan: ShapePlan, isObserved: Bool
+    ) {
+        self.name = name
         (self.statement, self.origin, self.text, self.isObserved) = (statement, origin, text, isObserved)
         state = Lock((plan, nil))
     }

@@ -47,6 +47,11 @@ package struct ShapeTable: Sendable {
 
     package var distrustsAnyShape: Bool { distrusted.count > 0 }
 
+    package mutating func distrust(of shape: Shape) -> Distrust? { distrusted.value(for: shape) }
+
+    /// As it was before a restart.
+    package mutating func restore(_ distrust: Distrust, of shape: Shape) { distrusted.insert(distrust, for: shape) }
+
     /// `constants` are nil before the parameters are known.
     package mutating func plan(of shape: Shape, constants: Int?) -> ShapePlan {
         if distrusted.count > 0, let distrust = distrusted.value(for: shape) { return distrust.plan }
@@ -162,13 +167,13 @@ package struct ShapeTable: Sendable {
 }
 
 /// The plans of a shape that have given an answer which the reference mode did not confirm.
-private struct Distrust: OptionSet, Sendable {
+package struct Distrust: OptionSet, Sendable {
     static let accelerated = Distrust(rawValue: 1)
     static let plain = Distrust(rawValue: 2)
 
-    let rawValue: UInt8
+    package let rawValue: UInt8
 
-    init(rawValue: UInt8) { self.rawValue = rawValue }
+    package init(rawValue: UInt8) { self.rawValue = rawValue }
 
     init(after ruling: Ruling?) {
         switch ruling {

@@ -9,9 +9,9 @@ struct ClientStatement: SampleStatement {
     let sql: String
     let tenant: String
     let maxStalenessSeconds: Double
-    private let profile: ExecutionProfile
-    private let parameters: QueryParameters
-    private let caution: Caution
+    let profile: ExecutionProfile
+    let parameters: QueryParameters
+    let caution: Caution
 
     init(_ request: EngineRequest, tenant: String) {
         var profile = request.profile

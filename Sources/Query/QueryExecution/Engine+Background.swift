@@ -1,11 +1,12 @@
 // An engine's side of the scheduler: its load, its budget, and the refresh of cached results.
-internal import Base
+package import Base
 internal import Caching
 package import Doorway
 package import DuckDBKit
 internal import Platform
 internal import QueryChecks
 package import QueryRouter
+internal import Recipes
 package import Scheduling
 internal import StoredSubqueries
 internal import Synchronization
@@ -33,6 +34,7 @@ final class ScheduledEngine: ScheduledDatabase {
     private let admission: Admission
     private let reruns: Reruns
     private let ledger: MemoryLedger
+    let recipes: Lock<RecipeKeeper?> = Lock(nil)
 
     init(_ background: BackgroundAccount, admission: Admission, reruns: Reruns, ledger: MemoryLedger) {
         (self.background, self.admission, self.reruns, self.ledger) = (background, admission, reruns, ledger)
@@ -50,6 +52,7 @@ final class ScheduledEngine: ScheduledDatabase {
     func tidy() {
         let monitor: Connection = background.monitor
         ledger.tidy(MemoryLedger.Database(memoryBytes: monitor.memoryLimitBytes) { monitor.isPublished($0) })
+        recipes.withLock { $0 }?.tick()
     }
 }
 
@@ -59,6 +62,19 @@ extension Engine {
         background.scheduler.detach(scheduled)
         subqueries?.close()
         reruns.runner.close()
+        scheduled.recipes.withLock { $0.take() }?.close()
+    }
+
+    /// See `RecipeKeeper`. `access` gives nil for a role that is gone.
+    package func keepRecipes(
+        in folder: String, database name: String, release: String, _ metrics: MetricsRegistry,
+        access: @escaping @Sendable (_ role: String) -> RoleAccess?
+    ) {
+        guard let (learner, database) = relearning else { return }
+        let file: RecipeFile = RecipeFile(folder: folder, tenant: background.tenant, database: name, release: release)
+        let replay: RecipeReplay = RecipeReplay(learner: learner, database: database, access: access)
+        let keeper: RecipeKeeper = RecipeKeeper(file, replay, metrics)
+        scheduled.recipes.withLock { $0 = keeper }
     }
 
     /// Computes the stale result that `served` has found again, shortly before it is too old for the sessions that read

@@ -29,6 +29,8 @@ package final class Engine: Sendable {
     package let subqueries: SubqueryStore?
     /// nil where plans are not chosen by their cost.
     private let learner: Learner?
+    /// nil without an accelerator.
+    let relearning: (learner: Learner, database: Database)?
     private let results: ResultCache
 
     package init(
@@ -62,9 +64,10 @@ package final class Engine: Sendable {
         let aggregates =
             accelerator?.makeAdmission(stored: subqueries?.stored)
             ?? AggregateAdmission { _ in "this server has no accelerator" }
-        learner = (options.choosesPlans ? accelerator : nil).map {
+        let anyLearner: Learner? = accelerator.map {
             Learner(reruns: reruns, accelerator: $0, aggregates: aggregates, subqueries: subqueries, metrics)
         }
+        (learner, relearning) = (options.choosesPlans ? anyLearner : nil, anyLearner.map { ($0, database) })
         executors = ExecutorPool(
             database: database, executorsMax: limits.executors, keptMax: limits.running, admission: aggregates,
             defersJoinIndexes: learner != nil, binds: binds)
@@ -117,6 +120,7 @@ package final class Engine: Sendable {
     ) throws(LeibrixError) -> Started {
         var (request, policy) = (request, QueryRetries())
         request.observed = ObservedRun(request.routed, reruns, subqueries, learner)
+        request.observed?.recipes = scheduled.recipes.withLock { $0 }
         if let shape = request.routed?.shape, shape.plan != .accelerated {
             request.profile.setMode(accelerates: false, isReference: shape.plan == .reference)
         }

@@ -15,10 +15,10 @@ internal import Scheduling
 internal import StoredSubqueries
 
 final class Learner: Sendable {
-    private let reruns: Reruns
-    private let accelerator: Accelerator
-    private let aggregates: AggregateAdmission
-    private let subqueries: SubqueryStore?
+    let reruns: Reruns
+    let accelerator: Accelerator
+    let aggregates: AggregateAdmission
+    let subqueries: SubqueryStore?
     private let warmUps: Counter
     private let reports: Counter
 
@@ -86,11 +86,15 @@ final class Learner: Sendable {
     private func warmUp(_ input: RerunInput, on connection: Connection) throws(LeibrixError) {
         let (plan, facts) = try bind(input, on: connection)
         defer { extendLifetime(facts) }
+        try Self.drain(plan)
+    }
+
+    static func drain(_ plan: any QueryPlan) throws(LeibrixError) {
         var result = try plan.prepared.execute()
         while try result.next() != nil {}
     }
 
-    private func bind(_ input: RerunInput, on connection: Connection) throws(LeibrixError) -> (
+    func bind(_ input: RerunInput, on connection: Connection) throws(LeibrixError) -> (
         plan: any QueryPlan, facts: QueryFacts
     ) {
         var profile = input.profile
@@ -109,7 +113,7 @@ final class Learner: Sendable {
     }
 
     /// Returns whether a rollup would serve one of them.
-    private func reportAggregates(of facts: QueryFacts, tenant: String, runs: Int) -> Bool {
+    func reportAggregates(of facts: QueryFacts, tenant: String, runs: Int) -> Bool {
         var hasRollup = false
         for aggregate in facts.aggregates {
             accelerator.follow(aggregate, tenant: tenant)

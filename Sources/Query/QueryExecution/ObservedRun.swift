@@ -4,6 +4,7 @@ internal import DuckDBKit
 internal import Platform
 internal import QueryChecks
 internal import QueryRouter
+internal import Recipes
 internal import StoredSubqueries
 
 /// A client's statement on its way through the engine: its CPU time, and what a rerun would need of it. Times are those
@@ -14,6 +15,7 @@ final class ObservedRun: @unchecked Sendable {
     private let reruns: Reruns
     private let subqueries: SubqueryStore?
     private let learner: Learner?
+    var recipes: RecipeKeeper?
     private let beganAt: UInt64 = Clock.system.monotonicNanos()
     private var statement: ClientStatement?
     /// Of all attempts.
@@ -98,6 +100,12 @@ final class ObservedRun: @unchecked Sendable {
             let (shape, constants) = (run.statement.shape.hashValue, run.statement.constants)
             let use = SubqueryUse(facts.subqueries, shape: shape, constants: constants, nanos: taskNanos)
             subqueries.observe(use, of: statement)
+        }
+        if let recipes, let statement, let facts = routed.query, Learner.canLearn(from: facts) {
+            let cost: RecipeBook.Run = RecipeBook.Run(
+                nanos: taskNanos, readsStoredSubquery: facts.readsStoredSubquery,
+                readsRollup: routed.decision.route == .rollup)
+            recipes.note(cost, of: run, statement)
         }
         // The same plan twice would only use up the budget.
         let usedIndex = (routed.scannedRows ?? 0) < (routed.estimatedRows ?? 0) / 2

@@ -28,6 +28,12 @@ struct RerunInput: Sendable {
         (caution, momentMicros) = (request.caution, request.momentMicros)
         (self.facts, self.tables, self.countsPlanning) = (facts, tables, countsPlanning)
     }
+
+    init(_ statement: ClientStatement, facts: QueryFacts, tables: PinnedTables) {
+        (sql, profile, parameters) = (statement.sql, statement.profile, statement.parameters)
+        (caution, momentMicros) = (statement.caution, Clock.system.wallMicros())
+        (self.facts, self.tables, countsPlanning) = (facts, tables, true)
+    }
 }
 
 struct Rerun: Sendable {

@@ -41,6 +41,7 @@ package final class Reruns: Sendable {
     private let options: Options
     private let counters: RerunCounters
     private let totals: Lock<ShapeTotals> = Lock(ShapeTotals())
+    private let savedDistrust: Lock<(shapes: [ShapeName: Distrust], hasChanged: Bool)> = Lock(([:], false))
 
     init(
         _ runner: BackgroundRunner, results: ResultCache, ledger: MemoryLedger, _ options: Options,
@@ -86,6 +87,24 @@ package final class Reruns: Sendable {
     func forgetCosts(ofShapes hashValues: [Int]) { shapes.withLock { $0.forgetCosts(ofShapes: hashValues) } }
 
     package var distrustsAnyShape: Bool { shapes.withLock { $0.distrustsAnyShape } }
+
+    var distrusted: [ShapeName: Distrust] { savedDistrust.withLock { $0.shapes } }
+
+    /// Whether `distrusted` has changed since the last call.
+    func takeDistrustChange() -> Bool { savedDistrust.withLock { exchange(&$0.hasChanged, with: false) } }
+
+    func restore(distrusted: [ShapeName: Distrust]) {
+        savedDistrust.withLock { $0.shapes = distrusted }
+        for (name, distrust) in distrusted { shapes.withLock { $0.restore(distrust, of: name.shape) } }
+    }
+
+    private func saveDistrust(of run: ShapeRun) {
+        let distrust: Distrust? = shapes.withLock { $0.distrust(of: run.statement.shape) }
+        savedDistrust.withLock { saved in
+            guard saved.shapes.count < CheckLimits.distrustedShapesMax else { return }
+            (saved.shapes[run.name], saved.hasChanged) = (distrust, true)
+        }
+    }
 
     /// `constants` are nil before the parameters are known.
     package func plan(of shape: Shape, constants: Int?) -> ShapePlan {
@@ -139,6 +158,7 @@ package final class Reruns: Sendable {
             .number("cpu_us", outcome.spentNanos / 1_000),
             .text("outcome", rerun.summary(of: outcome, gaveWay: gaveWay)))
         let hasLostTrust = shapes.withLock { $0.rerunEnded(rerun.order, outcome, at: Self.now) }
+        if hasLostTrust { saveDistrust(of: rerun.run) }
         let isWrong: Bool = outcome.verdict == .mismatch && outcome.ruling != .accelerated
         // Other shapes read the same stored subqueries and join indexes, and with the same bound plan the same results.
         if isWrong { ledger?.discard(derivedFrom: rerun.input.facts.relations.map(\.ledgerName)) }

@@ -225,6 +225,8 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
             && (record.state != .outdated && record.state != .stale || isAffordable(record))
     }
 
+    func hasBuilds(at now: Double) -> Bool { records.values.contains { $0.state == .building || isDue($0, at: now) } }
+
     private func isAffordable(_ record: Record) -> Bool { upkeepNanos >= record.buildNanos }
 
     mutating func describe(_ key: Subquery.Digest, sql: String) { records[key]?.sql = sql }

@@ -79,6 +79,12 @@ package final class SubqueryStore: StoredRelations {
         return state.withLock { $0.advisor.isHarmed(shape, at: now) }
     }
 
+    /// Whether one is running, or waits only for a pause.
+    package var hasBuilds: Bool {
+        let now: Double = Self.now
+        return state.withLock { $0.advisor.hasBuilds(at: now) }
+    }
+
     package func observe(_ use: SubqueryUse, of statement: any SampleStatement) {
         guard statement.sql.utf8.count <= StoredLimits.statementBytesMax else { return }
         let now = Self.now

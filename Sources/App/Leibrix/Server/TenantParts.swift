@@ -120,6 +120,8 @@ final class TenantParts: Sendable {
         systemRows = SystemRows(description.systemTables)
         try publishRelations(of: tenant, datasets)
         try start(tenant, datasets, cluster, engine)
+        // The folder of a home holds only what its standby has too.
+        if cluster == nil { sql.keepRecipes(in: folder) }
     }
 
     private func publishRelations(of tenant: TenantRecord, _ datasets: DatasetEngine) throws(LeibrixError) {

@@ -29,7 +29,7 @@ extension Privileges {
         }
     }
 
-    private func requireReadable(_ named: AskedNames, _ exempt: [TableID]) throws(LeibrixError) {
+    func requireReadable(_ named: AskedNames, _ exempt: [TableID]) throws(LeibrixError) {
         let (catalog, functions) = (context.tableCatalog, named.functions)
         if let name = functions.first(where: Self.ofAdministrators.contains) {
             throw LeibrixError(.permissionDenied, "permission denied for function \(name)", hint: "Only administrators call it.")

@@ -14,7 +14,7 @@ struct StatementShapes {
     func describing(_ parsed: ParsedQuery, with profile: ExecutionProfile) -> ExecutionProfile {
         guard profile.accelerates else { return profile }
         var own = profile
-        let (engine, shape): (Engine, Shape) = (context.server.engine, self.shape(parsed, profile))
+        let (engine, shape): (Engine, Shape) = (context.server.engine, shapeName(parsed, profile).shape)
         own.accelerates = engine.reruns.plan(of: shape, constants: nil) == .accelerated
         if own.accelerates, engine.isSlowerWithStoredSubqueries(shape.hashValue) { own.skipStoredSubqueries() }
         return own
@@ -26,7 +26,8 @@ struct StatementShapes {
         constants.combine(explainedText(plan.parsed) ?? plan.parsed.sql)
         constants.combine(parameters)
         constants.combine(profile.rowPolicies)
-        let statement = ShapedStatement(shape: shape(plan.parsed, profile), constants: constants.finalize())
+        let name: ShapeName = shapeName(plan.parsed, profile)
+        let statement = ShapedStatement(shape: name.shape, constants: constants.finalize())
         var chosen = context.server.engine.reruns.plan(of: statement.shape, constants: statement.constants)
         let canRerun = canRerun(plan, facts, profile)
         // A rollup may stand in for evicted epochs, which the plain plan would fetch from the source.
@@ -35,7 +36,7 @@ struct StatementShapes {
             tenant: context.user.tenant, role: context.currentUserName, fingerprint: plan.parsed.shape,
             page: context.session.identity.reader?.page, visitor: context.session.identity.reader?.visitor)
         return ShapeRun(
-            statement, origin: origin, text: plan.parsed.shownText, plan: chosen,
+            statement, name: name, origin: origin, text: plan.parsed.shownText, plan: chosen,
             isObserved: canRerun && plan.tag != "EXPLAIN")
     }
 
@@ -49,7 +50,7 @@ struct StatementShapes {
         }
     }
 
-    private func shape(_ parsed: ParsedQuery, _ profile: ExecutionProfile) -> Shape {
+    private func shapeName(_ parsed: ParsedQuery, _ profile: ExecutionProfile) -> ShapeName {
         let explained = explainedText(parsed).flatMap { try? SQLText($0) }.map { Fingerprint($0) }
         let text = (explained ?? parsed.fingerprint).text
         var settings: String = profile.key
@@ -63,7 +64,7 @@ struct StatementShapes {
                 settings += policy.name + ((try? SQLText(policy.condition)).map { Fingerprint($0).text } ?? "")
             }
         }
-        return Shape(
+        return ShapeName(
             text: text.dropLast(text.utf8.last == UInt8(ascii: ";") ? 1 : 0), role: context.currentUserName,
             settings: settings)
     }
