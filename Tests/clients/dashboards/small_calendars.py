@@ -22,9 +22,9 @@ with Server(*sys.argv[1:3]) as server:
             "CROSS JOIN generate_series(0, 1) k LEFT JOIN rides ON kind = k AND at >= d AND at < d + interval '1 day'",
         ):
             sql = f"SELECT d, count(rider) FROM {DAYS} {joined} GROUP BY 1"
-            equal([count for _, count in server.execute(sql)], [4320] * 16)
             plan = dict(server.execute("EXPLAIN ROUTE " + sql).fetchall())
             assert "per-epoch aggregate" in plan.get("fast paths", ""), plan
+            equal([count for _, count in server.execute(sql)], [4320] * 16)
 
 
 done()
