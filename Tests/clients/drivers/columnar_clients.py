@@ -42,6 +42,9 @@ with Server(program, folder) as server:
         equal(session.execute(sql, binary=True).fetchone()[:2], (("android", 7), [("a", 2)]))
         listed = "SELECT atttypid FROM pg_attribute WHERE attrelid = 'hits'::regclass AND attnum IN (2, 3)"
         composites = [oid for (oid,) in session.execute(listed + " ORDER BY attnum")]
+        listed = """SELECT t.oid FROM information_schema.columns JOIN pg_type t ON typname = udt_name
+            WHERE column_name = 'items' AND data_type = 'ARRAY'"""
+        equal(session.execute(listed).fetchone(), (composites[1],))
         session.prepare_threshold = 0
         for setting, types in ("record", [2249, 2287]), ("composite", composites), ("record", [2249, 2287]):
             session.execute(f"SET struct_types = {setting}", prepare=False)
@@ -104,6 +107,9 @@ with Server(program, folder) as server:
             equal(cursor.pgresult.get_value(0, 1), cursor.pgresult.get_value(0, 0))
             for (sent, text, document, size), right in zip(cursor.fetchall(), sizes, strict=True):
                 equal((text and json.loads(text), document, size), (sent, sent, right))
+        casts = "SELECT labels::jsonb, labels || '', device::jsonb FROM hits ORDER BY id"
+        first = {"app": 'a"1'}, r'{"app": "a\"1"}', {"os": "android", "build": 7}
+        equal(server.execute(casts).fetchall(), [first, (None, None, None)])
 
     @checked
     def foreign_tables():

@@ -52,13 +52,14 @@ extension PostgresModel {
             let composite: DescribedRelation? = column.compositeOID.flatMap {
                 self.relation(rowType: $0) ?? self.relation(arrayType: $0)
             }
-            let typeName: String? = composite.map { (type?.isArray == true ? "_" : "") + $0.name } ?? type?.name
+            let isArray: Bool = type?.isArray == true || composite?.arrayTypeOID == column.shownTypeOID
+            let typeName: String? = composite.map { (isArray ? "_" : "") + $0.name } ?? type?.name
             let collation = type?.name == "name" ? "C" : column.collation
             return shape.row([
                 "table_catalog": catalog, "table_schema": .string(relation.schema), "table_name": .string(relation.name),
                 "column_name": .string(column.name), "ordinal_position": .integer(Int64(index + 1)), "is_nullable": yes(!column.isNotNull),
                 "data_type": .string(
-                    type?.isArray == true ? "ARRAY" : TypeNames.sqlName(column.shownTypeOID, modifier: nil, self)),
+                    isArray ? "ARRAY" : TypeNames.sqlName(column.shownTypeOID, modifier: nil, self)),
                 "character_octet_length": .optional(facets.octets), "numeric_precision": .optional(facets.precision),
                 "numeric_precision_radix": .optional(facets.radix), "numeric_scale": .optional(facets.scale),
                 "datetime_precision": .optional(facets.fraction), "collation_catalog": collation == nil ? .null : catalog,

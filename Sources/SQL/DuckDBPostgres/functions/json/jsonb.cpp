@@ -371,12 +371,45 @@ static bool CastToJsonb(Vector &source, Vector &result, idx_t count, CastParamet
 	});
 }
 
+namespace {
+
+// A map or a struct becomes json first. DuckDB would take jsonb for any text, and write {key=value}.
+struct CastThroughJson final : BoundCastData {
+	explicit CastThroughJson(BoundCastInfo to_json) : to_json(std::move(to_json)) {}
+	unique_ptr<BoundCastData> Copy() const override { return make_uniq<CastThroughJson>(to_json.Copy()); }
+
+	static BoundCastInfo Bind(BindCastInput &input, const LogicalType &source, const LogicalType &) {
+		auto to_json = input.GetCastFunction(source, LogicalType::JSON());
+		return BoundCastInfo(Run, make_uniq<CastThroughJson>(std::move(to_json)), Start);
+	}
+
+	static unique_ptr<FunctionLocalState> Start(CastLocalStateParameters &parameters) {
+		auto &inner = parameters.cast_data->Cast<CastThroughJson>().to_json;
+		CastLocalStateParameters own(parameters, inner.cast_data.get());
+		return inner.init_local_state ? inner.init_local_state(own) : nullptr;
+	}
+
+	static bool Run(Vector &source, Vector &result, idx_t count, CastParameters &parameters) {
+		auto &inner = parameters.cast_data->Cast<CastThroughJson>().to_json;
+		CastParameters own(parameters, inner.cast_data.get(), parameters.local_state);
+		Vector json(LogicalType::JSON(), count);
+		bool is_whole = inner.function(source, json, count, own);
+		return CastToJsonb(json, result, count, parameters) && is_whole;
+	}
+
+	BoundCastInfo to_json;
+};
+
+} // namespace
+
 void AddJsonbType(ClientContext &context, Catalog &catalog) {
 	AddType(context, catalog, "jsonb", JsonbType());
 	auto &casts = DBConfig::GetConfig(context).GetCastFunctions();
 	auto jsonb = JsonbType();
 	casts.RegisterCastFunction(TEXT, jsonb, BoundCastInfo(CastToJsonb), 20);
 	casts.RegisterCastFunction(LogicalType::JSON(), jsonb, BoundCastInfo(CastToJsonb), 10);
+	casts.RegisterCastFunction(LogicalType::MAP(LogicalType::ANY, LogicalType::ANY), jsonb, CastThroughJson::Bind);
+	casts.RegisterCastFunction(LogicalType::STRUCT({{"any", LogicalType::ANY}}), jsonb, CastThroughJson::Bind);
 	casts.RegisterCastFunction(jsonb, TEXT, BoundCastInfo(DefaultCasts::ReinterpretCast), 2);
 	casts.RegisterCastFunction(jsonb, LogicalType::JSON(), BoundCastInfo(DefaultCasts::ReinterpretCast), 1);
 }

@@ -28,7 +28,8 @@ static bool MayBeJsonb(const Expression &argument) {
 // Joined as the text that PostgreSQL writes of it.
 static bool IsWritten(const Expression &argument) {
 	auto id = argument.return_type.id();
-	return id == LogicalTypeId::DOUBLE || id == LogicalTypeId::FLOAT || id == LogicalTypeId::INTERVAL || id == LogicalTypeId::STRUCT || id == LogicalTypeId::DECIMAL ||
+	return id == LogicalTypeId::DOUBLE || id == LogicalTypeId::FLOAT || id == LogicalTypeId::INTERVAL ||
+	       id == LogicalTypeId::STRUCT || id == LogicalTypeId::DECIMAL || id == LogicalTypeId::MAP ||
 	       IsOpen(argument.return_type);
 }
 
