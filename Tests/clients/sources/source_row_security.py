@@ -85,7 +85,8 @@ with postgres("wal_level=logical") as (source, _):
         @checked
         def mirrors():
             """mirrors leave out views that policies filter, and default privileges open no protected table"""
-            server.execute("ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO north")
+            server.execute("CREATE SCHEMA live; GRANT USAGE ON SCHEMA live TO north")
+            server.execute("ALTER DEFAULT PRIVILEGES IN SCHEMA live GRANT SELECT ON TABLES TO north")
             report = rows(server, "IMPORT MIRRORS FROM source INTO live WITH (keep_definitions = true)")
             states = {name: state for _, name, state, _ in report}
             equal([states[f"live.{name}"] for name in ("latest", "above_latest", "norths")], ["SKIPPED"] * 3)
@@ -109,7 +110,7 @@ with postgres("wal_level=logical") as (source, _):
         store = sqlite3.connect(next(Path(FOLDER).rglob("control.db")), isolation_level=None)
         store.execute("""UPDATE records SET value = replace(value, ',"accepts_filtered_rows":false', '')""")
         store.close()
-        warning = "SELECT error FROM leibrix.datasets WHERE dataset = 'later'"
+        warning = "SELECT reason FROM leibrix.datasets WHERE dataset = 'later'"
         with server:
             server.execute("REFRESH DATASET later")
             equal(count(server, "later"), 1)

@@ -211,6 +211,12 @@ public struct QuickStart: Sendable {
         defer { counter.stop() }
         _ = try await rows(importStatement(), server)
         watch.didImportAll()
+        guard !importOption.isEmpty else { return }
+        // The datasets of an earlier run get it too.
+        for spec in datasets(server) where spec.catalog.name == Self.catalog {
+            let name: String = sqlIdentifier(spec.qualifiedName.schema) + "." + sqlIdentifier(spec.qualifiedName.name)
+            _ = try await rows("ALTER DATASET \(name) SET (\(importOption.dropFirst()))", server)
+        }
     }
 
     private func announce(_ server: Server, once: Bool) throws(LeibrixError) {
