@@ -71,7 +71,7 @@ with postgres(*LOGGING) as (source, options), Server(PROGRAM, FOLDER) as server:
     def planted():
         """a zone, a row and a digit are found in each format, with the parameters and settings of each session"""
         for name, kind in ("all.log", "stderr"), ("all.csv", "csvlog"), ("all.json", "jsonlog"):
-            eventually(lambda name=name: equal((logs / name).read_text().count("COMMIT"), 2), AssertionError)
+            eventually(lambda name=name: equal((logs / name).read_text().count(": COMMIT"), 2), AssertionError)
             result = compare(logs / name, "--json")
             equal((result.returncode, result.stderr), (1, ""))
             report = json.loads(result.stdout)

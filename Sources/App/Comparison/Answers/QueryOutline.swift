@@ -99,7 +99,7 @@ struct QueryOutline {
         let (limit, offset): (String?, String?) = (count(after: ["limit", "first", "next"]), count(after: ["offset"]))
         hasOffset = offset != nil
         let ties: String? = isOrdered ? limit.map { " FETCH FIRST (\($0) + \(offset ?? "0")) ROWS WITH TIES" } : nil
-        candidates = text.string(text.span(0, start)) + (ties ?? "")
+        candidates = text.string(text.span(0, start)) + (ties ?? " LIMIT \(ComparisonLimits.answerRowsMax + 1)")
     }
 
     private mutating func readBrackets(of sql: SQLText, isOwn: Bool) {
