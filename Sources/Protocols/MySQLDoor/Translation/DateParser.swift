@@ -47,7 +47,7 @@ struct DateParser {
         }
         switch piece.letter {
         case "Y", "X", "x": return number(.year, digits: 4, "%y", "%Y")
-        case "y": return number(.year, "%y")
+        case "y": return number(.year, "%y", "%Y")
         case "m", "c": return number(.month, "%m")
         case "M": return Item(field: .month, expression: "[A-Za-z]+", formats: ["%B", "%b"])
         case "b": return Item(field: .month, expression: "[A-Za-z]+", formats: ["%b"])

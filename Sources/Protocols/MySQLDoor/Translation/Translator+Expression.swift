@@ -58,6 +58,13 @@ extension Translator {
             if hides { return output.term }
         }
         var term = Term(path.suffix(2).map(sqlIdentifier).joined(separator: "."), .other)
+        if alias == nil, scope.aliases.contains(name) {
+            let owners = scope.relations.filter { $0.columns.contains { $0.name == name } }
+            // The engine ignores the case of ASCII letters alone.
+            if owners.count == 1, owners[0].alias.allSatisfy(\.isASCII) {
+                term.sql = sqlIdentifier(owners[0].alias) + "." + term.sql
+            }
+        }
         for visible in [scope] + outerScopes.reversed() {
             try charge(visible.relations.reduce(1) { $0 + 1 + $1.columns.count })
             for relation in visible.relations where alias == nil || relation.alias == alias {

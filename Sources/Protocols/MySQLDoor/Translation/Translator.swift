@@ -25,6 +25,8 @@ struct Translator {
         var isInAggregate = false
         /// Set within HAVING: the names that GROUP BY lists by themselves.
         var groupedNames: Set<String>?
+        /// The aliases of a query with HAVING, where the engine would take them for columns of the same name.
+        var aliases: Set<String> = []
     }
 
     let state: SessionState
@@ -114,6 +116,9 @@ struct Translator {
         scope = Scope()
         let from = try select.from.map { reference throws(LeibrixError) in try table(reference) }
         var filters = try terms(select.filter.map { [$0] } ?? []).map(\.asCondition)
+        for case .value(_, let label) in select.items where select.having != nil {
+            scope.aliases.insert(label.lowercased())
+        }
         let (items, columns) = try outputs(select.items)
         let groups = try select.groups.map { key throws(LeibrixError) in
             let value = try term(key, prefersAggregates: false).rounded
