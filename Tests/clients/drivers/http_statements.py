@@ -70,6 +70,8 @@ def numbers():
         ("greatest($1, $2), least($3, $4)", (9, 10, 9.5, 10), [10, 9.5]),
         ("greatest($1, $2)", ("9", "10"), ["9"]),
         ("$1 < $2, $3, $4, $5 = $6", (9, 10, 2**40, True, 1, 1.0), [True, 2**40, True, True]),
+        ("lpad($1, 3, '0'), CASE WHEN false THEN $2 ELSE 'none' END", (7, 7), ["007", "none"]),
+        ("""'{"7": 1}'::jsonb ->> $1, set_config('app.n', $2, true)""", (7, 7), ["1", "7"]),
         ("max(v) FROM (VALUES ($1), ($2)) t(v)", (9, 10), [10]),
         ("length($1), greatest($2, $3), $4::text", (700, 9, 10, 1.5), [3, 10, "1.5"]),
         ("count(*) FROM codes WHERE code = $1 AND n = greatest($2, $3)", (7, 9, 10), [1]),
