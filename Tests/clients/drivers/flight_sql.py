@@ -259,6 +259,8 @@ def effects():
             run(own, "SELECT pay(?)", (number,))
             end()
     equal(rows("SELECT pay(?)", (3,)), [(3,)])
+    with connection.cursor() as cursor:
+        cursor.adbc_execute_partitions("SELECT pay(0) FROM range(?)", (1,))
     for sql in (
         "SELECT wrapped(4)",
         "SELECT * FROM pay(5)",
@@ -274,7 +276,7 @@ def effects():
     with connection.cursor() as cursor:
         cursor.adbc_execute_schema("SELECT pay(99)")
     list(client.list_flights(options=ana))
-    equal(stored("paid"), list(range(1, 11)))
+    equal(stored("paid"), list(range(11)))
     first, second = (describe("StatementQuery", "SELECT nextval('numbers')") for _ in range(2))
     equal(read(second) + read(first), [2, 1])
     refused("expired", read, first)
@@ -287,8 +289,8 @@ def large_effects():
         cursor.execute("SELECT nextval('numbers'), repeat('x', 1000000) FROM range(70)")
         table = cursor.fetch_arrow_table()
         equal((table[0].to_pylist(), table[1][69].as_py()), (list(range(3, 73)), "x" * 1000000))
-        for tail in "range(1000000000000) r(i) WHERE id <> ?", "range(?) r(i)":
-            cursor.execute(f"SELECT random() < 2 FROM parent, {tail}", (2000000000,))
+        for tail in "range(1000000000000) r(i) WHERE i <> ?", "range(?)":
+            cursor.execute(f"SELECT random() < 2 FROM parent UNION ALL SELECT true FROM {tail}", (10**12,))
             equal(cursor.fetchone(), (True,))
 
 

@@ -63,6 +63,9 @@ package struct Describer {
         description.named = names
         description.isVolatile = hasEffects || facts.map { $0.volatility == .volatile } ?? mayBeVolatile(names)
         description.mayHaveEffects = hasEffects || facts.map { $0.dependsOn.contains(.effects) } ?? mayBeVolatile(names)
+        if facts == nil, description.mayHaveEffects, !hasEffects {
+            description.mayHaveEffects = sampleMayHaveEffects(executor, description.bindTypes)
+        }
         description.isMonitoring = MonitoringQuery.matches(parsed.text, names, rewritten.references)
         if let facts, facts.readsDatasets {
             whole.add(facts, to: &description, executor)
@@ -296,6 +299,15 @@ package struct Describer {
             }
         }
         return nil
+    }
+
+    /// A statement that needs values to be planned has no facts, but calls the same functions with any values.
+    private func sampleMayHaveEffects(_ executor: Executor, _ types: [Int: DataType]) -> Bool {
+        guard !rewritten.parameters.isEmpty, prefix.isEmpty, case .query = parsed.statement else { return true }
+        let assembled: AssembledSQL = rewritten.assemble(session: session) { number, _ in
+            types[number].map { Self.sample(of: $0, text: Self.opaqueText) } ?? "NULL"
+        }
+        return (try? executor.connection.stateDependencies(of: assembled.sql + suffix))?.contains(.effects) ?? true
     }
 
     private static func sample(of type: DataType, text: String) -> String {
