@@ -3,6 +3,7 @@
 #include "Query/DuckDBScan/named.hpp"
 #include "optimizer/optimizer.hpp"
 #include "rewrites/expansion.hpp"
+#include "rewrites/setting_calls.hpp"
 #include "rewrites/shapes.hpp"
 
 #include "duckdb/catalog/catalog_entry/view_catalog_entry.hpp"
@@ -568,6 +569,9 @@ bool Translate(ClientContext &context, SQLStatement &statement, lbx_dialect dial
 	auto node = QueryOf(statement);
 	if (!node || dialect == LBX_DIALECT_NONE || dialect == LBX_DIALECT_TRANSLATED) {
 		return dialect == LBX_DIALECT_POSTGRES || dialect == LBX_DIALECT_TRANSLATED;
+	}
+	if (StringUtil::Contains(statement.query, "lbx_set_config")) {
+		GuardSettingCalls(*node);
 	}
 	RefuseRepetition(context, *node);
 	if (!keeps_sets) {

@@ -65,6 +65,16 @@ def read(stream: leibrix.Stream, count: int) -> list[tuple]:
 
 @checked
 def _() -> None:
+    """SET TRANSACTION holds for the rest of a script"""
+    db.execute("CREATE TABLE guarded AS SELECT 1 AS n")
+    refused("LBX-8003", db.execute, "SET TRANSACTION READ ONLY; SELECT 1; DELETE FROM guarded")
+    db.execute("SET LOCAL app.n = 2; UPDATE guarded SET n = n + current_setting('app.n')::int")
+    equal(db.query("SELECT n FROM guarded").to_tuples(), [(3,)])
+    db.execute("DROP TABLE guarded")
+
+
+@checked
+def _() -> None:
     """it imports before and after duckdb and pyarrow, and no symbol of its own becomes global"""
     first = f"ctypes.CDLL({leibrix._native._library._name!r}); import leibrix, duckdb, pyarrow, ssl, sqlite3"
     for imports in first, "import ssl, sqlite3, pyarrow, duckdb, leibrix":

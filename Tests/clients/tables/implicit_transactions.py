@@ -70,6 +70,11 @@ CALLS = [
     (f"SELECT 1 FROM members WHERE person = 'bo' AND {TWO} = '2'", "3"),
     (f"SELECT CASE WHEN EXISTS (SELECT FROM members WHERE firm = 2) THEN (SELECT {TWO}) END", "3"),
     (f"SELECT (SELECT {TWO}) FROM members WHERE person = 'ia' || 'x'", "3"),
+    (f"SELECT EXISTS (SELECT FROM members WHERE firm = 2) AND {TWO} = '2'", "3"),
+    (f"SELECT EXISTS (SELECT FROM members WHERE firm = 1) AND {TWO} = '2'", "2"),
+    (f"SELECT EXISTS (SELECT FROM members WHERE firm = 1) OR {TWO} = '2'", "3"),
+    (f"SELECT count({TWO}) FROM generate_series(1, 10000)", "2"),
+    ("SELECT count(set_config('app.firm', (1 + i / 2500 % 2)::text, true)) FROM generate_series(1, 5000) i", "1"),
     (f"EXPLAIN SELECT {TWO}", "3"),
     ("SELECT enter(1)", "1"), ("SELECT enter(2)", "3"), ("SELECT entered(1)", "1"), ("SELECT entered(2)", "3"),
 ]
@@ -135,6 +140,11 @@ with Server(*sys.argv[1:3]) as server:
     def inner_commit():
         """a procedure cannot end the role of the message"""
         equal(refusal(admin, f"SET LOCAL ROLE app; DO 'BEGIN COMMIT; END'; {FIRMS}").sqlstate, "2D000")
+
+    @checked
+    def subquery_in_branch():
+        """what would run despite its condition is refused"""
+        equal(refusal(app, f"SELECT CASE WHEN false THEN (SELECT {TWO} FROM members) END").sqlstate, "0A000")
 
     @checked
     def parameters():

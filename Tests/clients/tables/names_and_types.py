@@ -89,6 +89,13 @@ with Server(*sys.argv[1:3]) as server:
     check("only a qualified call reaches a function with a built-in name", own_functions)
 
     @checked
+    def unreachable_names():
+        """a function that no call could reach is refused"""
+        for name in "fiscal.date", "fiscal.count", "pg_temp.lower":
+            create = f"CREATE FUNCTION {name}(t text) RETURNS int LANGUAGE sql AS 'SELECT 1'"
+            equal(refusal(admin, create).sqlstate, "0A000")
+
+    @checked
     def closed_schema():
         """search_path skips a schema without USAGE"""
         admin.execute("""CREATE USER ana PASSWORD 'p'; CREATE ROLE clerks; GRANT USAGE ON SCHEMA fiscal TO clerks;

@@ -34,6 +34,7 @@
 #include "../rewrites/outer_limits.cpp"
 #include "../rewrites/row_queries.cpp"
 #include "../rewrites/series.cpp"
+#include "../rewrites/setting_calls.cpp"
 #include "../rewrites/sets.cpp"
 #include "../rewrites/shapes.cpp"
 #include "../rewrites/tree.cpp"

@@ -4,6 +4,8 @@ package enum SessionLimits {
     package static let sessionsKept = 8
     /// Statements a session may keep by PREPARE.
     package static let namedStatementsMax = 1_000
+    /// Calls on settings that one query answers from an equal call. Each keeps 8 bytes outside the tenant's memory.
+    package static let repeatedCallsMax: Int = 4_000_000
     /// Cursors a session may keep open.
     package static let cursorsMax = 256
     /// Tokens of a statement that an index answers: a list of as many keys as are looked up. And of one that is evaluated for each row of a small table.

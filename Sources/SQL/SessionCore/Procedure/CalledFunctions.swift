@@ -28,6 +28,8 @@ package struct CalledFunctions {
     private var answers: [Call: [[[Value]]]] = [:]
     /// A function that is not VOLATILE runs once for each list of arguments.
     private var stableAnswers: [Call: [[Value]]] = [:]
+    /// Calls on settings that would change nothing and answer the same now. Repeating one needs no further run.
+    private var repeatable: [Call: [[Value]]] = [:]
     private var used: [Call: Int] = [:]
     private var wanted: [Call] = []
     private(set) var isUsed = false
@@ -54,6 +56,11 @@ package struct CalledFunctions {
             taken += 1
             return known[place]
         }
+        if wanted.isEmpty, taken < SessionLimits.repeatedCallsMax, let known = repeatable[call] {
+            answers[call, default: []].append(known)
+            taken += 1
+            return known
+        }
         wanted.append(call)
         return nil
     }
@@ -68,6 +75,10 @@ package struct CalledFunctions {
     func isAnswered(_ call: Call) -> Bool { stableAnswers[call] != nil }
 
     mutating func add(_ rows: [[Value]], of call: Call, isStable: Bool) {
+        let question: String? = call.function == SessionReference.questions ? call.arguments.first ?? nil : nil
+        let readsSetting: Bool = question == "setting" || question == "any setting"
+        if !readsSetting, repeatable[call] == nil { repeatable = [:] }
+        if readsSetting || question == "set" { repeatable[call] = rows }
         if isStable { stableAnswers[call] = rows } else { answers[call, default: []].append(rows) }
     }
 }
