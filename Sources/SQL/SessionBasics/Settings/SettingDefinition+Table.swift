@@ -1,3 +1,5 @@
+internal import SQLSyntax
+
 extension SettingDefinition {
     /// Every setting, by name in lower case.
     package static let table: [String: SettingDefinition] = Dictionary(
@@ -116,7 +118,7 @@ extension SettingDefinition {
         .init("max_connections", .fixed, "", "Server", "Sessions at a time."),
         .init("max_prepared_transactions", .fixed, "0", "Server", "There is no two-phase commit."),
         .init("max_identifier_length", .fixed, "63", "Server", "Bytes of a name that is kept whole everywhere."),
-        .init("max_index_keys", .fixed, "32", "Server", "Columns of an index."),
+        .init("max_index_keys", .fixed, String(SyntaxLimits.columnsMax), "Server", "Columns of an index."),
         .init("block_size", .fixed, "8192", "Server", "Bytes of a page, as clients compute with it."),
         .init("wal_level", .fixed, "minimal", "Server", "There is no replication."),
         .init("lc_collate", .fixed, "C", "Server", "Order of texts: by bytes."),

@@ -13,7 +13,7 @@ internal import TableEngine
 struct FunctionHandler: StatementWork {
     let context: StatementContext
 
-    private static let ofGrammar: Set<String> = ["position", "unnest", "generate_series"]
+    private static let ofGrammar: Set<String> = ["count", "date", "generate_series", "position", "unnest"]
 
     func createFunction(_ create: CreateFunction, _ parsed: ParsedQuery, _ control: StatementControl) async throws(LeibrixError) -> Defined {
         do throws(LeibrixError) {

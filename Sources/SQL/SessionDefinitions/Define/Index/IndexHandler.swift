@@ -15,6 +15,11 @@ struct IndexHandler: StatementWork {
         let table = try context.names.table(create.table)
         try context.privileges.requireOwner(table.owner, "table", table.name)
         try refuseParts(of: create)
+        guard create.keys.count <= SyntaxLimits.columnsMax else {
+            throw LeibrixError(
+                .limitExceeded, "cannot use more than \(SyntaxLimits.columnsMax) columns in an index",
+                hint: "Index fewer.", position: create.position, sqlState: "54011")
+        }
         if create.isConcurrent, context.transaction.isBlock {
             throw LeibrixError(
                 .failedTransaction, "CREATE INDEX CONCURRENTLY cannot run inside a transaction block", hint: "COMMIT first, or leave CONCURRENTLY out.",
