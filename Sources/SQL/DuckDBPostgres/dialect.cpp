@@ -272,9 +272,12 @@ private:
 			return;
 		}
 		auto &catalog = Catalog::GetCatalog(*context, INVALID_CATALOG);
-		if (catalog.GetCatalogType() == "lbx" && catalog.GetSchema(*context, call->schema, OnEntryNotFound::RETURN_NULL)) {
-			auto own = call->schema + "." + call->function_name;
-			call->function_name = FindMacro(*context, own, CatalogType::MACRO_ENTRY) ? own : call->function_name;
+		// The connection that translates streams has another default catalog, but the same macros.
+		if (auto own = call->schema + "." + call->function_name; FindMacro(*context, own, CatalogType::MACRO_ENTRY)) {
+			call->function_name = own;
+			call->schema.clear();
+		} else if (catalog.GetCatalogType() == "lbx" &&
+		           catalog.GetSchema(*context, call->schema, OnEntryNotFound::RETURN_NULL)) {
 			call->schema.clear();
 		}
 	}

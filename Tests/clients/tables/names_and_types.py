@@ -52,6 +52,7 @@ def own_functions():
           ("2017-08-15", True, 2, 3, "own a", "a", "a", 4))
     equal(link.execute("SELECT now::text FROM opening").fetchone(), ("2017-08-15",))
     equal(link.execute("SELECT now::text FROM fiscal.now()").fetchone(), ("2017-08-15",))
+    equal(link.execute("SELECT DISTINCT quarter, abs, plain FROM periods").fetchall(), [(4, 7, 1)])
     equal(link.execute("INSERT INTO entries (id) VALUES (1) RETURNING day::text").fetchone(), ("2017-08-15",))
 
 
@@ -86,6 +87,10 @@ with Server(*sys.argv[1:3]) as server:
         CREATE FUNCTION fiscal.lower(t text) RETURNS text LANGUAGE sql AS $$SELECT 'own ' || lower(t)$$;
         CREATE FUNCTION fiscal.quarter(d date) RETURNS int LANGUAGE sql AS 'SELECT 4';
         CREATE VIEW opening AS SELECT fiscal.now(); CREATE TABLE entries (id int, day date DEFAULT fiscal.now())""")
+    admin.execute("""CREATE FUNCTION fiscal.abs(n int) RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT n + 6';
+        INSERT INTO entries VALUES (1)""")
+    admin.execute("""CREATE MATERIALIZED VIEW periods AS
+        SELECT fiscal.quarter(day), fiscal.abs(id), abs(id) AS plain FROM entries""")
     check("only a qualified call reaches a function with a built-in name", own_functions)
 
     @checked

@@ -165,10 +165,8 @@ struct FunctionHandler: StatementWork {
         }
         // The engine is not told pg_temp, and its grammar reads these names as something else even behind a schema.
         let name: String = new.name.lowercased()
-        let isUnreachable: Bool = new.schema == context.names.temporarySchema || Self.ofGrammar.contains(name)
-        guard isTaken, isUnreachable && Namespace.isBuiltIn(function: name) || name.hasPrefix("lbx_") else {
-            return isTaken
-        }
+        let isHidden: Bool = new.schema == context.names.temporarySchema && Namespace.isBuiltIn(function: name)
+        guard Self.ofGrammar.contains(name) || isTaken && (isHidden || name.hasPrefix("lbx_")) else { return isTaken }
         throw LeibrixError(.notSupported, "there is a function \"\(new.name)\" already", hint: "Choose another name.")
     }
 
