@@ -30,9 +30,7 @@ with Server(*sys.argv[1:3]) as server:
     @checked
     def rewrites():
         """views and sinks follow a table through ALTER TYPE, and through rewrites that drop an index's values"""
-        # With the 256th label the column becomes wider.
-        labels = "".join(f", 'l{number}'" for number in range(253))
-        run(server, f"""CREATE TYPE stage AS ENUM ('open', 'paid'{labels});
+        run(server, """CREATE TYPE stage AS ENUM ('open', 'paid');
             CREATE TYPE pair AS (a int);
             CREATE TABLE bills (id int PRIMARY KEY, stage stage, amount int, extra pair);
             CREATE TABLE copies (id int PRIMARY KEY);
@@ -48,6 +46,18 @@ with Server(*sys.argv[1:3]) as server:
                        "CREATE UNIQUE INDEX x ON bills ((id + 1));\nDROP INDEX x;\nVACUUM FULL bills"):
             run(server, change)
             bills_agree()
+
+    @checked
+    def new_labels():
+        """a view's casts know a new label, and a label that would make a table unreadable is refused"""
+        run(server, f"""CREATE TYPE size AS ENUM ('s');\nCREATE TABLE shirts (label text);
+            CREATE FUNCTION is_big(t text) RETURNS boolean LANGUAGE sql AS $$SELECT t::size > 's'$$;
+            CREATE MATERIALIZED VIEW big AS SELECT count(*) FROM shirts WHERE label::size > 's' AND is_big(label);
+            ALTER TYPE size ADD VALUE 'm';\nINSERT INTO shirts VALUES ('m');
+            CREATE TYPE wide AS ENUM {tuple(map(str, range(255)))};
+            CREATE TABLE widest AS SELECT '7'::wide AS w""")
+        equal(refusal(server, "ALTER TYPE wide ADD VALUE 'x'").sqlstate, "54000")
+        equal(rows(server, "SELECT * FROM big, widest"), [(1, "7")])
 
     @checked
     def late_reader():
@@ -124,20 +134,21 @@ with Server(*sys.argv[1:3]) as server:
         run(server, f"""{FUNCTION.format("fee", "n * 5")};\nSET search_path = mart, public;
             CREATE MATERIALIZED VIEW public.fees AS SELECT sum(fee(n)) FROM tasks;
             RESET search_path;
-            CREATE MATERIALIZED VIEW earned AS SELECT sum(fee(n)) FROM events;
+            CREATE MATERIALIZED VIEW earned AS SELECT sum(fee(n)), sum(n * fee(1)) AS same FROM events;
             CREATE TABLE mart.tasks AS SELECT 100::bigint AS n;
             INSERT INTO events VALUES (10);
             {FUNCTION.format("fee", "n * 6")};
             INSERT INTO events VALUES (1);
             ALTER TYPE stage ADD VALUE 'last' BEFORE 'void'""")
-        equal(rows(server, "SELECT * FROM fees, earned"), [(36, 56)])
+        equal(rows(server, "SELECT * FROM fees, earned"), [(36, 56, 56)])
 
 with Server(*sys.argv[1:3]) as server:
 
     @checked
     def killed():
         """after a kill, past rows keep the old function's values, and all streams run"""
-        equal(rows(server, "SELECT * FROM fees, earned, above"), [(36, 56, 8)])
+        server.execute("INSERT INTO shirts VALUES ('m')")
+        equal(rows(server, "SELECT * FROM fees, earned, above, big"), [(36, 56, 56, 8, 2)])
         bills_agree()
         equal(rows(server, "SELECT DISTINCT state, dropped_rows FROM leibrix.streams"), [("RUNNING", 0)])
 

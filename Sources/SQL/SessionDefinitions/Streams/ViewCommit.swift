@@ -14,6 +14,7 @@ final class ViewCommit: PreparedCommit {
     private let parked: [String]
     /// A function that streams of events call is replaced.
     private let changesEvents: Bool
+    private let growth: EnumGrowth
     private let undoable: ViewDefinition?
     private var interruption: LeibrixError?
 
@@ -22,6 +23,7 @@ final class ViewCommit: PreparedCommit {
     {
         (self.context, self.host, self.changes) = (context, host, changes)
         (self.parked, self.changesEvents) = (parked, changesEvents)
+        growth = EnumGrowth(from: context.tables?.committedCatalog, to: context.tableCatalog)
         undoable = changes.standalone.flatMap(context.tableCatalog.view).flatMap { view in
             guard let tables = context.tables, !tables.hasWrittenRows, context.work.pendingRows.isEmpty else {
                 return nil
@@ -33,12 +35,13 @@ final class ViewCommit: PreparedCommit {
     }
 
     func finish(isCommitted: Bool) async {
-        guard !parked.isEmpty || !changes.dropped.isEmpty || changesEvents else { return }
-        let (host, changes, parked, changesEvents) = (host, changes, parked, changesEvents)
+        guard !parked.isEmpty || !changes.dropped.isEmpty || changesEvents || !growth.isEmpty else { return }
+        let (host, changes, parked, changesEvents, growth) = (host, changes, parked, changesEvents, growth)
         do throws(LeibrixError) {
             try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
                 try await host.pool.run { () throws(LeibrixError) in
                     let views: ViewMaintenance = ViewMaintenance(host)
+                    if isCommitted, changesEvents || !growth.isEmpty { views.replan(with: growth) }
                     // For the rows that have arrived since the checkpoint before the commit.
                     if changesEvents { try? views.checkpointEvents() }
                     views.finish(

@@ -28,6 +28,10 @@ extension Binder {
         }
         guard text.arguments.isEmpty else { return .call(.foreign(ForeignCall(sql: sql, expression: made)), text.arguments, made.type) }
         if let dependency = made.dependency { throw .varying(dependency) }
+        if !scope.isExact, scope.planVersion.isAtLeast(.fourth), text.functions.contains(where: library.isReplaceable) {
+            // A constant would keep the old value until a restart, whose replay would then change past results.
+            return try scope.computed(sql, [.constant(.integer(0), .integer)])
+        }
         return (try? made.constant()).map { .constant($0, made.type) }
     }
 }

@@ -27,6 +27,9 @@ public protocol FunctionLibrary: AnyObject, Sendable {
     /// The rows that `unnest(sql)` makes of each row, a column an expression; as a lookup that is asked by all its columns. Throws as above.
     func elements(_ sql: [String], _ types: [DataType], functions: [String]) throws(LeibrixError) -> (columns: [DataType], source: any LookupSource)
 
+    /// Whether a function may get another body while the stream runs.
+    func isReplaceable(_ function: String) -> Bool
+
     /// The user-defined aggregate of this name.
     func aggregate(named name: String) -> (any ForeignAggregate)?
 }
@@ -35,6 +38,7 @@ extension FunctionLibrary {
     public var hasOwnZone: Bool { false }
     public var hasDuckDBAccessors: Bool? { nil }
     public var isExact: Bool { false }
+    public func isReplaceable(_ function: String) -> Bool { false }
     public var provesDigits: Bool { false }
     public var planVersion: StreamPlanVersion { .current }
     public func aggregate(named name: String) -> (any ForeignAggregate)? { nil }

@@ -210,9 +210,10 @@ public final class StreamHost: @unchecked Sendable {
     func library(_ object: StreamObject) -> EngineFunctions {
         libraries.withLock { libraries in
             if let known = libraries[Self.libraryKey(object)] { return known }
-            let made = EngineFunctions(database, refusals, object.meaning, carriesEnums: object.carriesEnums) {
-                [weak self] in self?.isRecovering == false
-            }
+            let made = EngineFunctions(
+                database, refusals, object.meaning, carriesEnums: object.carriesEnums,
+                isUserDefined: { [weak tables] name in tables?.catalog.functions.contains { $0.name == name } == true },
+                isCreating: { [weak self] in self?.isRecovering == false })
             libraries[Self.libraryKey(object)] = made
             return made
         }

@@ -14,13 +14,16 @@ final class EngineFunctions: FunctionLibrary {
     private let carriesEnums: Bool
     /// False while stored streams are planned again, which must not be refused for a function that was replaced.
     private let isCreating: @Sendable () -> Bool
+    private let isUserDefined: @Sendable (String) -> Bool
 
     init(
         _ database: Database, _ refusals: FunctionRefusals, _ meaning: QueryMeaning? = nil, carriesEnums: Bool = false,
+        isUserDefined: @escaping @Sendable (String) -> Bool = { _ in false },
         isCreating: @escaping @Sendable () -> Bool = { false }
     ) {
         self.carriesEnums = carriesEnums
         self.isCreating = isCreating
+        self.isUserDefined = isUserDefined
         (engine, self.refusals, isExact) = (Engine(database: database, meaning: meaning), refusals, meaning?.isExact ?? false)
     }
 
@@ -75,6 +78,11 @@ final class EngineFunctions: FunctionLibrary {
             self?.last.withLock { $0 = error.message }
         }
     }
+
+    func isReplaceable(_ function: String) -> Bool { isUserDefined(function) }
+
+    /// Has its expressions prepared again, since a plan keeps the functions and types that it was bound with.
+    func replan(with growth: EnumGrowth) { engine.revisions.all.withLock { $0.append(growth) } }
 
     /// A connection with the stream's time zone and dialect.
     func connect() throws(LeibrixError) -> Connection { try engine.connect() }
@@ -151,6 +159,10 @@ final class FunctionRefusals: Sendable {
 
 /// Where expressions are evaluated: connections are alike.
 private struct Engine: Sendable {
+    /// One entry for each commit that has changed functions or types.
+    final class Revisions: Sendable { let all: Lock<[EnumGrowth]> = Lock([]) }
+
+    let revisions: Revisions = Revisions()
     let database: Database
     /// nil: the instance's own time zone and casts.
     let meaning: QueryMeaning?
@@ -181,11 +193,14 @@ private final class QueriedExpression: ForeignExpression {
     /// Used by one thread at a time.
     private final class Prepared: @unchecked Sendable {
         let query: PreparedQuery
+        var revision: Int
         private let connection: Connection
 
         init(_ engine: Engine, _ sql: String) throws(LeibrixError) {
+            let revisions: [EnumGrowth] = engine.revisions.all.withLock { $0 }
+            revision = revisions.count
             connection = try engine.connect()
-            query = try connection.prepare(sql)
+            query = try connection.prepare(revisions.reduce(sql) { $1.applied(to: $0) })
         }
     }
 
@@ -224,9 +239,14 @@ private final class QueriedExpression: ForeignExpression {
     /// All columns, in as many batches as there are.
     func answer(_ rows: Batch) throws(LeibrixError) -> [Batch] {
         let free = idle.withLock { $0.popLast() }
-        let prepared: Prepared
+        var prepared: Prepared
         if let free { prepared = free } else { prepared = try Prepared(engine, sql) }
-        defer { idle.withLock { $0.append(prepared) } }
+        if case let revision = engine.revisions.all.withLock({ $0.count }), revision != prepared.revision {
+            // The old plan still works where a name that it uses is gone.
+            prepared.revision = revision
+            prepared = (try? Prepared(engine, sql)) ?? prepared
+        }
+        defer { idle.withLock { [prepared] in $0.append(prepared) } }
         var result = try Self.run(prepared, rows, types)
         var batches: [Batch] = []
         while let batch = try result.next() { batches.append(batch) }

@@ -65,6 +65,17 @@ extension ViewMaintenance {
         return true
     }
 
+    /// After a commit: the streams that go on use its functions and enum labels from now on.
+    package func replan(with growth: EnumGrowth) {
+        for object in host.namedObjects where object.failure == nil && object.query != nil {
+            host.library(object).replan(with: growth)
+            guard let old = object.meaning?.text, case let new = growth.applied(to: old), new != old else { continue }
+            logged { () throws(LeibrixError) in
+                try host.amend(object.name) { if $0.meaning?.text == old { $0.meaning?.text = new } }
+            }
+        }
+    }
+
     /// Around the commit that replaces a function which streams of events call. A replay has only the new function,
     /// so it must not reach the rows from before.
     package func checkpointEvents() throws(LeibrixError) {

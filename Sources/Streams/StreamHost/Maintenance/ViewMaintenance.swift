@@ -141,7 +141,7 @@ package struct ViewMaintenance: Sendable {
         }
     }
 
-    private func logged(_ body: () throws(LeibrixError) -> Void) {
+    func logged(_ body: () throws(LeibrixError) -> Void) {
         do throws(LeibrixError) { try body() } catch { Log.warning("streams.views", .text("error", error.message)) }
     }
 

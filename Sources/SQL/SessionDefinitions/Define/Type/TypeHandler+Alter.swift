@@ -164,6 +164,15 @@ extension TypeHandler {
                 throw LeibrixError(
                     .notSupported, "table \"\(table.name)\" has a column of an array of \"\(type.name)\"", hint: "Make another type, and ALTER COLUMN … TYPE to it.")
             }
+            // With so many labels DuckDB's values are wider than the stored ones, and the table could not be read.
+            if isAdded, [256, 65_536].contains(changed.labels.count),
+                try await context.hasRows("SELECT 1 FROM \(table.quotedName) LIMIT 1", control, exempt: [table.id])
+            {
+                throw LeibrixError(
+                    .limitExceeded,
+                    "table \"\(table.name)\" cannot hold an enum of exactly \(changed.labels.count) labels",
+                    hint: "Make a type with more labels, and ALTER COLUMN … TYPE to it.")
+            }
             // A view's text may have the label that goes.
             func isHurt(_ view: ViewDefinition) -> Bool {
                 renamed.map { view.definition.contains(sqlString($0.old)) || view.definition.contains("{") } ?? !isAdded
