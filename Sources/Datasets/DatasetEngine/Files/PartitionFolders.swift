@@ -15,7 +15,10 @@ struct PartitionFolders {
 
     func table() throws(LeibrixError) -> SourceTable {
         do throws(LeibrixError) {
-            if let spec = use.spec, spec.leavesRowsOut, let table = try wantedTable(spec) { return table }
+            // All shards must have the same columns, whichever files each has seen.
+            if let spec = use.spec, spec.leavesRowsOut, spec.sharding == nil, let table = try wantedTable(spec) {
+                return table
+            }
         } catch {
             // An error that is not for want of the other files comes again.
             if error.code == .cancelled { throw error }

@@ -13,6 +13,9 @@ struct PartitionChoice {
         let values: [String?]
     }
 
+    /// Each poll searches for the newest rows. After so many times with files but no such rows, `retain` drops nothing.
+    private static let probesMax: Int = 16
+
     /// The places of the partitions that may have rows, in order.
     private(set) var wanted: [Int]
 
@@ -75,8 +78,11 @@ struct PartitionChoice {
         // Each shard has newest rows of its own, and the holders of a spread dataset follow one holder's clock.
         guard let retain = spec.retain, let granularity = spec.granularity, spec.sharding == nil else { return }
         let times: [Int: Int64] = timesMS
+        var probes: Int = 0
         for (time, places) in Dictionary(grouping: times.keys, by: { times[$0] ?? 0 }).sorted(by: { $0.key > $1.key }) {
-            guard let table = try open(places.sorted()), try hasRows(table, connection) else { continue }
+            guard probes < Self.probesMax, let table = try open(places.sorted()) else { continue }
+            probes += 1
+            guard try hasRows(table, connection) else { continue }
             let endMS: Int64 = granularity.range(ofPeriod: granularity.period(holding: time)).endMS
             let cutoff: Int64? = LoadPlanner.cutoff(retain, granularity: granularity, newestEndMS: endMS, nowMS: nowMS)
             return wanted.removeAll { (times[$0] ?? .max) < min(cutoff ?? .min, time) }
