@@ -176,7 +176,7 @@ extension SQLSession {
 
     private func warnings(_ plan: EnginePlan) -> [LeibrixError] {
         staleReads.warnings.take(for: plan, server.datasets) {
-            (try? context.privileges.requireWhole($0, for: "")) != nil
+            user.isAdministrator || (try? context.privileges.requireWhole($0, for: "")) != nil
         }
     }
 
