@@ -4,7 +4,6 @@ foreign_definitions.py LEIBRIX FOLDER
 """
 
 import itertools
-import os
 import sys
 
 from check import checked, done, equal
@@ -13,7 +12,6 @@ from own_cluster import until
 from own_server import Server, refusal
 
 program, folder = sys.argv[1:3]
-os.environ.pop("LEIBRIX_STORED_SUBQUERIES", None)
 rounds = itertools.count(100)
 
 

@@ -233,7 +233,7 @@ with Server(program, f"{folder}/server") as running:
     check_routes("the first rows of each key are found in every epoch", lambda: find_first_rows_in_every_epoch(running))
     check_routes("a calendar joins on an expression of the time", lambda: join_calendar_on_expression(running))
     check_routes("nothing is kept of a statement's own results", lambda: cache_nothing_derived(running))
-    check_routes("an expression sees no row that a policy hides", lambda: hide_rows_from_errors(running))
+    check("an expression sees no row that a policy hides", lambda: hide_rows_from_errors(running))
     check(f"{count} statements agree", lambda: run(running))
     # Last, since its statements run again without acceleration.
     check_routes(

@@ -3,6 +3,7 @@
 usage: page_enums.py LEIBRIX FOLDER
 """
 
+import re
 import sys
 
 from check import checked, done, equal
@@ -29,16 +30,20 @@ CONDITIONS = [
     "CASE {e} WHEN {g} THEN true ELSE false END",
     "CASE WHEN false THEN {e} ELSE {g} END < {e}",
 ]
+BY_ORDER, NO_ORDER = re.compile(r"\{e} (<|>=|BETWEEN) | [<>] \{e}"), "has no order"
+REFUSED = {
+    """SELECT "level" FROM {t} GROUP BY 1 HAVING "level" < {g} ORDER BY 1""": NO_ORDER,
+    """SELECT max("level") < {g}, coalesce(min("level"), {g}) FROM {t}""": NO_ORDER,
+    """SELECT count(*) FILTER (WHERE "level" < {g}) FROM {t}""": NO_ORDER,
+    # This compares the integer column, and not the alias.
+    """SELECT "level" AS "n", "n" < {g} FROM {t} ORDER BY 1""": "cannot be converted",
+}
 STATEMENTS = [
-    """SELECT "level" FROM {t} GROUP BY 1 HAVING "level" < {g} ORDER BY 1""",
-    """SELECT max("level") < {g}, coalesce(min("level"), {g}) FROM {t}""",
-    """SELECT count(*) FILTER (WHERE "level" < {g}) FROM {t}""",
     """SELECT percentile_disc(0.5) WITHIN GROUP (ORDER BY "level") < {g} FROM {t}""",
     """SELECT "n" FROM {t} ORDER BY CASE WHEN "n" = 1 THEN {g} ELSE "level" END""",
     """SELECT "level" AS "x" FROM {t} WHERE "x" < {g} ORDER BY 1""",
     """SELECT "level" AS "n" FROM {t} GROUP BY 1 HAVING "n" < {g} ORDER BY 1""",
     """SELECT max("level") AS "n" FROM {t} HAVING "n" < {g}""",
-    """SELECT "level" AS "n", "n" < {g} FROM {t} ORDER BY 1""",
     """SELECT count(*) FROM (SELECT "level" AS "x" FROM {t}) AS "s" WHERE "x" < {g}""",
     """SELECT "x" < {g} FROM (SELECT max("level") AS "x" FROM {t}) AS "s" """,
     """SELECT count(*) FROM (SELECT * FROM {t}) AS "s" WHERE "level" < {g}""",
@@ -54,9 +59,11 @@ STATEMENTS = [
 ]
 
 
-def outcome(client, sql):
-    answer = client.query(sql).json()
-    return answer.get("rows", answer)
+def assert_alike(client, texts, reason):
+    """Both are answered alike. Only if a `reason` is given may both be refused, and only for that."""
+    answers = [client.query(sql).json() for sql in texts]
+    equal(*[(texts[0], answer.get("rows", answer)) for answer in answers])
+    assert "rows" in answers[0] or reason and reason in answers[0]["error"], (texts[0], answers[0])
 
 
 with Server(program, folder, *site_flags(folder)) as server:
@@ -91,14 +98,14 @@ with Server(program, folder, *site_flags(folder)) as server:
             for condition in CONDITIONS:
                 sql = f"SELECT count(*) FROM {CALLS} {AGENT} WHERE {condition}"
                 texts = [sql.format(e=enum, g=f"'{label}'") for label in GUESSES]
-                equal(*[(enum, condition, outcome(client, text)) for text in texts])
+                assert_alike(client, texts, NO_ORDER if BY_ORDER.search(condition) else None)
 
     @checked
     def _():
         """so do sorts, aggregates, aliases, subqueries, whole rows and lists, or the same error"""
-        for sql in STATEMENTS:
+        for sql in [*REFUSED, *STATEMENTS]:
             texts = [sql.format(t=CALLS, agent=AGENT, g=f"'{label}'", label=label) for label in GUESSES]
-            equal(*[(sql, outcome(client, text)) for text in texts])
+            assert_alike(client, texts, REFUSED.get(sql))
 
     @checked
     def _():
