@@ -7,7 +7,7 @@ import { sentence } from "../../lib/format";
 import { useAction, useDebounced, useLoad, useSession } from "../../lib/hooks";
 import { loadEmbedOrigins } from "./EmbeddedPage";
 import { ColumnChoices, leftOutClause, Snippet, ViewAsForm } from "./embedParts";
-import { Model } from "./model";
+import { Model } from "./pageTypes";
 import {
   admitsVisitors,
   Draft,

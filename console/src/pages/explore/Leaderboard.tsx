@@ -6,8 +6,8 @@ import { useAction, useDebounced } from "../../lib/hooks";
 import { exportDimension } from "./exports";
 import { Field } from "./fields";
 import { BoundMeasure, columnText, measureText, shortTitle } from "./measures";
+import { Scope } from "./pageTypes";
 import { Entry, useRanking } from "./ranking";
-import { Scope } from "./scope";
 import { ExploreState, toggled } from "./state";
 import { Change, EmbeddedContext, Statements, ValueLabel } from "./tileParts";
 

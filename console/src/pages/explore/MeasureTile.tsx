@@ -1,7 +1,7 @@
 import { ErrorNote } from "../../components/basics";
 import { BoundMeasure, measureText } from "./measures";
+import { Scope, TimeScope } from "./pageTypes";
 import { groupOf, SPLIT_VALUES, topValues, toValue } from "./ranking";
-import { Scope, TimeScope } from "./scope";
 import { seriesSQL, totalSQL, withValues } from "./statements";
 import { Change, Statements } from "./tileParts";
 import { add, buckets, floor, parseTime, Period } from "./time";

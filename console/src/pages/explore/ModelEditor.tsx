@@ -9,8 +9,9 @@ import { attempt, useAction, useDebounced, useLoad } from "../../lib/hooks";
 import { isNumber } from "./fields";
 import { bindMeasure, measureText, repeatedSummand } from "./measures";
 import { checkModel, columnKey, columnSettings, ModelColumn, ModelFile, ModelMeasure, writeModel } from "./modelFile";
+import { Scope } from "./pageTypes";
 import { FieldSelect } from "./pickers";
-import { findField, Scope } from "./scope";
+import { findField } from "./scope";
 import { totalSQL } from "./statements";
 import { pageQuery, toNumber } from "./useTile";
 

@@ -1,6 +1,6 @@
 // What a page leaves out, and what its comparison covers.
 import { count } from "../../lib/format";
-import { Scope, TimeScope } from "./scope";
+import { Scope, TimeScope } from "./pageTypes";
 import { ExploreState } from "./state";
 import { beginsWithin, bucketLabel, periodLabel } from "./time";
 

@@ -2,9 +2,9 @@
 import { Empty, ErrorNote, Note } from "../../components/basics";
 import { Field, isGroupable } from "./fields";
 import { columnText } from "./measures";
+import { Scope } from "./pageTypes";
 import { FieldSelect, RankSelect } from "./pickers";
 import { toValue } from "./ranking";
-import { Scope } from "./scope";
 import { ExploreState } from "./state";
 import { pivotSQL, topSQL, totalSQL, withValues } from "./statements";
 import { Statements, ValueLabel } from "./tileParts";

@@ -2,7 +2,7 @@ import { Icon } from "../../components/Icon";
 import { Popover } from "../../components/Popover";
 import { relationTitle } from "../../lib/columns";
 import { plural } from "../../lib/format";
-import { Scope } from "./scope";
+import { Scope } from "./pageTypes";
 import { exploreLink } from "./state";
 
 /** The joins that a page follows, and why. */

@@ -11,8 +11,9 @@ import { Dashboard } from "./Dashboard";
 import { EmbedDialog } from "./EmbedDialog";
 import { datasetStatus } from "./model";
 import { ModelEditor } from "./ModelEditor";
+import { Scope } from "./pageTypes";
 import { RelatedTables } from "./RelatedTables";
-import { pinned, Scope } from "./scope";
+import { pinned } from "./scope";
 import { exploreLink, ExploreState, formatState, parseState, savedPageLink } from "./state";
 import { LIVE_MS } from "./useTile";
 

@@ -2,9 +2,9 @@ import { useState } from "react";
 import { ErrorNote, Field, Form, Select } from "../../components/basics";
 import { Icon } from "../../components/Icon";
 import { Popover } from "../../components/Popover";
-import { Model } from "./model";
+import { Model, TimeScope } from "./pageTypes";
 import { FieldSelect, SearchList } from "./pickers";
-import { timeField, TimeScope } from "./scope";
+import { timeField } from "./scope";
 import { ExploreState } from "./state";
 import { add, Comparison, customRange, parseTime, periodLabel, PRESETS, timeText } from "./time";
 

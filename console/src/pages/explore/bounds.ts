@@ -1,10 +1,11 @@
 // Where a time column's rows begin and end, without the few whose dates are mistyped, stand for "open-ended", or
 // have strayed into a file from the days beside its own.
 import { sum } from "../../lib/format";
-import { EDGE_DAYS } from "./statements";
 import { Grain, parseTime, resolutionOf } from "./time";
 
 const [HOUR, DAY] = [3_600_000, 86_400_000];
+/** How many of the first and of the last days with rows are counted. */
+export const EDGE_DAYS = 50;
 const OUTLIER_SHARE_MAX = 0.01;
 /** Of the rows of a usual day. */
 const STRAY_SHARE_MAX = 0.1;

@@ -1,7 +1,8 @@
 // The fields that have one value in all of a visitor's rows, such as their own name. They are found before any tile
 // loads, so that no statement is sent for a leaderboard that would then be left out.
 import { Field, isGroupable, Join } from "./fields";
-import { firstRowsSQL, neededJoins, Source } from "./statements";
+import { Source } from "./pageTypes";
+import { firstRowsSQL, neededJoins } from "./statements";
 import { Run } from "./useTile";
 
 export const PROBED_ROWS = 1_000;

@@ -4,7 +4,7 @@ import { ErrorNote, Field as Input, Form } from "../../components/basics";
 import { relationTitle } from "../../lib/columns";
 import { useAction } from "../../lib/hooks";
 import { bindMeasure } from "./measures";
-import { Model } from "./model";
+import { Model } from "./pageTypes";
 import { admitsVisitors, ColumnChoice, Publication } from "./publication";
 import { findField } from "./scope";
 import { ExploreState, parseMeasure } from "./state";

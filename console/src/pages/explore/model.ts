@@ -18,32 +18,17 @@ import {
   structFields,
 } from "./fields";
 import { columnSettings, ParsedModel, readModel } from "./modelFile";
+import { Model, Source } from "./pageTypes";
 import { findTable, followKeys, loadTables, Related, withSavedJoins } from "./related";
 import { makeSample } from "./sample";
 import { Measure, ROWS } from "./state";
-import { documentsSQL, mapKeysSQL, sampleSQL, scannedRowsSQL, Source } from "./statements";
+import { documentsSQL, mapKeysSQL, sampleSQL, scannedRowsSQL } from "./statements";
 import { QUERY_OPTIONS } from "./useTile";
 
 /** Of the relation itself, and again of all related ones. */
 const SAMPLED_FIELDS_MAX = 80;
 const DOCUMENT_COLUMNS_MAX = 4;
 const MODEL_MEASURES_SHOWN = 5;
-
-export interface Model extends Source {
-  fields: Field[];
-  file: ParsedModel;
-  time?: Field;
-  measures: Measure[];
-  dimensions: string[];
-  /** Too few rows for a time range to be of use. */
-  isSmall: boolean;
-  /** This user sees no rows, so nothing is known of the values. */
-  isEmpty: boolean;
-  /** The fields that have one value in all of a visitor's rows. */
-  constants?: string[];
-  /** How many points a chart should have by default, where it has little room. */
-  pointsMax?: number;
-}
 
 export interface DatasetStatus {
   time_column: string | null;

@@ -5,7 +5,7 @@ import { Popover } from "../../components/Popover";
 import { plural } from "../../lib/format";
 import { Field, isGroupable } from "./fields";
 import { measuresOf, measureTitle } from "./measures";
-import { Scope } from "./scope";
+import { Scope } from "./pageTypes";
 import { DIMENSIONS_MAX, ExploreState, Measure, measureKey, MEASURES_MAX, ROWS } from "./state";
 
 const SHOWN_MAX = 200;

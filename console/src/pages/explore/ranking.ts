@@ -2,7 +2,7 @@
 import { cellText } from "../../lib/format";
 import { Field } from "./fields";
 import { BoundMeasure } from "./measures";
-import { Scope } from "./scope";
+import { Scope } from "./pageTypes";
 import { Value } from "./state";
 import { moversSQL, Slice, topSQL, totalSQL, twoValuesSQL, withoutValues, withText, withValues } from "./statements";
 import { Period } from "./time";

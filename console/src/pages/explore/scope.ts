@@ -11,45 +11,11 @@ import {
   timeResolution,
   timeType,
 } from "./fields";
-import { bindMeasure, BoundMeasure, measureTitle } from "./measures";
-import { Model } from "./model";
-import { ExploreState, Filter, ROWS } from "./state";
-import { neededJoins, Source } from "./statements";
-import { defaultRange, Extent, Grain, grainsFor, parseTime, Periods, resolveRange, timeText, toWall } from "./time";
-
-export interface TimeScope extends Periods {
-  field: Field;
-  zone: string;
-  range: string;
-  bounds: Bounds;
-  extent: Extent;
-  grain: Grain;
-  grains: Grain[];
-}
-
-export interface BoundFilter extends Filter {
-  field: Field;
-}
-
-export interface Scope extends Source {
-  model: Model;
-  /** Those that the menus offer. */
-  fields: Field[];
-  /** Undefined where there is no time column, or no row with a time. */
-  time?: TimeScope;
-  zone: string;
-  measures: BoundMeasure[];
-  rank: BoundMeasure;
-  sortsByChange: boolean;
-  dimensions: Field[];
-  split?: Field;
-  pivot: [rows?: Field, columns?: Field];
-  filters: BoundFilter[];
-  /** On a live page, changes whenever all tiles are to reload. */
-  tick?: number;
-  /** What the state names, and this user cannot have. */
-  omitted: string[];
-}
+import { bindMeasure, measureTitle } from "./measures";
+import { Model, Scope, TimeScope } from "./pageTypes";
+import { ExploreState, ROWS } from "./state";
+import { neededJoins } from "./statements";
+import { defaultRange, Extent, grainsFor, parseTime, resolveRange, timeText, toWall } from "./time";
 
 /** Unquoted names in a model are in lower case. The key of a document or a map may be too rare to be listed. */
 export function findField({ fields }: Model, name: string): Field | undefined {

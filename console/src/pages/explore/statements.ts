@@ -4,22 +4,12 @@
 // An embedded page sends these too, so they must stay within the grammar of Sources/SQL/ExploreSQL.
 import { isInteger, kindOf, RelationName, relationSQL } from "../../lib/columns";
 import { identifier, literal } from "../../lib/sql";
+import { EDGE_DAYS } from "./bounds";
 import { Field, Join, labelOf, numberSQL, Reference, timeSQL, timeType, valueSQL } from "./fields";
 import { BoundMeasure } from "./measures";
-import { BoundFilter, Scope, TimeScope } from "./scope";
+import { BoundFilter, Scope, Source, TimeScope } from "./pageTypes";
 import { Value } from "./state";
 import { Period, timeText, toInstant } from "./time";
-
-export interface Source {
-  relation: RelationName;
-  /** All that it may use; parents come first. */
-  joins: Join[];
-  /**
-   * The statements are a visitor's. A related table then costs a search for the rows that the visitor's lead to, unless
-   * it is joined and its columns are only shown.
-   */
-  isPublished?: boolean;
-}
 
 /** The joins of these names, and those on the way to them. */
 export function neededJoins(joins: Join[], names: Set<string | undefined>): Join[] {
@@ -195,8 +185,6 @@ export const withText = (scope: Scope, field: Field, text?: string): Scope =>
 
 export const twoValuesSQL = (source: Source, field: Field) =>
   compose(source, (reference, from) => `SELECT ${reference(field)}\n${from}\nGROUP BY 1\nLIMIT 2`);
-
-export const EDGE_DAYS = 50;
 
 export const datedRowsSQL = (source: Source, field: Field) =>
   compose(source, (reference, from) => `SELECT count(*), count(${timeSQL(field, reference)})\n${from}`);

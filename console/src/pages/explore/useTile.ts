@@ -1,8 +1,8 @@
 import { query, Result } from "../../lib/api";
 import { relationTitle } from "../../lib/columns";
 import { useLoad } from "../../lib/hooks";
-import { Scope } from "./scope";
-import { duplicateKeySQL, joinedRowsSQL, joinHead, Source } from "./statements";
+import { Scope, Source } from "./pageTypes";
+import { duplicateKeySQL, joinedRowsSQL, joinHead } from "./statements";
 
 export const LIVE_MS = 5_000;
 
