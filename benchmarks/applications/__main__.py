@@ -9,12 +9,12 @@ import os
 import re
 import signal
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 import duckdb
 
-from . import changing, map_filters, report, whole_cost
+from . import live, map_filters, report, small, whole_cost
 from .peers import ROOT
 from .runner import Options, PhaseResult, WorkloadRun
 from .workload import LIVE_TABLES, STORAGES, Phase, Workload
@@ -37,12 +37,9 @@ def parse_arguments() -> argparse.Namespace:
     add("--fifth", action="store_true", help="measure only each query's fifth run")
     add("--growth", action="store_true", help="also run at a tenth of the scale, and compare")
     add("--check", action="store_true", help="only compare the answers of each query's first run")
-    add(
-        "--changing",
-        type=int,
-        metavar="SECONDS",
-        help="only erp on tables with 100 changes a second, for three periods of this max_staleness, and then at 0",
-    )
+    add("--live", action="store_true", help="page loads (10, or --loads) over rows that keep changing")
+    add("--parameters", action="store_true", help="with --live: send the literals that vary as parameters")
+    add("--small", choices=small.FORMS, help="only a page of small statements (100 --loads), beside PostgreSQL")
     add("--loads", type=int, metavar="N", help="the whole cost of N page loads, with the background's CPU time")
     add("--map-filters", action="store_true", help="only lettings: filters on a map's keys against flat columns")
     add("--plans", action="store_true", help="keep each query's EXPLAIN with its times")
@@ -50,12 +47,16 @@ def parse_arguments() -> argparse.Namespace:
     add("--cache", type=Path, default=ROOT / ".build/bench", help="for rows and queries' times (default .build/bench)")
     add("--results", type=Path, default=Path("bench-results"), help="for the figures (default bench-results)")
     arguments = parser.parse_intermixed_args()
-    if arguments.changing is not None and (arguments.changing < 1 or arguments.workloads != ["erp"]):
-        parser.error("--changing needs at least 1 second, and the workload erp alone")
-    if arguments.loads is not None and (arguments.loads < 1 or arguments.changing or arguments.storage == LIVE_TABLES):
-        parser.error("--loads needs at least 1 load, and rows that do not change")
-    if arguments.map_filters and (arguments.workloads != ["lettings"] or arguments.loads):
-        parser.error("--map-filters needs the workload lettings alone, and no --loads")
+    if arguments.loads is not None and arguments.loads < 1:
+        parser.error("--loads needs at least 1 load")
+    if (arguments.loads or arguments.live) and arguments.storage == LIVE_TABLES:
+        parser.error("--loads and --live need the storage datasets or tables")
+    if arguments.parameters and not arguments.live:
+        parser.error("--parameters needs --live")
+    if arguments.small and (arguments.workloads or arguments.live or arguments.storage or arguments.only.pattern):
+        parser.error("--small takes no workload, --live, --storage or --only")
+    if arguments.map_filters and (arguments.workloads != ["lettings"] or arguments.loads or arguments.live):
+        parser.error("--map-filters needs the workload lettings alone, and no --loads or --live")
     arguments.workloads = arguments.workloads or [*GENERATED] + ["shop"] * bool(arguments.rtabench)
     if unknown := set(arguments.workloads) - {*GENERATED, "shop"}:
         parser.error(f"there is no workload {min(unknown)}; there are {', '.join(GENERATED)} and shop")
@@ -96,6 +97,23 @@ def run(workload: Workload, options: Options, baselines: Mapping[str, Sequence[P
     return results
 
 
+def page_loads(
+    workloads: Mapping[str, Workload], options: Options, arguments: argparse.Namespace, loads: int
+) -> Iterator[tuple[str, tuple[list[report.Figure], bool]]]:
+    """The name of each result file, with its figures and whether all answers were right."""
+    if arguments.small:
+        yield f"small-{arguments.small}", small.measure(options, arguments.small, arguments.scale, loads)
+        return
+    for name, workload in workloads.items():
+        if not arguments.live:
+            yield f"whole-cost-{name}", whole_cost.measure(workload, options, loads)
+            continue
+        for storage in options.storages:
+            if storage != LIVE_TABLES and workload.runs_on(storage):
+                title = f"live-{name}-{storage}" + "-parameters" * arguments.parameters
+                yield title, live.measure(workload, options, storage, loads, arguments.parameters)
+
+
 def main() -> int:
     arguments = parse_arguments()
     # So that the server is stopped and its folder removed.
@@ -116,8 +134,6 @@ def main() -> int:
     workloads = {name: workload for name, workload in chosen.items() if workload.templates}
     if not workloads:
         sys.exit(f"no query's name matches {arguments.only.pattern}")
-    if arguments.changing:
-        return 0 if changing.measure(workloads["erp"], options, arguments.changing) else 1
     if arguments.map_filters:
         return 0 if map_filters.measure(workloads["lettings"], options) else 1
     workloads = {name: each for name, each in workloads.items() if any(map(each.runs_on, options.storages))}
@@ -125,13 +141,12 @@ def main() -> int:
         sys.exit(f"only web gets new rows, which {LIVE_TABLES} need")
     if not workloads:
         sys.exit("mart-numeric runs on tables only, and arcade and lettings on datasets only")
-    if arguments.loads:
-        settings["loads"] = str(arguments.loads)
+    if loads := arguments.loads or (small.DEFAULT_LOADS if arguments.small else arguments.live * live.DEFAULT_LOADS):
+        settings["loads"] = str(loads)
         status = 0
-        for name, workload in workloads.items():
-            figures, is_right = whole_cost.measure(workload, options, arguments.loads)
+        for name, (figures, is_right) in page_loads(workloads, options, arguments, loads):
             if is_right:
-                report.save_figures(figures, options.binary, settings, arguments.results / f"whole-cost-{name}.json")
+                report.save_figures(figures, options.binary, settings, arguments.results / f"{name}.json")
             else:
                 status = 1
         return status

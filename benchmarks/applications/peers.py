@@ -39,6 +39,9 @@ class DuckDB:
     def close(self) -> None:
         self._connection.close()
 
+    def execute(self, sql: str) -> None:
+        self._connection.execute(sql)
+
     def stored_bytes(self) -> int:
         return int(self._connection.execute("SELECT sum(memory_usage_bytes) FROM duckdb_memory()").fetchall()[0][0])
 

@@ -2,10 +2,12 @@
 
 import contextlib
 import json
+import os
+import signal
 import subprocess
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -21,10 +23,14 @@ BUILD_WAIT_S = 120
 QUIET_S, QUIET_CPU_MS = 3, 40
 
 
+def process_cpu_ms(process_id: int) -> float:
+    """By Linux's clock for the CPU time of all threads of another process."""
+    return time.clock_gettime((~process_id << 3) | 2) * 1e3
+
+
 class Server:
     def __init__(self, process_id: int, port: int) -> None:
-        # Linux's clock for the CPU time of all threads of another process. The default tenant's queries run there.
-        self._cpu_clock = (~process_id << 3) | 2
+        self.process_id = process_id
         self._address = f"host=127.0.0.1 port={port} user=admin dbname=leibrix"
         self._connection = psycopg.connect(self._address, autocommit=True, prepare_threshold=None)
         self._execute("SET TimeZone = 'UTC'; SET statement_timeout = 0")
@@ -37,7 +43,18 @@ class Server:
         return list(cursor.fetchall()) if cursor.description else []
 
     def cpu_ms(self) -> float:
-        return time.clock_gettime(self._cpu_clock) * 1e3
+        """The default tenant's queries run in the server's own process."""
+        return process_cpu_ms(self.process_id)
+
+    def loaders_cpu_ms(self) -> float:
+        """Of the child processes, those that have ended too."""
+        process = Path(f"/proc/{self.process_id}")
+        ended_ticks = sum(map(int, (process / "stat").read_text().rpartition(")")[2].split()[13:15]))
+        total = ended_ticks * 1e3 / os.sysconf("SC_CLK_TCK")
+        for children in process.glob("task/*/children"):
+            with contextlib.suppress(OSError):
+                total += sum(process_cpu_ms(int(child)) for child in children.read_text().split())
+        return total
 
     def load(self, workload: Workload, lake: Path, as_tables: bool) -> list[str]:
         """Nothing is tuned: the import chooses the time columns. Returns notes on keys that were refused."""
@@ -70,8 +87,11 @@ class Server:
         if table.primary_key:
             self._execute(f"ALTER TABLE {table.name} ADD PRIMARY KEY ({table.primary_key})")
 
-    def set_max_staleness(self, seconds: int) -> None:
-        self._execute(f"SET max_staleness = '{seconds}s'")
+    def change(self, sql: str) -> float:
+        """Returns its CPU milliseconds."""
+        before = self.cpu_ms()
+        self._execute(sql)
+        return self.cpu_ms() - before
 
     def stored_bytes(self) -> int:
         """Of the datasets. Tables do not report the size of row groups that are mapped from files."""
@@ -104,10 +124,13 @@ class Server:
         finally:
             self._execute("ROLLBACK")
 
-    def run(self, sql: str) -> tuple[Timing, Answer]:
+    def run(self, sql: str, parameters: Sequence[object] = ()) -> tuple[Timing, Answer]:
         """The time includes sending the rows, and not the client's decoding of them."""
         elapsed, cpu = time.perf_counter(), self.cpu_ms()
-        cursor = self._connection.execute(sql)
+        # As a driver does, it prepares the statements that have parameters.
+        self._connection.prepare_threshold = 0 if parameters else None
+        cursor = psycopg.RawCursor(self._connection).execute(sql, parameters or None)
+        self._connection.prepare_threshold = None
         elapsed_ms = (time.perf_counter() - elapsed) * 1e3
         # The server caches partial results and frees the plan after it has answered.
         time.sleep(0.002)
@@ -143,13 +166,14 @@ class Server:
 
 
 @contextlib.contextmanager
-def serving(binary: Path, threads: int, *flags: str) -> Iterator[Server]:
+def serving(binary: Path, threads: int, kept_data: Path | None = None) -> Iterator[Server]:
+    """With `kept_data` as its directory it stops cleanly, so that another server can go on there."""
     with tempfile.TemporaryDirectory(prefix="leibrix-bench-") as folder:
         ready, log = Path(folder, "ready"), Path(folder, "log")
-        command = [str(binary), "serve", "--data", f"{folder}/data", "--ready-file", str(ready)]
+        command = [str(binary), "serve", "--data", str(kept_data or f"{folder}/data"), "--ready-file", str(ready)]
         command += ["--pg", "127.0.0.1:0", "--http", "127.0.0.1:0", "--threads", str(threads), "--result-cache", "0"]
         with log.open("w") as output:
-            process = subprocess.Popen([*command, *flags], stdout=output, stderr=subprocess.STDOUT)
+            process = subprocess.Popen(command, stdout=output, stderr=subprocess.STDOUT)
         try:
             while not ready.exists() and process.poll() is None:
                 time.sleep(0.02)
@@ -162,7 +186,7 @@ def serving(binary: Path, threads: int, *flags: str) -> Iterator[Server]:
             raise
         finally:
             status = process.poll()
-            process.kill()
+            process.send_signal(signal.SIGTERM if kept_data else signal.SIGKILL)
             process.wait()
             if status is not None:
                 raise SystemExit(f"the server ended with status {status}:\n{log.read_text()[-20_000:]}")

@@ -85,8 +85,6 @@ class Workload:
     to_duckdb: Callable[[str], str] = str
     has_clickhouse: bool = False
     feed: Feed | None = None
-    changes: Sequence[Feed] = ()
-    """For --changing, which repeats their rows."""
     is_nested: bool = False
     """It has a lake's structs and maps, and so runs on datasets only."""
 

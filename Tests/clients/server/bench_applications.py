@@ -105,6 +105,23 @@ def whole_cost():
 
 
 @checked
+def changing_rows():
+    """page loads over changing datasets and tables have DuckDB's answers, and the changes are counted apart"""
+    passes("usage", "--live", "--parameters", "--loads", "1", "--only", "spend_by_cause", "--scale", "0.01")
+    for storage in "datasets", "tables":
+        figures = json.loads(Path(FOLDER, f"results/live-usage-{storage}-parameters.json").read_text())["figures"]
+        equal([figure["ratio"] > 0 for figure in figures], [True] * 5)
+
+
+@checked
+def small_statements():
+    """a seller's page on mirrors has PostgreSQL's answers"""
+    passes("--small", "mirrors", "--loads", "2", "--scale", "0.002")
+    figures = json.loads(Path(FOLDER, "results/small-mirrors.json").read_text())["figures"]
+    equal([figure["ratio"] > 0 for figure in figures], [True] * 11)
+
+
+@checked
 def map_filters():
     """filters on a map's keys are compared with those on flat columns"""
     result = bench("lettings", "--map-filters")
