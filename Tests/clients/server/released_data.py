@@ -72,6 +72,11 @@ ANSWERS = {
         ("admin", "SELECT count(*), sum(id), count(DISTINCT day) FROM visits", "200|20100|20"),
         ("k3", "SHOW max_staleness", "3min"),
     ],
+    "0.6.0": [
+        ("admin", "SELECT count(*), sum((device).width), sum(len(sizes)) FROM nested", "6000|16200000|9000"),
+        ("admin", "SELECT count(*) FROM nested WHERE labels['app'] = 'a3'", "1200"),
+        ("admin", "SELECT count(*) > 0 FROM leibrix.rollups WHERE name = 'by_family'", "t"),
+    ],
 }
 REFUSED = [
     ("INSERT INTO shop.orders (who, total) VALUES ('w', -1)", psycopg.errors.CheckViolation),
