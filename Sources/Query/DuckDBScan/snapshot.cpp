@@ -150,25 +150,6 @@ shared_ptr<Snapshot> Snapshot::WithFacts(shared_ptr<Snapshot> rows, shared_ptr<S
 	return view;
 }
 
-shared_ptr<Snapshot> Snapshot::Subset(shared_ptr<Snapshot> whole, const vector<std::pair<idx_t, int64_t>> &groups) {
-	auto part = make_shared_ptr<Snapshot>();
-	std::tie(part->names, part->types, part->not_null) = std::tie(whole->names, whole->types, whole->not_null);
-	part->is_postgres = whole->is_postgres;
-	part->subcolumns = whole->subcolumns;
-	for (auto [group, first_row_id] : groups) {
-		part->renumbered.emplace_back(whole->Group(group)).first_row_id = first_row_id;
-	}
-	part->starts.push_back(0);
-	for (auto &group : part->renumbered) {
-		part->groups.push_back(&group);
-		part->starts.push_back(part->starts.back() + group.rows);
-	}
-	part->dictionaries.reset(new DictionarySlot[groups.size() * part->ColumnCount()]);
-	part->SumStatistics();
-	part->whole = std::move(whole);
-	return part;
-}
-
 shared_ptr<Snapshot> Snapshot::Estimated(vector<LogicalType> types, const vector<idx_t> &distinct, idx_t rows) {
 	auto result = make_shared_ptr<Snapshot>();
 	for (idx_t i = 0; i < types.size(); i++) {

@@ -44,8 +44,6 @@ public:
 	static shared_ptr<Snapshot> Make(const lbx_relation &relation);
 	// The rows of a table with the statistics of its facts, as acceleration reads them: each row group is an epoch.
 	static shared_ptr<Snapshot> WithFacts(shared_ptr<Snapshot> rows, shared_ptr<Snapshot> facts);
-	// Some row groups of a dataset, each with the id that its first row is to have. It is not accelerated.
-	static shared_ptr<Snapshot> Subset(shared_ptr<Snapshot> whole, const vector<std::pair<idx_t, int64_t>> &groups);
 	// No rows, and of the columns only about how many values they have.
 	static shared_ptr<Snapshot> Estimated(vector<LogicalType> types, const vector<idx_t> &distinct, idx_t rows);
 	// Runs `release`. May happen on any thread: the last to let go of the snapshot.
@@ -150,8 +148,6 @@ private:
 	idx_t facts_rows = 0;
 	std::unique_ptr<DictionarySlot[]> dictionaries; // group * ColumnCount() + column
 	shared_ptr<Snapshot> viewed_rows, viewed_facts; // see WithFacts
-	shared_ptr<Snapshot> whole;                     // see Subset
-	vector<lbx_row_group> renumbered;
 	bool has_facts = false;
 	shared_ptr<Subcolumns> subcolumns;
 	void *owner = nullptr;

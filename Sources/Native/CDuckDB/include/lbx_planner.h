@@ -119,16 +119,6 @@ const char *lbx_extracted_sql(const lbx_facts *extracted);
 // The connection reads the plan's tables as its scan token sees them now. False if it cannot.
 bool lbx_extracted_pin_tables(duckdb_connection connection, const lbx_facts *extracted);
 
-// Where each row comes from one epoch of one dataset, the rows are kept in parts, each from some of the epochs. The
-// plan then has one more column, a BIGINT with the index of the row's part, and is sorted by that first.
-typedef struct lbx_stored_part {
-	uint64_t id;
-	// The subquery that is stored has it already, so the plan gives no rows for it.
-	bool is_kept;
-} lbx_stored_part;
-size_t lbx_extracted_part_count(const lbx_facts *extracted);
-lbx_stored_part lbx_extracted_part(const lbx_facts *extracted, size_t index);
-
 // Whether a cast has read the clock since the last facts were taken.
 bool lbx_connection_has_read_clock(duckdb_connection connection);
 // Takes the rows of such a plan, under its names of columns, in the place of others with its key. `current_at` is a
@@ -138,7 +128,7 @@ void lbx_stored_set_remove(lbx_stored_set *set, lbx_digest key);
 
 typedef enum lbx_stored_inputs {
 	LBX_INPUTS_CURRENT,
-	// Only the dataset has changed by whose epochs the rows are kept.
+	// A dataset among them was refreshed.
 	LBX_INPUTS_HAVE_OTHER_EPOCHS,
 	LBX_INPUTS_HAVE_OTHER_ROWS,
 	// One was dropped or has another definition, or nothing is stored.
