@@ -121,7 +121,7 @@ class DuckDB:
         run(f"USE memory.{way.schema}; SET TimeZone = '{way.zone}'; PRAGMA {optimizer}_optimizer")
         try:
             table = run(self.spelled(sql)).to_arrow_table()
-        except (duckdb.ProgrammingError, duckdb.NotSupportedError, duckdb.DataError):
+        except (duckdb.ProgrammingError, duckdb.NotSupportedError, duckdb.DataError, duckdb.InternalError):
             return None
         return table.column_names, list(zip(*(column.to_pylist() for column in table.columns)))
 

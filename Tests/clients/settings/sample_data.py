@@ -61,7 +61,9 @@ class SampleData:
         self.draw, self.folder, self.schema, self.relations = draw, Path(folder), schema, {}
         self.schemas = sorted({"public", schema})
         self.workload, self.next_id = GENERATED[workload](scale), 1_000_000
-        self.duckdb = duckdb.connect(config={"threads": 1, "autoinstall_known_extensions": False})
+        # Some generated statements end in an internal error there.
+        settings = {"threads": 1, "autoinstall_known_extensions": False, "disable_database_invalidation": True}
+        self.duckdb = duckdb.connect(config=settings)
         self.duckdb.execute("SET TimeZone = 'UTC'; SET enable_progress_bar = false; ATTACH ':memory:' AS stored")
         self.folder.mkdir(parents=True, exist_ok=True)
         self.keys = FACTS[workload] | {HEADERS: "id", FACT: "id"}
