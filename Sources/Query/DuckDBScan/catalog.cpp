@@ -132,6 +132,7 @@ static Relation RelationOf(const lbx_change &change) {
 		relation.live = make_shared_ptr<LiveRows>(change.facts, change.scan, change.context, change.release_context);
 		relation.live->derived.assign(change.indexes.derived, change.indexes.derived + change.indexes.derived_count);
 		relation.live->has_unique = change.indexes.has_unique;
+		relation.live->has_key = change.indexes.has_key;
 		relation.live->find = change.indexes.find;
 		relation.columns = change.columns_of->snapshot;
 	} else if (change.materialize) {

@@ -33,6 +33,7 @@ struct LiveRows {
 	// See lbx_live_indexes. Set before the relation is published.
 	vector<string> derived;
 	decltype(lbx_live_indexes::has_unique) has_unique = nullptr;
+	decltype(lbx_live_indexes::has_key) has_key = nullptr;
 	decltype(lbx_live_indexes::find) find = nullptr;
 
 private:

@@ -54,6 +54,9 @@ enum KernelLimits {
     static let idsBuildRatio: Int = 4
     /// A query with fewer rows numbers them faster than it could read stored ids.
     static let idsDemandRowsMin: Int = 50_000
+    /// Texts of this mean length get stored ids only if each occurs so often.
+    static let longTextBytes: Int = 96
+    static let longTextRepeatsMin: Int = 8
     /// No statement notices the building of so many ids, or of an index of so many rows. More can be left to a warm-up.
     static let freeIdsMax: Int = 32_768
     static let freeIndexRowsMax: Int = 250_000

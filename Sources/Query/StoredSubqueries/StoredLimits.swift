@@ -11,6 +11,12 @@ package struct StoredLimits: Sendable {
     /// A build is stopped when it has cost so many times what statements have spent on the subquery, and at least this.
     package var buildCostPerCredit: Int = 25
     package var buildNanosMin: Int = 2_000_000_000
+    /// One that is estimated to take longer than this must be repaid by so many loads, or by what they have spent already.
+    package var freeBuildNanos: Int = 1_000_000_000
+    static let repayingLoads: Int = 12
+    static let sampledShare: Double = 0.02
+    /// A small row group may take so many times the bytes for each row.
+    static let sampleErrorFactor: Int = 2
     /// Unless a statement comes first, rows are patched so long after a change. A lake's datasets are refreshed in a row.
     package var datasetPatchSeconds: Double = 1
     package var tablePatchSeconds: Double = 10

@@ -39,6 +39,8 @@ struct BuildOrder<Statement: Sendable>: Sendable {
     let tableBytes: Int
     /// Sessions read the stale rows that it replaces, and those will soon be too old for them.
     let isUrgent: Bool
+    /// The longest estimate with which it starts. nil if it has been built before.
+    var repaidNanos: Int?
 }
 
 enum BuildOutcome: Sendable, Equatable {
@@ -150,6 +152,7 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         if record.baselines.count < StoredLimits.shapesMax || record.baselines[use.shape] != nil {
             // The first run of a shape also pays for ids and indexes.
             record.baselines[use.shape] = min(use.nanos, 2 * (record.baselines[use.shape] ?? use.nanos))
+            record.loadNanos[use.shape] = nanos
         }
         var parent = subquery.parent
         while let outer = parent.map({ use.subqueries[$0] }) {
@@ -190,10 +193,12 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         if isFragmented { records[key]?.rebuildReason = "patches have replaced an eighth of its rows" }
         records[key]?.state = .building
         let invested = max(limits.buildNanosMin, record.creditNanos * limits.buildCostPerCredit, 2 * record.buildNanos)
+        let loads: Int = StoredLimits.repayingLoads * record.loadNanos.values.reduce(0, +)
         return BuildOrder(
             number: record.number, statement: record.statement, inputs: Array(record.inputs.keys),
             extraction: record.demand.extraction(of: key), nanosMax: invested,
-            tableBytes: record.tableBytes.values.reduce(0, +), isUrgent: record.state == .stale && record.isOutdated)
+            tableBytes: record.tableBytes.values.reduce(0, +), isUrgent: record.state == .stale && record.isOutdated,
+            repaidNanos: record.buildNanos > 0 ? nil : max(limits.freeBuildNanos, loads, record.creditNanos))
     }
 
     /// Of those in use whose inputs have changed. No statement has to miss them first, and no pause is waited for.

@@ -63,27 +63,43 @@ struct SubqueryBuilder {
             facts.extractedSQL.map(didPlan)
             obstacle = self.obstacle(of: facts)
             guard obstacle == nil else { throw Self.stopped }
+            let plan: PatchPlan? = try? PatchPlan(
+                Patcher(following: facts, inputs: order.inputs, builtOn: connection), order.statement, admission)
+            if let repaid = order.repaidNanos, let estimate = plan?.estimateBuild(on: connection, bytesMax: bytesMax) {
+                Log.debug(
+                    "stored_subquery.estimated", .text("subquery", "\(order.number)"),
+                    .text("estimate", "\(estimate.nanos / 1_000_000) ms, \(estimate.bytes) bytes"),
+                    .text("repaid", "\(repaid / 1_000_000) ms"))
+                obstacle = self.obstacle(of: estimate, repaidNanos: repaid)
+                guard obstacle == nil else { throw Self.stopped }
+            }
             var result: QueryResult = try query.execute()
             let layout = StoredRows.Layout(id: id, columns: result.columns, isSorted: order.extraction.isSorted)
             var packer: RowPacker = try RowPacker(layout.columns)
             while let batch = try result.next() {
                 giveWay()
                 try packer.append(batch)
-                guard packer.bytes > min(bytesMax, spareBytes) else { continue }
-                obstacle = packer.bytes > bytesMax ? "it is much larger than its inputs" : "there is no room for it"
-                throw Self.stopped
+                obstacle = self.obstacle(ofBytes: packer.bytes)
+                guard obstacle == nil else { throw Self.stopped }
             }
             extendLifetime(query)
             // A text that a cast has read from a row may have been 'today'.
             if connection.hasReadClock { obstacle = "it reads the clock" }
             guard obstacle == nil, MappedFile.damageCount == damageBefore else { throw Self.stopped }
             let rows = try StoredRows(layout, packer.finish().enumerated().map { StoredRows.Group(number: $0, $1) })
-            let patcher: SubqueryPatcher? = try? SubqueryPatcher(
-                Patcher(following: facts, inputs: order.inputs, builtOn: connection), rows, order.statement, admission)
-            return BuiltRows(rows: rows, facts: facts, patcher: patcher)
+            return BuiltRows(rows: rows, facts: facts, patcher: plan.map { SubqueryPatcher($0, rows) })
         } catch {
             throw BuildFailure(reason: obstacle ?? "computing it for all rows failed with SQLSTATE \(error.sqlState)")
         }
+    }
+
+    private func obstacle(ofBytes bytes: Int) -> String? {
+        bytes > bytesMax ? "it is much larger than its inputs" : bytes > spareBytes ? "there is no room for it" : nil
+    }
+
+    private func obstacle(of estimate: BuildEstimate, repaidNanos: Int) -> String? {
+        if let reason = obstacle(ofBytes: estimate.bytes / StoredLimits.sampleErrorFactor) { return reason }
+        return estimate.nanos > repaidNanos ? "a dozen loads like those seen would not repay its build" : nil
     }
 
     /// Pins its tables if there is none.

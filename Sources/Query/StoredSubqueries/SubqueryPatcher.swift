@@ -8,10 +8,8 @@ internal import Platform
 
 /// Its variables change only inside a patch, and `Patcher` admits one at a time.
 final class SubqueryPatcher: @unchecked Sendable {
-    /// nil if only changes that the subquery does not read leave its rows valid.
-    let keyName: String?
-    private let patcher: Patcher
-    private let query: any SampleQuery
+    var keyName: String? { plan.keyName }
+    private let plan: PatchPlan
     /// Groups from this number on come from patches.
     private let firstAppended: Int
     /// Those that statements find.
@@ -19,19 +17,15 @@ final class SubqueryPatcher: @unchecked Sendable {
     private var nextGroup: Int
     private var revision: Int = 0
 
-    init?(_ patcher: Patcher, _ rows: StoredRows, _ statement: any SampleStatement, _ admission: AggregateAdmission)
-        throws(LeibrixError)
-    {
-        let (query, facts) = try statement.prepare(on: patcher.connection, admission: admission)
-        guard facts.isExtracted, facts.volatility == .immutable, let key = query.keep(for: patcher) else { return nil }
-        (self.patcher, self.query, self.rows, keyName) = (patcher, query, rows, key.isEmpty ? nil : key)
+    init(_ plan: PatchPlan, _ rows: StoredRows) {
+        (self.plan, self.rows) = (plan, rows)
         (firstAppended, nextGroup) = (rows.groups.count, rows.groups.count)
     }
 
     /// `publish` gets the rows that statements find from then on, before the next patch can begin.
     func patch(for request: PatchRequest?, _ budget: PatchBudget, publish: (StoredRows) -> Void) -> PatchOutcome {
         let began: UInt64 = Clock.system.monotonicNanos()
-        let outcome: PatchOutcome? = patcher.withPatch(
+        let outcome: PatchOutcome? = plan.patcher.withPatch(
             for: request, shareMax: budget.shareMax, waitNanos: budget.waitNanos
         ) { patch in
             // A statement's snapshot may have any age.
@@ -69,7 +63,7 @@ final class SubqueryPatcher: @unchecked Sendable {
     }
 
     private func apply(_ patch: Patch) throws(LeibrixError) -> (rows: StoredRows, computed: Int) {
-        var packer: RowPacker = try compute()
+        var packer: RowPacker = try plan.run(bytesMax: max(rows.bytes, StoredLimits.bytesMin))
         let (computed, now): (Int, Double) = (packer.rows, SubqueryStore.now)
         revision += 1
         var groups: [StoredRows.Group] = rows.groups.enumerated().map { index, group in
@@ -92,26 +86,5 @@ final class SubqueryPatcher: @unchecked Sendable {
             nextGroup += 1
         }
         return (try StoredRows(rows.layout, groups.filter { $0.count > 0 }), computed)
-    }
-
-    private func compute() throws(LeibrixError) -> RowPacker {
-        defer {
-            patcher.connection.endQuery()
-            query.settle()
-        }
-        let (damageBefore, bytesMax) = (MappedFile.damageCount, max(rows.bytes, StoredLimits.bytesMin))
-        var packer: RowPacker = try RowPacker(rows.layout.columns)
-        patcher.connection.revive()
-        var result: QueryResult = try query.execute()
-        while let batch = try result.next() {
-            try packer.append(batch)
-            guard packer.bytes <= bytesMax else {
-                throw LeibrixError(.limitExceeded, "a patch outgrew the stored rows")
-            }
-        }
-        guard !patcher.connection.hasReadClock, MappedFile.damageCount == damageBefore else {
-            throw LeibrixError(.notSupported, "the rows of a patch do not follow from its inputs")
-        }
-        return packer
     }
 }

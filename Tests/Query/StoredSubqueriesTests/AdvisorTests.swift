@@ -39,6 +39,21 @@ import Testing
         #expect(key == nil)
     }
 
+    @Test mutating func aFirstBuildMayCostADozenLoads() {
+        for _ in 0..<2 { observe(subquery(1), ms: 200) }
+        let order = advisor.nextBuild(at: 1)
+        #expect(order?.repaidNanos == 2_400_000_000)
+    }
+
+    @Test func anEstimateLeavesOutFixedCosts() {
+        let small = BuildEstimate.Sample(share: 0.125, nanos: 1_100, bytes: 60)
+        let large = BuildEstimate.Sample(share: 0.25, nanos: 1_200, bytes: 70)
+        let estimate = BuildEstimate(small, large, hasKey: true)
+        #expect(estimate?.nanos == 1_800 && estimate?.bytes == 130)
+        #expect(BuildEstimate(small, large, hasKey: false)?.bytes == 70)
+        #expect(BuildEstimate(large, large, hasKey: true) == nil)
+    }
+
     @Test mutating func aBuildWaitsForAPauseButNotForEver() {
         var keys: [UInt128?] = []
         for second in [0.0, 1, 20, 32] {

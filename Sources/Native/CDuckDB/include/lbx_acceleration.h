@@ -53,7 +53,7 @@ typedef enum lbx_role {
 // An expression over the dataset's columns, and what the aggregate does with it.
 typedef struct lbx_term {
 	lbx_role role;
-	const char *signature; // equal signatures mean equal values
+	const char *signature; // equal signatures mean equal values, in slices with an equal `lookup_version`
 	// A key or filter can also be computed from these terms of role LBX_COLUMN and time buckets that divide `grain`.
 	const uint32_t *columns;
 	size_t column_count;
@@ -71,6 +71,8 @@ typedef struct lbx_slice {
 	bool is_in_statistics; // zone maps answer it, if the time range covers it
 	bool is_absent;        // its values are not in memory
 	bool is_transient;     // `epoch` does not identify its rows, so nothing of it is cached
+	// Of the rows of dimensions that its keys may find.
+	uint64_t lookup_version;
 } lbx_slice;
 
 // Inclusive bounds of the time column. The least and greatest integer mean no bound, but exclude NULL.

@@ -22,12 +22,17 @@ bool lbx_facts_subquery_fits(const lbx_facts *facts, size_t index);
 
 // It holds the inputs from which the latest rows of one build were computed.
 typedef struct lbx_patcher lbx_patcher;
-// After `builder` has run the plan with these facts. From now on `connection` plans the same statement for patches,
+// After `builder` has pinned the inputs of the plan with these facts. From now on `connection` plans the same statement for patches,
 // and must outlive the patcher.
 lbx_patcher *lbx_patcher_make(duckdb_connection builder, const lbx_facts *built, duckdb_connection connection);
 // That plan is never bound again. Returns the name of its key, which is empty without one; NULL if it cannot serve.
 const char *lbx_patcher_keep_plan(lbx_patcher *patcher, duckdb_prepared_statement plan);
 void lbx_patcher_release(lbx_patcher *patcher);
+
+// Before the build: the plan reads about `share` of its largest input, and ends when `builder` is interrupted. Returns
+// the true share, or 0 if no such sample can be taken. lbx_patcher_end_sample must follow.
+double lbx_patcher_begin_sample(lbx_patcher *patcher, duckdb_connection builder, double share);
+void lbx_patcher_end_sample(lbx_patcher *patcher);
 
 typedef enum lbx_patch_status {
 	// The plan now gives the rows of the dirty keys.

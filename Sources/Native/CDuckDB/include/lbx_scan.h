@@ -163,6 +163,8 @@ typedef struct lbx_live_indexes {
 	size_t derived_count;
 	// Whether these columns include all of a unique index.
 	bool (*has_unique)(void *context, const uint32_t *columns, size_t count);
+	// Whether they include a key that is neither NULL nor repeated in any row which the token sees.
+	bool (*has_key)(void *context, uint64_t token, const uint32_t *columns, size_t count);
 	// As `lbx_live_scan`, but rows without these values may be hidden. NULL if the whole relation must be scanned.
 	lbx_snapshot *(*find)(void *context, uint64_t token, const lbx_key_values *keys, size_t count);
 } lbx_live_indexes;

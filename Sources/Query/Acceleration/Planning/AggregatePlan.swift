@@ -109,9 +109,10 @@ package struct AggregatePlan: Sendable {
         isWhole = aggregate.isFinal || aggregate.terms.contains { $0.role == .distinct || $0.role == .statistic }
         let hasBitmaps = aggregate.terms.contains { $0.role == .bitmap }
         if hasBitmaps, !isWhole {
-            let known = Set(cached.keys.map(\.epoch)).union((reused?.slices ?? []).map(\.epoch))
+            let known: Set<UInt64> = Set((reused?.slices ?? []).union(cached.keys).map { $0.epoch ^ $0.lookupVersion })
             let missing = aggregate.slices.filter { slice in
-                !slice.isPruned && aggregate.range?.overlaps(slice.times) ?? true && !known.contains(slice.epoch)
+                !slice.isPruned && aggregate.range?.overlaps(slice.times) ?? true
+                    && !known.contains(slice.epoch ^ slice.lookupVersion)
             }
             isWhole = missing.reduce(0) { $0 + $1.rows.count } > AccelerationLimits.bitmapRowsMax
         }
@@ -129,7 +130,10 @@ package struct AggregatePlan: Sendable {
             for index in epoch.indices where !epoch[index].isPruned && !epoch[index].isEvicted {
                 guard !epoch[index].isTransient else { continue }
                 guard aggregate.range?.clipped(to: epoch[index...index]) == nil else { continue }
-                mergedSlices.insert(.init(epoch: epoch.epoch, slice: index - epoch.startIndex, range: nil, time: nil))
+                mergedSlices.insert(
+                    PartialCache.Key(
+                        epoch: epoch.epoch, slice: index - epoch.startIndex, range: nil, time: nil,
+                        lookupVersion: epoch[index].lookupVersion))
             }
         }
         if mergedSlices.count < 2 { mergedSlices = [] }
@@ -212,7 +216,9 @@ package struct AggregatePlan: Sendable {
         for index in epoch.indices where !epoch[index].isPruned && range?.overlaps(epoch[index].times) ?? true {
             let (slice, range) = (epoch[index], range?.clipped(to: epoch[index...index]))
             let time = range == nil ? nil : aggregate.timeTerm.map { aggregate.terms[$0].signature }
-            let key = PartialCache.Key(epoch: slice.epoch, slice: index - epoch.startIndex, range: range, time: time)
+            let key: PartialCache.Key = PartialCache.Key(
+                epoch: slice.epoch, slice: index - epoch.startIndex, range: range, time: time,
+                lookupVersion: slice.lookupVersion)
             if reused?.slices.contains(key) == true { continue }
             if mergedSlices.contains(key) { mergedSteps.append(steps.count) }
             // The slices of an evicted epoch are not those that it had in memory.

@@ -12,8 +12,11 @@ struct PartialCache: Sendable {
         /// Both nil where the query's time range holds the whole slice.
         let range: TickRange?
         let time: String?
+        var lookupVersion: UInt64 = 0
 
-        func hash(into hasher: inout Hasher) { hasher.combine(epoch &+ UInt64(slice)) }
+        fileprivate var place: UInt64 { epoch &+ UInt64(slice) }
+
+        func hash(into hasher: inout Hasher) { hasher.combine(place) }
     }
 
     typealias Partials = [Key: PartialAggregate]
@@ -57,6 +60,9 @@ struct PartialCache: Sendable {
         if shape.partials.keys.count(where: { $0.range != nil }) > AccelerationLimits.edgePartialsMax + results.count {
             shape.partials = shape.partials.filter { $0.key.range == nil }
         }
+        // A partial from other rows of a dimension will hardly be asked for again.
+        let versions: [UInt64: UInt64] = Dictionary(results.map { ($0.key.place, $0.key.lookupVersion) }) { $1 }
+        shape.partials = shape.partials.filter { key, _ in versions[key.place].map { $0 == key.lookupVersion } ?? true }
         for result in results {
             shape.partials[result.key] = result.partial
             shape.sliceRows = max(shape.sliceRows, result.rows)

@@ -5,9 +5,6 @@
 #include "difference.hpp"
 #include "Query/DuckDBScan/decode_values.hpp"
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 namespace lbx {
 using namespace duckdb;
 
@@ -293,27 +290,6 @@ private:
 std::optional<Difference> DifferenceOf(const Snapshot &before, const Snapshot &after, const vector<column_t> &columns,
                                        idx_t rows_max) {
 	return &before == &after ? Difference() : Comparison(before, after, columns, rows_max).Run();
-}
-
-string DigestOfRows(const Snapshot &rows, const vector<column_t> &columns, uint64_t seed) {
-	RowSet visible;
-	for (idx_t group = 0; group < rows.GroupCount(); group++) {
-		auto bits = VisibleBits(rows.Group(group));
-		auto &own = visible[group];
-		for (idx_t row = 0; row < rows.Group(group).rows; row++) {
-			if (bits[row / 64] >> row % 64 & 1) {
-				own.push_back(row);
-			}
-		}
-	}
-	// A sum does not depend on the order of the rows.
-	unsigned __int128 sum = 0;
-	Filter(rows, columns, visible, [&](const string &bytes) {
-		auto hash = XXH3_128bits_withSeed(bytes.data(), bytes.size(), seed);
-		sum += static_cast<unsigned __int128>(hash.high64) << 64 | hash.low64;
-		return false;
-	});
-	return std::to_string(uint64_t(sum >> 64)) + "." + std::to_string(uint64_t(sum));
 }
 
 } // namespace lbx

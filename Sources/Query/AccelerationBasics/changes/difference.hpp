@@ -16,8 +16,4 @@ struct Difference {
 std::optional<Difference> DifferenceOf(const Snapshot &before, const Snapshot &after, const vector<column_t> &columns,
                                        idx_t rows_max);
 
-// Equal for two versions whose difference in these columns is empty, for those who cannot hold the earlier one. It
-// reads all rows. With a secret `seed` nobody can write rows that pass for others.
-string DigestOfRows(const Snapshot &rows, const vector<column_t> &columns, uint64_t seed);
-
 } // namespace lbx

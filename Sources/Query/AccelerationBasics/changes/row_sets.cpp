@@ -11,6 +11,26 @@ struct RestrictedRows {
 	std::deque<lbx_row_group> groups;
 };
 
+shared_ptr<Snapshot> MakeView(std::unique_ptr<RestrictedRows> owner, std::vector<const lbx_row_group *> &groups) {
+	auto &whole = owner->whole;
+	std::vector<const char *> names;
+	std::vector<duckdb_logical_type> types;
+	for (idx_t column = 0; column < whole->OwnCount(); column++) {
+		names.push_back(whole->names[column].c_str());
+		types.push_back(reinterpret_cast<duckdb_logical_type>(&whole->types[column]));
+	}
+	lbx_relation relation{names.data(), types.data(), nullptr, uint32_t(names.size()), groups.data(), groups.size()};
+	relation.statistics_version = 1;
+	relation.owner = owner.get();
+	relation.release = [](void *own) { delete static_cast<RestrictedRows *>(own); };
+	auto result = Snapshot::Make(relation);
+	if (!result) {
+		throw InvalidInputException("a row group does not fit its relation");
+	}
+	owner.release();
+	return result;
+}
+
 class KeyReader {
 public:
 	KeyReader(ClientContext &context, const Snapshot &snapshot, const KeyColumn &source)
@@ -130,23 +150,24 @@ shared_ptr<Snapshot> Restricted(const shared_ptr<Snapshot> &whole, const RowSet 
 			groups.push_back(&own);
 		}
 	}
-	std::vector<const char *> names;
-	std::vector<duckdb_logical_type> types;
-	for (idx_t column = 0; column < whole->OwnCount(); column++) {
-		names.push_back(whole->names[column].c_str());
-		types.push_back(reinterpret_cast<duckdb_logical_type>(&whole->types[column]));
-	}
-	lbx_relation relation{names.data(), types.data(), nullptr, uint32_t(names.size()), groups.data(), groups.size()};
-	relation.statistics_version = 1;
-	relation.owner = owner.get();
-	relation.release = [](void *own) { delete static_cast<RestrictedRows *>(own); };
-	auto result = Snapshot::Make(relation);
-	if (!result) {
-		throw InvalidInputException("a row group does not fit its relation");
-	}
-	owner.release();
+	auto result = MakeView(std::move(owner), groups);
 	result->is_sparse = rows != nullptr;
 	return result;
+}
+
+shared_ptr<Snapshot> Rewound(const shared_ptr<Snapshot> &later, const std::map<int64_t, ShownRows> &shown) {
+	auto owner = std::make_unique<RestrictedRows>(RestrictedRows{later});
+	std::vector<const lbx_row_group *> groups;
+	for (idx_t group = 0; group < later->GroupCount(); group++) {
+		auto was = shown.find(later->FirstRowID(group));
+		if (was != shown.end() && was->second.count <= later->Group(group).rows) {
+			auto &own = owner->groups.emplace_back(later->Group(group));
+			own.rows = was->second.count;
+			own.visible = was->second.bits.empty() ? nullptr : owner->bitmaps.emplace_back(was->second.bits).data();
+			groups.push_back(&own);
+		}
+	}
+	return groups.size() == shown.size() ? MakeView(std::move(owner), groups) : nullptr;
 }
 
 bool IsKeyType(const LogicalType &type) {

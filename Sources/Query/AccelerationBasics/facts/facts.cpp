@@ -53,6 +53,15 @@ void AddTimeRange(lbx_relation_facts &relation, const Snapshot &snapshot, lbx_ti
 	relation.time_high = MaxValue(relation.time_high, micros(range.high, INT64_MAX));
 }
 
+bool QueryFacts::AssumptionsHold(ClientContext &context) const {
+	try {
+		return std::all_of(assumptions.begin(), assumptions.end(), [&](auto &holds) { return holds(context); });
+	} catch (const std::exception &) {
+		// The next plan reports what is wrong with the table.
+		return false;
+	}
+}
+
 bool QueryFacts::HasRowsElsewhere() const {
 	auto is_elsewhere = [](auto &own) { return own.numbers.kind == LBX_SHARDED_DATASET || own.numbers.is_partial; };
 	return std::any_of(relations.begin(), relations.end(), is_elsewhere);

@@ -74,6 +74,9 @@ struct QueryFacts {
 	vector<RewriteNote> rewrites;
 	shared_ptr<const vector<SubqueryFacts>> subqueries;
 	shared_ptr<const vector<StoredChoice>> stored_choices;
+	// What the plan has concluded from the keys and rows of tables. A commit can end that, so each run asks first.
+	vector<std::function<bool(ClientContext &)>> assumptions;
+	bool AssumptionsHold(ClientContext &context) const;
 	// Set if the plan is one subquery of the statement alone.
 	shared_ptr<ExtractedRows> extracted;
 	// `plan` and the aggregates together, once these are no templates.

@@ -1,6 +1,7 @@
 // The other side of a to-one join: which rows of a dataset or table can be partners, and by what they are found.
 // Its expressions are over that relation's columns, as terms are over the fact's.
 #pragma once
+#include "../changes/key_history.hpp"
 #include "../facts/facts.hpp"
 #include "Query/DuckDBScan/layers.hpp"
 
@@ -120,10 +121,5 @@ private:
 
 // The rows of the row groups whose bounds do not rule out the conditions.
 idx_t RowsThatMayPass(const Snapshot &rows, const Dimension::Conditions &conditions);
-
-// Random. With it the versions of one process differ from those of all others.
-uint64_t ProcessNonce();
-// Equal only for the same visible rows of one relation, in the same places and with the same values in these columns.
-string VersionOf(const Snapshot &rows, const std::set<column_t> &columns);
 
 } // namespace lbx

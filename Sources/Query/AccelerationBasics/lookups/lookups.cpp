@@ -1,7 +1,6 @@
 #include "lookups.hpp"
 #include "join_index.hpp"
 #include "calendar_steps.hpp"
-#include "content_version.hpp"
 #include "row_evaluator.hpp"
 
 namespace lbx {
@@ -168,15 +167,79 @@ void FetchRows(const Snapshot &rows, column_t column, const uint32_t *places, id
 	std::for_each(targets + starts[rows.GroupCount()], targets + count, set_null);
 }
 
+// Widening keeps an integer's value, so the bounds of two such columns can be compared.
+static optional_idx IntegerColumnOf(const Expression &key) {
+	auto column = ColumnOf(WithoutIntegerWidening(key));
+	bool is_integer = column && KindOf(column->return_type) == LBX_VALUE_INTEGER &&
+	                  (column->return_type.IsIntegral() || column->return_type.id() == LogicalTypeId::DATE);
+	return is_integer ? optional_idx(column->binding.column_index) : optional_idx();
+}
+
+static shared_ptr<const KeyHistory> HistoryOf(const Dimension &dimension, optional_idx column) {
+	if (dimension.derived.IsValid() || dimension.is_extract || dimension.HasValidity() || dimension.version.empty()) {
+		return nullptr;
+	}
+	auto rows = dimension.Rows();
+	std::set<column_t> columns;
+	if (column.IsValid()) {
+		if (dimension.allows_duplicates || rows->types[column.GetIndex()].IsNested()) {
+			return nullptr;
+		}
+		columns.insert(column.GetIndex());
+	}
+	for (auto expressions : {&dimension.keys, &dimension.conditions}) {
+		for (auto &expression : *expressions) {
+			columns.merge(ColumnsOf(*expression));
+		}
+	}
+	return KeyHistory::Of(rows, columns, IntegerColumnOf(*dimension.keys[0]));
+}
+
 Lookup::Lookup(shared_ptr<const Dimension> given, optional_idx column, bool numbers_key)
 	: dimension(std::move(given)), column(column), numbers_key(numbers_key),
-	  name(dimension->definition + " at " + dimension->version + (numbers_key ? " key" : "")) {
-	if (column.IsValid()) {
-		auto rows = dimension->Rows();
-		name += " " + VersionOf(*rows, {column.GetIndex()}) + " " + rows->names[column.GetIndex()];
+	  history(numbers_key ? nullptr : HistoryOf(*dimension, column)),
+	  name(dimension->definition + (numbers_key ? " key" : "")) {
+	auto rows = column.IsValid() ? dimension->Rows() : nullptr;
+	name += rows ? " gives " + rows->names[column.GetIndex()] : "";
+	if (history) {
+		lasting_name = name + " at any version";
+		name += " as of " + std::to_string(history->Version());
+	} else {
+		name += " at " + dimension->version + (rows ? " " + VersionOf(*rows, {column.GetIndex()}) : "");
 	}
-	// The numbers of keys follow the order of the rows.
-	name = numbers_key ? name : NameByContent(*dimension, column, name);
+}
+
+static void RemoveVersions(Bound &expression) {
+	ExpressionIterator::EnumerateChildren(*expression, RemoveVersions);
+	if (auto lookup = LookupOf(*expression); lookup && lookup->history) {
+		expression->Cast<BoundFunctionExpression>().children.back() = BoundText(lookup->lasting_name);
+	}
+}
+
+string LastingSignature(const Expression &expression, const ExpressionSettings &settings) {
+	auto copy = expression.Copy();
+	RemoveVersions(copy);
+	return Signature(*copy, settings);
+}
+
+void LookupVersions::Add(const Expression &expression) {
+	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) { Add(child); });
+	if (auto lookup = LookupOf(expression); lookup && lookup->history) {
+		auto &key = KeyOfLookup(expression);
+		auto column = key.return_type == lookup->dimension->keys[0]->return_type ? IntegerColumnOf(key) : optional_idx();
+		auto name = lookup->lasting_name + (column.IsValid() ? std::to_string(column.GetIndex()) : "");
+		lookups.try_emplace(name, lookup->history, column);
+	}
+}
+
+uint64_t LookupVersions::Of(const lbx_row_group &group) const {
+	uint64_t all = 0;
+	for (auto &[name, lookup] : lookups) {
+		auto &[history, column] = lookup;
+		auto own = column.IsValid() ? history->VersionIn(ZoneOf(group, column.GetIndex())) : history->Version();
+		all = MurmurHash64(all + own);
+	}
+	return all;
 }
 
 // The last argument is not read. It puts the name into the call's signature.

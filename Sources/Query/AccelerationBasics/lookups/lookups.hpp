@@ -21,6 +21,10 @@ struct Lookup final : duckdb::FunctionData {
 	const duckdb::optional_idx column;
 	// The value is the index's number for the keys, or NULL.
 	const bool numbers_key;
+	// Null if its values depend on the places of the rows, or cannot be followed. `lasting_name` is then empty.
+	shared_ptr<const KeyHistory> history;
+	// The same for all versions of the dimension.
+	string lasting_name;
 
 private:
 	// Equal names mean equal values.
@@ -38,6 +42,20 @@ bool LooksUpTable(const Expression &expression);
 bool ReadsDerived(const Expression &expression);
 // The first argument of a lookup.
 const Expression &KeyOfLookup(const Expression &call);
+
+// A signature that leaves out the versions which `LookupVersions` has.
+string LastingSignature(const Expression &expression, const ExpressionSettings &settings);
+
+// Expressions with equal lasting signatures have equal values in a row group, if this is equal for it.
+class LookupVersions {
+public:
+	void Add(const Expression &expression);
+	uint64_t Of(const lbx_row_group &group) const;
+
+private:
+	// By the lookup's name and the fact's column. Without a column any key may be looked up.
+	std::map<string, std::pair<shared_ptr<const KeyHistory>, duckdb::optional_idx>> lookups;
+};
 
 // Makes the lookups of a template's expressions read their tables, and derived relations, as one statement sees them.
 class LookupRebinder {

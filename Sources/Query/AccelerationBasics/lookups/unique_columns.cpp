@@ -16,6 +16,66 @@ shared_ptr<Snapshot> ReadableRows(ClientContext &context, LogicalOperator &op) {
 	return is_whole && !HasRowPolicy(context, *scan) ? rows : nullptr;
 }
 
+// Null for any other relation, and outside the statements whose facts are checked before each run.
+static shared_ptr<LiveRows> CheckedTable(ClientContext &context, LogicalGet &scan) {
+	auto state = FactsState::Of(context);
+	bool is_checked = state && state->facts && (state->facts->reads_datasets || state->facts->aggregates_tables);
+	auto table = is_checked && ScanOf(scan) ? ScanOf(scan)->live.lock() : nullptr;
+	return table && table->has_key ? table : nullptr;
+}
+
+shared_ptr<Snapshot> CurrentRows(ClientContext &context, LogicalGet &scan) {
+	auto table = CheckedTable(context, scan);
+	if (!table) {
+		return ReadableRows(context, scan);
+	}
+	try {
+		return HasRowPolicy(context, *ScanOf(scan)) ? nullptr : ScanContext::Of(context)->Peek(table);
+	} catch (const InvalidInputException &) {
+		return nullptr;
+	}
+}
+
+void AssumeRows(ClientContext &context, LogicalGet &scan, const Snapshot &rows) {
+	if (!rows.IsOfTable()) {
+		return;
+	}
+	std::set<column_t> columns;
+	for (auto &id : scan.GetColumnIds()) {
+		if (id.GetPrimaryIndex() < rows.ColumnCount() && !rows.types[id.GetPrimaryIndex()].IsNested()) {
+			columns.insert(id.GetPrimaryIndex());
+		}
+	}
+	auto holds = [live = ScanOf(scan)->live, types = rows.types, columns,
+	              version = VersionOf(rows, columns)](ClientContext &reader) {
+		auto table = live.lock();
+		auto now = table ? ScanContext::Of(reader)->Peek(table) : nullptr;
+		return now && now->types == types && VersionOf(*now, columns) == version;
+	};
+	FactsState::Of(context)->facts->assumptions.push_back(holds);
+}
+
+// A declared key says nothing about hidden rows, so it also serves under a policy.
+bool AssumeKey(ClientContext &context, LogicalGet &scan, const vector<column_t> &columns) {
+	if (!CheckedTable(context, scan)) {
+		return false;
+	}
+	// An index and a join may disagree on which other values are equal.
+	std::vector<uint32_t> exact;
+	std::copy_if(columns.begin(), columns.end(), std::back_inserter(exact), [&](column_t column) {
+		return column < scan.returned_types.size() && EqualsByBytes(scan.returned_types[column]);
+	});
+	auto holds = [live = ScanOf(scan)->live, exact](ClientContext &reader) {
+		auto table = live.lock();
+		return table && table->has_key(table->Context(), ScanContext::Of(reader)->token, exact.data(), exact.size());
+	};
+	if (exact.empty() || !holds(context)) {
+		return false;
+	}
+	FactsState::Of(context)->facts->assumptions.push_back(holds);
+	return true;
+}
+
 // Sparse integers are hashed like any other value.
 static bool IsDense(const Snapshot &rows, column_t column) {
 	auto zone = rows.types[column].IsIntegral() && KindOf(rows.types[column]) == LBX_VALUE_INTEGER
@@ -42,7 +102,12 @@ shared_ptr<const Dimension> DimensionByKey(ClientContext &context, LogicalGet &s
 	return has_index ? dimension : nullptr;
 }
 
-bool KeyProver::IsProvenKey(LogicalGet &scan, column_t column) {
+bool KeyProver::HasProvenKey(LogicalGet &scan, const vector<column_t> &columns) {
+	return AssumeKey(context, scan, columns) ||
+	       std::any_of(columns.begin(), columns.end(), [&](column_t column) { return IsKeyOfDataset(scan, column); });
+}
+
+bool KeyProver::IsKeyOfDataset(LogicalGet &scan, column_t column) {
 	auto rows = ReadableRows(context, scan);
 	if (!rows || column >= rows->ColumnCount()) {
 		return false;

@@ -23,11 +23,13 @@ const Expression &WithoutIntegerCast(const Expression &value) {
 bool IsUniqueGet(PlanKnowledge &search, LogicalGet &get, const vector<ColumnBinding> &columns) {
 	if (ScanOf(get)) {
 		auto &ids = get.GetColumnIds();
-		return std::any_of(columns.begin(), columns.end(), [&](auto &column) {
-			bool is_own = column.table_index == get.table_index && column.column_index < ids.size();
-			return is_own && !ids[column.column_index].HasChildren() &&
-			       search.IsProvenKey(get, ids[column.column_index].GetPrimaryIndex());
-		});
+		vector<column_t> own;
+		for (auto [table, index] : columns) {
+			if (table == get.table_index && index < ids.size() && !ids[index].HasChildren()) {
+				own.push_back(ids[index].GetPrimaryIndex());
+			}
+		}
+		return search.HasProvenKey(get, own);
 	}
 	if (get.function.name == "generate_series" || get.function.name == "range") {
 		// Its input has the arguments of each series.

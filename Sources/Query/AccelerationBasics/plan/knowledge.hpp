@@ -11,8 +11,8 @@ struct PlanKnowledge {
 	void NoteItems(duckdb::LogicalOperator &plan);
 	// Null unless the operator reads a WITH item.
 	duckdb::LogicalOperator *DefinitionOf(duckdb::LogicalOperator &op) const;
-	// Whether each row of a dataset has its own value in the column, and none NULL. That takes a look at the rows.
-	virtual bool IsProvenKey(duckdb::LogicalGet &scan, column_t column) = 0;
+	// Whether some of these columns are never NULL, and together differ in each row.
+	virtual bool HasProvenKey(duckdb::LogicalGet &scan, const vector<column_t> &columns) = 0;
 
 	ClientContext &context;
 	// The WITH items by their indexes; and the rows of their definitions.
@@ -31,7 +31,7 @@ idx_t RowsAtMost(PlanKnowledge &search, duckdb::LogicalOperator &plan);
 std::optional<idx_t> RowsOfGet(ClientContext &context, duckdb::LogicalOperator &op);
 
 // keys.cpp
-// Whether its operators, or a proven key of a dataset, guarantee that no two rows agree in these columns.
+// Whether its operators, or a proven key, guarantee that no two rows agree in these columns.
 bool IsUnique(PlanKnowledge &search, duckdb::LogicalOperator &plan, const vector<duckdb::ColumnBinding> &columns);
 
 } // namespace lbx

@@ -104,10 +104,21 @@ Term EpochAggregate::MakeTerm(lbx_role role, Bound expression) const {
 		term.signature.insert(0, std::to_string(role));
 	}
 	if (role == LBX_BITMAP && !term.expression->return_type.IsIntegral()) {
-		term.ids = StringIds::Of(dataset, term.signature);
+		term.ids = StringIds::Of(dataset, LastingSignatureOf(term));
 		term.signature += term.signature.empty() ? "" : std::to_string(term.ids->serial);
 	}
 	return term;
+}
+
+string EpochAggregate::LastingSignatureOf(const Term &term) const {
+	auto signature = term.signature;
+	if (HasLookup(*term.expression)) {
+		auto own = Signature(*term.expression, settings);
+		if (auto place = signature.find(own); place != string::npos) {
+			signature.replace(place, own.size(), LastingSignature(*term.expression, settings));
+		}
+	}
+	return signature;
 }
 
 idx_t EpochAggregate::Add(lbx_role role, Bound expression) {
@@ -264,6 +275,13 @@ void EpochAggregate::Finish() {
 			}
 		}
 	}
+	LookupVersions versions;
+	for (auto &term : terms) {
+		if (HasLookup(*term.expression)) {
+			versions.Add(*term.expression);
+			term.lasting_signature = LastingSignatureOf(term);
+		}
+	}
 	auto rows = Dataset();
 	idx_t next = 0;
 	for (auto [epoch, groups] : rows->dataset.epochs) {
@@ -278,6 +296,7 @@ void EpochAggregate::Finish() {
 			// What the kernels keep of a row group does not depend on its hidden rows.
 			group_keys.emplace_back(HasRowIDs(*rows) ? epoch & ~uint64_t(LBX_HIDDEN_ROWS_MASK) : epoch, i);
 			slice.rows += group.rows;
+			slice.lookup_version = MurmurHash64(slice.lookup_version + versions.Of(group));
 			slice.is_absent |= rows->IsAbsent(next);
 			slice.time_min = MinValue(slice.time_min, zone.min);
 			slice.time_max = MaxValue(slice.time_max, zone.max);

@@ -42,6 +42,8 @@ struct Term {
 	bool is_of_customer = false;
 	// See private_terms.hpp.
 	bool is_private = false;
+	// Set by EpochAggregate::Finish if it has lookups.
+	string lasting_signature;
 
 	// Without what was noted of its inputs.
 	Term Copy() const;
@@ -99,6 +101,8 @@ struct EpochAggregate {
 	bool AddRebound(const Term &term, LookupRebinder &rebinder);
 	// Groups by buckets of the time column that divide `grain`.
 	idx_t AddBucket(Bound column, int64_t grain);
+	// Without the versions of its lookups, which each slice has for itself (LookupVersions).
+	string LastingSignatureOf(const Term &term) const;
 	// Once all terms are there.
 	void Finish();
 	// Throws "lbx:replan" once it has retired.

@@ -153,7 +153,8 @@ private:
 				continue;
 			}
 			if (term.keys || !ReadsDerived(*term.expression)) {
-				signatures.push_back(term.signature);
+				signatures.push_back(aggregate.LastingSignatureOf(term));
+				plan.filter_versions.Add(*term.expression);
 			}
 			if (term.keys) {
 				by_keys.push_back(&term);

@@ -145,6 +145,7 @@ struct KernelPlan {
 	std::map<uint32_t, JsonPaths> documents;
 	vector<lbx_kernel_filter> filters;
 	string filter_signature;
+	LookupVersions filter_versions;
 	vector<Key> keys;
 	vector<lbx_kernel_measure> measures;
 	// For each measure of the aggregate: the first of those above that it needs, and the type of what they read.

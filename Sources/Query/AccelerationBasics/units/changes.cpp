@@ -1,3 +1,5 @@
 // These files are compiled as one translation unit.
 #include "../changes/difference.cpp"
+#include "../changes/key_history.cpp"
 #include "../changes/row_sets.cpp"
+#include "../changes/version.cpp"

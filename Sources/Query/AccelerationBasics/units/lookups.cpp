@@ -1,7 +1,6 @@
 // These files are compiled as one translation unit.
 #include "../lookups/calendar_steps.cpp"
 #include "../lookups/collector.cpp"
-#include "../lookups/content_version.cpp"
 #include "../lookups/deferred_indexes.cpp"
 #include "../lookups/dimension.cpp"
 #include "../lookups/dimension_scans.cpp"

@@ -27,7 +27,7 @@ public:
 	std::optional<Obstacle> Run() {
 		auto fits = [&](Bound &condition) { return AddCondition(*condition, true); };
 		bool compares = std::all_of(filter.expressions.begin(), filter.expressions.end(), fits);
-		auto rows = compares && scan ? ReadableRows(context.context, *scan) : nullptr;
+		auto rows = compares && scan ? CurrentRows(context.context, *scan) : nullptr;
 		// Stages and sources do not know the function.
 		if (!rows || context.state.facts->HasRowsElsewhere()) {
 			return Obstacle::NOT_A_COMPARISON;
@@ -39,6 +39,7 @@ public:
 		if (!classes || classes->Pairs() > pairs_max || RowsAtMost(context, filter) > pairs_max) {
 			return Obstacle::MANY_CLASSES;
 		}
+		AssumeRows(context.context, *scan, *rows);
 		Rewrite(std::move(classes));
 		return {};
 	}

@@ -122,7 +122,7 @@ private:
 				continue;
 			}
 			auto origin = OriginOf(header, *(side == 0 ? condition.left : condition.right));
-			auto rows = origin.scan ? ReadableRows(context.context, *origin.scan) : nullptr;
+			auto rows = origin.scan ? CurrentRows(context.context, *origin.scan) : nullptr;
 			// Few groups are better computed for all headers, and kept.
 			if (!rows || rows->RowCount() <= context.state.options.merged_groups_max || !origin.LooksUnique() ||
 			    RowsAtMost(context, *lines) <= rows->RowCount()) {
@@ -135,6 +135,7 @@ private:
 			    2 * (__int128(range->max) - range->min) < __int128(all.max) - all.min) {
 				AddBound(lines, ExpressionType::COMPARE_GREATERTHANOREQUALTO, key, range->min);
 				AddBound(lines, ExpressionType::COMPARE_LESSTHANOREQUALTO, key, range->max);
+				AssumeRows(context.context, *origin.scan, *rows);
 				context.Applied();
 			}
 		}

@@ -12,7 +12,7 @@ namespace {
 
 using Op = LogicalOperatorType;
 
-// By the statistics of a dataset whose column reaches the top of the plan unchanged, and is never filled in.
+// By a dataset's statistics or a table's key, if the column reaches the top of the plan unchanged, and is never filled in.
 bool HasNoNull(ClientContext &context, LogicalOperator &plan, const Expression &value) {
 	auto column = ColumnOf(WithoutIntegerWidening(value));
 	if (!column || column->depth > 0) {
@@ -22,7 +22,8 @@ bool HasNoNull(ClientContext &context, LogicalOperator &plan, const Expression &
 		auto origin = OriginOf(plan, *column);
 		auto rows = origin.scan ? ReadableRows(context, plan) : nullptr;
 		auto statistics = rows && origin.column < rows->ColumnCount() ? rows->ColumnStatistics(origin.column) : nullptr;
-		return statistics && !statistics->CanHaveNull();
+		return statistics ? !statistics->CanHaveNull()
+		                  : origin.scan && AssumeKey(context, *origin.scan, {origin.column});
 	}
 	if (plan.type == Op::LOGICAL_PROJECTION) {
 		return plan.Cast<LogicalProjection>().table_index == column->binding.table_index &&

@@ -24,6 +24,7 @@ void lbx_snapshot_set_dataset(lbx_snapshot *handle, const lbx_dataset *dataset) 
 		}
 	}
 	snapshot.AddSubcolumns();
+	KeyHistory::FollowRefresh(handle->snapshot);
 }
 
 void lbx_connection_collect_facts(duckdb_connection connection) {

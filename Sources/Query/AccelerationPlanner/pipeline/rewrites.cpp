@@ -117,7 +117,7 @@ constexpr Rewrite REWRITES[] = {
      "A key of `GROUP BY` that nobody reads is dropped if other keys determine it, as an id determines its row's "
      "columns."},
 	{Phase::BOUND, RULE, "subquery as a lookup", LookUpLaterals, MOVES,
-     "An aggregate or `LIMIT 1` that compares the outer row with a dataset of at most 8,192 rows, such as \"the rate "
+     "An aggregate or `LIMIT 1` that compares the outer row with a relation of at most 8,192 rows, such as \"the rate "
      "that was valid then\", is computed once for each class of outer values, and looked up."},
 
 	{Phase::TRANSLATED, FAST_PATH, "latest rows first", ReadLatestRowsFirst, KEEPS,

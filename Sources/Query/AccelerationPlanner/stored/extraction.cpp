@@ -229,6 +229,12 @@ void ExtractSubquery(RuleContext &context, Extraction &extraction, BoundStatemen
 	for (auto scan : inputs) {
 		rows->inputs.emplace_back(*scan);
 	}
+	// Patches start from the pinned rows, so a second bind must not read newer ones.
+	for (idx_t i = 0; i < extraction.inputs.size(); i++) {
+		if (!rows->inputs.at(i).IsTable() && rows->inputs[i].rows.lock() != extraction.inputs[i]) {
+			throw InvalidInputException("a dataset was refreshed as the build began");
+		}
+	}
 	auto plan = std::move(*path.back());
 	if (extraction.ChoosesKey()) {
 		extraction.patch_key = ChoosePatchKey(*plan, columns, extraction.columns, inputs);

@@ -114,7 +114,8 @@ void lbx_connection_accept_stale(duckdb_connection connection, uint64_t oldest) 
 bool lbx_facts_stored_choices_hold(duckdb_connection connection, const lbx_facts *handle) {
 	auto &choices = handle->facts->stored_choices;
 	auto holds = [&](const StoredChoice &choice) { return choice.Holds(ContextOf(connection)); };
-	return !choices || std::all_of(choices->begin(), choices->end(), holds);
+	return handle->facts->AssumptionsHold(ContextOf(connection)) &&
+	       (!choices || std::all_of(choices->begin(), choices->end(), holds));
 }
 
 uint64_t lbx_facts_stale_since(const lbx_facts *handle) {
@@ -170,7 +171,7 @@ bool lbx_extracted_pin_tables(duckdb_connection connection, const lbx_facts *han
 		return false;
 	}
 	scans->Pin(std::move(pinned));
-	return true;
+	return handle->facts->AssumptionsHold(ContextOf(connection));
 }
 
 bool lbx_connection_has_read_clock(duckdb_connection connection) {

@@ -1,8 +1,7 @@
 // One patch, and the C interface of lbx_patches.h.
 // 1. Each input is compared with the version that the stored rows were computed from.
-// 2. The rows that went and came are followed up their paths to the keys, in the new versions. A path that exists only
-// in
-//    the old ones has a changed row, and the one nearest the key still reaches it.
+// 2. The rows that went and came are followed up their paths to the keys, in the new versions. A path that exists
+//    only in the old ones has a changed row, and the one nearest the key still reaches it.
 // 3. The dirty keys are followed down again, and the plan's scans get only the rows on those paths.
 // 4. The stored rows of the dirty keys are found. The caller hides them, and appends the plan's.
 #include "patch.hpp"
@@ -23,6 +22,21 @@ constexpr idx_t PATCHED_ROWS_MIN = 4096;
 constexpr idx_t PATCHED_ROWS_MAX = 4'000'000;
 // Comparing a row costs far less than computing with it.
 constexpr idx_t COMPARED_ROWS_FOR_EACH_PATCHED = 8;
+
+// Fewer rows make no costly build. Of more rows a sample takes a smaller share.
+constexpr idx_t SAMPLED_INPUT_ROWS_MIN = 100'000, SAMPLED_INPUT_ROWS_MAX = 20'000'000;
+
+// Each `stride`th of so many neighbours, which lie in few row groups.
+RowSet MiddleRows(const Snapshot &rows, idx_t count, idx_t stride) {
+	RowSet result;
+	for (idx_t first = (rows.RowCount() - count) / 2, place = first; place < first + count; place += stride) {
+		auto group = rows.GroupOf(place);
+		if (auto row = place - rows.GroupStart(group); IsVisibleRow(rows.Group(group), row)) {
+			result[group].push_back(row);
+		}
+	}
+	return result;
+}
 
 // A patch ends with the statement that waits for it.
 struct WaitingStatement final : ClientContextState {
@@ -46,6 +60,81 @@ struct WaitingStatement final : ClientContextState {
 using namespace lbx;
 
 struct lbx_patcher {
+	using Inputs = vector<shared_ptr<Snapshot>>;
+	// By input; nothing for one that is read whole.
+	using Selection = vector<std::optional<RowSet>>;
+
+	void CheckInterrupt() const {
+		if (auto waiting = WaitingStatement::Of(context)->statement.load(); waiting && waiting->IsInterrupted()) {
+			throw InterruptException();
+		}
+	}
+
+	// Nothing if the plan would read more than `rows_max`.
+	std::optional<Selection> RowsOnPaths(const Inputs &versions, const KeySet &keys, idx_t rows_max) const {
+		auto &paths = plan->keys.paths;
+		Selection selected(versions.size());
+		idx_t count = 0;
+		for (auto &path : paths) {
+			CheckInterrupt();
+			KeySet values;
+			if (path.parent) {
+				auto parent = paths[*path.parent].input;
+				AddKeysOfRows(context, *versions[parent], {path.parent_column}, *selected[parent], values);
+				values.Seal();
+			}
+			auto &rows = selected[path.input];
+			if (path.own) {
+				rows = RowsWithKeys(context, *versions[path.input], *path.own, path.parent ? values : keys, rows_max);
+			}
+			count += rows ? CountRows(*rows) : versions[path.input]->RowCount();
+			if (count > rows_max) {
+				return {};
+			}
+		}
+		return selected;
+	}
+
+	void Pin(const Inputs &versions, const Selection &selected) const {
+		ScanContext::Snapshots pinned;
+		for (idx_t i = 0; i < versions.size(); i++) {
+			pinned[plan->inputs[i].entry->relation.live] = Restricted(versions[i], selected[i] ? &*selected[i] : nullptr);
+		}
+		ScanContext::Of(context)->Pin(std::move(pinned));
+	}
+
+	void Unpin() const {
+		WaitingStatement::Of(context)->statement = nullptr;
+		ScanContext::Of(context)->Pin({});
+	}
+
+	// Whole keys keep the joins and groups of a sample as they are. Without a key only the largest input is cut.
+	double PinSample(double share) const {
+		const KeyPath *largest = nullptr;
+		idx_t all = 0;
+		for (auto &path : plan->keys.paths) {
+			auto rows = inputs[path.input]->RowCount();
+			bool is_root = !plan->keys.has_key || (path.own && !path.parent);
+			largest = is_root && (!largest || rows > inputs[largest->input]->RowCount()) ? &path : largest;
+			all += rows;
+		}
+		if (!largest || all < SAMPLED_INPUT_ROWS_MIN) {
+			return 0;
+		}
+		auto &rows = *inputs[largest->input];
+		share = MinValue(share, share * SAMPLED_INPUT_ROWS_MAX / all);
+		auto sample = MiddleRows(rows, share * rows.RowCount(), largest->own ? MaxValue(largest->rows, 1.0) : 1);
+		std::optional<Selection> selected = Selection(inputs.size());
+		if (KeySet keys; largest->own) {
+			AddKeysOfRows(context, rows, *largest->own, sample, keys);
+			keys.Seal();
+			selected = RowsOnPaths(inputs, keys, MinValue(all / 3, PATCHED_ROWS_MAX));
+		} else {
+			(*selected)[largest->input] = std::move(sample);
+		}
+		return selected ? (Pin(inputs, *selected), CountRows(*(*selected)[largest->input]) / (rows.RowCount() + 1.0)) : 0;
+	}
+
 	ClientContext &context;
 	const shared_ptr<StoredSet> set;
 	const shared_ptr<PatchPlan> plan;
@@ -61,8 +150,7 @@ struct lbx_patch {
 
 	~lbx_patch() {
 		if (turn) {
-			WaitingStatement::Of(context)->statement = nullptr;
-			ScanContext::Of(context)->Pin({});
+			patcher.Unpin();
 		}
 	}
 
@@ -147,17 +235,11 @@ private:
 		return true;
 	}
 
-	void CheckInterrupt() const {
-		if (request && request->context.IsInterrupted()) {
-			throw InterruptException();
-		}
-	}
-
 	// A path comes after its parent, so backwards each one has heard from all that depend on it.
 	lbx_patch_status FindDirtyKeys() {
 		vector<std::map<column_t, KeySet>> reached(paths.size());
 		for (idx_t i = paths.size(); i-- > 0;) {
-			CheckInterrupt();
+			patcher.CheckInterrupt();
 			auto &path = paths[i];
 			auto &before = *patcher.inputs[path.input], &after = *inputs[path.input];
 			auto &columns = patcher.plan->inputs[path.input].columns;
@@ -189,32 +271,8 @@ private:
 	}
 
 	bool RestrictScans() {
-		vector<std::optional<RowSet>> selected(inputs.size());
-		idx_t count = 0;
-		for (auto &path : paths) {
-			CheckInterrupt();
-			KeySet values;
-			if (path.parent) {
-				auto parent = paths[*path.parent].input;
-				AddKeysOfRows(context, *inputs[parent], {path.parent_column}, *selected[parent], values);
-				values.Seal();
-			}
-			auto &rows = selected[path.input];
-			if (path.own) {
-				rows = RowsWithKeys(context, *inputs[path.input], *path.own, path.parent ? values : keys, rows_max);
-			}
-			count += rows ? CountRows(*rows) : inputs[path.input]->RowCount();
-			if (count > rows_max) {
-				return false;
-			}
-		}
-		ScanContext::Snapshots pinned;
-		for (idx_t i = 0; i < inputs.size(); i++) {
-			pinned[patcher.plan->inputs[i].entry->relation.live] =
-				Restricted(inputs[i], selected[i] ? &*selected[i] : nullptr);
-		}
-		ScanContext::Of(context)->Pin(std::move(pinned));
-		return true;
+		auto selected = patcher.RowsOnPaths(inputs, keys, rows_max);
+		return selected && (patcher.Pin(inputs, *selected), true);
 	}
 
 	KeyColumn StoredKey() const { return {*source.key_column, true}; }
@@ -262,7 +320,7 @@ lbx_patcher *lbx_patcher_make(duckdb_connection builder, const lbx_facts *facts,
 	context.registered_state->GetOrCreate<FactsState>(FactsState::KEY)->extraction = extraction;
 	KeepTasksOnOwnThread(context);
 	ScanContext::Of(context)->Pin({});
-	return new lbx_patcher{context, state->stored, extraction->patch, std::move(state->extraction->inputs)};
+	return new lbx_patcher{context, state->stored, extraction->patch, state->extraction->inputs};
 }
 
 const char *lbx_patcher_keep_plan(lbx_patcher *patcher, duckdb_prepared_statement statement) {
@@ -277,6 +335,20 @@ const char *lbx_patcher_keep_plan(lbx_patcher *patcher, duckdb_prepared_statemen
 
 void lbx_patcher_release(lbx_patcher *patcher) {
 	delete patcher;
+}
+
+double lbx_patcher_begin_sample(lbx_patcher *patcher, duckdb_connection builder, double share) {
+	WaitingStatement::Of(patcher->context)->statement = &ContextOf(builder);
+	try {
+		auto is_partial = [](auto &rows) { return rows->is_partial; };
+		return std::any_of(patcher->inputs.begin(), patcher->inputs.end(), is_partial) ? 0 : patcher->PinSample(share);
+	} catch (const std::exception &) {
+		return 0;
+	}
+}
+
+void lbx_patcher_end_sample(lbx_patcher *patcher) {
+	patcher->Unpin();
 }
 
 lbx_patch *lbx_patch_begin(lbx_patcher *patcher, lbx_patch_request *request, uint64_t token, double share_max,

@@ -295,7 +295,8 @@ private:
 		}
 		auto [epoch, ordinal] = aggregate.group_keys[group];
 		groups.push_back(group);
-		scans.push_back({epoch, ordinal, rows.rows, step, range.is_set, range.low, range.high, nullptr, rows.visible});
+		scans.push_back({epoch, ordinal, rows.rows, step, range.is_set, range.low, range.high, nullptr, rows.visible,
+		                 plan.filter_versions.Of(rows)});
 		for (auto column : plan.read) {
 			chunks.push_back(ChunkOf(rows, column, dataset->types[column]));
 		}

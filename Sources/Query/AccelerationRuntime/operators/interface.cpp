@@ -77,7 +77,8 @@ lbx_aggregate_view lbx_aggregate_read(const lbx_aggregate *handle) {
 
 lbx_term lbx_aggregate_term(const lbx_aggregate *handle, size_t index) {
 	auto &term = handle->aggregate->terms[index];
-	return {term.role, term.signature.c_str(), term.columns.data(), term.columns.size(), term.grain, term.is_opaque};
+	auto &signature = term.lasting_signature.empty() ? term.signature : term.lasting_signature;
+	return {term.role, signature.c_str(), term.columns.data(), term.columns.size(), term.grain, term.is_opaque};
 }
 
 static void HideConstants(Bound &expression) {

@@ -50,6 +50,7 @@ typedef struct lbx_kernel_scan {
 	int64_t low, high;
 	const lbx_kernel_chunk *chunks; // one for each column of the request
 	const uint64_t *visible;        // a bit for each row that the snapshot sees; NULL: all
+	uint64_t filter_version;        // of the rows of dimensions that the filters may look up
 } lbx_kernel_scan;
 
 typedef enum lbx_filter_kind {
@@ -227,7 +228,7 @@ typedef struct lbx_kernel_request {
 	const lbx_kernel_measure *measures;
 	size_t column_count, scan_count, filter_count, key_count, measure_count;
 	uint32_t time_column;
-	const char *filter_signature; // of all filters together
+	const char *filter_signature; // of all filters together, but for each scan's `filter_version`
 	bool wants_steps;             // a result for each step is worth caching
 	// If not 0, only groups that may be among so many with the greatest, or least, value of a measure are needed.
 	uint32_t top_count, top_measure;

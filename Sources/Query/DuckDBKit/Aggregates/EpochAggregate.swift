@@ -13,7 +13,7 @@ package final class EpochAggregate: @unchecked Sendable {
         }
 
         package let role: Role
-        /// Equal signatures mean equal values.
+        /// Equal signatures mean equal values, in slices with an equal `lookupVersion`.
         package let signature: String
         /// A key or filter can also be computed from these terms, and from time buckets that divide `grain`.
         package let columns: [Int]
@@ -39,6 +39,8 @@ package final class EpochAggregate: @unchecked Sendable {
         package let isEvicted: Bool
         /// Its epoch does not identify its rows, so nothing of it is cached.
         package let isTransient: Bool
+        /// Of the rows of dimensions that its keys may find.
+        package var lookupVersion: UInt64 = 0
     }
 
     package let dataset: String
@@ -90,7 +92,7 @@ package final class EpochAggregate: @unchecked Sendable {
                 epoch: slice.epoch, rows: Int(slice.first_row)..<Int(slice.first_row + slice.rows),
                 times: slice.time_min <= slice.time_max ? slice.time_min...slice.time_max : nil,
                 hasNullTimes: slice.has_null_times, isPruned: slice.is_pruned, isInStatistics: slice.is_in_statistics,
-                isEvicted: slice.is_absent, isTransient: slice.is_transient)
+                isEvicted: slice.is_absent, isTransient: slice.is_transient, lookupVersion: slice.lookup_version)
         }
     }
 

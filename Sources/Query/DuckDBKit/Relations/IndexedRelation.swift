@@ -18,6 +18,8 @@ package protocol IndexedRelation: LiveRelation {
     var derivedSQL: [String] { get }
     /// Whether the columns include all of a unique index.
     func hasUniqueIndex(within columns: Set<Int>) -> Bool
+    /// Whether they include a key that is neither NULL nor repeated in any row which the token sees.
+    func hasKey(within columns: Set<Int>, token: UInt64) -> Bool
     /// As `snapshot(token:)`, but rows without these values may be hidden. nil if no index helps.
     func snapshot(token: UInt64, keys: [Int: KeyValues]) throws(LeibrixError) -> RelationSnapshot?
 }
@@ -28,6 +30,10 @@ extension LiveSource {
         unsafe indexes.has_unique = { context, columns, count in
             let places: [Int] = unsafe UnsafeBufferPointer(start: columns, count: count).map { Int($0) }
             return unsafe LiveSource.indexedRelation(context)?.hasUniqueIndex(within: Set(places)) ?? false
+        }
+        unsafe indexes.has_key = { context, token, columns, count in
+            let places: [Int] = unsafe UnsafeBufferPointer(start: columns, count: count).map { Int($0) }
+            return unsafe LiveSource.indexedRelation(context)?.hasKey(within: Set(places), token: token) ?? false
         }
         unsafe indexes.find = { context, token, keys, count in
             var known: [Int: KeyValues] = [:]

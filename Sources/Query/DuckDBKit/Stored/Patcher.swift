@@ -25,7 +25,7 @@ package final class Patcher: @unchecked Sendable {
     /// Any one, to take snapshots of all.
     private let table: (any AcceleratedRelation)?
 
-    /// After `builder` has run the plan with these facts, over the pinned inputs with these ids.
+    /// After `builder` has pinned the inputs with these ids, for the plan with these facts.
     package init(following facts: QueryFacts, inputs: [String], builtOn builder: Connection) throws(LeibrixError) {
         guard let native = facts.native, facts.isExtracted else {
             throw LeibrixError(.internal, "only the rows of a subquery can be patched")
@@ -37,6 +37,16 @@ package final class Patcher: @unchecked Sendable {
     }
 
     deinit { unsafe lbx_patcher_release(handle) }
+
+    /// In `body` the plan reads about that share of its inputs, and it is told how much. nil if there is no such sample.
+    package func withSample<Result>(share: Double, for builder: Connection, _ body: (Double) -> Result?) -> Result? {
+        let taken: Double = unsafe lbx_patcher_begin_sample(handle, builder.handle, share)
+        defer {
+            unsafe lbx_patcher_end_sample(handle)
+            extendLifetime(builder)
+        }
+        return taken > 0 ? body(taken) : nil
+    }
 
     /// Prepares a patch to what the request's statement sees, or else to what is committed and published now. It reads at
     /// most `shareMax` of the inputs' rows. nil if the tables can no longer be read.

@@ -109,8 +109,8 @@ extension Connection {
     /// Lets go of the stored rows that its plans have chosen, once no statement reads them.
     package func releaseStoredRows() { unsafe lbx_connection_release_stored(handle) }
 
-    /// Whether a bind would now read the same stored subqueries as the one with these facts, at the scan token. Its plan
-    /// must not run otherwise.
+    /// Whether a bind would now read the same stored subqueries as the one with these facts, at the scan token, and
+    /// conclude the same from the keys and rows of tables. Its plan must not run otherwise.
     package func storedChoicesHold(of facts: QueryFacts) -> Bool {
         guard let native = facts.native else { return true }
         defer { extendLifetime(native) }

@@ -18,7 +18,9 @@ enum IdsUse {
 extension KernelCache {
     /// Gives the scans the ids that they have. Returns the dictionary from which the others are to get theirs, or nil if
     /// the run had better number just its own rows.
-    func ids(of index: Int, for use: IdsUse, _ request: Request, _ pieces: [Piece]) -> ValueDictionary? {
+    func ids(of index: Int, for use: IdsUse, _ request: Request, _ pieces: [Piece], hasLongTexts: () -> Bool)
+        -> ValueDictionary?
+    {
         let (column, rows) = (request.columns[index], pieces.rowCount)
         let known = state.withLock { state in
             let run = state.runs
@@ -30,6 +32,12 @@ extension KernelCache {
         let missing = pieces.map(\.scan).filter { $0.ids[index] == nil }
         guard !missing.isEmpty else { return known.dictionary }
         let cost = missing.reduce(0) { $0 + GroupIds.cost(of: $1.chunks[index], rows: $1.rows) }
+        // Their dictionary would be a second copy of the column.
+        if known.dictionary == nil, column.kind == .text, column.distinct * KernelLimits.longTextRepeatsMin > request.datasetRows,
+            hasLongTexts()
+        {
+            return nil
+        }
         // A new value takes its bytes, a slot, and room to grow.
         let values = min(cost, max(column.distinct - (known.dictionary?.size.count ?? 0), cost / 64))
         let estimate = cost * 3 + values * (column.kind == .text ? 48 : column.kind == .wide ? 24 : 16)

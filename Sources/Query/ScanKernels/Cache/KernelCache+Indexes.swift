@@ -13,7 +13,8 @@ extension KernelCache {
         }
         // With the client's selections a warm-up would skip the filters that it is to build for.
         for scan in scans where !request.host.isWarmUp {
-            guard let selection = selections[scan.group], selection.cut?.contains(TimeCut(scan, of: request)) ?? true
+            guard let selection = selections[scan.group], selection.filterVersion == scan.filterVersion,
+                selection.cut?.contains(TimeCut(scan, of: request)) ?? true
             else { continue }
             (scan.selection, scan.rowsRead, scan.isSelected) = (selection.rows, selection.rowsRead, true)
         }

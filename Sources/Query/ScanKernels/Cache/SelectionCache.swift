@@ -21,6 +21,7 @@ struct CachedSelection: Sendable {
     let rowsRead: Int
     /// If set, only the rows in it were tested.
     var cut: TimeCut?
+    let filterVersion: UInt64
 }
 
 /// The rows that recent filters selected, for the other tiles of their pages.

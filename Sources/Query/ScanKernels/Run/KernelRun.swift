@@ -82,7 +82,8 @@ final class KernelRun {
                 try arena.charge(scan.selection.bytes)
             }
             if !scan.isSelected, !scan.group.isOpen {
-                scan.reusable = CachedSelection(rows: scan.selection, rowsRead: scan.rowsRead)
+                scan.reusable = CachedSelection(
+                    rows: scan.selection, rowsRead: scan.rowsRead, filterVersion: scan.filterVersion)
             }
             if let visible = scan.visible {
                 scan.selection = scan.selection.intersection(visible, rows: scan.rows, worker)
@@ -98,10 +99,20 @@ final class KernelRun {
         if !request.transientFilters.isEmpty { try applyTransientFilters() }
     }
 
+    /// By the first rows of the middle row group.
+    private func hasLongTexts(_ column: Int, _ pieces: [Piece]) -> Bool {
+        let (scan, worker): (Scan, Worker) = (pieces[pieces.count / 2].scan, team.workers[0])
+        guard (try? worker.enter(scan)) != nil else { return false }
+        let block: Block = Block(start: 0, count: min(scan.rows, KernelLimits.blockRows / 8))
+        var values: Values = worker.values
+        scan.chunks[column].decode(block, as: .text, into: &values)
+        return (0..<block.count).reduce(0) { $0 + values.texts[$1].count } >= block.count * KernelLimits.longTextBytes
+    }
+
     /// Later calls for a column must be for rows that the first had too.
     func findIds(of column: Int, for use: IdsUse, _ pieces: [Piece]) throws(KernelError) {
         guard dictionaries[column] == nil, Numbering.denseBounds(of: column, request, pieces) == nil,
-            let dictionary = cache.ids(of: column, for: use, request, pieces)
+            let dictionary = cache.ids(of: column, for: use, request, pieces, hasLongTexts: { hasLongTexts(column, pieces) })
         else { return }
         let missing = pieces.map(\.scan).filter { $0.ids[column] == nil }
         let team = team.limited(

@@ -204,6 +204,7 @@ extension Scan {
             index: index, group: GroupKey(epoch: native.epoch, ordinal: native.ordinal), rows: rows,
             step: Int(native.step), range: native.has_range ? (native.low, native.high) : nil,
             chunks: columns.indices.map { unsafe Chunk(native.chunks[$0], kind: columns[$0].kind, rows: rows, texts) })
+        filterVersion = unsafe native.filter_version
         visible = unsafe native.visible.map { unsafe Buffer($0, count: wordCount(bits: rows)) }
     }
 }

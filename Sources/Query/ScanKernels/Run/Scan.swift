@@ -27,6 +27,8 @@ final class Scan {
 
     /// The rows that the snapshot sees; nil for all.
     var visible: Bitmap?
+    /// Of the rows of dimensions that the filters may look up.
+    var filterVersion: UInt64 = 0
     /// The visible rows that pass the filters. Unless one of those is an expression, whatever their time.
     var selection: Selection
     /// The same with the hidden ones, which is what holds for every snapshot; nil unless this run has found them.

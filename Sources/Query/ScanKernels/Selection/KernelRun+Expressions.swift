@@ -18,7 +18,8 @@ extension KernelRun {
             try arena.charge(found.bytes)
             if let before = scan.reusable, before.rows.count == scan.selection.count {
                 let cut = scan.inRange.count == before.rows.count ? nil : TimeCut(scan, of: request)
-                scan.reusable = CachedSelection(rows: found, rowsRead: before.rowsRead, cut: cut)
+                scan.reusable = CachedSelection(
+                    rows: found, rowsRead: before.rowsRead, cut: cut, filterVersion: scan.filterVersion)
             } else {
                 scan.reusable = nil
             }

@@ -127,6 +127,15 @@ final class TableRelation: AcceleratedRelation, IndexedRelation {
         store.indexes.contains { $0.isUnique && $0.prefixLength(within: columns) == $0.columns.count }
     }
 
+    /// An older snapshot may precede the key. Beside its own writes it may also see a row that others have deleted since.
+    func hasKey(within columns: Set<Int>, token: UInt64) -> Bool {
+        guard definition.hasKey(within: columns) else { return false }
+        guard let transaction = openEngine?.transaction(token) else { return token == 0 }
+        return (transaction.isolation == .readCommitted || !transaction.hasWritten)
+            && transaction.current.stores[store.id] === store
+            && transaction.catalog.table(store.id)?.hasKey(within: columns) == true
+    }
+
     func snapshot(token: UInt64, keys: [Int: KeyValues]) throws(LeibrixError) -> RelationSnapshot? {
         guard !keys.isEmpty, let transaction = engine.transaction(token),
             transaction.current.stores[store.id] === store,
@@ -145,6 +154,15 @@ final class TableRelation: AcceleratedRelation, IndexedRelation {
         let indexed = table.derived.map { IndexDefinition.expression(ofTerms: $0.sql) }
         guard indexed.contains(where: { $0 != nil }) else { return shown }
         return shown + zip(table.derived, indexed).map { RelationColumn("lbx_terms of " + ((table.isWanted($0) ? $1.flatMap(engineText) : nil) ?? "NULL"), $0.type) }
+    }
+}
+
+extension TableDefinition {
+    /// The index of a deferrable constraint is not unique, and a mirror gets its index with its rows.
+    fileprivate func hasKey(within places: Set<Int>) -> Bool {
+        let parts: [IndexDefinition.Part] = places.filter { $0 < columns.count && columns[$0].isNotNull }
+            .map { .column(columns[$0].attributeNumber) }
+        return indexes.contains { $0.isUnique && $0.condition == nil && $0.keys.allSatisfy { parts.contains($0.part) } }
     }
 }
 

@@ -64,9 +64,12 @@ extension TableStore {
         let groups = glance.groups.compactMap { scan($0, view, horizon) }
         let snapshot = try RelationSnapshot(
             columns: columns, rowGroups: groups.map(\.rows), statisticsVersion: glance.version)
-        if let accelerationID, snapshot.rowCount >= QueryFacts.tableRowsMin {
-            var identity = DatasetIdentity(id: accelerationID, timeColumn: nil)
-            identity.epochs = groups.map { ($0.epoch, 1) }
+        if let accelerationID {
+            let isLarge: Bool = snapshot.rowCount >= QueryFacts.tableRowsMin
+            var identity: DatasetIdentity = DatasetIdentity(id: isLarge ? accelerationID : "", timeColumn: nil)
+            identity.epochs = isLarge ? groups.map { ($0.epoch, 1) } : []
+            // Says whose row ids these are, so that the versions of a small dimension can be compared too.
+            identity.sourceSnapshot = accelerationID
             snapshot.identify(as: identity)
         }
         if let changes = glance.changes {

@@ -1,0 +1,50 @@
+"""What would cost more than it saves is not built.
+
+learning_pays.py LEIBRIX FOLDER
+"""
+
+import itertools
+import sys
+import time
+
+import visits
+from check import checked, done
+from own_server import Server
+
+program, folder = sys.argv[1:]
+EVENTS = """SELECT i AS id, i // 4 AS visit, json_object('kind', i // 3 % 7, 'text', repeat(md5((i // 3)::text), 8)) AS body
+    FROM range(300000) r(i)"""
+# A statement reads a thousandth of what a build would.
+RECENT = """SELECT count(DISTINCT token) FROM (
+    SELECT visit, max(md5(repeat(id::text, 3000))) AS token FROM events GROUP BY 1
+) v WHERE visit > {}"""
+
+with Server(program, f"{folder}/server", "--plan-by-cost=false", "--result-cache=0") as server:
+    admin = server.connect()
+    visits.write(f"{folder}/lake/events.parquet", EVENTS)
+    admin.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{folder}/lake')")
+    admin.execute("IMPORT DATASETS FROM lake")
+    admin.execute("REFRESH DATASET events")
+
+    @checked
+    def documents():
+        """documents that hardly repeat get no value numbers"""
+        for least in range(5):
+            admin.execute(f"SELECT body ->> 'kind', count(DISTINCT visit) FROM events WHERE id > {least} GROUP BY 1")
+        assert visits.metric(admin, "kernel_cache_bytes") < 4_000_000
+
+    @checked
+    def history():
+        """a sample shows that all history is too costly for statements that read its end"""
+        bounds = itertools.count(74_900)
+
+        def is_declined():
+            admin.execute(RECENT.format(next(bounds)))
+            # A build waits for a pause.
+            time.sleep(1)
+            return visits.value(admin, "SELECT count(*) FROM leibrix.stored_subqueries WHERE reason LIKE 'a dozen%'")
+
+        visits.wait_until(is_declined, "a declined build")
+
+
+done()
