@@ -86,6 +86,7 @@ struct TableDescription {
         relation.triggers = view.triggers
         relation.rules = .init(view.rowSecurity.shown(catalog))
         relation.checkOption = view.checkOption
+        if view.isInvoker { relation.options = ["security_invoker=true"] }
         relation.comment(columns: view.columnComments)
         relation.assignable = SimpleView(view, in: catalog)?.assignable
         relation.isWritable = relation.assignable != nil

@@ -9,6 +9,8 @@ extension Parser {
         var actions: [AlterTableAction] = []
         if let action = try commonAction() {
             actions.append(action)
+        } else if let action = try invokerAction() {
+            actions.append(action)
         } else if accept("rename") {
             actions.append(try renamePart())
         } else {
@@ -27,6 +29,8 @@ extension Parser {
             action = common
         } else if kind == .view, accept("rename") {
             action = try renamePart()
+        } else if kind == .view, !isMaterialized, let invoker = try invokerAction() {
+            action = invoker
         } else if kind == .index, accept("set") || accept("reset") {
             try storageParameters()
             action = .storage
@@ -35,6 +39,17 @@ extension Parser {
         }
         try expectEnd()
         return .alter(AlterTable(kind: kind, name: name, ifExists: exists, actions: [action], isMaterialized: isMaterialized))
+    }
+
+    private mutating func invokerAction() throws(LeibrixError) -> AlterTableAction? {
+        let (isSet, start): (Bool, Int) = (isAt("set"), position)
+        guard isSet || isAt("reset"), text.isWord(token(after: 2), "security_invoker") else { return nil }
+        advance()
+        let given: [StatementOption] = try options()
+        guard given.count == 1 else {
+            throw refusal(of: "this option of a view", "Set security_invoker alone.", at: start)
+        }
+        return .setInvoker(isSet ? try flag(given[0]) : false)
     }
 
     /// RENAME TO, SET SCHEMA and OWNER TO, which all relations have.

@@ -47,12 +47,18 @@ extension Parser {
         let columns = token.kind == .leftParen ? try nameList("a column") : []
         var view = CreateView(name: name, columns: columns, orReplace: orReplace, isTemporary: isTemporary, query: 0..<0)
         if accept("with") {
-            let start = position
-            let words = text.tokens(in: try balanced()).map { text.stringValue($0) ?? text.lowered($0) }
-            guard words.count == 3, words[0] == "check_option", ["local", "cascaded"].contains(words[2]) else {
-                throw refusal(of: "this option of a view", "The only one is check_option = local or cascaded.", at: start)
+            for option in try options() {
+                switch (option.name.name, option.value) {
+                case ("security_invoker", _): view.isInvoker = try flag(option)
+                case ("check_option", .word(let word)) where ["local", "cascaded"].contains(word),
+                    ("check_option", .string(let word)) where ["local", "cascaded"].contains(word):
+                    view.checkOption = word
+                default:
+                    throw refusal(
+                        of: "this option of a view", "There are security_invoker, and check_option = local or cascaded.",
+                        at: option.name.position)
+                }
             }
-            view.checkOption = words[2]
         }
         try expect("as")
         guard !isAtEnd else { throw unexpected(wanted: "a query") }

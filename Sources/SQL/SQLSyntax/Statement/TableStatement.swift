@@ -144,6 +144,8 @@ public enum AlterTableAction: Sendable, Hashable {
     /// SET (retain = …, time_column = …), and RESET of either.
     case setRetention([StatementOption])
     case resetRetention
+    /// A view's SET or RESET (security_invoker).
+    case setInvoker(Bool)
     /// SET (fillfactor = …), RESET (…), CLUSTER ON and the like, which have no meaning here.
     case storage
 }
@@ -256,6 +258,7 @@ public struct CreateView: Sendable, Hashable {
     /// WITH CHECK OPTION: local or cascaded.
     public var checkOption: String?
     public var isRecursive = false
+    public var isInvoker: Bool = false
 
     public init(name: ObjectName, columns: [Identifier] = [], orReplace: Bool = false, isTemporary: Bool = false, query: Range<Int>) {
         (self.name, self.columns, self.orReplace, self.isTemporary, self.query) = (name, columns, orReplace, isTemporary, query)

@@ -42,19 +42,20 @@ extension Privileges {
         }
     }
 
-    /// The owner of a view needs the columns that the statement reads, behind views, of the datasets that it names.
-    func requireOwnersDatasets(behind view: ViewDefinition, _ named: AskedNames) throws(LeibrixError) {
-        let (directory, roles) = (context.datasetDirectory, context.users.roles(of: view.owner))
+    /// A view's role needs the columns that the statement reads, behind views, of the datasets that it names.
+    func requireDatasets(behind view: ViewDefinition, of role: String, _ named: AskedNames) throws(LeibrixError) {
+        let (directory, roles) = (context.datasetDirectory, context.users.roles(of: role))
+        let loginRoles: Set<String> = view.isInvoker && role == context.user.name ? loginRoles : []
         for scan in named.scans where scan.isBehindView {
             guard let spec = directory.dataset(schema: scan.schema, name: scan.dataset)?.spec,
-                !spec.access.columns(for: roles).allows(scan.column)
+                !spec.access.columns(for: roles, loginRoles: loginRoles).allows(scan.column)
             else { continue }
             // Any mention counts, so that no spelling of a name gets by.
             let (text, name) = (try SQLText(view.sql), scan.dataset.lowercased())
             if text.tokens.contains(where: {
                 (text.name($0) ?? ($0.isString ? text.stringValue($0) : nil))?.lowercased() == name
             }) {
-                throw Self.denied(spec, scan.column, to: view.owner)
+                throw Self.denied(spec, scan.column, to: role)
             }
         }
     }

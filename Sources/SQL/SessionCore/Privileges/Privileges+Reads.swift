@@ -63,27 +63,27 @@ extension Privileges {
         return named.relations.compactMap { catalog.lookup(schema: $0.schema == "main" ? "public" : $0.schema, engineName: $0.name)?.id }
     }
 
-    /// A view shows what its owner may read now, not what they might when they made it.
+    /// A view shows what its owner, or with security_invoker its user, may read now.
     func requireOwnersRights(behind first: ViewDefinition, _ named: AskedNames) throws(LeibrixError) {
         let catalog = context.tableCatalog
-        var (open, seen) = ([first], Set([first.id]))
-        while let view = open.popLast() {
-            open += view.reads.filter { seen.insert($0).inserted }.compactMap(catalog.view)
-            guard view.partition == nil, context.users.user(view.owner)?.isAdministrator == false else { continue }
-            try requireOwnersDatasets(behind: view, named)
-            let roles = context.users.roles(of: view.owner)
+        let invoker: String? = Visitor.tenant(ofUser: context.login.name) == nil ? context.user.name : nil
+        for (view, role) in catalog.readers(from: first, invoker: invoker) {
+            guard context.users.user(role)?.isAdministrator == false || view.isInvoker && role == invoker else { continue }
+            try requireDatasets(behind: view, of: role, named)
+            let roles = context.users.roles(of: role)
+            let reading: String = "View \(view.name) reads it as its \(view.isInvoker ? "user" : "owner")"
             for stream in context.server.streams?.namedObjects ?? []
             where stream.kind != .sink && !roles.contains(stream.owner) && !stream.privileges.allows(.select, to: roles)
                 && view.reads(stream: stream.name)
             {
                 throw LeibrixError(
                     .permissionDenied, "permission denied for \(stream.kind.rawValue.lowercased()) \(stream.name)",
-                    hint: "View \(view.name) reads it as its owner: GRANT SELECT ON \(stream.name) TO \(view.owner).")
+                    hint: "\(reading): GRANT SELECT ON \(stream.name) TO \(role).")
             }
             for read in view.reads.compactMap(catalog.asTable) where !roles.contains(read.owner) && !read.privileges.allows(.select, to: roles) {
                 throw LeibrixError(
                     .permissionDenied, "permission denied for table \(read.name)",
-                    hint: "View \(view.name) reads it as its owner: GRANT SELECT ON \(read.name) TO \(view.owner).")
+                    hint: "\(reading): GRANT SELECT ON \(read.name) TO \(role).")
             }
         }
     }

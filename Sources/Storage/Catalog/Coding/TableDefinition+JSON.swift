@@ -282,7 +282,7 @@ extension ViewDefinition {
             "reads": .array(reads.map(\.coded)), "owner": .string(owner), "privileges": .array(privileges.map(\.coded)),
             "comment": .optional(comment), "materialized": .bool(isMaterialized), "partition": partition?.coded ?? .null,
             "checkOption": .optional(checkOption), "columnComments": JSON(texts: columnComments), "triggers": .array(triggers.map(\.coded)),
-            "rowSecurity": rowSecurity.coded, "mirror": mirror?.coded ?? .null,
+            "rowSecurity": rowSecurity.coded, "mirror": mirror?.coded ?? .null, "invoker": .bool(isInvoker),
         ]
     }
 
@@ -298,6 +298,7 @@ extension ViewDefinition {
         definition = json["definition"]?.string ?? sql
         isMaterialized = json["materialized"]?.bool ?? false
         checkOption = json["checkOption"]?.string
+        isInvoker = json.flag("invoker")
         mirror = json["mirror"].flatMap { MirrorOrigin(coded: $0) }
         columnComments = json["columnComments"]?.texts ?? [:]
         guard let triggers = json.list("triggers", { TriggerDefinition(coded: $0) }) else { return nil }

@@ -19,13 +19,15 @@ public struct ViewDefinition: Sendable, Hashable {
     public var partition: PartitionDefinition?
     /// WITH CHECK OPTION: local or cascaded.
     public var checkOption: String?
+    /// security_invoker: it reads with the privileges and policies of the session's user, not of its owner.
+    package var isInvoker: Bool = false
     /// By the columns' names.
     public var columnComments: [String: String] = [:]
     /// By their names.
     public var triggers: [TriggerDefinition] = []
     /// Of a materialized view.
     package var rowSecurity = RowSecurity()
-    /// Set for a view that was imported with mirrors, and follows its source.
+    /// Set for a view that was imported with its source's tables, and follows its source.
     package var mirror: MirrorOrigin?
 
     public init(

@@ -67,6 +67,20 @@ package struct SecuredRelation: Sendable {
 }
 
 extension TableCatalog {
+    /// The view and all views that it reads, each with the role whose privileges its own query needs. With
+    /// security_invoker that is `invoker`, or below a materialized view the owner of that.
+    package func readers(from first: ViewDefinition, invoker: String?) -> [(view: ViewDefinition, role: String)] {
+        var found: [(view: ViewDefinition, role: String)] = []
+        var open: [(view: ViewDefinition, invoker: String?)] = [(first, invoker)]
+        var seen: [String?: Set<TableID>] = [:]
+        while let (next, above) = open.popLast() {
+            guard seen[above, default: []].insert(next.id).inserted else { continue }
+            if next.partition == nil { found.append((next, next.isInvoker ? above ?? next.owner : next.owner)) }
+            open += next.reads.compactMap(view).map { ($0, next.isMaterialized ? next.owner : above) }
+        }
+        return found
+    }
+
     /// The view and all views that it reads, directly or not.
     package func views(from first: ViewDefinition) -> [ViewDefinition] {
         var (found, open, seen) = ([ViewDefinition](), [first], Set([first.id]))

@@ -34,10 +34,8 @@ package struct StreamPolicies {
 
     /// A materialized view's stream reads the tables behind other views too, which their owners answer for.
     package func restriction(behind first: ViewDefinition) -> (role: String, relation: SecuredRelation)? {
-        for view in catalog.views(from: first) where view.partition == nil {
-            if let found = restricting(view.owner).first(where: { $0.isRead(by: view, catalog) }) {
-                return (view.owner, found)
-            }
+        for (view, role) in catalog.readers(from: first, invoker: first.owner) {
+            if let found = restricting(role).first(where: { $0.isRead(by: view, catalog) }) { return (role, found) }
         }
         return nil
     }

@@ -1,7 +1,8 @@
 // The policies of tables reach the engine as those of datasets do: as conditions in the execution profile, which
 // DuckDBPostgres/passes/row_policies.cpp puts above each scan. As in PostgreSQL, a view reads a table with the
-// policies of the view's owner. So each condition belongs to a numbered scope: 0 is the session's user, and the others
-// are owners of views. A first line tells the engine what an entry is for (see row_policies.hpp).
+// policies of the view's owner. So each condition belongs to a numbered scope: 0 is the session's user, also behind
+// security_invoker, and the others are owners of views.
+// A first line tells the engine what an entry is for (see row_policies.hpp).
 internal import Base
 internal import Caching
 internal import Catalog
@@ -88,7 +89,7 @@ final class TablePolicies: Sendable {
             }
         }
         var (scopes, owners, views) = ([rules(secured, roles)], [String: Int](), [RowPolicy]())
-        for view in catalog.views where secured.contains(where: { $0.isRead(by: view, catalog) }) {
+        for view in catalog.views where !view.isInvoker && secured.contains(where: { $0.isRead(by: view, catalog) }) {
             if view.partition == nil, owners[view.owner] == nil {
                 owners[view.owner] = scopes.count
                 let isAdministrator = context.users.user(view.owner)?.isAdministrator == true

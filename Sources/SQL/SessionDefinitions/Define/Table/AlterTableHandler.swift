@@ -90,6 +90,11 @@ struct AlterTableHandler: StatementWork {
             guard alter.ifExists else { throw try context.names.missing(alter.name, wanted: alter.kind.rawValue.lowercased()) }
             return Defined(notices: [LeibrixError(.undefinedRelation, "relation \"\(alter.name.text)\" does not exist, skipping", sqlState: "00000")])
         }
+        if case .setInvoker? = alter.actions.first {
+            guard let view = context.tableCatalog.view(relation.id), view.partition == nil, !view.isMaterialized else {
+                throw try context.names.missing(alter.name, wanted: "view")
+            }
+        }
         if case .table(let id) = relation, let table = context.tableCatalog.table(id) { return try await self.alterTable(table, alter, parsed, control) }
         guard alter.actions.count == 1, alter.actions[0].isOfAnyRelation else {
             if let view = context.tableCatalog.view(relation.id), let table = view.partition.flatMap({ context.tableCatalog.table($0.table) }) {
@@ -141,6 +146,7 @@ struct AlterTableHandler: StatementWork {
             guard var view = catalog.view(id) else { return .done }
             try context.privileges.requireOwner(view.owner, "view", view.name)
             if case .renameColumn(let old, let new)? = alter.actions.first { return try renameColumn(old, new, of: view, tables) }
+            if case .setInvoker(let isInvoker)? = alter.actions.first { view.isInvoker = isInvoker }
             let old = (view.schema, view.name)
             try change(&view.schema, &view.name, &view.owner, alter)
             let outcome = try tables.put(view)
@@ -345,7 +351,7 @@ extension AlterTable {
 extension AlterTableAction {
     fileprivate var isOfAnyRelation: Bool {
         switch self {
-        case .rename, .renameColumn, .setSchema, .owner, .storage: true
+        case .rename, .renameColumn, .setSchema, .owner, .storage, .setInvoker: true
         default: false
         }
     }
