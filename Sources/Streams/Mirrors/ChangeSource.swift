@@ -1,4 +1,5 @@
 package import Base
+package import Catalog
 package import Columnar
 
 /// A database that gives a consistent snapshot and then its log. Used by one thread; calls block, connect as needed,
@@ -29,10 +30,17 @@ package protocol ChangeSource: AnyObject {
     func generationExpressions(of table: SourceTable) throws(LeibrixError) -> [Int: String]
     /// A few rows as `scan` gives them, without a snapshot.
     func sampleRows(of table: SourceTable) throws(LeibrixError) -> [[Value]]
-    /// A text that changes when a view is created, replaced or dropped. One query.
+    /// A text that changes when a view or function is created, replaced or dropped. One query.
     func viewsVersion() throws(LeibrixError) -> String
     /// nil where there is no such view.
     func describeView(_ path: [String]) throws(LeibrixError) -> SourceView?
+    /// All that belong to no extension.
+    func functions() throws(LeibrixError) -> [SourceFunction]
+    func types() throws(LeibrixError) -> SourceTypeNames
+    /// What lets a view's rows depend on the user, a setting or the clock, to follow "it uses". nil if nothing does.
+    func sessionUse(ofView path: [String]) throws(LeibrixError) -> String?
+    /// Before any other call, where only definitions are read: the catalog may then name a connection pooler.
+    func leaveSessionUnchanged()
     /// For each schema and name, a text that changes with the table's description; empty where there is no such
     /// table. One query, however many they are.
     func versions(of paths: [[String]]) throws(LeibrixError) -> [String]
@@ -96,19 +104,6 @@ package struct SlotOptions: Sendable, Equatable {
     package init() {}
 }
 
-package struct ListedTable: Sendable {
-    /// Schema and name.
-    package let path: [String]
-    /// False for views and partitions, which are imported only by name.
-    package let isImplied: Bool
-    /// One that `keep_definitions` imports.
-    package let isView: Bool
-
-    package init(path: [String], isImplied: Bool, isView: Bool) {
-        (self.path, self.isImplied, self.isView) = (path, isImplied, isView)
-    }
-}
-
 extension ChangeSource {
     package func scanBatches(_ table: SourceTable, places: [Int], _ batch: (Batch) throws(LeibrixError) -> Void)
         throws(LeibrixError) -> Bool
@@ -120,6 +115,12 @@ extension ChangeSource {
 
     package func isAltered(table: Int, after position: UInt64) throws(LeibrixError) -> Bool { false }
     package func redescribe(table: Int, as description: SourceTable?) {}
+
+    /// For a source whose definitions are in another dialect.
+    package func functions() throws(LeibrixError) -> [SourceFunction] { [] }
+    package func types() throws(LeibrixError) -> SourceTypeNames { SourceTypeNames() }
+    package func sessionUse(ofView path: [String]) throws(LeibrixError) -> String? { "another dialect" }
+    package func leaveSessionUnchanged() {}
 
     /// For a source whose log has the generated columns.
     package func generationExpressions(of table: SourceTable) throws(LeibrixError) -> [Int: String] { [:] }

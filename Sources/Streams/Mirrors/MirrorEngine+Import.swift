@@ -55,35 +55,33 @@ extension MirrorEngine {
         }
     }
 
-    /// Returns when the snapshot is committed: for each mirror, why it could not be created, or a warning.
+    /// Returns when the snapshot is committed: for each mirror, why it could not be created.
     package func create(
         _ mirrors: [(table: [String], dataset: DatasetName)], from catalog: String, owner: String,
         options: [SpecOption], check: @escaping CancellationCheck
     ) async throws(LeibrixError) -> [LeibrixError?] {
         let options = try MirrorOptions(options, isNew: false)
         let discovered = state(of: catalog)?.discovery.withLock { $0.importing } ?? []
-        var views: Set<[String]> = []
-        if options.keepsDefinitions {
-            views = try await runTask(of: catalog, check: check) {
-                Set(try $0.source.tables().filter(\.isView).map(\.path))
-            }
-        }
-        let wanted = mirrors.filter { !views.contains($0.table) }.map { mirror in
+        let wanted = mirrors.map { mirror in
             var empty = emptyTable(mirror.dataset, owner: owner)
             // Nobody has seen what a new table holds, so default privileges do not apply.
             if discovered.contains(mirror.table) { empty.privileges = [] }
             return (empty: empty, source: mirror.table)
         }
-        let errors = try await runTask(of: catalog, check: check) { try $0.create(wanted, options) }
-        var failures: [[String]: LeibrixError] = [:]
-        for (mirror, error) in zip(wanted, errors) { failures[mirror.source] = error }
-        let newViews = mirrors.filter { views.contains($0.table) }.map {
-            WantedView(path: $0.table, name: $0.dataset, owner: owner)
-        }
-        if !newViews.isEmpty {
-            failures.merge(try await worker(catalog).importViews(newViews, check: check)) { $1 }
-        }
-        return mirrors.map { failures[$0.table] }
+        return try await runTask(of: catalog, check: check) { try $0.create(wanted, options) }
+    }
+
+    /// Needs none of the source's setup for mirrors.
+    package func sourceTables(of catalog: String, check: @escaping CancellationCheck) async throws(LeibrixError)
+        -> [ListedTable]
+    {
+        try await worker(catalog).sourceTables(check: check)
+    }
+
+    package func importDefinitions(_ request: DefinitionRequest, check: @escaping CancellationCheck)
+        async throws(LeibrixError) -> DefinitionReport
+    {
+        try await worker(request.catalog).importDefinitions(request, check: check)
     }
 
     /// nil until a snapshot of the catalog reads rows, and after it.

@@ -33,9 +33,17 @@ extension MirrorEngine {
                 rows += reasons.map { [following.catalog, $0.key.joined(separator: "."), nil, $0.value] }
             }
             for view in local.views.compactMap({ ImportedView($0) }) {
-                let caveat = state(of: view.origin.catalog)?.views.withLock { $0.caveats[view.path] }
+                let caveat = state(of: view.origin.catalog)?.withViews(overDatasets: view.base == .datasets) {
+                    $0.caveats[view.path]
+                }
                 guard let reason = view.origin.failure ?? caveat else { continue }
                 rows.append([view.origin.catalog, view.path.joined(separator: "."), nil, reason])
+            }
+            for catalog in Set((local.importOrigins + local.tables.compactMap(\.mirror)).map(\.catalog)) {
+                for isOverDatasets in [false, true] {
+                    let notes = state(of: catalog)?.withViews(overDatasets: isOverDatasets) { $0.functionNotes } ?? [:]
+                    rows += notes.map { [catalog, $0.key.joined(separator: ".") + "()", nil, $0.value] }
+                }
             }
             for mirror in MirroredTable.all(in: local) {
                 let (catalog, source) = (mirror.origin.catalog, mirror.source.text)

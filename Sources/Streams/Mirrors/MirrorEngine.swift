@@ -50,6 +50,7 @@ package final class MirrorEngine: Sendable {
 
     package func start() {
         let catalogs = SlotMark.all(in: tables).map(\.catalog) + tables.catalog.tables.compactMap(\.mirror?.catalog)
+        for origin in tables.catalog.importOrigins where origin.base == .datasets { _ = try? worker(origin.catalog) }
         for catalog in Set(catalogs + SchemaFollowing.all(in: tables).map(\.catalog)) { _ = try? worker(catalog) }
     }
 
@@ -142,7 +143,9 @@ package final class MirrorEngine: Sendable {
         try? await worker.runTask { replication in
             try replication.shared.log.hold(check: replication.check) { try replication.dropUnusedSlots() }
         }
-        retire(catalog)
+        // With datasets the catalog stays, and the views over them go on following it.
+        let server: (any MirrorStatements)? = configuration.server.statements.withLock { $0 }
+        if server?.datasets(of: catalog).isEmpty != false { retire(catalog) }
         let left = SlotMark.all(in: tables).filter { $0.catalog == catalog }
         try await worker.forget(left)
         if left.isEmpty { return nil }

@@ -48,7 +48,7 @@ package struct MirrorOptions: Sendable {
         repairsDifferences = try reader.boolean("verify_repair")
         slot.followsFailover = try reader.boolean("failover")
         var others: [String] = isAlteration ? [] : ["keep_definitions", "ordered_enums", "publication"]
-        if isImport { others.append("follow_schema") }
+        if isImport { others += ["follow_schema", "refresh"] }
         try reader.finish(allowed: ["verify_interval", "verify_repair", "failover"] + others)
     }
 

@@ -14,6 +14,15 @@ package protocol MirrorStatements: Sendable {
         _ sql: String, named name: DatasetName, replacing old: TableID?, as user: String,
         amend: @Sendable (ViewDefinition) throws(LeibrixError) -> ViewDefinition
     ) async throws(LeibrixError)
+    /// Runs statements that create all overloads of a function, gives those the origin, and drops the imported ones
+    /// that they have not replaced.
+    func replaceFunctions(
+        named name: DatasetName, by statements: [String], origin: MirrorOrigin?, isPublic: Bool, as user: String
+    ) async throws(LeibrixError)
+    func datasets(of catalog: String) -> [LocalDataset]
+    func isAdministrator(_ user: String) -> Bool
+    /// Whether `leibrix up --drop-in` has set the database up.
+    var standsInForSource: Bool { get }
     /// Lets queries cast to the types of a catalog that is about to be committed. Blocks.
     func announceTypes(of new: TableCatalog, after old: TableCatalog) throws(LeibrixError)
 }

@@ -281,6 +281,10 @@ enum MirrorLimits {
     static let refusalRestNanos: ClosedRange<UInt64> = 30_000_000_000...86_400_000_000_000
     /// Followed schemas add no view to a catalog that has so many.
     static let followedViewsMax = 2_000
+    /// Each check of the definitions over datasets costs the source a new session.
+    static let refreshesPerDefinitionCheck: Int = 3
+    /// The longest wait before a change of the datasets' `refresh` is noticed.
+    static let definitionCheckMSMax: Int = 60_000
     /// Mirrors that get new columns in one commit, during which their rows are there twice.
     static let migratedTablesMax = 50
     /// The missing rows of a new partition are committed in parts of this size.

@@ -1,5 +1,6 @@
 // What a server and its user need before a mirror can be created. These queries change nothing.
 internal import Base
+internal import Catalog
 internal import Mirrors
 
 extension MySQLServer {
@@ -10,8 +11,7 @@ extension MySQLServer {
             WHERE table_schema NOT IN ('information_schema', 'mysql', 'performance_schema', 'sys') ORDER BY 1, 2
             """, width: 3
         ).map {
-            ListedTable(
-                path: [$0[0], $0[1]], isImplied: !["VIEW", "SEQUENCE"].contains($0[2]), isView: $0[2] == "VIEW")
+            ListedTable(path: [$0[0], $0[1]], kind: $0[2] == "VIEW" ? .view : $0[2] == "SEQUENCE" ? .other : .table)
         }
     }
 

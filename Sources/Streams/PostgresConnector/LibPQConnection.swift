@@ -22,7 +22,7 @@ struct PostgresAddress {
 @safe
 final class LibPQConnection {
     private static let waitMS: Int32 = 100
-    private static let settings = """
+    static let settings = """
         SET client_encoding = 'UTF8'; SET DateStyle = 'ISO'; SET IntervalStyle = 'postgres'; SET TimeZone = 'UTC';
         SET extra_float_digits = 3; SET bytea_output = 'hex'; SET standard_conforming_strings = on
         """
@@ -32,9 +32,9 @@ final class LibPQConnection {
     private let timeoutMS: Int?
     private var sentNanos: UInt64 = 0
 
-    /// `timeoutMS` limits each statement.
+    /// `timeoutMS` limits each statement. Without `appliesSettings` the caller applies `settings`.
     init(
-        _ address: PostgresAddress, isReplication: Bool = false, timeoutMS: Int? = nil,
+        _ address: PostgresAddress, isReplication: Bool = false, timeoutMS: Int? = nil, appliesSettings: Bool = true,
         check: @escaping CancellationCheck = {}
     ) throws(LeibrixError) {
         self.check = check
@@ -46,14 +46,14 @@ final class LibPQConnection {
             // Without any, libpq would send the server's PGPASSWORD or .pgpass entry to a host that a tenant names.
             ("password", "none"), ("passfile", "/nonexistent"),
             ("application_name", "leibrix"), ("dbname", address.connectionText),
-            ("replication", isReplication ? "database" : "false"),
+            ("replication", isReplication ? "database" : appliesSettings ? "false" : ""), ("client_encoding", appliesSettings ? "" : "UTF8"),
         ]
         unsafe handle = Self.withCStrings(parameters.map(\.0)) { names in
             unsafe Self.withCStrings(parameters.map(\.1)) { unsafe PQconnectdbParams(names, $0, 1) }
         }
         guard unsafe PQstatus(handle) == CONNECTION_OK, unsafe PQsetnonblocking(handle, 1) == 0 else { throw lost }
         unsafe PQsetNoticeProcessor(handle, { _, _ in }, nil)
-        try rows(Self.settings)
+        if appliesSettings { try rows(Self.settings) }
     }
 
     deinit { unsafe PQfinish(handle) }

@@ -166,7 +166,7 @@ final class TenantParts: Sendable {
         tables.startMaintenance()
         streams?.start()
         if let streams { TaskHome.start(streams) }
-        mirrors?.runStatements(by: ServerStatements(sql, engine: engine))
+        mirrors?.runStatements(by: ServerStatements(sql, engine: engine, datasets, tenant: tenant.name))
         mirrors?.start()
         tails?.start()
     }

@@ -1,6 +1,8 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import ControlStore
+internal import DatasetEngine
 internal import DuckDBKit
 internal import Mirrors
 internal import Session
@@ -10,10 +12,12 @@ struct ServerStatements: MirrorStatements {
     /// It holds the mirrors.
     private weak var sql: SQLServer?
     private let engine: Database
+    private let datasets: DatasetEngine
+    private let tenant: String
 
-    init(_ sql: SQLServer, engine: Database) {
+    init(_ sql: SQLServer, engine: Database, _ datasets: DatasetEngine, tenant: String) {
         self.sql = sql
-        self.engine = engine
+        (self.engine, self.datasets, self.tenant) = (engine, datasets, tenant)
     }
 
     private func server() throws(LeibrixError) -> SQLServer {
@@ -35,6 +39,23 @@ struct ServerStatements: MirrorStatements {
     ) async throws(LeibrixError) {
         try await MirrorSession(server(), user: user).createView(sql, named: name, replacing: old, amend: amend)
     }
+
+    func replaceFunctions(
+        named name: DatasetName, by statements: [String], origin: MirrorOrigin?, isPublic: Bool, as user: String
+    ) async throws(LeibrixError) {
+        try await MirrorSession(server(), user: user)
+            .replaceFunctions(named: name, by: statements, origin: origin, isPublic: isPublic)
+    }
+
+    func datasets(of catalog: String) -> [LocalDataset] {
+        datasets.datasets(tenant: tenant).filter { $0.spec.source[0] == catalog }.map {
+            LocalDataset($0, isLoading: $0.flippedMicros == nil && datasets.failure(of: $0.spec.key) == nil)
+        }
+    }
+
+    func isAdministrator(_ user: String) -> Bool { sql?.principals.user(user)?.isAdministrator == true }
+
+    var standsInForSource: Bool { sql?.databaseAlias != nil }
 
     func announceTypes(of new: TableCatalog, after old: TableCatalog) throws(LeibrixError) {
         try server().announce(new, after: old, on: try engine.connect())

@@ -59,6 +59,38 @@ package struct MirrorSession: Sendable {
         await session.close()
     }
 
+    /// Runs statements that create all overloads of a function, gives those the origin, and drops the imported ones
+    /// that they have not replaced.
+    package func replaceFunctions(named name: DatasetName, by statements: [String], origin: MirrorOrigin?, isPublic: Bool)
+        async throws(LeibrixError)
+    {
+        let session: SQLSession = try server.sinkSession("import functions", of: user)
+        func overloads() -> [FunctionDefinition] {
+            session.context.tableCatalog.functions(named: name.name, in: [name.schema])
+        }
+        func signature(_ function: FunctionDefinition) -> String {
+            "FUNCTION \(name.sql)(\(function.arguments.map(\.type).joined(separator: ", ")))"
+        }
+        do throws(LeibrixError) {
+            try await session.context.run(statements)
+            try await session.context.run(overloads().filter { $0.mirror != nil }.map { "DROP " + signature($0) })
+            if !isPublic {
+                try await session.context.run(overloads().map { "REVOKE EXECUTE ON \(signature($0)) FROM PUBLIC" })
+            }
+            for var function in overloads() {
+                function.mirror = origin
+                try await session.context.defining(StatementControl()) { [function] (tables) async throws(LeibrixError) in
+                    try tables.put(function)
+                }
+            }
+            try await session.commitTables()
+        } catch {
+            await session.close()
+            throw error
+        }
+        await session.close()
+    }
+
     private func drop(_ view: TableID, _ session: SQLSession) async throws(LeibrixError) {
         try await session.context.defining(StatementControl()) { (tables) async throws(LeibrixError) in
             // Or its replacement would undo a user's DROP.

@@ -87,7 +87,7 @@ struct DatasetHandler: StatementWork {
                 ]
             }
         case .importDatasets(let request):
-            return try await DatasetImport(context: context, datasets: datasets, request: request).run(control)
+            return try await DatasetImport(context, datasets, request).run(control)
         case .importMirrors(let request):
             return try await MirrorImport(context: context, datasets: datasets, request: request).run(control)
         default: return []

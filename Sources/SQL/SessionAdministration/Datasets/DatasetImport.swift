@@ -4,66 +4,134 @@ internal import Columnar
 internal import DatasetEngine
 internal import SQLSyntax
 internal import SessionCore
+internal import TableEngine
 
 /// One IMPORT DATASETS. Each table is a statement of its own: it stays, or fails, whatever becomes of the others.
 struct DatasetImport {
     let context: StatementContext
     let datasets: any DatasetDefinitions
     let request: DatasetStatement.Import
+    /// Of each dataset.
+    private var options: [SpecOption]
+    private let keepsDefinitions: Bool
+    private var enums: [[String]: [SourceEnum]] = [:]
 
     private var catalog: String { request.source.parts[0].name }
-    private var options: [SpecOption] {
-        let given = request.options.map(\.spec)
-        return given.contains { $0.name.lowercased() == "dialect" }
-            ? given : given + [SpecOption("dialect", "postgres")]
-    }
 
-    /// A row for each table.
-    func run(_ control: StatementControl) async throws(LeibrixError) -> [[String?]] {
+    /// Only the statement's options that are `named` are the datasets'; with nil, all.
+    init(
+        _ context: StatementContext, _ datasets: any DatasetDefinitions, _ request: DatasetStatement.Import,
+        optionsNamed named: [String]? = nil
+    ) async throws(LeibrixError) {
+        (self.context, self.datasets, self.request) = (context, datasets, request)
+        keepsDefinitions = try request.keepsDefinitions
+        options = request.options.map(\.spec).filter { named?.contains($0.name) ?? ($0.name != "keep_definitions") }
+        if !options.contains(where: { $0.name == "dialect" }) { options.append(SpecOption("dialect", "postgres")) }
         // A wrong option is the statement's error, not every table's.
         _ = try DatasetSpec.make(
             tenant: context.user.tenant, name: catalog, source: [catalog, catalog], options: options)
+        enums = Dictionary(grouping: try await datasets.enums(of: catalog), by: \.table)
+        guard keepsDefinitions, datasets.catalog(catalog)?.type != .postgres else { return }
+        throw LeibrixError(
+            .invalidOption, "option \"\(named?.first ?? "keep_definitions")\" needs a catalog of type postgres",
+            hint: "Leave it out.")
+    }
+
+    /// A row for each table, and with keep_definitions for each function.
+    func run(_ control: StatementControl) async throws(LeibrixError) -> [[String?]] {
         let tables = try await datasets.tables(in: request.source)
         let plan = ImportPlan(
             datasets.catalog(catalog)?.type ?? .files, namespace: request.source.parts.dropFirst().map(\.name),
             schema: request.schema.flatMap { $0.name == "main" ? nil : $0.name } ?? TableCatalog.publicSchema,
             keepsNamespaces: request.schema == nil)
-        var pending = try plan.items(
+        let items: [ImportPlan.Item] = try plan.items(
             tables, limitTo: request.limitTo.map { $0.parts.map(\.name) },
             except: request.except.map { $0.parts.map(\.name) })
-        let enums = Dictionary(grouping: try await datasets.enums(of: catalog), by: \.table)
-        var report: [[String?]] = []
+        let viewPaths: Set<[String]> = keepsDefinitions ? try await viewPaths(control) : []
+        func isView(_ item: ImportPlan.Item) -> Bool { viewPaths.contains(DefinitionImport.path(item.table)) }
+        var rows: [ImportRow] = try await importTables(items.filter { !isView($0) }, plan, control)
+        if keepsDefinitions {
+            let others: Set<[String]> = request.except.isEmpty ? [] : Set(tables).subtracting(items.map(\.table))
+            let (views, functions) = try await DefinitionImport(
+                context: context, statement: request, base: .datasets, copier: self,
+                excepted: Set(others.map(DefinitionImport.path))
+            ).run(items.filter(isView), control)
+            rows += items.compactMap { views[$0.table] } + functions
+        }
+        return rows.map {
+            [$0.source, $0.name, $0.status.rawValue, $0.dataset?.timeColumn, $0.dataset?.granularity?.description, $0.reason]
+        }
+    }
+
+    /// What becomes a view here. A materialized view does not: its stored rows are its answer.
+    private func viewPaths(_ control: StatementControl) async throws(LeibrixError) -> Set<[String]> {
+        try MirrorImport.requireOwnQuery("IMPORT DATASETS with keep_definitions", context)
+        try await context.server.configuration.cluster?.requireHome()
+        let listed: [ListedTable] = try await MirrorHandler(context).administration()
+            .sourceTables(of: catalog, check: control.check)
+        return Set(listed.filter { [.view, .extensionView, .partition].contains($0.kind) }.map(\.path))
+    }
+
+    private func importTables(_ items: [ImportPlan.Item], _ plan: ImportPlan, _ control: StatementControl)
+        async throws(LeibrixError) -> [ImportRow]
+    {
+        var (pending, report): ([ImportPlan.Item], [ImportRow]) = (items, [])
         while !pending.isEmpty {
             try control.check()
-            let (table, name) = pending.removeFirst()
-            let names: [String?] = [([catalog] + table).joined(separator: "."), name.description]
-            do throws(LeibrixError) {
-                let exists = datasets.definition(of: name.key)?.source == [catalog] + table
-                if !exists {
-                    try await create(name, from: table)
-                    for type in enums[table.count == 1 ? ["public"] + table : table] ?? [] {
-                        try await create(type, beside: name)
-                    }
-                }
-                let spec = datasets.definition(of: name.key)
-                let note: String? = exists ? nil : spec?.privacyNotice(options: options)?.message
-                report.append(
-                    names + [exists ? "EXISTS" : "CREATED", spec?.timeColumn, spec?.granularity?.description, note])
-            } catch {
+            let item: ImportPlan.Item = pending.removeFirst()
+            do throws(LeibrixError) { report.append(try await importTable(item)) } catch {
                 try control.check()
                 // A folder of unrelated files has turned out to be a namespace.
-                if error.code == .ambiguousName, let inside = try? await datasets.tables(of: catalog, in: table),
+                if error.code == .ambiguousName, let inside = try? await datasets.tables(of: catalog, in: item.table),
                     !inside.isEmpty
                 {
                     pending = try plan.items(inside) + pending
                 } else {
-                    datasets.noteFailedImport(of: [catalog] + table, as: name, error)
-                    let status: String = error.level == .warning ? "SKIPPED" : "FAILED"
-                    report.append(names + [status, nil, nil, error.message + (error.hint.map { ". " + $0 } ?? "")])
+                    datasets.noteFailedImport(of: [catalog] + item.table, as: item.dataset, error)
+                    let status: ImportRow.Status = error.level == .warning ? .skipped : .failed
+                    report.append(ImportRow(catalog, item, status, ImportRow.reason(error)))
                 }
             }
         }
         return report
+    }
+
+    func exists(_ item: ImportPlan.Item) -> Bool {
+        datasets.definition(of: item.dataset.key)?.source == [catalog] + item.table
+    }
+
+    private func importTable(_ item: ImportPlan.Item) async throws(LeibrixError) -> ImportRow {
+        var row: ImportRow = ImportRow(catalog, item, exists(item) ? .exists : .created)
+        if row.status == .created {
+            try await create(item.dataset, from: item.table)
+            for type in enums[DefinitionImport.path(item.table)] ?? [] { try await create(type, beside: item.dataset) }
+        }
+        row.dataset = datasets.definition(of: item.dataset.key)
+        if row.status == .created { row.reason = row.dataset?.privacyNotice(options: options)?.message }
+        return row
+    }
+
+    /// Loads what cannot be a view or a mirror. Like those, it starts without grants.
+    func copy(_ item: ImportPlan.Item, because reason: String, else status: ImportRow.Status, _ control: StatementControl)
+        async throws(LeibrixError) -> ImportRow
+    {
+        var closed: DatasetImport = self
+        if !options.contains(where: { $0.name == "private" }) { closed.options.append(SpecOption("private", true)) }
+        do throws(LeibrixError) {
+            var row: ImportRow = try await closed.importTable(item)
+            row.reason = "\(ImportRow.copied): \(reason)"
+            return row
+        } catch {
+            try control.check()
+            return ImportRow(catalog, item, status, "\(reason). As a dataset: \(ImportRow.reason(error))")
+        }
+    }
+
+    /// Views are created by other sessions, which see only what is committed.
+    private func define(_ statements: [String]) async throws(LeibrixError) {
+        guard keepsDefinitions else { return try await context.run(statements) }
+        try await context.server.runInBackground(statements, as: context.user.name, named: "import datasets")
+        context.tables?.renewDefinitions()
     }
 
     /// Queries can then cast to it. If its name is taken, the dataset's column has only the labels.
@@ -76,14 +144,14 @@ struct DatasetImport {
             (try? ColumnType(TypeName(name: name, position: request.source.position))) == nil
         else { return }
         let labels = type.labels.map(sqlString).joined(separator: ", ")
-        try await context.run(["CREATE TYPE \(sqlIdentifier(schema)).\(sqlIdentifier(type.name)) AS ENUM (\(labels))"])
+        try await define(["CREATE TYPE \(sqlIdentifier(schema)).\(sqlIdentifier(type.name)) AS ENUM (\(labels))"])
     }
 
     private func create(_ name: DatasetName, from table: [String]) async throws(LeibrixError) {
         if !context.tableCatalog.hasSchema(name.schema) {
             // The datasets' own grants decide who reads them, as in the schema public.
             let schema = sqlIdentifier(name.schema)
-            try await context.run([
+            try await define([
                 "CREATE SCHEMA IF NOT EXISTS \(schema)", "GRANT USAGE ON SCHEMA \(schema) TO PUBLIC",
             ])
         }

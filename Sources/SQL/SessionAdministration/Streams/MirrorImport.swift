@@ -10,6 +10,7 @@ internal import TableEngine
 /// One IMPORT MIRRORS. The tables that can be mirrored are loaded from one snapshot, and appear together.
 struct MirrorImport {
     private static let tablesMax = 1_000
+    private static let copyOptions: [String] = ["refresh", DatasetSpec.filteredRowsOption]
 
     let context: StatementContext
     let datasets: any DatasetDefinitions
@@ -20,43 +21,89 @@ struct MirrorImport {
     private var catalog: String { request.source.parts[0].name }
     private var namespace: [String] { request.source.parts.dropFirst().map(\.name) }
 
-    /// A row for each table.
+    /// A row for each table and view, and with `refresh` for each function.
     func run(_ control: StatementControl) async throws(LeibrixError) -> [[String?]] {
-        let (mirrors, options) = (try MirrorHandler(context).administration(), request.options.map(\.spec))
+        let (mirrors, copier) = (try MirrorHandler(context).administration(), try await makeCopier())
+        let options = request.options.map(\.spec).filter { copier == nil || !Self.copyOptions.contains($0.name) }
         try mirrors.checkImport(options, isLimited: !request.limitTo.isEmpty)
-        guard context.tables?.hasDefined != true else {
-            throw LeibrixError(
-                .failedTransaction, "IMPORT MIRRORS cannot follow definitions of tables in one query",
-                hint: "Send it as a query of its own.", sqlState: "25001")
+        try Self.requireOwnQuery("IMPORT MIRRORS", context)
+        var listed = try await mirrors.importableTables(of: catalog, options: options, check: control.check)
+        if copier != nil, request.limitTo.isEmpty {
+            imply(try await mirrors.sourceTables(of: catalog, check: control.check), in: &listed)
         }
-        let listed = try await mirrors.importableTables(of: catalog, options: options, check: control.check)
         let items = try plan(listed)
         let existing = Dictionary(listed.compactMap { table in table.mirror.map { (table.path, $0) } }) { $1 }
-        var failures: [[String]: LeibrixError] = [:]
-        var wanted: [ImportPlan.Item] = []
-        if !items.isEmpty { try await context.server.configuration.cluster?.requireHome() }
-        for item in items where existing[item.table] == nil {
-            try control.check()
-            do throws(LeibrixError) {
-                try await prepare(item.dataset)
-                wanted.append(item)
-            } catch { failures[item.table] = error }
-        }
-        let errors = try await mirrors.create(
-            wanted, from: catalog, owner: context.user.name, options: options, check: control.check)
-        for (item, error) in zip(wanted, errors) { failures[item.table] = error }
-        let chosen = Set(items.map(\.table))
-        let others = listed.filter { $0.isImplied && $0.path.starts(with: namespace) && !chosen.contains($0.path) }
-        try await mirrors.follow(
-            [catalog] + namespace, into: request.schema?.name, except: request.except.isEmpty ? [] : others.map(\.path),
-            owner: context.user.name, options: options, check: control.check)
         let views = Set(listed.filter(\.isView).map(\.path))
-        return items.map { table, name -> [String?] in
-            let source = ([catalog] + table).joined(separator: ".")
-            if let mirror = existing[table] { return [source, mirror.description, "EXISTS", nil] }
-            guard let error = failures[table] else { return [source, name.description, "CREATED", nil] }
-            let status = error.level == .warning ? "CREATED" : views.contains(table) ? "SKIPPED" : "FAILED"
-            return [source, name.description, status, error.message + (error.hint.map { ". " + $0 } ?? "")]
+        var rows: [[String]: ImportRow] = [:]
+        if !items.isEmpty { try await context.server.configuration.cluster?.requireHome() }
+        for item in items {
+            try control.check()
+            if let name = existing[item.table] {
+                rows[item.table] = ImportRow(catalog, (item.table, name), .exists)
+            } else if copier?.exists(item) == true {
+                rows[item.table] = ImportRow(catalog, item, .exists, ImportRow.copied)
+            } else {
+                do throws(LeibrixError) { try await prepare(item.dataset) } catch {
+                    let status: ImportRow.Status = views.contains(item.table) ? .skipped : .failed
+                    rows[item.table] = ImportRow(catalog, item, status, ImportRow.reason(error))
+                }
+            }
+        }
+        let tables: [ImportPlan.Item] = items.filter { rows[$0.table] == nil && !views.contains($0.table) }
+        let errors = try await mirrors.create(
+            tables, from: catalog, owner: context.user.name, options: options, check: control.check)
+        for (item, error) in zip(tables, errors) {
+            if let copier, let error, error.code == .incompatibleSchema {
+                rows[item.table] = try await copier.copy(item, because: error.message, else: .failed, control)
+            } else {
+                rows[item.table] = ImportRow(catalog, item, error == nil ? .created : .failed, error.map(ImportRow.reason))
+            }
+        }
+        let chosen = Set(items.map(\.table))
+        let others = listed.filter { $0.path.starts(with: namespace) && !chosen.contains($0.path) }
+        var functions: [ImportRow] = []
+        if try request.keepsDefinitions {
+            let found = try await DefinitionImport(
+                context: context, statement: request, base: copier == nil ? .mirrors : .mirrorsOrDatasets,
+                copier: copier, excepted: request.limitTo.isEmpty ? Set(others.map(\.path)) : []
+            ).run(items.filter { rows[$0.table] == nil }, control)
+            rows.merge(found.views) { $1 }
+            if copier != nil { functions = found.functions }
+        }
+        try await mirrors.follow(
+            [catalog] + namespace, into: request.schema?.name,
+            except: request.except.isEmpty ? [] : others.filter(\.isImplied).map(\.path),
+            owner: context.user.name, options: options, check: control.check)
+        return (items.compactMap { rows[$0.table] } + functions).map { [$0.source, $0.name, $0.status.rawValue, $0.reason] }
+    }
+
+    /// Other sessions do an import's work, and would wait for this one's definitions.
+    static func requireOwnQuery(_ statement: String, _ context: StatementContext) throws(LeibrixError) {
+        guard context.tables?.hasDefined == true else { return }
+        throw LeibrixError(
+            .failedTransaction, "\(statement) cannot follow definitions of tables in one query",
+            hint: "Send it as a query of its own.", sqlState: "25001")
+    }
+
+    /// With `refresh`, what can be neither a mirror nor a view becomes a dataset.
+    private func makeCopier() async throws(LeibrixError) -> DatasetImport? {
+        guard request.options.contains(where: { $0.name.name == "refresh" }) else { return nil }
+        guard try request.keepsDefinitions else {
+            throw LeibrixError(
+                .invalidOption, "option \"refresh\" needs keep_definitions",
+                hint: "It is for the views that are loaded as datasets. Mirrors get each change as it commits.")
+        }
+        return try await DatasetImport(context, datasets, request, optionsNamed: Self.copyOptions)
+    }
+
+    /// Partitions and extensions' views are then imported too, as views, and foreign tables as datasets.
+    private func imply(_ tables: [ListedTable], in listed: inout [Listed]) {
+        let kinds: [[String]: ListedTable.Kind] = Dictionary(tables.map { ($0.path, $0.kind) }) { $1 }
+        for place in listed.indices {
+            guard let kind = kinds[listed[place].path], [.partition, .extensionView, .other].contains(kind) else {
+                continue
+            }
+            (listed[place].isImplied, listed[place].isView) = (true, kind != .other)
         }
     }
 
@@ -64,7 +111,8 @@ struct MirrorImport {
     static func notices(for rows: [[String?]]) -> [LeibrixError] {
         rows.compactMap { row in
             guard row[2] == "CREATED", let name = row[1], let caveat = row[3] else { return nil }
-            return LeibrixError(.notSupported, "view \"\(name)\" is imported, but \(caveat)", sqlState: "00000")
+            let kind: String = name.hasSuffix("()") ? "function" : caveat.hasPrefix(ImportRow.copied) ? "relation" : "view"
+            return LeibrixError(.notSupported, "\(kind) \"\(name)\" is imported, but \(caveat)", sqlState: "00000")
         }
     }
 

@@ -12,11 +12,16 @@ package protocol MirrorAdministration: Sendable {
     func importableTables(
         of catalog: String, options: [SpecOption], check: @escaping @Sendable () throws(LeibrixError) -> Void
     ) async throws(LeibrixError) -> [(path: [String], isImplied: Bool, isView: Bool, mirror: DatasetName?)]
-    /// From one snapshot. Returns, for each, why it could not be created, or a warning.
+    /// From one snapshot. Returns, for each, why it could not be created.
     func create(
         _ mirrors: [(table: [String], dataset: DatasetName)], from catalog: String, owner: String,
         options: [SpecOption], check: @escaping @Sendable () throws(LeibrixError) -> Void
     ) async throws(LeibrixError) -> [LeibrixError?]
+    func sourceTables(of catalog: String, check: @escaping @Sendable () throws(LeibrixError) -> Void)
+        async throws(LeibrixError) -> [ListedTable]
+    /// Views and functions, over mirrors or datasets. They follow their source from then on.
+    func importDefinitions(_ request: DefinitionRequest, check: @escaping @Sendable () throws(LeibrixError) -> Void)
+        async throws(LeibrixError) -> DefinitionReport
     func checkImport(_ options: [SpecOption], isLimited: Bool) throws(LeibrixError)
     /// After an import: begins or ends following its schema, if its options say so.
     func follow(

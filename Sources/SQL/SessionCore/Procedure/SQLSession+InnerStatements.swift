@@ -19,10 +19,15 @@ extension SQLSession {
     package func answer(to sql: String) async throws(LeibrixError) -> ProcedureAnswer {
         let planning: MemoryReservation = makeReservation()
         defer { withExtendedLifetime(planning) {} }
-        if case .transaction = try server.parsed.parse(sql, reserving: planning).statement {
+        switch try server.parsed.parse(sql, reserving: planning).statement {
+        case .query, .cursor: break
+        case .transaction:
             throw LeibrixError(
                 .notSupported, "invalid transaction termination",
                 hint: "A block is one transaction: EXCEPTION undoes parts of it.", sqlState: "2D000")
+        case _ where nesting.isImported:
+            throw LeibrixError(.notSupported, "an imported function may only run queries", hint: "Create your own.")
+        default: break
         }
         staleReads.enclosingStatements += 1
         defer { staleReads.enclosingStatements -= 1 }
@@ -67,6 +72,8 @@ package struct RoutineNesting {
     package var ownsTransaction = false
     /// One of them has SECURITY DEFINER.
     package var isLent = false
+    /// One of them was imported. Its author at the source must not change anything with its caller's rights.
+    package var isImported: Bool = false
     /// Who reads the cursor whose query is being started with its declarer's rights.
     var cursorReader: String?
 

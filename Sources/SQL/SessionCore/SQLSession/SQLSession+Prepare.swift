@@ -79,7 +79,8 @@ extension SQLSession {
         // The body of PREPARE is planned by itself, each time under the search_path of that time.
         if case .prepared(.prepare) = parsed.statement { return try await plannedOnce(parsed, text, types) }
         if let missing = context.names.qualifiedCalls.firstMissing(in: parsed.text) { throw missing }
-        let parsed = try context.names.withNamesakes(parsed.text, in: searchSchemas).map(server.parsed.parse) ?? parsed
+        var parsed = try server.databaseAlias?.removed(from: parsed, tableCatalog).map(server.parsed.parse) ?? parsed
+        parsed = try context.names.withNamesakes(parsed.text, in: searchSchemas).map(server.parsed.parse) ?? parsed
         return try await context.planner.correcting(parsed) { (parsed) async throws(LeibrixError) in try await plannedOnce(parsed, text, types) }
     }
 

@@ -111,7 +111,8 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         }
         if let token { settings.setClaims(token.claims) }
         // A setting that was right once stops nobody from connecting.
-        for (name, value) in user.settings { try? settings.start(name, value) }
+        let ofAlias: [String: String] = server.databaseAlias?.settings(for: opening.database) ?? [:]
+        for (name, value) in Array(ofAlias) + user.settings { try? settings.start(name, value) }
         do throws(LeibrixError) {
             for (name, value) in opening.settings { try settings.start(name.lowercased(), value) }
         } catch {

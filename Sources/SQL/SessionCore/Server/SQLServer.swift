@@ -220,7 +220,8 @@ public final class SQLServer: Sendable {
     public func openSession(_ opening: SessionOpening) throws(LeibrixError) -> SQLSession {
         guard !isStopping, !(home?.isStopping ?? false) else { throw Self.stopping }
         // Clients that make databases, or ask which there are, connect to this one first; libpq names the user's own when it is given none.
-        guard [configuration.database, "", "postgres", "template1", opening.user].contains(opening.database) else {
+        let names: [String?] = [configuration.database, "", "postgres", "template1", opening.user, databaseAlias?.name]
+        guard names.contains(opening.database) else {
             throw LeibrixError(
                 .undefinedDatabase, "database \"\(opening.database)\" does not exist",
                 hint: "The first database is called \"\(configuration.database)\"; CREATE DATABASE makes others.")

@@ -80,6 +80,7 @@ extension SQLSession {
             depth: outer.depth + 1, triggers: outer.triggers + (function.returnsTrigger ? 1 : 0),
             ownsTransaction: outer.ownsTransaction && function.isProcedure && function.settings.isEmpty
                 && !function.isDefiner, isLent: outer.isLent || lender != nil)
+        nesting.isImported = outer.isImported || function.mirror != nil
         if let lender { user = lender }
         defer {
             nesting = outer

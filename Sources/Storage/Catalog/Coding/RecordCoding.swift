@@ -79,6 +79,7 @@ extension TenantRecord: ControlRecordCoding {
         if let isolation { members.append(JSON.Member("isolation", .string(isolation.rawValue))) }
         if let onLimit { members.append(JSON.Member("on_limit", .string(onLimit.rawValue))) }
         if let dialect { members.append(JSON.Member("dialect", .string(dialect.rawValue))) }
+        if let databaseAlias { members.append(JSON.Member("database_alias", databaseAlias.json)) }
         if !databases.isEmpty { members.append(JSON.Member("databases", .array(databases))) }
         return .object(members)
     }
@@ -95,6 +96,7 @@ extension TenantRecord: ControlRecordCoding {
             for (name, path) in TenantPlaces.members { known[keyPath: path] = (stored[name]?.array ?? []).compactMap(\.string) }
             places = known
         }
+        databaseAlias = DatabaseAlias(json: json["database_alias"])
         databases = (json["databases"]?.array ?? []).compactMap { json in
             guard let name = json["name"]?.string else { return nil }
             var database = DatabaseRecord(name: name, owner: json["owner"]?.string ?? UserRecord.adminName)

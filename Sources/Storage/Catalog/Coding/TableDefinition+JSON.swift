@@ -373,7 +373,7 @@ extension FunctionDefinition {
             "arguments": .array(parameters.map(\.coded)), "owner": .string(owner), "language": .string(language), "statements": .bool(runsStatements),
             "columns": .array(columns.map(\.coded)), "set": .bool(returnsSet), "strict": .bool(isStrict), "procedure": .bool(isProcedure),
             "definer": .bool(isDefiner), "namesake": .bool(isNamesake), "privileges": privileges.map { .array($0.map(\.coded)) } ?? .null,
-            "volatility": .string(volatility), "comment": .optional(comment),
+            "volatility": .string(volatility), "comment": .optional(comment), "mirror": mirror?.coded ?? .null,
             "settings": .array(settings.sorted { $0.key < $1.key }.map { .array(([$0.key] + $0.value).map { .string($0) }) }),
         ]
     }
@@ -396,6 +396,7 @@ extension FunctionDefinition {
             privileges = grants
         }
         isProcedure = json.flag("procedure")
+        mirror = json["mirror"].flatMap { MirrorOrigin(coded: $0) }
         volatility = json["volatility"]?.string ?? volatility
         comment = json["comment"]?.string
         for setting in (json["settings"]?.array ?? []).map({ $0.array?.compactMap(\.string) ?? [] }) where !setting.isEmpty {

@@ -59,6 +59,8 @@ public struct FunctionDefinition: Sendable, Hashable {
     public var isNamesake = false
     /// nil until somebody grants or revokes: everybody may call it.
     public var privileges: [PrivilegeGrant]?
+    /// Set for one that was imported, and follows its source.
+    package var mirror: MirrorOrigin?
 
     public init(id: TableID, schema: String, name: String, body: String, owner: String) {
         self.id = id

@@ -35,6 +35,7 @@ public struct TenantRecord: Sendable, Hashable {
     public var dialect: DatasetDialect?
     /// Besides its first, by name.
     public var databases: [DatabaseRecord] = []
+    package var databaseAlias: DatabaseAlias?
 
     public init(name: String) { self.name = name }
 

@@ -119,6 +119,15 @@ public final class PrincipalDirectory: Sendable {
         }
     }
 
+    /// Blocks. Throws `undefinedObject`.
+    package func setDatabaseAlias(of name: String, _ alias: DatabaseAlias) throws(LeibrixError) {
+        try change { (state: State) throws(LeibrixError) in
+            var tenant: TenantRecord = try Self.tenant(name, state)
+            tenant.databaseAlias = alias
+            return .put(.tenant(tenant))
+        }
+    }
+
     /// Blocks. Throws `undefinedObject`, and what `body` throws.
     public func alterDatabases(
         of name: String, _ body: (inout [DatabaseRecord]) throws(LeibrixError) -> Void

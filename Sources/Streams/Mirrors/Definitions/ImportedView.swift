@@ -15,8 +15,9 @@ struct ImportedView: Sendable {
     let reads: [TableID]
     /// False for the views of earlier releases, which stay even if their rows depend on a collation.
     private(set) var isCollationChecked = true
-    /// Likewise, if they bypass the source's policies.
+    /// Likewise, if they bypass the source's policies. Their readers may lack the grants that security_invoker needs.
     private(set) var isRowSecurityChecked: Bool = true
+    let base: ImportBase
 
     init?(_ view: ViewDefinition) {
         guard let origin = view.mirror, let json = try? JSON.parse(origin.layout), let path = json["path"]?.names else {
@@ -24,25 +25,34 @@ struct ImportedView: Sendable {
         }
         (definition, self.origin, self.path, signature) = (view, origin, path, json["signature"]?.string ?? "")
         reads = (json["reads"]?.array ?? []).compactMap(\.integer).map { TableID(UInt32(truncatingIfNeeded: $0)) }
+        base = json["base"]?.string.flatMap { ImportBase(rawValue: $0) } ?? .mirrors
         isCollationChecked = json["collation_checked"]?.bool ?? false
         isRowSecurityChecked = json["row_security_checked"]?.bool ?? false
     }
 
     /// A view that was just created in the place of `old`. A view bypasses the policies of its tables, so it has no
     /// grants, and keeps those of `old` only while it reads nothing new.
-    init(_ made: ViewDefinition, path: [String], catalog: String, signature: String, replacing old: ImportedView?) {
+    init(
+        _ made: ViewDefinition, _ wanted: WantedView, reads: [TableID], catalog: String, signature: String,
+        replacing old: ImportedView?
+    ) {
         var view = made
         view.privileges = []
         if let old {
             (view.id, view.comment, view.columnComments) = (
                 old.definition.id, old.definition.comment, old.definition.columnComments
             )
-            if Set(made.reads).isSubset(of: old.reads) { view.privileges = old.definition.privileges }
+            if !old.showsMore(reading: reads, isInvoker: made.isInvoker) { view.privileges = old.definition.privileges }
         }
-        (definition, self.path, self.signature, reads) = (view, path, signature, made.reads)
+        (definition, path, base, self.signature, self.reads) = (view, wanted.path, wanted.base, signature, reads)
         origin = MirrorOrigin(catalog: catalog, slot: "", layout: "")
         isCollationChecked = old?.isCollationChecked ?? true
         isRowSecurityChecked = old?.isRowSecurityChecked ?? true
+    }
+
+    /// Whether such a replacement could show its readers rows that nobody has granted them.
+    func showsMore(reading new: [TableID], isInvoker: Bool) -> Bool {
+        !Set(new).isSubset(of: reads) || definition.isInvoker && !isInvoker
     }
 
     var name: DatasetName { DatasetName(schema: definition.schema, name: definition.name) }
@@ -52,6 +62,7 @@ struct ImportedView: Sendable {
         let numbers: [JSON] = reads.map { .integer(Int64($0.rawValue)) }
         let layout: JSON = [
             "path": JSON(names: path), "signature": .string(signature), "reads": .array(numbers),
+            "base": .string(base.rawValue),
             "collation_checked": .bool(isCollationChecked), "row_security_checked": .bool(isRowSecurityChecked),
         ]
         var view = definition

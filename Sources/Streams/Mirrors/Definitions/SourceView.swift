@@ -10,11 +10,20 @@ package struct SourceView: Sendable {
     package var relations: [[String]] = []
     /// The same of the functions, operators and types of extensions that are built in here.
     package var builtIns: Set<[String]> = []
+    /// The same of the other functions that it calls.
+    package var functions: [[String]] = []
+    package var isInvoker: Bool = false
+    /// Why its reader's policies apply at the source, through this view or one below it.
+    package var invokerReason: String?
+    /// One with row security that it reads.
+    package var securedTable: String?
+    /// The type of a column that it reads, which a dataset has as text.
+    package var typeLostInDatasets: String?
     /// The digits that amounts of money have behind the point.
     package var moneyScale = 2
     /// Why it cannot mean the same here.
     package var refusal: String?
-    /// Why policies filter its rows at the source. A view over the mirrors would show them all.
+    /// Why its owner's policies filter its rows at the source. A view here would show them all.
     package var bypassedPolicies: String?
     package var collations = CollationUse()
 
@@ -23,7 +32,7 @@ package struct SourceView: Sendable {
 
 extension SourceView {
     /// Its query with the names that things have here. Throws `notSupported` with the reason why there is none.
-    func localQuery(relations local: [[String]: DatasetName], type: ([String]) -> TypeDefinition?)
+    func localQuery(relation: ([String]) throws(LeibrixError) -> DatasetName, type: ([String]) -> String?)
         throws(LeibrixError) -> String
     {
         if let refusal { throw LeibrixError(.notSupported, refusal) }
@@ -34,9 +43,7 @@ extension SourceView {
         }
         var moved: [(old: [String], new: DatasetName)] = []
         for path in relations {
-            guard let name = local[path] else {
-                throw LeibrixError(.notSupported, "it reads \(path.joined(separator: ".")), which is not mirrored")
-            }
+            let name: DatasetName = try relation(path)
             if [name.schema, name.name] != path { moved.append((path, name)) }
         }
         var sql = try replacingQualifiedNames(in: text, type: type)
@@ -52,7 +59,7 @@ extension SourceView {
         return sql
     }
 
-    private func replacingQualifiedNames(in text: SQLText, type: ([String]) -> TypeDefinition?) throws(LeibrixError)
+    private func replacingQualifiedNames(in text: SQLText, type: ([String]) -> String?) throws(LeibrixError)
         -> String
     {
         var edits = TextEdits(text)
@@ -72,9 +79,9 @@ extension SourceView {
                 edits.replace(token.start..<last.start, "")
             } else if isType {
                 guard let local = type([schema, name]) else {
-                    throw LeibrixError(.notSupported, "it uses the type \(schema).\(name), which is not mirrored")
+                    throw LeibrixError(.notSupported, "it uses the type \(schema).\(name), which is not imported")
                 }
-                edits.replace(token.start..<last.end, sqlIdentifier(local.schema) + "." + sqlIdentifier(local.name))
+                edits.replace(token.start..<last.end, local)
             }
         }
         return edits.sql

@@ -1,84 +1,27 @@
-// The source's views as views over its mirrors. Each check of the source computes a version of all that they depend on,
-// there and here. When it changes, all views are described again, and those whose query or inputs differ are replaced
-// by an ordinary CREATE VIEW. One that cannot be replaced is suspended, so that it never answers with an outdated query.
+// The source's views as views over its mirrors or datasets. A pass describes all views again, and replaces those whose
+// query or inputs differ by an ordinary CREATE VIEW. One that cannot be replaced is suspended, so that it never answers
+// with an outdated query.
 internal import Base
 internal import Catalog
 internal import Columnar
 internal import Platform
+internal import SQLSyntax
 internal import TableEngine
 
 struct WantedView: Sendable {
     let path: [String]
     let name: DatasetName
     let owner: String
+    let base: ImportBase
 }
 
-/// What is known of a catalog's views. It is found again after a restart.
-struct ViewProgress: Sendable {
-    struct Failure: Sendable {
-        let reason: String
-        /// Of the attempt. nil where another one may succeed although nothing has changed.
-        var signature: String?
-    }
-
-    var dueVersion: Int?
-    var importedVersion: Int?
-    var failures: [[String]: Failure] = [:]
-    /// How views that are imported can differ from the source's.
-    var caveats: [[String]: String] = [:]
-}
-
-extension Replication {
-    var importedViews: [ImportedView] {
-        engine.catalog.views.filter { $0.mirror?.catalog == catalog }.compactMap { ImportedView($0) }
-    }
-
-    /// Of the source's tables and views that are here.
-    var localNames: [[String]: DatasetName] {
-        var names: [[String]: DatasetName] = [:]
-        for view in importedViews { names[view.path] = view.name }
-        for mirror in mirrors {
-            for path in mirror.source.paths {
-                names[path] = DatasetName(schema: mirror.table.schema, name: mirror.table.name)
-            }
-        }
-        return names
-    }
-
-    /// Whether mirrors are about to appear, or to get other columns.
-    var isSettling: Bool {
-        shared.claim.withLock { $0 != nil } || shared.discovery.withLock { !$0.importing.isEmpty }
-            || mirrors.contains { $0.isRunning && !$0.isFollowed }
-    }
-
-    /// Asks for an import of views if one may have changed. A view's text also changes with its tables' names and columns.
-    func checkViews(tableVersions: [String]) throws(LeibrixError) {
-        let local = engine.catalog
-        let schemas = SchemaFollowing(of: catalog, in: engine).schemas.filter(\.importsViews)
-        guard !schemas.isEmpty || local.views.contains(where: { $0.mirror?.catalog == catalog }) else {
-            return shared.views.withLock { ($0.failures, $0.caveats) = ([:], [:]) }
-        }
-        var hasher = Hasher()
-        hasher.combine(try source.viewsVersion())
-        hasher.combine(tableVersions)
-        hasher.combine(schemas.map(\.namespace))
-        hasher.combine(isSettling)
-        for table in local.tables where !table.isTemporary {
-            hasher.combine([table.schema, table.name])
-            if table.mirror != nil { hasher.combine(table.columns) }
-        }
-        for view in local.views where !view.schema.hasPrefix("pg_temp") {
-            hasher.combine([view.schema, view.name, view.sql])
-        }
-        let version = hasher.finalize()
-        shared.views.withLock { $0.dueVersion = $0.importedVersion == version ? nil : version }
-        shared.viewsDue.ring()
-    }
-}
-
-/// One pass over a catalog's views, while `shared.viewImport` is held.
+/// One pass over a catalog's views and functions, while `shared.viewImport` is held.
 final class ViewImport {
     private let replication: Replication
+    private let isOverDatasets: Bool
+    private let listed: [ListedTable]
+    private let scope: ImportScope
+    private let functions: FunctionImport
     private var earlier: [[String]: ViewProgress.Failure]
     private var failures: [[String]: ViewProgress.Failure] = [:]
     private var caveats: [[String]: String] = [:]
@@ -86,86 +29,147 @@ final class ViewImport {
     private var wanted: [[String]: WantedView] = [:]
     /// Those that were here when the pass began.
     private var existing: [[String]: TableID] = [:]
-    /// What a view can read.
-    private var readable: [[String]: DatasetName] = [:]
-    /// Why a view over a mirror would answer differently than at the source.
-    private var obstacles: [[String]: String] = [:]
+    /// Those of earlier releases that lack security_invoker, and so bypass policies.
+    private var bypassing: Set<[String]> = []
     private var catalog: TableCatalog { replication.engine.catalog }
 
-    init(_ replication: Replication) {
-        self.replication = replication
-        earlier = replication.shared.views.withLock { $0.failures }
+    init(_ replication: Replication, isOverDatasets: Bool) throws(LeibrixError) {
+        (self.replication, self.isOverDatasets) = (replication, isOverDatasets)
+        (listed, scope) = (try replication.source.tables(), try ImportScope(replication))
+        functions = try FunctionImport(replication, scope, listed, isOverDatasets: isOverDatasets)
+        earlier = replication.shared.withViews(overDatasets: isOverDatasets) { $0.failures }
     }
 
-    /// Returns why views are left out, and warnings for those that can differ.
-    func run(adding new: [WantedView]) throws -> [[String]: LeibrixError] {
-        let listed = try replication.source.tables().filter(\.isView).map(\.path)
-        let (present, imported) = (Set(listed), replication.importedViews)
+    /// Until the tables here have followed a migration, the old definitions are those that fit them.
+    private var isSettling: Bool {
+        isOverDatasets ? replication.datasets.contains(where: \.isLoading) : replication.isSettling
+    }
+
+    /// Imports again what is here, and adds what a statement asks for.
+    @discardableResult
+    func run(_ request: DefinitionRequest? = nil) throws -> DefinitionReport {
+        let present: Set<[String]> = Set(listed.filter { $0.kind != .table && $0.kind != .other }.map(\.path))
+        let imported: [ImportedView] = replication.importedViews(overDatasets: isOverDatasets)
+        if !isOverDatasets { wantFollowedViews(beside: imported.count) }
+        if let request {
+            for (path, name) in request.views {
+                wanted[path] = WantedView(path: path, name: name, owner: request.owner, base: request.base)
+                earlier[path] = nil
+            }
+        }
+        for view in imported where present.contains(view.path) {
+            wanted[view.path] = WantedView(
+                path: view.path, name: view.name, owner: view.definition.owner, base: view.base)
+            existing[view.path] = view.definition.id
+        }
+        // First, since a new view may take the name.
+        try drop(imported.filter { !present.contains($0.path) })
+        for table in listed { try importView(table.path) }
+        try importFunctions(request)
+        if !isOverDatasets { try replication.noteMirrors() }
+        storeProgress()
+        return try request.map(report) ?? DefinitionReport()
+    }
+
+    private func wantFollowedViews(beside importedCount: Int) {
         let following = SchemaFollowing(of: replication.catalog, in: replication.engine)
-        for path in listed where following.known[path] == nil {
+        for path in listed.filter(\.isView).map(\.path) where following.known[path] == nil {
             guard let schema = following.schema(of: path), schema.importsViews else { continue }
-            if wanted.count + imported.count < MirrorLimits.followedViewsMax {
-                wanted[path] = WantedView(path: path, name: schema.name(ofView: path), owner: schema.owner)
+            if wanted.count + importedCount < MirrorLimits.followedViewsMax {
+                wanted[path] = WantedView(
+                    path: path, name: schema.name(ofView: path), owner: schema.owner, base: .mirrors)
             } else {
                 failures[path] = .init(reason: "the catalog has \(MirrorLimits.followedViewsMax) views")
             }
         }
-        for view in new { (wanted[view.path], earlier[view.path]) = (view, nil) }
-        for view in imported where present.contains(view.path) {
-            wanted[view.path] = WantedView(path: view.path, name: view.name, owner: view.definition.owner)
-            existing[view.path] = view.definition.id
-        }
-        for mirror in replication.mirrors where !mirror.isDroppedAtSource {
-            readable[mirror.source.path] = DatasetName(schema: mirror.table.schema, name: mirror.table.name)
-            let subject = "it reads \(mirror.source.text), whose mirror"
-            if mirror.state.filter != nil {
-                obstacles[mirror.source.path] = "\(subject) has a WHERE clause"
-            } else if !mirror.source.keepsDefinitions {
-                obstacles[mirror.source.path] = "\(subject) was created without keep_definitions"
-            }
-        }
-        // First, since a new view may take the name.
-        try drop(imported.filter { !present.contains($0.path) })
-        for path in listed { try importView(path) }
-        try replication.noteMirrors()
-        replication.shared.views.withLock { [failures, caveats] in ($0.failures, $0.caveats) = (failures, caveats) }
-        let warnings = caveats.mapValues { caveat in
-            var warning = LeibrixError(.notSupported, caveat, sqlState: "01000")
-            warning.level = .warning
-            return warning
-        }
-        return failures.mapValues { LeibrixError(.notSupported, $0.reason) }.merging(warnings) { $1 }
     }
 
-    /// After the views that it reads.
+    private func importFunctions(_ request: DefinitionRequest?) throws {
+        for function in functions.imported {
+            let importer: FunctionImport.Importer = (function.owner, function.mirror?.base ?? .mirrors)
+            try functions.importFunction([function.schema, function.name], by: importer, importView)
+        }
+        if let request, let namespace = request.functionNamespace {
+            for path in functions.described.keys.sorted(by: { $0.lexicographicallyPrecedes($1) })
+            where path.starts(with: namespace) {
+                try functions.importFunction(path, by: (request.owner, request.base), importView)
+            }
+        }
+        if !isSettling { try functions.dropOutdated() }
+    }
+
+    private func storeProgress() {
+        var notes: [[String]: String] = replication.shared.withViews(overDatasets: isOverDatasets) { $0.functionNotes }
+            .filter { functions.described[$0.key] != nil && functions.local($0.key).isEmpty }
+        for (path, outcome) in functions.outcomes where functions.described[path]?.contains(where: \.isPlain) != false {
+            switch outcome {
+            case .imported(_, _, let caveat): notes[path] = caveat
+            case .leftOut(let reason, _, _): notes[path] = reason
+            }
+        }
+        replication.shared.withViews(overDatasets: isOverDatasets) { [failures, caveats, notes] in
+            ($0.failures, $0.caveats, $0.functionNotes) = (failures, caveats, notes)
+        }
+    }
+
+    private func report(_ request: DefinitionRequest) throws -> DefinitionReport {
+        var report: DefinitionReport = DefinitionReport()
+        report.functions = functions.outcomes
+        let partitions: Set<[String]> = Set(listed.filter { $0.kind == .partition }.map(\.path))
+        for path in request.views.keys {
+            if let name = scope.views[path] {
+                report.views[path] = .imported(name, isNew: existing[path] == nil, caveat: caveats[path])
+                continue
+            }
+            let failure: ViewProgress.Failure = failures[path] ?? .init(reason: "it was dropped meanwhile")
+            var refusal: String?
+            if existing[path] != nil {
+                refusal = "its view is suspended"
+            } else if partitions.contains(path) {
+                refusal = failure.missing.isEmpty ? "its table has its rows" : nil
+            } else if request.base != .mirrors {
+                refusal = try replication.source.sessionUse(ofView: path).map {
+                    "its rows can depend on the user, a setting or the clock, through \($0)"
+                }
+            }
+            report.views[path] = .leftOut(failure.reason, missing: failure.missing, copyRefusal: refusal)
+        }
+        return report
+    }
+
+    /// After the views that it reads, and the functions that it calls.
     private func importView(_ path: [String]) throws {
-        guard let view = wanted.removeValue(forKey: path), let described = try replication.source.describeView(path)
+        guard let view = wanted.removeValue(forKey: path), var described = try replication.source.describeView(path)
         else { return }
         for relation in described.relations { try importView(relation) }
+        for function in described.functions where described.refusal == nil {
+            if try functions.importFunction(function, by: (view.owner, view.base), importView) { continue }
+            described.refusal = "it uses the source's function \(function.joined(separator: "."))"
+        }
         let old = catalog.lookup(schema: view.name.schema, exactly: view.name.name).flatMap { catalog.view($0.id) }
-            .flatMap { ImportedView($0) }.flatMap {
-                $0.path == path && $0.origin.catalog == replication.catalog ? $0 : nil
-            }
+            .flatMap { ImportedView($0) }.flatMap { $0.definition.id == existing[path] ? $0 : nil }
         // A user has dropped or renamed it during this pass, which must not bring it back.
         if old == nil, let id = existing[path] {
-            readable[path] = catalog.view(id).map { DatasetName(schema: $0.schema, name: $0.name) }
+            scope.views[path] = catalog.view(id).map { DatasetName(schema: $0.schema, name: $0.name) }
             return
+        }
+        if old?.isRowSecurityChecked == false || !bypassing.isDisjoint(with: described.relations) {
+            described.isInvoker = old?.definition.isInvoker ?? false
+            described.bypassedPolicies = described.invokerReason ?? described.bypassedPolicies
+            if described.invokerReason != nil { bypassing.insert(path) }
+        }
+        let inputs: [ImportScope.Relation?] = described.relations.map {
+            scope.relation($0, view.base, near: view.name.schema)
         }
         var signature: String?
         do throws(LeibrixError) {
-            let query = try described.localQuery(relations: readable) {
-                catalog.importedType($0, of: replication.catalog)
-            }
-            if let obstacle = described.relations.compactMap({ obstacles[$0] }).first {
-                throw LeibrixError(.notSupported, obstacle)
-            }
-            if let use = described.collations.rows, old?.isCollationChecked != false {
-                throw LeibrixError(.notSupported, "it \(use)")
-            }
-            if let reason = described.bypassedPolicies, old?.isRowSecurityChecked != false {
-                throw LeibrixError(.notSupported, reason)
-            }
-            let current = self.signature(of: query, described)
+            let read: [ImportScope.Relation] = inputs.compactMap(\.self)
+            let query: String = try query(of: view, described, reading: read, replacing: old)
+            let called: [String] = described.functions.flatMap(functions.local).map { "\($0.id) \($0.macro)" }
+            let parts: [[String]] = [
+                [query], described.columns, read.flatMap(scope.shape), called, described.isInvoker ? ["invoker"] : [],
+            ]
+            let current: String = ImportScope.signature(of: Array(parts.joined()))
             if old?.signature != current {
                 // A user's view may be in the way of a replacement, and anything in that of a new name.
                 let isFree = old == nil && catalog.lookup(schema: view.name.schema, name: view.name.name) == nil
@@ -173,32 +177,53 @@ final class ViewImport {
                 if let failure = earlier[path], isFree, failure.signature == current {
                     throw LeibrixError(.notSupported, failure.reason)
                 }
-                if let old, !Set(ids(of: described.relations)).isSubset(of: old.reads) {
-                    try revokeGrants(above: old.definition.id)
-                }
-                try create(view, columns: described.columns, query: query, signature: current, replacing: old)
+                try create(view, described, query: query, reads: read.map(\.id), signature: current, replacing: old)
             }
-            readable[path] = view.name
+            scope.views[path] = view.name
             caveats[path] =
                 described.bypassedPolicies.map { "it shows rows that the source hides: \($0)" }
                 ?? described.collations.rows.map { "its rows can differ: it \($0)" }
                 ?? described.collations.order.map { "the order of its rows can differ: it \($0)" }
         } catch {
             guard error.isOfStatement else { throw error }
-            failures[path] = ViewProgress.Failure(reason: error.message, signature: signature)
-            // Until the mirrors have followed a migration, the old query is the one that fits them.
+            let missing: [[String]] = zip(described.relations, inputs).filter { $1 == nil }.map(\.0)
+            failures[path] = ViewProgress.Failure(reason: error.message, signature: signature, missing: missing)
             let isRefused: Bool = described.refusal != nil || described.bypassedPolicies != nil
-            if let old, isRefused || !replication.isSettling { try suspend(old, because: error.message) }
+            if let old, isRefused || !isSettling { try suspend(old, because: error.message) }
         }
     }
 
-    private func ids(of relations: [[String]]) -> [TableID] {
-        relations.compactMap { readable[$0] }.compactMap { catalog.lookup(schema: $0.schema, exactly: $0.name)?.id }
+    /// Throws `notSupported` where it could answer differently than at the source.
+    private func query(
+        of view: WantedView, _ described: SourceView, reading read: [ImportScope.Relation], replacing old: ImportedView?
+    ) throws(LeibrixError) -> String {
+        let query: String = try described.localQuery(
+            relation: { (path) throws(LeibrixError) in try scope.require(path, view.base, near: view.name.schema).name },
+            type: scope.type)
+        if let use = described.collations.rows, old?.isCollationChecked != false {
+            throw LeibrixError(.notSupported, "it \(use)")
+        }
+        if let reason = described.bypassedPolicies, old?.isRowSecurityChecked != false {
+            throw LeibrixError(.notSupported, reason)
+        }
+        let datasets: [DatasetSpec] = read.compactMap(\.dataset?.spec)
+        guard !datasets.isEmpty else { return query }
+        if let type = described.typeLostInDatasets {
+            throw LeibrixError(.notSupported, "it reads a column of type \(type), which a dataset has as text")
+        }
+        if let table = described.securedTable, !described.isInvoker,
+            datasets.contains(where: { $0.acceptsFilteredRows != false })
+        {
+            throw LeibrixError(.notSupported, "it reads all rows of \(table), whose dataset may lack some")
+        }
+        let text: SQLText = try SQLText(query)
+        guard text.tokens.contains(where: { text.isWord($0, "only") }) else { return query }
+        throw LeibrixError(.notSupported, "it reads a table with ONLY, and a dataset has the children's rows too")
     }
 
     /// Before a view reads something new: the imported views above it would pass that on to their users.
     private func revokeGrants(above id: TableID) throws(LeibrixError) {
-        let all = replication.importedViews
+        let all = replication.importedViews(overDatasets: isOverDatasets)
         var reached: Set<TableID> = [id]
         while let reader = all.first(where: {
             !reached.contains($0.definition.id) && !reached.isDisjoint(with: $0.reads)
@@ -218,34 +243,25 @@ final class ViewImport {
         try transaction.commit()
     }
 
-    private func signature(of query: String, _ view: SourceView) -> String {
-        var shapes = [query] + view.columns
-        for id in ids(of: view.relations) {
-            shapes += [String(id.rawValue)] + (catalog.columns(of: id) ?? []).map { "\($0.name) \($0.type)" }
-            shapes += (catalog.table(id)?.columns ?? []).map { String($0.userType?.rawValue ?? 0) }
-        }
-        return "\(TableID.derived(from: shapes)) \(TableID.derived(from: shapes.reversed()))"
-    }
-
     private func create(
-        _ view: WantedView, columns: [String], query: String, signature: String, replacing old: ImportedView?
-    )
-        throws(LeibrixError)
-    {
-        let (local, sourceCatalog, schema) = (catalog, replication.catalog, sqlIdentifier(view.name.schema))
-        let list = columns.map(sqlIdentifier).joined(separator: ", ")
-        let sql = "CREATE VIEW \(schema).\(sqlIdentifier(view.name.name)) (\(list)) AS \(query)"
+        _ view: WantedView, _ described: SourceView, query: String, reads: [TableID], signature: String,
+        replacing old: ImportedView?
+    ) throws(LeibrixError) {
+        if let old, old.showsMore(reading: reads, isInvoker: described.isInvoker) {
+            try revokeGrants(above: old.definition.id)
+        }
+        try scope.createSchema(view.name.schema, owner: view.owner)
+        let (local, sourceCatalog) = (catalog, replication.catalog)
+        let list = described.columns.map(sqlIdentifier).joined(separator: ", ")
+        let options: String = described.isInvoker ? " WITH (security_invoker)" : ""
+        let sql = "CREATE VIEW \(view.name.sql) (\(list))\(options) AS \(query)"
         try replication.statements.wait { (server) async throws(LeibrixError) in
-            if !local.hasSchema(view.name.schema) {
-                _ = try await server.run(
-                    ["CREATE SCHEMA IF NOT EXISTS \(schema)", "GRANT USAGE ON SCHEMA \(schema) TO PUBLIC"],
-                    as: view.owner)
-            }
             try await server.createView(sql, named: view.name, replacing: old?.definition.id, as: view.owner) {
                 (made) throws(LeibrixError) in
                 if let old { try local.requireReadersFit(made.columns, replacing: old.definition) }
-                return ImportedView(made, path: view.path, catalog: sourceCatalog, signature: signature, replacing: old)
-                    .stored
+                return ImportedView(
+                    made, view, reads: reads, catalog: sourceCatalog, signature: signature, replacing: old
+                ).stored
             }
         }
     }

@@ -45,6 +45,7 @@ final class CatalogState: Sendable {
     /// Held to import views, and before `log`.
     let viewImport = Turn()
     let views = Lock(ViewProgress())
+    private let datasetViews: Lock<ViewProgress> = Lock(ViewProgress())
     let viewsDue = Doorbell()
     private let parsed = Lock<(version: UInt64, mirrors: [MirroredTable])>((.max, []))
 
@@ -63,5 +64,11 @@ final class CatalogState: Sendable {
         }
         parsed.withLock { $0 = (catalog.version, mirrors) }
         return mirrors
+    }
+}
+
+extension CatalogState {
+    func withViews<T: Sendable>(overDatasets: Bool, _ body: @Sendable (inout ViewProgress) -> T) -> T {
+        overDatasets ? datasetViews.withLock { body(&$0) } : views.withLock { body(&$0) }
     }
 }

@@ -46,13 +46,32 @@ final class CatalogWorker: Sendable {
         }
     }
 
-    /// See `ViewImport.run`.
-    func importViews(_ new: [WantedView], check: @escaping CancellationCheck) async throws(LeibrixError)
-        -> [[String]: LeibrixError]
+    /// See `ViewImport.run`. Waits for the first loads of the datasets that views may read.
+    func importDefinitions(_ request: DefinitionRequest, check: @escaping CancellationCheck) async throws(LeibrixError)
+        -> DefinitionReport
     {
-        try await statements.run { [self] () throws(LeibrixError) -> [[String]: LeibrixError] in
-            defer { followerDue.ring() }
-            return try holding(shared.viewImport, check: check) { try ViewImport($0).run(adding: new) }
+        try await statements.run { [self] () throws(LeibrixError) -> DefinitionReport in
+            defer {
+                followerDue.ring()
+                shared.viewsDue.ring()
+            }
+            return try holding(shared.viewImport, check: check) { replication in
+                while request.base != .mirrors, replication.datasets.contains(where: \.isLoading) {
+                    try replication.check()
+                    Pause.milliseconds(100)
+                }
+                replication.source.leaveSessionUnchanged()
+                return try ViewImport(replication, isOverDatasets: request.base == .datasets).run(request)
+            }
+        }
+    }
+
+    func sourceTables(check: @escaping CancellationCheck) async throws(LeibrixError) -> [ListedTable] {
+        try await statements.run { [self] () throws(LeibrixError) -> [ListedTable] in
+            try holding(shared.viewImport, check: check) { replication in
+                replication.source.leaveSessionUnchanged()
+                return try replication.source.tables()
+            }
         }
     }
 
@@ -138,17 +157,41 @@ final class CatalogWorker: Sendable {
 
     /// After a failure the next check of the source asks for another attempt.
     private func followViews() {
+        var checkedNanos: UInt64 = Clock.system.monotonicNanos()
         while !isStopping {
-            shared.viewsDue.wait()
-            guard let version = shared.views.withLock({ $0.dueVersion.take() }) else { continue }
+            shared.viewsDue.wait(milliseconds: min(datasetCheckMS ?? .max, MirrorLimits.definitionCheckMSMax))
             do throws(LeibrixError) {
-                _ = try holding(shared.viewImport) { try ViewImport($0).run(adding: []) }
-                shared.views.withLock { $0.importedVersion = version }
+                if let version = shared.views.withLock({ $0.dueVersion.take() }) {
+                    _ = try holding(shared.viewImport) { try ViewImport($0, isOverDatasets: false).run() }
+                    shared.views.withLock { $0.importedVersion = version }
+                }
+                let now: UInt64 = Clock.system.monotonicNanos()
+                guard let periodMS = datasetCheckMS, (now - checkedNanos) / 1_000_000 >= periodMS else { continue }
+                checkedNanos = now
+                try holding(shared.viewImport) { try checkDefinitions(overDatasetsOf: $0) }
             } catch {
                 if [.shuttingDown, .cancelled].contains(error.code) { continue }
                 Log.warning("mirrors.views_failed", .text("catalog", catalog), .text("error", error.message))
             }
         }
+    }
+
+    /// No log announces changes to the definitions over datasets, so the source is asked as the datasets ask it. nil
+    /// where there are none, or no dataset refreshes.
+    private var datasetCheckMS: Int? {
+        let datasets: [LocalDataset] = configuration.server.statements.withLock { $0 }?.datasets(of: catalog) ?? []
+        guard let shortest = datasets.compactMap(\.record.spec.refreshMS).min(),
+            tables.catalog.hasDefinitions(overDatasetsOf: catalog)
+        else { return nil }
+        return max(Int(shortest), 1_000) * MirrorLimits.refreshesPerDefinitionCheck
+    }
+
+    private func checkDefinitions(overDatasetsOf replication: Replication) throws {
+        replication.source.leaveSessionUnchanged()
+        let version: Int = try replication.definitionsVersion()
+        guard shared.withViews(overDatasets: true, { $0.importedVersion }) != version else { return }
+        try ViewImport(replication, isOverDatasets: true).run()
+        shared.withViews(overDatasets: true) { $0.importedVersion = version }
     }
 
     private func runTasks() {

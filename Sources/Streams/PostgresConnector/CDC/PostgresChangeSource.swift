@@ -107,6 +107,25 @@ package final class PostgresChangeSource: ChangeSource {
         try withControl { (connection) throws(LeibrixError) in try connection.viewsVersion() }
     }
 
+    package func functions() throws(LeibrixError) -> [SourceFunction] {
+        try withControl { (connection) throws(LeibrixError) in try connection.functions() }
+    }
+
+    package func types() throws(LeibrixError) -> SourceTypeNames {
+        try withControl { (connection) throws(LeibrixError) in try connection.types() }
+    }
+
+    package func sessionUse(ofView path: [String]) throws(LeibrixError) -> String? {
+        try withControl { (connection) throws(LeibrixError) in try SessionUse(connection).first(inView: path) }
+    }
+
+    package func leaveSessionUnchanged() { server.mayBePooled = true }
+
+    /// For questions about its catalog. NULL is the empty text.
+    package func rows(_ sql: String, width: Int) throws(LeibrixError) -> [[String]] {
+        try withControl { (connection) throws(LeibrixError) in try connection.rows(sql, width: width) }
+    }
+
     package func describeView(_ path: [String]) throws(LeibrixError) -> SourceView? {
         try withControl { (connection) throws(LeibrixError) in try connection.describeView(path) }
     }

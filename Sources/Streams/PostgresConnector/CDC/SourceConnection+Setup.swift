@@ -1,5 +1,6 @@
 // What a server and its user need before a mirror can be created. These queries change nothing.
 internal import Base
+internal import Catalog
 internal import Mirrors
 
 /// Names are quoted for SQL.
@@ -60,14 +61,15 @@ extension SourceConnection {
     func tables() throws(LeibrixError) -> [ListedTable] {
         try rows(
             """
-            SELECT nspname, relname, relkind IN ('r', 'p') AND NOT relispartition,
-              CASE WHEN relkind IN ('v', 'm') THEN NOT EXISTS (
-                SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e') END
+            SELECT nspname, relname, CASE WHEN relispartition THEN 'partition' WHEN relkind IN ('r', 'p') THEN 'table'
+              WHEN relkind = 'f' THEN 'other'
+              WHEN EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')
+              THEN 'extensionView' WHEN relkind = 'v' THEN 'view' ELSE 'materializedView' END
             FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
             WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND nspname !~ '^pg_' AND nspname <> 'information_schema'
             ORDER BY 1, 2
-            """, width: 4
-        ).map { ListedTable(path: [$0[0], $0[1]], isImplied: $0[2] == "t", isView: $0[3] == "t") }
+            """, width: 3
+        ).map { ListedTable(path: [$0[0], $0[1]], kind: ListedTable.Kind(rawValue: $0[2]) ?? .other) }
     }
 
     func setup() throws(LeibrixError) -> PostgresSetup {

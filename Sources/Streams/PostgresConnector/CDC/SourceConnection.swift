@@ -12,14 +12,20 @@ final class SourceConnection {
     private let base: LibPQConnection
     private let deadline = Deadline()
     private let silenceNanos: UInt64
+    /// Sent before each query, in its transaction.
+    private let prefix: String
 
-    init(_ address: PostgresAddress, isReplication: Bool, silenceSeconds: Int, check: @escaping CancellationCheck)
-        throws(LeibrixError)
-    {
+    /// With `localSettings`, which are SET statements, nothing outlasts a query: a pooler shares its sessions.
+    init(
+        _ address: PostgresAddress, isReplication: Bool, silenceSeconds: Int, localSettings: String? = nil,
+        check: @escaping CancellationCheck
+    ) throws(LeibrixError) {
+        prefix = localSettings.map { "\(LibPQConnection.settings); \($0); ".replacing("SET ", with: "SET LOCAL ") } ?? ""
         let (deadline, silenceNanos) = (deadline, UInt64(silenceSeconds) * 1_000_000_000)
         self.silenceNanos = silenceNanos
         deadline.nanos.withLock { $0 = Clock.system.monotonicNanos() + silenceNanos }
-        base = try LibPQConnection(address, isReplication: isReplication) { () throws(LeibrixError) in
+        base = try LibPQConnection(address, isReplication: isReplication, appliesSettings: localSettings == nil) {
+            () throws(LeibrixError) in
             try check()
             guard Clock.system.monotonicNanos() > deadline.nanos.withLock({ $0 }) else { return }
             throw LeibrixError(
@@ -46,7 +52,7 @@ final class SourceConnection {
     func query(_ sql: String, _ row: ([String?]) throws(LeibrixError) -> Void) throws(LeibrixError) {
         renew()
         do throws(LeibrixError) {
-            try base.query(sql) { (values) throws(LeibrixError) in
+            try base.query(prefix + sql) { (values) throws(LeibrixError) in
                 try row(values)
                 renew()
             }

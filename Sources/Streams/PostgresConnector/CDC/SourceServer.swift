@@ -10,6 +10,7 @@ final class SourceServer {
     private static let controlLockWaitMS = 500
 
     let check: CancellationCheck
+    var mayBePooled: Bool = false
     private let address: PostgresAddress
     private var control: SourceConnection?
 
@@ -19,11 +20,13 @@ final class SourceServer {
 
     func withControl<T>(_ body: (SourceConnection) throws(LeibrixError) -> T) throws(LeibrixError) -> T {
         if control == nil {
-            let new = try SourceConnection(
-                address, isReplication: false, silenceSeconds: Self.controlSilenceSeconds, check: check)
             // The planner overestimates recursive queries, and would compile them each time.
             // Without a search path, expressions and views are written with the schemas of all that is not built in.
-            try new.rows("SET lock_timeout = \(Self.controlLockWaitMS); SET jit = off; SET search_path = ''")
+            let settings: String = "SET lock_timeout = \(Self.controlLockWaitMS); SET jit = off; SET search_path = ''"
+            let new = try SourceConnection(
+                address, isReplication: false, silenceSeconds: Self.controlSilenceSeconds,
+                localSettings: mayBePooled ? settings : nil, check: check)
+            if !mayBePooled { try new.rows(settings) }
             control = new
         }
         // After an error the connection is not kept.

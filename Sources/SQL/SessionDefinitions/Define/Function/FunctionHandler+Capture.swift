@@ -4,6 +4,14 @@ internal import ControlStore
 internal import SessionCore
 
 extension FunctionHandler {
+    func requireChangeable(_ function: FunctionDefinition) throws(LeibrixError) {
+        try context.privileges.requireOwner(function.owner, "function", function.name)
+        guard function.mirror != nil, !context.user.isAdministrator else { return }
+        throw LeibrixError(
+            .permissionDenied, "only an administrator may change the imported function \"\(function.name)\"",
+            hint: "Change it at its source.")
+    }
+
     /// The engine chooses among functions each time it binds a call. So a new one could take over calls in what an
     /// administrator has defined, and would run there on rows that its owner cannot see.
     func refuseCapture(by new: FunctionDefinition) throws(LeibrixError) {
@@ -20,6 +28,11 @@ extension FunctionHandler {
             return sharesName && $0.name.lowercased() == name && isAdministrator($0.owner)
         }
         guard !others.isEmpty else { return }
+        guard others.allSatisfy({ $0.mirror == nil }) else {
+            throw LeibrixError(
+                .permissionDenied, "only an administrator may overload the imported function \"\(new.name)\"",
+                hint: "Choose another name.")
+        }
         let views: [(title: String, sql: String)] = catalog.views.filter { isAdministrator($0.owner) }.map {
             ("view \($0.name)", $0.definition)
         }

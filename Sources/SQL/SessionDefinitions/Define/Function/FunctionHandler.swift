@@ -139,7 +139,7 @@ struct FunctionHandler: StatementWork {
                 throw LeibrixError(
                     .duplicateObject, "function \"\(new.name)\" already exists with same argument types", hint: "Write CREATE OR REPLACE FUNCTION.", sqlState: "42723")
             }
-            try context.privileges.requireOwner(old.owner, "function", old.name)
+            try requireChangeable(old)
             guard old.isProcedure == new.isProcedure, old.returnsTrigger == new.returnsTrigger else {
                 throw Self.invalidFunction("cannot change return type or kind of existing function", "DROP it first.")
             }
@@ -269,7 +269,7 @@ struct FunctionHandler: StatementWork {
 
     private func ownFunction(_ wanted: FunctionName, _ word: String) throws(LeibrixError) -> FunctionDefinition? {
         guard let function = try function(wanted, word) else { return nil }
-        try context.privileges.requireOwner(function.owner, "function", function.name)
+        try requireChangeable(function)
         return function
     }
 
@@ -318,6 +318,7 @@ struct FunctionHandler: StatementWork {
             function = try await withMacro(function, control)
         }
         if function.name != old.name || function.schema != old.schema {
+            function.mirror = nil
             _ = try replaced(by: function, orReplace: false)
             function.isNamesake = try await isNamesake(function, control)
             try refuseCapture(by: function)

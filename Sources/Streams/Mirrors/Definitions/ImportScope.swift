@@ -1,0 +1,124 @@
+internal import Base
+package import Catalog
+internal import Columnar
+internal import TableEngine
+
+/// A dataset of the catalog whose definitions are imported.
+package struct LocalDataset: Sendable {
+    let record: DatasetRecord
+    /// Its first load has neither ended nor failed, so its columns are not known yet.
+    let isLoading: Bool
+
+    package init(_ record: DatasetRecord, isLoading: Bool) { (self.record, self.isLoading) = (record, isLoading) }
+
+    /// Why a view over it would answer differently than at the source.
+    fileprivate var obstacle: String? {
+        let spec: DatasetSpec = record.spec
+        if spec.dialect != .postgres { return "is not in PostgreSQL's dialect" }
+        let isWhole: Bool =
+            spec.selection.filter == nil && spec.retain == nil && spec.filter.isOpen && spec.dimensions.isEmpty
+        return isWhole ? nil : "has only some of the rows"
+    }
+}
+
+/// What stands here for the source's relations and types, during one import of definitions.
+final class ImportScope {
+    struct Relation {
+        let name: DatasetName
+        /// A dataset's is derived from its source.
+        let id: TableID
+        var dataset: DatasetRecord?
+        var obstacle: String?
+    }
+
+    /// The views that are imported so far.
+    var views: [[String]: DatasetName] = [:]
+    private let replication: Replication
+    private let types: SourceTypeNames
+    private let datasets: [[String]: [LocalDataset]]
+    private var mirrors: [[String]: Relation] = [:]
+    private var catalog: TableCatalog { replication.engine.catalog }
+
+    init(_ replication: Replication) throws(LeibrixError) {
+        (self.replication, types) = (replication, try replication.source.types())
+        let loaded: [LocalDataset] = replication.datasets.filter { !$0.record.columns.isEmpty }
+        datasets = Dictionary(grouping: loaded, by: \.record.spec.postgresPath)
+        for mirror in replication.mirrors where !mirror.isDroppedAtSource {
+            var relation: Relation = Relation(
+                name: DatasetName(schema: mirror.table.schema, name: mirror.table.name), id: mirror.id)
+            if mirror.state.filter != nil {
+                relation.obstacle = "mirror has a WHERE clause"
+            } else if !mirror.source.keepsDefinitions {
+                relation.obstacle = "mirror was created without keep_definitions"
+            }
+            mirrors[mirror.source.path] = relation
+        }
+    }
+
+    /// A table may have several datasets. The one in `schema` is preferred, and then the one under the source's name.
+    func relation(_ path: [String], _ base: ImportBase, near schema: String) -> Relation? {
+        if let name = views[path], let id = catalog.lookup(schema: name.schema, exactly: name.name)?.id {
+            return Relation(name: name, id: id)
+        }
+        if base == .mirrors || base == .mirrorsOrDatasets && mirrors[path] != nil { return mirrors[path] }
+        func rank(_ dataset: LocalDataset) -> (Int, Int, Int64) {
+            let name: DatasetName = dataset.record.spec.qualifiedName
+            let distance: Int = [schema, path[0]].firstIndex(of: name.schema) ?? 2
+            return (name.name == path[1] ? 0 : 1, distance, dataset.record.createdMicros)
+        }
+        return datasets[path]?.min { rank($0) < rank($1) }.map {
+            Relation(
+                name: $0.record.spec.qualifiedName, id: TableID(TableID.derived(from: ["dataset"] + path)),
+                dataset: $0.record, obstacle: $0.obstacle.map { "dataset " + $0 })
+        }
+    }
+
+    /// Throws `notSupported` with the reason why a definition cannot read it.
+    func require(_ path: [String], _ base: ImportBase, near schema: String) throws(LeibrixError) -> Relation {
+        let subject: String = "it reads \(path.joined(separator: "."))"
+        guard let relation = relation(path, base, near: schema) else {
+            throw LeibrixError(.notSupported, "\(subject), which is not \(base == .mirrors ? "mirrored" : "imported")")
+        }
+        if let obstacle = relation.obstacle { throw LeibrixError(.notSupported, "\(subject), whose \(obstacle)") }
+        return relation
+    }
+
+    /// What a definition that reads it was bound to.
+    func shape(of relation: Relation) -> [String] {
+        let columns: [ColumnDefinition] = relation.dataset?.columns ?? catalog.columns(of: relation.id) ?? []
+        return [String(relation.id.rawValue)] + columns.map { "\($0.name) \($0.type)" }
+            + (catalog.table(relation.id)?.columns ?? []).map { String($0.userType?.rawValue ?? 0) }
+    }
+
+    /// As SQL. The enums that come with datasets are ordinary types, which may lack the source's newest labels.
+    func type(_ path: [String]) -> String? {
+        var found: TypeDefinition? = catalog.importedType(path, of: replication.catalog)
+        if found == nil, let labels = types.enums[path] {
+            let alike: [TypeDefinition] = catalog.types.filter {
+                $0.name == path[1] && !$0.labels.isEmpty && labels.filter($0.labels.contains) == $0.labels
+                    && replication.statements.base?.isAdministrator($0.owner) == true
+            }
+            found = alike.first { $0.schema == path[0] } ?? alike.first
+        }
+        return found.map { DatasetName(schema: $0.schema, name: $0.name).sql } ?? types.domains[path]
+    }
+
+    static func signature(of parts: [String]) -> String {
+        "\(TableID.derived(from: parts)) \(TableID.derived(from: parts.reversed()))"
+    }
+
+    /// The objects' own grants decide who uses them.
+    func createSchema(_ name: String, owner: String) throws(LeibrixError) {
+        guard !catalog.hasSchema(name) else { return }
+        let schema: String = sqlIdentifier(name)
+        try replication.statements.wait { (server) async throws(LeibrixError) in
+            _ = try await server.run(
+                ["CREATE SCHEMA IF NOT EXISTS \(schema)", "GRANT USAGE ON SCHEMA \(schema) TO PUBLIC"], as: owner)
+        }
+    }
+}
+
+extension MirrorOrigin {
+    /// Of an imported view or function.
+    var base: ImportBase { (try? JSON.parse(layout))?["base"]?.string.flatMap { ImportBase(rawValue: $0) } ?? .mirrors }
+}
