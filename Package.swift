@@ -294,10 +294,11 @@ let rooms: [Room] = [
     Room(6, "App/Comparison", uses: [
         "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "QueryChecks", "PostgresClient",
     ]),
+    Room(6, "App/DropIn", uses: ["Base", "SQLSyntax", "Catalog"]),
     Room(6, "App/SampleDashboards", uses: ["Base", "Platform", "DuckDBKit"]),
     Room(6, "App/Leibrix", uses: [
         "Backoff",
-        "SampleDashboards",
+        "SampleDashboards", "DropIn",
         "HTTPClient", "TokenAuth", "Tracing", "Workspace", "Visitors",
         "PostgresInput",
         "KafkaConnector", "Mirrors", "PostgresConnector", "MySQLConnector", "LakeConnector", "WebSocketConnector",
@@ -395,6 +396,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Cluster/GatewayTests", ["Gateway", "Base"]),
     ("Protocols/RPCDoorTests", ["RPCDoor", "Base"]),
     ("App/ComparisonTests", ["Comparison", "SQLSyntax", "Base"]),
+    ("App/DropInTests", ["DropIn", "Catalog", "Base"]),
     ("App/EmbeddedTests", [
         "Leibrix", "DuckDBKit", "Connectors", "Catalog", "Columnar", "Base", "Platform", "ConnectorTestKit",
         "JournalConnector",
@@ -499,6 +501,8 @@ let coldTargets: [String: String] = [
     "IcebergWriter": "-Onone",
     // Cgroups, when a process starts or a quota changes.
     "ResourceControl": "-Onone",
+    // A source's settings and grants, when `leibrix up` starts.
+    "DropIn": "-Onone",
     // SQL text for the demo and the benchmarks, generated before any clock starts.
     "SampleDashboards": "-Onone", "Nexmark": "-Onone",
 ]

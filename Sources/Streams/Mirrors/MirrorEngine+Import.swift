@@ -1,6 +1,7 @@
 package import Base
 package import Catalog
 internal import Platform
+internal import TableEngine
 
 /// IMPORT MIRRORS
 extension MirrorEngine {
@@ -69,6 +70,14 @@ extension MirrorEngine {
             return (empty: empty, source: mirror.table)
         }
         return try await runTask(of: catalog, check: check) { try $0.create(wanted, options) }
+    }
+
+    /// Of a catalog's mirrors and imported views, by their paths at the source.
+    package func localNames(of catalog: String) -> [[String]: DatasetName] {
+        let local: TableCatalog = tables.catalog
+        return Replication.localNames(
+            state(of: catalog)?.mirrors(of: catalog, in: local) ?? [],
+            local.views.filter { $0.mirror?.catalog == catalog }.compactMap { ImportedView($0) })
     }
 
     /// Needs none of the source's setup for mirrors.

@@ -80,27 +80,30 @@ with running:
         uri = f"postgresql://postgres@127.0.0.1:{source.port}/shop"
         ready, log = Path(FOLDER, "up"), Path(FOLDER, "up.log")
         server, prelude = None, ""
+        addresses = {"SHOP": uri, "OLD": (old := uri.replace("postgres@", "dashboard:tutorial@"))}
 
         def run(commands):
-            result = subprocess.run(["sh", "-ec", prelude + commands], env=ENVIRONMENT | {"SHOP": uri}, text=True,
-                                    capture_output=True)
+            result = subprocess.run(["sh", "-ec", prelude + commands], env=ENVIRONMENT | addresses, text=True,
+                                    capture_output=True, cwd=FOLDER)
             return lines(result.stdout) if result.returncode == 0 else result.stderr
 
         try:
             for kind, commands, shown in re.findall(r"```sh ?(\w*)\n(.*?)```\n(?:```text\n(.*?)```)?", PAGE, re.S):
                 if kind in ("refused", "server"):
-                    equal(commands.split(), ["leibrix", "up", '"$SHOP"', "--live"])
+                    equal(commands.split(), ["leibrix", "up", '"$OLD"', "--drop-in", "--live"])
                 if kind == "refused":
-                    status, output = up(uri, "--live")
+                    status, output = up(old, "--drop-in", "--live")
                     assert status != 0 and shown.strip() in output, output
-                    equal(psycopg.connect(uri).execute(SLOTS).fetchall(), [])
+                    equal(psycopg.connect(uri).execute(SLOTS).fetchall(), [("leibrix",)])
                 elif kind == "server":
                     # The one difference from the page: free ports.
-                    command = [PROGRAM, "up", uri, "--live", *PORTS, "--ready-file", ready]
+                    command = [PROGRAM, "up", old, "--drop-in", "--live", *PORTS, "--ready-file", ready]
                     server = subprocess.Popen(command, env=ENVIRONMENT, stdout=log.open("w"))
-                    eventually(ready.exists)
-                    assert shown in log.read_text(), log.read_text()
-                    prelude = f'leibrix() {{ "{PROGRAM}" "$@" {json.loads(ready.read_text())["pg"]}; }}\n'
+                    eventually(lambda: "host and port" in log.read_text())
+                    assert all(part in log.read_text() for part in shown.split("…\n")), log.read_text()
+                    address = json.loads(ready.read_text())["pg"]
+                    addresses["NEW"] = old.replace(f"127.0.0.1:{source.port}", address)
+                    prelude = f'leibrix() {{ "{Path(PROGRAM).absolute()}" "$@" $([ $1 != sql ] || echo {address}); }}\n'
                 elif commands.startswith('leibrix sql -c "SELECT'):
                     eventually(lambda commands=commands: run(commands), lines(shown))
                 else:

@@ -84,13 +84,16 @@ with postgres("wal_level=logical") as (source, _):
 
         @checked
         def mirrors():
-            """mirrors leave out views that policies filter, and default privileges open no protected table"""
+            """mirrors leave out a view that its owner's policies filter, and default privileges open no protected table"""
             server.execute("CREATE SCHEMA live; GRANT USAGE ON SCHEMA live TO north")
             server.execute("ALTER DEFAULT PRIVILEGES IN SCHEMA live GRANT SELECT ON TABLES TO north")
             report = rows(server, "IMPORT MIRRORS FROM source INTO live WITH (keep_definitions = true)")
             states = {name: state for _, name, state, _ in report}
-            equal([states[f"live.{name}"] for name in ("latest", "above_latest", "norths")], ["SKIPPED"] * 3)
-            refused(north, "SELECT * FROM live.payslips", "42501")
+            equal([states[f"live.{name}"] for name in ("latest", "above_latest", "norths")],
+                  ["CREATED", "CREATED", "SKIPPED"])
+            server.execute("GRANT SELECT ON live.latest, live.above_latest TO north")
+            for name in "payslips", "latest", "above_latest":
+                refused(north, f"SELECT * FROM live.{name}", "42501")
             equal((count(north, "live.firms"), count(server, "live.names")), (3, 3))
 
         @checked
@@ -102,7 +105,8 @@ with postgres("wal_level=logical") as (source, _):
             source.execute("CREATE POLICY own ON firms USING (name = current_user)")
             refused(server, "REFRESH DATASET later", "ALTER ROLE north BYPASSRLS")
             equal(count(server, "later"), 3)
-            eventually(lambda: refused(server, "SELECT * FROM live.names", "security_invoker"), AssertionError)
+            source.execute("ALTER VIEW names RESET (security_invoker); ALTER VIEW names OWNER TO north")
+            eventually(lambda: refused(server, "SELECT * FROM live.names", "applies to its owner"), AssertionError)
 
     @checked
     def earlier_release():

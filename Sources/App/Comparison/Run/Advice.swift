@@ -31,10 +31,10 @@ struct Advice {
             switch refusal.sqlState {
             case "42P01", "3F000":
                 (sample.settings["search_path"] == nil ? pathCure : nil)
-                    ?? "Import or create it. leibrix.imports and leibrix.unmirrored say what was left out."
+                    ?? "Import or create it. The output of up, leibrix.imports and leibrix.unmirrored say what was left out."
             case "42883": "If the source defines it, repeat its CREATE FUNCTION at Leibrix."
             case "42704": "Roles, types and custom settings of the source have to be defined at Leibrix too."
-            case "42501": "GRANT it at Leibrix: the source's grants are not imported."
+            case "42501": "GRANT it at Leibrix: up --drop-in writes the source's grants to access.sql."
             case "57014": "Raise --timeout."
             default: refusal.hint == nil ? "Rewrite the query: docs/sql/differences.md lists what differs." : nil
             }

@@ -10,6 +10,8 @@ struct LoadReport {
     private let engine: DatasetEngine
     private let progress: DemoProgress
     private var shown: Set<String> = []
+    /// False where all datasets are private.
+    var marksPrivate: Bool = true
 
     init(_ engine: DatasetEngine, _ progress: DemoProgress) { (self.engine, self.progress) = (engine, progress) }
 
@@ -83,7 +85,7 @@ struct LoadReport {
             let epochs = (try? engine.epochs(tenant: spec.tenant, dataset: spec.name)) ?? []
             let rows = epochs.reduce(0) { $0 + ($1.state == .ready ? Int($1.rows) : 0) }
             let state = failure.map { "READY, but its refresh FAILED: \(Self.text($0, of: table))" } ?? "READY"
-            let access: String = Self.isPrivate(spec) ? " (private)" : ""
+            let access: String = marksPrivate && Self.isPrivate(spec) ? " (private)" : ""
             progress.line("  \(name) \(padLeft(grouped(rows), 13)) rows  \(state)\(access)")
             let record = engine.record(spec.key)
             if let notice = record?.spec.droppedKeyNotice { progress.line("    warning: \(notice.message)") }

@@ -19,9 +19,9 @@ struct MirrorReport {
 
     func mirrorCount() async throws(LeibrixError) -> Int { try await rows("SELECT mirror FROM leibrix.mirrors").count }
 
-    /// Shows the table that is being read, and then what is left out. Returns the number of tables that failed.
-    func runImport(from source: String, keepsDefinitions: Bool, loading: @escaping @Sendable () -> SnapshotProgress?)
-        async throws(LeibrixError) -> Int
+    /// Shows the table that is being read. Returns the rows of the import's result that have a reason.
+    func runImport(from source: String, options: String, loading: @escaping @Sendable () -> SnapshotProgress?)
+        async throws(LeibrixError) -> [[String]]
     {
         let ticks = Lock(0)
         let ticker = Ticker(name: "up-progress", milliseconds: Self.tickMS) { [progress] in
@@ -39,10 +39,7 @@ struct MirrorReport {
             }
         }
         defer { ticker.stop() }
-        let options = "follow_schema = true, keep_definitions = \(keepsDefinitions)"
-        let missing = try await rows("IMPORT MIRRORS FROM \(source) WITH (\(options))").filter { !$0[3].isEmpty }
-        for row in missing { progress.line("  \(row[1]) \(row[2]): \(row[3])") }
-        return missing.count { $0[2] == "FAILED" }
+        return try await rows("IMPORT MIRRORS FROM \(source) WITH (\(options))").filter { !$0[3].isEmpty }
     }
 
     /// A line for each mirror, and a summary. Returns the number of those that do not follow their source.

@@ -19,35 +19,49 @@ public struct QuickStart: Sendable {
     /// The one option among `--with` that belongs to the import, as SQL after a comma.
     private let importOption: String
     private let isLive: Bool
+    private let isDropIn: Bool
     private let progress: DemoProgress
 
     /// `options` are the catalog's, as NAME=VALUE, and single tables', as TABLE.NAME=VALUE. With `isLive` the tables
-    /// become mirrors. `say` gets what people read.
+    /// become mirrors. With `isDropIn` the server stands in for a PostgreSQL database. `say` gets what people read.
     public init(
-        _ location: String, options: [String], refresh: String, isLive: Bool = false, _ configuration: Configuration,
-        say: @escaping @Sendable (String) -> Void
+        _ location: String, options: [String], refresh: String, isLive: Bool = false, isDropIn: Bool = false,
+        _ configuration: Configuration, say: @escaping @Sendable (String) -> Void
     ) throws(LeibrixError) {
         var options = options
         tableOptions = try TableOptions(taking: &options)
         let prefix: String = DatasetSpec.filteredRowsOption + "="
         let accepts: String? = options.last { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
-        if !isLive { options.removeAll { $0.hasPrefix(prefix) } }
+        if !isLive || isDropIn { options.removeAll { $0.hasPrefix(prefix) } }
         importOption = accepts.map { ", \(prefix)\(sqlString($0))" } ?? ""
         var source = try SourceLocation(location, given: options, environment: Environment.variables)
         guard tableOptions.pending.isEmpty || source.options["type"] == "files" else {
             throw LeibrixError(
                 .configuration, "--with TABLE.NAME=VALUE is for files", hint: "Change this source's datasets in SQL.")
         }
-        if isLive { try source.prepareForMirrors(Environment.variables) }
-        (self.source, self.isLive) = (source, isLive)
-        let usual = source.defaultDataDirectory(Environment.variables) + (isLive ? "-live" : "")
+        guard !isDropIn || source.options["type"] == "postgres" else {
+            throw LeibrixError(
+                .configuration, "--drop-in stands in for a PostgreSQL database",
+                hint: "Give a postgresql:// URI, or leave --drop-in out.")
+        }
+        if isLive || isDropIn { try source.prepareForMirrors(Environment.variables) }
+        (self.source, self.isLive, self.isDropIn) = (source, isLive, isDropIn)
+        let suffix: String = (isLive ? "-live" : "") + (isDropIn ? "-drop-in" : "")
+        let usual = source.defaultDataDirectory(Environment.variables) + suffix
         directory = Files.absolute(configuration.dataDirectory ?? usual)
         (self.configuration, self.refresh, progress) = (configuration, refresh, DemoProgress(say))
     }
 
     /// Says which source the data directory serves.
     private var marker: String { directory + "/up.source" }
-    private var served: String { source.identity + (isLive ? " with --live" : "") }
+    private var served: String {
+        let flags: String = (isLive ? " --live" : "") + (isDropIn ? " --drop-in" : "")
+        return source.identity + (flags.isEmpty ? "" : " with" + flags)
+    }
+
+    private var periodMS: Int64 {
+        CalendarDuration(refresh).map { $0.milliseconds + Int64($0.months) * 30 * 86_400_000 } ?? 10_000
+    }
 
     /// Serves until a signal comes; with `once`, until all is loaded, and then the exit code is 1 if a table failed.
     public func run(once: Bool) async throws(LeibrixError) -> Int32 {
@@ -65,15 +79,23 @@ public struct QuickStart: Sendable {
         }
         let work = Task {
             do throws(LeibrixError) {
-                if isLive {
-                    let failures = try await bringUpMirrors(server, once: once)
-                    if once { end.yield(.success(failures == 0 ? 0 : 1)) }
-                    return
-                }
+                var dropIn: DropInSetup? = makeDropIn(server)
                 var watch = SourceWatch(server.parts.datasets, catalog: Self.catalog, namespace: source.namespace)
                 var options = tableOptions
-                let failures = try await bringUp(server, once: once, &watch, &options)
-                if once { end.yield(.success(failures == 0 ? 0 : 1)) } else { await follow(server, &watch, &options) }
+                let failures: Int =
+                    isLive
+                    ? try await bringUpMirrors(server, once: once, &dropIn)
+                    : try await bringUp(server, once: once, &watch, &options, &dropIn)
+                if !isDropIn, source.options["type"] == "postgres" {
+                    progress.line("With --drop-in, a dashboard moves here by changing only its host and port.")
+                } else if dropIn?.report.connection != nil {
+                    progress.line(try await dropIn?.summary(address: "\(server.postgres)") ?? "")
+                }
+                if once {
+                    end.yield(.success(failures == 0 ? 0 : 1))
+                } else if !isLive || isDropIn {
+                    await follow(server, &watch, &options, &dropIn)
+                }
             } catch { end.yield(.failure(error)) }
         }
         let result = await ends.first { _ in true }
@@ -82,6 +104,13 @@ public struct QuickStart: Sendable {
         await server.stop()
         if let path = self.configuration.readyFile { try? Files.remove(Files.absolute(path)) }
         return try result?.get() ?? 0
+    }
+
+    private func makeDropIn(_ server: Server) -> DropInSetup? {
+        guard isDropIn else { return nil }
+        return DropInSetup(server.parts, catalog: Self.catalog, login: source.login, directory: directory) {
+            (sql) async throws(LeibrixError) in try await rows(sql, server)
+        }
     }
 
     private func checkSource() throws(LeibrixError) {
@@ -100,21 +129,23 @@ public struct QuickStart: Sendable {
     }
 
     /// Returns the number of failures.
-    private func bringUp(_ server: Server, once: Bool, _ watch: inout SourceWatch, _ options: inout TableOptions)
-        async throws(LeibrixError) -> Int
-    {
+    private func bringUp(
+        _ server: Server, once: Bool, _ watch: inout SourceWatch, _ options: inout TableOptions,
+        _ dropIn: inout DropInSetup?
+    ) async throws(LeibrixError) -> Int {
         let earlier = Files.exists(marker) ? datasets(server) : []
         let isServing = !earlier.isEmpty
         if isServing { try announce(server, once: once) }
         var (report, hasFailed) = (LoadReport(server.parts.datasets, progress), false)
-        do throws(LeibrixError) { try await importTables(server, &watch) } catch {
+        report.marksPrivate = !isDropIn
+        do throws(LeibrixError) { try await importTables(server, &watch, &dropIn) } catch {
             guard isServing else { throw error }
             progress.line("Serving what was loaded before: \(error.message)")
             hasFailed = true
         }
         let refused = await apply(&options, server)
         let unapplied = report.showOptions(refused: refused, pending: Array(options.pending.keys))
-        report.showImports()
+        if !isDropIn || datasets(server).isEmpty { report.showImports() }
         guard !datasets(server).isEmpty else {
             throw LeibrixError(
                 .undefinedSourceTable, "\(source.identity) has no table that could be imported",
@@ -124,7 +155,7 @@ public struct QuickStart: Sendable {
         if !isServing { try announce(server, once: once) }
         // A database would be read again in full, but files tell at once whether they still load.
         await report.awaitLoads(of: datasets(server), refreshing: source.options["type"] == "files" ? earlier : [])
-        if ["postgres", "mysql"].contains(source.options["type"]) { report.showAccess() }
+        if !isDropIn, ["postgres", "mysql"].contains(source.options["type"]) { report.showAccess() }
         return report.showSummary() + unapplied + (hasFailed ? 1 : 0)
     }
 
@@ -136,7 +167,7 @@ public struct QuickStart: Sendable {
     }
 
     /// Returns the number of failures.
-    private func bringUpMirrors(_ server: Server, once: Bool) async throws(LeibrixError) -> Int {
+    private func bringUpMirrors(_ server: Server, once: Bool, _ dropIn: inout DropInSetup?) async throws(LeibrixError) -> Int {
         let report = MirrorReport(progress) { (sql) async throws(LeibrixError) in try await rows(sql, server) }
         let isServing = try await report.mirrorCount() > 0
         if isServing { try announce(server, once: once) }
@@ -146,9 +177,16 @@ public struct QuickStart: Sendable {
             let mirrors = server.parts.home.mirrors
             // A directory that has mirrors keeps their kind.
             let keeps = !isServing || mirrors?.keepsDefinitions(of: Self.catalog) == true
-            failures = try await report.runImport(from: importedName, keepsDefinitions: keeps) {
+            let options: String = "follow_schema = true, keep_definitions = \(keeps)" + (isDropIn ? ", " + datasetOptions : "")
+            try await dropIn?.nameDatabase()
+            let noted: [[String]] = try await report.runImport(from: importedName, options: options) {
                 mirrors?.progress(of: Self.catalog)
             }
+            let hasSummary: Bool = try await report.mirrorCount() > 0 && isDropIn
+            for row in noted where !hasSummary { progress.line("  \(row[1]) \(row[2]): \(row[3])") }
+            failures = noted.count { $0[2] == "FAILED" }
+            dropIn?.report.add(imported: noted)
+            try await dropIn?.complete()
         } catch {
             guard isServing else { throw error }
             progress.line("Serving what was loaded before: \(error.message). \(error.hint ?? "")")
@@ -165,15 +203,18 @@ public struct QuickStart: Sendable {
     }
 
     /// Imports the tables that appear, and tries again those that failed, until the task is cancelled.
-    private func follow(_ server: Server, _ watch: inout SourceWatch, _ options: inout TableOptions) async {
+    private func follow(_ server: Server, _ watch: inout SourceWatch, _ options: inout TableOptions, _ dropIn: inout DropInSetup?) async {
         var report = LoadReport(server.parts.datasets, progress)
+        report.marksPrivate = !isDropIn
         report.markShown()
-        let periodMS = CalendarDuration(refresh).map { $0.milliseconds + Int64($0.months) * 30 * 86_400_000 } ?? 10_000
         while (try? await Task.sleep(for: .milliseconds(max(periodMS, watch.pauseMS)))) != nil {
-            guard let due = try? await watch.tablesToImport(), !due.isEmpty else { continue }
+            try? await dropIn?.follow()
+            guard !isLive, let due = try? await watch.tablesToImport(), !due.isEmpty else { continue }
             let before = Set(datasets(server).map(\.name))
             let names = due.map { $0.map(sqlIdentifier).joined(separator: ".") }.joined(separator: ", ")
-            guard (try? await rows(importStatement(" LIMIT TO (\(names))"), server)) != nil else { continue }
+            guard let result = try? await rows(importStatement(" LIMIT TO (\(names))"), server) else { continue }
+            for row in result where isDropIn && row[2] == "SKIPPED" { progress.line("  \(row[1]) SKIPPED: \(row[5])") }
+            try? await dropIn?.follow()
             watch.didImport()
             report.showOptions(refused: await apply(&options, server))
             let (hasNews, created) = (report.showImports(), datasets(server).filter { !before.contains($0.name) })
@@ -184,8 +225,11 @@ public struct QuickStart: Sendable {
 
     private var importedName: String { Self.catalog + (source.namespace.map { "." + sqlIdentifier($0) } ?? "") }
 
+    private var datasetOptions: String { "refresh = \(sqlString(refresh))\(importOption)" }
+
     private func importStatement(_ limit: String = "") -> String {
-        "IMPORT DATASETS FROM \(importedName)\(limit) WITH (refresh = \(sqlString(refresh))\(importOption))"
+        let more: String = isDropIn ? ", keep_definitions = true, private = true" : ""
+        return "IMPORT DATASETS FROM \(importedName)\(limit) WITH (\(datasetOptions)\(more))"
     }
 
     private func datasets(_ server: Server) -> [DatasetSpec] {
@@ -203,14 +247,20 @@ public struct QuickStart: Sendable {
         try Files.replace(marker, with: Array(served.utf8))
     }
 
-    private func importTables(_ server: Server, _ watch: inout SourceWatch) async throws(LeibrixError) {
+    private func importTables(_ server: Server, _ watch: inout SourceWatch, _ dropIn: inout DropInSetup?) async throws(LeibrixError) {
         try await defineCatalog(server)
         let counter = Ticker(name: "up-progress", milliseconds: 200) {
-            progress.status("\(datasets(server).count) found")
+            let all: [DatasetRecord] = server.parts.datasets.datasets(tenant: TenantRecord.defaultName)
+            progress.status("\(all.count) found" + (isDropIn ? ", \(all.count { $0.flippedMicros != nil }) loaded" : ""))
         }
         defer { counter.stop() }
-        _ = try await rows(importStatement(), server)
-        watch.didImportAll()
+        try await dropIn?.nameDatabase()
+        // Views leave no dataset by which the watch could know them.
+        if isDropIn { _ = try await watch.tablesToImport() }
+        let result: [[String]] = try await rows(importStatement(), server)
+        if isDropIn { watch.didImport() } else { watch.didImportAll() }
+        dropIn?.report.add(imported: result)
+        try await dropIn?.complete()
         guard !importOption.isEmpty else { return }
         // The datasets of an earlier run get it too.
         for spec in datasets(server) where spec.catalog.name == Self.catalog {
@@ -227,8 +277,8 @@ public struct QuickStart: Sendable {
 
             Explore   http://\(server.http)/#explore
             Console   http://\(server.http)/
-            Connect   psql -h \(server.postgres.host) -p \(server.postgres.port) -U admin leibrix
-            BI tools  postgresql://admin@\(server.postgres)/leibrix
+            Connect   psql -h \(server.postgres.host) -p \(server.postgres.port) -U admin leibrix\
+            \(isDropIn ? "" : "\nBI tools  postgresql://admin@\(server.postgres)/leibrix")
             Data      \(directory)
             Ctrl-C stops the server.
 

@@ -86,16 +86,9 @@ struct SourceLocation: Sendable {
         if workspace == path[0], !isGiven("uri") { options["token"] = environment["DATABRICKS_TOKEN"] }
     }
 
-    /// Puts the login where mirrors look for it: they read no environment, and no URI of MySQL. Throws `configuration`.
-    mutating func prepareForMirrors(_ environment: [String: String]) throws(LeibrixError) {
-        guard let uri = options["uri"], let scheme = uri.firstRange(of: "://"),
-            ["postgres", "mysql"].contains(options["type"])
-        else {
-            throw LeibrixError(
-                .configuration, "--live follows a PostgreSQL, MySQL or MariaDB database",
-                hint: "Give a postgresql:// or mysql:// URI, or leave --live out.")
-        }
-        let parts = uri[scheme.upperBound...].split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
+    /// Of a server's URI after its scheme. The login has a user and perhaps a password, a parameter a name and a value.
+    private static func parts(of rest: Substring) -> (authority: Substring, login: [String]?, parameters: [[String]]) {
+        let parts = rest.split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
         let authority = parts[0].prefix { $0 != "/" }
         let login = authority.lastIndex(of: "@").map {
             authority[..<$0].split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
@@ -106,11 +99,35 @@ struct SourceLocation: Sendable {
                 PercentEncoding.lenientlyDecoded(String($0))
             }
         }
+        return (authority, login, parameters)
+    }
+
+    /// Of a PostgreSQL URI, after `prepareForMirrors`.
+    var login: (user: String?, password: String?) {
+        guard let uri = options["uri"], let scheme = uri.firstRange(of: "://") else { return (nil, nil) }
+        let (_, login, parameters) = Self.parts(of: uri[scheme.upperBound...])
+        func value(_ name: String, _ place: Int) -> String? {
+            let found: String? = parameters.last { $0[0] == name }?.dropFirst().first ?? login?.dropFirst(place).first
+            return found == "" ? nil : found
+        }
+        return (value("user", 0), value("password", 1))
+    }
+
+    /// Puts the login where mirrors look for it: they read no environment, and no URI of MySQL. Throws `configuration`.
+    mutating func prepareForMirrors(_ environment: [String: String]) throws(LeibrixError) {
+        guard let uri = options["uri"], let scheme = uri.firstRange(of: "://"),
+            ["postgres", "mysql"].contains(options["type"])
+        else {
+            throw LeibrixError(
+                .configuration, "--live follows a PostgreSQL, MySQL or MariaDB database",
+                hint: "Give a postgresql:// or mysql:// URI, or leave --live out.")
+        }
+        let (authority, login, parameters) = Self.parts(of: uri[scheme.upperBound...])
         if options["type"] == "postgres" {
             let hasPassword = login?.count == 2 || parameters.contains { $0[0] == "password" }
             guard !hasPassword, let password = options.removeValue(forKey: "password") ?? environment["PGPASSWORD"]
             else { return }
-            options["uri"] = uri + (parts.count == 1 ? "?" : "&") + "password=" + PercentEncoding.encoded(password)
+            options["uri"] = uri + (uri.contains("?") ? "&" : "?") + "password=" + PercentEncoding.encoded(password)
             return
         }
         guard case .host(let host, let port) = Place.server(String(authority)), !host.isEmpty else {

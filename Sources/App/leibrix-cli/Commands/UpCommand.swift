@@ -5,13 +5,14 @@ internal import Platform
 enum UpCommand: Command {
     static let name = "up"
     static let summary = "Serve the tables of a file, folder, bucket, lake or database, and keep them fresh."
-    static let usage = "PATH_OR_URI [--with NAME=VALUE].. [--refresh PERIOD | --live] [--once] [SETTINGS]"
+    static let usage = "PATH_OR_URI [--with NAME=VALUE].. [--refresh PERIOD | --live] [--drop-in] [--once] [SETTINGS]"
     static let takesSettings = true
     static let flags = [
         Arguments.Flag("with", placeholder: "NAME=VALUE", repeats: true, "An option of the catalog: region=eu-west-1."),
         Arguments.Flag("refresh", placeholder: "PERIOD", "How often new datasets ask their source for changes. [10s]"),
         Arguments.Flag(
             "live", "Follow PostgreSQL or MySQL change by change. Creates a replication slot in PostgreSQL."),
+        Arguments.Flag("drop-in", "Stand in for a PostgreSQL database: its name, login, settings, views and functions."),
         Arguments.Flag("once", "End when the tables are loaded; with exit code 1 if one failed."),
         Arguments.Flag("config", placeholder: "FILE", "Configuration file (YAML). [LEIBRIX_CONFIG]"),
     ]
@@ -33,7 +34,7 @@ enum UpCommand: Command {
         guard arguments.operands.count == 1 else {
             throw LeibrixError(.configuration, "up takes one path or URI", hint: "For example leibrix up ./exports")
         }
-        guard !arguments.has("live") || arguments.value("refresh") == nil else {
+        guard !arguments.has("live") || arguments.has("drop-in") || arguments.value("refresh") == nil else {
             throw LeibrixError(
                 .configuration, "--refresh does not go with --live", hint: "Mirrors get each change as it commits.")
         }
@@ -44,8 +45,8 @@ enum UpCommand: Command {
         if loaded.origins["log.level"] == nil { configuration.logLevel = .warning }
         let start = try QuickStart(
             arguments.operands[0], options: arguments.given.filter { $0.name == "with" }.map(\.value),
-            refresh: arguments.value("refresh") ?? "10s", isLive: arguments.has("live"), configuration,
-            say: { Console.write($0) })
+            refresh: arguments.value("refresh") ?? "10s", isLive: arguments.has("live"),
+            isDropIn: arguments.has("drop-in"), configuration, say: { Console.write($0) })
         return try await start.run(once: arguments.has("once"))
     }
 }

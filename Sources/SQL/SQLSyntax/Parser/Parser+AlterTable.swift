@@ -49,7 +49,7 @@ extension Parser {
         guard given.count == 1 else {
             throw refusal(of: "this option of a view", "Set security_invoker alone.", at: start)
         }
-        return .setInvoker(isSet ? try flag(given[0]) : false)
+        return .setInvoker(isSet ? try viewFlag(given[0]) : false)
     }
 
     /// RENAME TO, SET SCHEMA and OWNER TO, which all relations have.

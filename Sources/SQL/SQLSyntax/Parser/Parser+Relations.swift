@@ -49,7 +49,7 @@ extension Parser {
         if accept("with") {
             for option in try options() {
                 switch (option.name.name, option.value) {
-                case ("security_invoker", _): view.isInvoker = try flag(option)
+                case ("security_invoker", _): view.isInvoker = try viewFlag(option)
                 case ("check_option", .word(let word)) where ["local", "cascaded"].contains(word),
                     ("check_option", .string(let word)) where ["local", "cascaded"].contains(word):
                     view.checkOption = word
@@ -70,6 +70,17 @@ extension Parser {
             view.query = view.query.lowerBound..<last[with - 1].end
         }
         return view
+    }
+
+    /// pg_dump writes the value in quotes.
+    func viewFlag(_ option: StatementOption) throws(LeibrixError) -> Bool {
+        switch option.value {
+        case .string(let word), .word(let word):
+            if ["true", "t", "on", "yes", "1"].contains(word.lowercased()) { return true }
+            if ["false", "f", "off", "no", "0"].contains(word.lowercased()) { return false }
+        default: break
+        }
+        return try flag(option)
     }
 
     private mutating func createSchema() throws(LeibrixError) -> TableStatement {

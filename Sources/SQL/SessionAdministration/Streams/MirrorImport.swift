@@ -54,7 +54,7 @@ struct MirrorImport {
             tables, from: catalog, owner: context.user.name, options: options, check: control.check)
         for (item, error) in zip(tables, errors) {
             if let copier, let error, error.code == .incompatibleSchema {
-                rows[item.table] = try await copier.copy(item, because: error.message, else: .failed, control)
+                rows[item.table] = try await copier.copy(item, because: ImportRow.reason(error), else: .failed, control)
             } else {
                 rows[item.table] = ImportRow(catalog, item, error == nil ? .created : .failed, error.map(ImportRow.reason))
             }

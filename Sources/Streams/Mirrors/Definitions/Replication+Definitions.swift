@@ -35,9 +35,11 @@ extension Replication {
     }
 
     /// Of the source's tables and views that are here.
-    var localNames: [[String]: DatasetName] {
+    var localNames: [[String]: DatasetName] { Self.localNames(mirrors, importedViews) }
+
+    static func localNames(_ mirrors: [MirroredTable], _ views: [ImportedView]) -> [[String]: DatasetName] {
         var names: [[String]: DatasetName] = [:]
-        for view in importedViews { names[view.path] = view.name }
+        for view in views { names[view.path] = view.name }
         for mirror in mirrors {
             for path in mirror.source.paths {
                 names[path] = DatasetName(schema: mirror.table.schema, name: mirror.table.name)
