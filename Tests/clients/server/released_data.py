@@ -3,6 +3,7 @@
 Each was written by that release, which was killed while its last rows were in the logs alone. A later release's has all
 that the earlier ones have. They are never written again. 0.4.0 was released twice, and 0.4.0-2 is of commit afa4f55f.
 """
+import contextlib
 import hashlib
 import json
 import os
@@ -14,8 +15,11 @@ from functools import partial
 from pathlib import Path
 
 from check import check, done, equal
+from lakes import duckdb
 from own_cluster import failure, get, psycopg, until
 from own_server import Server
+
+import pyarrow.parquet as pq
 
 program, folder = sys.argv[1:3]
 ROOT = Path(__file__).parents[3]
@@ -119,6 +123,35 @@ def opens_whole(release):
         server.execute("INSERT INTO trades VALUES ('new', 960, '2026-01-01 00:30:00')")
     with server:
         until(lambda: psql(server, "admin", "SELECT count(*) FROM big") == "101\n")
+        lake = PLACE / "stored/lake"
+        (lake / "nums").mkdir()
+        (lake / "nums.parquet").rename(lake / "nums/part-0.parquet")
+        takes_an_append(server, lake / "nums")
+
+
+def takes_an_append(server, files):
+    """The files have other marks than the release recorded, but the same rows."""
+
+    def refreshed():
+        versions = "SELECT epoch_id, version FROM leibrix.epochs WHERE dataset = 'nums' AND state = 'READY'"
+        before = set(server.execute(versions))
+        server.execute("REFRESH DATASET nums")
+        return len(set(server.execute(versions)) - before)
+
+    equal(refreshed(), 0)
+    pq.write_table(pq.read_table(files).slice(0, 3), files / "part-9.parquet")
+    equal(refreshed(), 1)
+    wanted = duckdb.sql(f"FROM '{files}/*.parquet' ORDER BY n").fetchall()
+    equal(server.execute("SELECT * FROM nums ORDER BY n").fetchall(), wanted)
+
+
+def first_release_takes_an_append():
+    """StoredDirectoryTests checks the rest of it. Its catalog names the server's working directory."""
+    (first := PLACE / "first").mkdir()
+    subprocess.run(["tar", "-xf", ROOT / "Tests/stored/0.1.0.tar.gz", "-C", first], check=True)
+    server = Server(os.path.abspath(program), str(first))
+    with contextlib.chdir(first), server:
+        takes_an_append(server, first / "lake/nums")
 
 
 def every_release_is_here():
@@ -138,6 +171,7 @@ else:
     PLACE.symlink_to(Path(folder).resolve())
 try:
     check("every release has a directory", every_release_is_here)
+    check("the segments of 0.1.0 take an append", first_release_takes_an_append)
     for path in sorted(ROOT.glob("Tests/stored/*.tar.xz")):
         check(f"{path.name} opens whole, and goes on", partial(opens_whole, path.name.removesuffix(".tar.xz")))
 finally:

@@ -100,12 +100,23 @@ extension DatasetRecord {
         return identity
     }
 
-    /// By content, so an epoch that is loaded again with the same bytes keeps what was derived from it.
-    func contentIDs(of epochs: [EpochRecord]) -> [UInt64] {
+    /// What derived data is kept for: each segment that an epoch has, or had before its eviction; otherwise the whole
+    /// epoch. Ids go by content, so they outlast an append, and a reload with the same bytes.
+    func parts(of epochs: [EpochRecord]) -> [[(id: UInt64, rows: Int64)]] {
         let schema = stableDigest(columns.map { "\($0.name) \($0.type)" })
         return epochs.map { epoch in
-            let checksums = epoch.eviction?.checksums ?? epoch.segments.map(\.checksum)
-            return stableHash([schema, epoch.epochID] + checksums.map { String($0) })
+            let checksums: [String] = (epoch.eviction?.checksums ?? epoch.segments.map(\.checksum)).map { String($0) }
+            let counts: [Int64] = epoch.eviction?.segmentRows ?? epoch.segments.map(\.rows)
+            guard counts.count > 1, counts.count == checksums.count else {
+                return [(stableHash([schema, epoch.epochID] + checksums), epoch.rows)]
+            }
+            // The same rows may be appended twice, and must count twice.
+            var repeats: [String: Int] = [:]
+            return zip(checksums, counts).map { checksum, rows in
+                let suffix: [String] = repeats[checksum].map { ["repeat \($0)"] } ?? []
+                repeats[checksum, default: 0] += 1
+                return (stableHash([schema, epoch.epochID, checksum] + suffix), rows)
+            }
         }
     }
 }

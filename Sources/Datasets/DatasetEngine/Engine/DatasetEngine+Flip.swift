@@ -16,7 +16,9 @@ extension DatasetEngine {
         let key = plan.dataset
         let dataset = try requireDataset(key, generation: plan.generation)
         let kept = plan.kept.compactMap { dataset.epochs[$0] }
-        guard kept.count == plan.kept.count else {
+        let inherited: Set<SegmentRecord> = plan.inherited
+        let replaced: [SegmentRecord] = plan.retired.flatMap { dataset.epochs[$0.version]?.record.segments ?? [] }
+        guard kept.count == plan.kept.count, inherited.isSubset(of: replaced) else {
             throw LeibrixError(.internal, "an epoch of dataset \"\(key.name)\" that was to be kept is gone")
         }
         let record = flipped(dataset.record, plan)
@@ -24,7 +26,9 @@ extension DatasetEngine {
         var writes: [ControlWrite] = [.put(.dataset(record))]
         writes += fresh.map { .put(.epoch($0.record)) } + Self.newMarks(plan, dataset)
         writes += plan.retired.compactMap { gone in
-            dataset.epochs[gone.version].map { .put(.epoch(Self.retired($0.record, gone.reason))) }
+            guard var old = dataset.epochs[gone.version]?.record else { return nil }
+            old.removeSegments(inherited)
+            return .put(.epoch(Self.retired(old, gone.reason)))
         }
         writes += Self.failures(dataset).map { .delete($0) }
         try commitUnlessDropped(key, dataset, writes)
@@ -111,6 +115,7 @@ extension DatasetEngine {
         var (isThere, isRedefined): (Bool, Bool) = (false, true)
         var old: RelationSnapshot?
         var unpinned: [EpochVersion] = []
+        let inherited: Set<SegmentRecord> = plan.inherited
         publishing.withLock { _ in
             let executors = state.withLock { state -> [EngineState.Executor] in
                 guard var dataset = state.datasets[key], dataset.generation == plan.generation else { return [] }
@@ -132,7 +137,8 @@ extension DatasetEngine {
                     if let mark = plan.newMarks[version.epochID] { dataset.epochs[version]?.record.sourceMark = mark }
                 }
                 for (gone, reason) in plan.retired {
-                    guard let epoch = dataset.epochs.removeValue(forKey: gone) else { continue }
+                    guard var epoch = dataset.epochs.removeValue(forKey: gone) else { continue }
+                    epoch.record.removeSegments(inherited)
                     if Self.retire(gone, epoch, reason, &state) { unpinned.append(gone) }
                 }
                 if let snapshot {

@@ -24,11 +24,15 @@ extension DatasetEngine {
         let sorted = epochs.sorted(by: Self.isEarlier)
         var groups: [RowGroup] = []
         var identity = record.identity
-        for (epoch, id) in zip(sorted, record.contentIDs(of: sorted.map(\.record))) {
-            let before = groups.count
-            for segment in epoch.segments { groups += try segment.rowGroups(for: relation) }
-            groups += epoch.record.absentGroups(in: record)
-            identity.epochs.append((id, groups.count - before))
+        for (epoch, parts) in zip(sorted, record.parts(of: sorted.map(\.record))) {
+            for (place, part) in parts.enumerated() {
+                let own: [RowGroup] =
+                    epoch.segments.isEmpty
+                    ? epoch.record.absentGroups(rows: part.rows, in: record)
+                    : try epoch.segments[place].rowGroups(for: relation)
+                groups += own
+                identity.epochs.append((part.id, own.count))
+            }
         }
         let snapshot = try RelationSnapshot(columns: relation, rowGroups: groups, onRelease: onRelease)
         snapshot.identify(as: identity)
@@ -66,7 +70,10 @@ extension DatasetEngine {
 
     /// Files first, then the records, all in one commit: a crash between them finds the records and deletes again.
     private func delete(_ versions: [EpochVersion]) {
-        let records = state.withLock { state in versions.compactMap { state.retiring[$0]?.record } }
+        let records = state.withLock { state in
+            state.moveSharedFiles(from: versions)
+            return versions.compactMap { state.retiring[$0]?.record }
+        }
         guard let first = records.first else { return }
         faults.reach(.beforeDeleting)
         do throws(LeibrixError) {

@@ -49,8 +49,11 @@ extension DatasetEngine {
             }
         }
         stored.epochs = kept
-        // The folder of a load ends with its version.
-        let own = configuration.ownsDirectory ? nil : Set(loaded.map { String($0.version) })
+        // The folder of a load ends with its version. An epoch may have inherited files in those of earlier loads.
+        let earlier: [String] = loaded.flatMap(\.segments).compactMap {
+            $0.path.split(separator: "/").dropLast().last?.split(separator: ".").last.map { String($0) }
+        }
+        let own = configuration.ownsDirectory ? nil : Set(loaded.map { String($0.version) } + earlier)
         try removeOrphans(Set(kept.flatMap { $0.segments.map(\.path) }), versions: own)
         if !writes.isEmpty { try store.commit(writes) }
         return stored

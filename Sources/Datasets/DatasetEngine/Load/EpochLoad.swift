@@ -35,7 +35,12 @@ final class EpochLoad {
         self.loadID = loadID
         version = try engine.store.nextVersion()
         folder = "segments/\(Self.safe(plan.dataset.name)).\(version)"
-        for planned in plan.loads { epochs[planned.key] = Epoch(planned: planned, record: record(planned)) }
+        for planned in plan.loads {
+            let inherited: [MappedSegment] = try engine.state.withLock { state throws(LeibrixError) in
+                try state.inheritedSegments(of: planned, in: plan)
+            }
+            epochs[planned.key] = Epoch(planned: planned, record: record(planned), segments: inherited)
+        }
         try engine.store.commit(epochs.values.map { .put(.epoch($0.record)) })
         engine.show(self)
         engine.faults.reach(.afterPlanning)
@@ -101,7 +106,8 @@ final class EpochLoad {
     private func written(_ key: Int64, _ files: [SegmentRecord]) {
         guard var epoch = epochs[key] else { return }
         let root = engine.configuration.dataDirectory.count + 1
-        epoch.record.segments = files.map {
+        epoch.record.segments = epoch.planned.inherited
+        epoch.record.segments += files.map {
             SegmentRecord(path: String($0.path.dropFirst(root)), rows: $0.rows, bytes: $0.bytes, checksum: $0.checksum)
         }
         epoch.record.rows = epoch.record.segments.reduce(0) { $0 + $1.rows }
@@ -115,8 +121,8 @@ final class EpochLoad {
         epochs[key] = epoch
         engine.updateLoad(loadID) { load in
             load.epochsDone += 1
-            load.bytesDone += epoch.record.bytes
-            load.rowsDone = max(load.rowsDone, min(load.rowsTotal, load.rowsDone + epoch.record.rows))
+            load.bytesDone += files.reduce(0) { $0 + $1.bytes }
+            load.rowsDone = max(load.rowsDone, min(load.rowsTotal, load.rowsDone + epoch.planned.rowsToWrite))
         }
     }
 

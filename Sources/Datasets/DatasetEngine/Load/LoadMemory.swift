@@ -42,9 +42,10 @@ final class LoadMemory {
 
     init(_ engine: DatasetEngine, _ plan: LoadOutline) {
         (self.engine, self.plan) = (engine, plan)
-        creditBytes = engine.state.withLock { state in
+        let retired: Int64 = engine.state.withLock { state in
             plan.retired.reduce(0) { $0 + (state.datasets[plan.dataset]?.epochs[$1.version]?.bytes ?? 0) }
         }
+        creditBytes = max(plan.inherited.reduce(retired) { $0 - $1.bytes }, 0)
         let retiring: Int64 = engine.state.withLock { state in
             state.countedRetiring.reduce(0) { $0 + ($1.record.datasetKey == plan.dataset ? $1.bytes : 0) }
         }

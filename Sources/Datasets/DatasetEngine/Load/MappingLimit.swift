@@ -9,15 +9,15 @@ enum MappingLimit {
     /// From here on, datasets get no more epochs, but those that they have are still replaced.
     private static let growthPercent: Int = 85
     private static let replacementPercent: Int = 95
-    /// Counting takes milliseconds for many mappings. It is skipped while epochs are at most this part of the limit.
+    /// Counting takes milliseconds for many mappings. It is skipped while segments are at most this part of the limit.
     private static let uncountedPercent: Int = 20
     private static let cure: String =
         "Raise it with sysctl -w vm.max_map_count=1048576, or give datasets a coarser granularity or retain."
 
-    /// `epochs` is the number that the process has. Throws `limitExceeded`.
-    static func check(_ plan: LoadOutline, epochs: Int) throws(LeibrixError) {
+    /// `segments` is the number that the process has. Throws `limitExceeded`.
+    static func check(_ plan: LoadOutline, segments: Int) throws(LeibrixError) {
         let new: Int = plan.loads.count { $0.expected.rows > 0 }
-        guard new > 0, let limit, (epochs + new) * 100 > limit * uncountedPercent, let used = try? count() else {
+        guard new > 0, let limit, (segments + new) * 100 > limit * uncountedPercent, let used = try? count() else {
             return
         }
         let percent: Int = (used + new) * 100 / limit

@@ -209,8 +209,7 @@ struct RefreshRun: Sendable {
             engine.endLoad(loadID, phase: nil)
             return true
         }
-        try MappingLimit.check(
-            plan, epochs: engine.state.withLock { $0.datasets.values.reduce(0) { $0 + $1.epochs.count } })
+        try MappingLimit.check(plan, segments: engine.state.withLock { $0.segmentCount })
         let memory: LoadMemory = LoadMemory(engine, plan)
         defer { memory.end() }
         try checkBudget(plan, loader, replacing: memory.replacedBytes)

@@ -10,6 +10,7 @@ struct EpochWriter {
     let threads: Int
     /// Unsealed rows may take as much as DuckDB.
     let memoryBytes: Int
+    let dataDirectory: String
     let directory: String
     let isConfined: Bool
     let packs: Bool
@@ -36,12 +37,32 @@ struct EpochWriter {
         }
         let router = EpochRouter(writers: writers, columnCount: columns.count) { [engine] rows in engine.tell(rows: rows) }
         do throws(LeibrixError) {
-            try plan.append?.copy(columns, into: writers, threads: threads)
+            try copyServedRows(columns, into: writers)
             try connection.copy(plan.query(group), into: router, isConfined: isConfined)
             for (key, writer) in writers { files[key] = try writer.finish().filter { $0.rows > 0 } }
         } catch {
             for writer in writers.values { writer.abandon() }
             throw error
+        }
+    }
+
+    /// Those that are written again with their epoch's new rows. The scan verifies their checksums.
+    private func copyServedRows(_ columns: [RelationColumn], into writers: [Int64: SegmentWriter]) throws(LeibrixError)
+    {
+        let copying: [Int64: SegmentWriter] = writers.filter { plan.bases[$0.key]?.copied.isEmpty == false }
+        guard !copying.isEmpty else { return }
+        let configuration = DatabaseConfiguration(threads: threads, settings: ["preserve_insertion_order": "false"])
+        let connection = try Database(configuration).connect()
+        let relations = try RelationCatalog(attachingTo: connection, name: "served")
+        for (key, writer) in copying {
+            var groups: [RowGroup] = []
+            for file in plan.bases[key]?.copied ?? [] {
+                groups += try SegmentFile.map(dataDirectory + "/" + file.path).rowGroups(for: columns)
+            }
+            try relations.publish([
+                .put(schema: "public", name: "rows", RelationSnapshot(columns: columns, rowGroups: groups))
+            ])
+            try connection.copy("SELECT * FROM served.public.rows", into: writer)
         }
     }
 }

@@ -55,8 +55,8 @@ struct LoadWork {
             (plan.loads, plan.kept, plan.isPartial) = (plan.loads.filter { only.contains($0.key) }, [], true)
         }
         let writer = EpochWriter(
-            plan: plan, threads: threads, memoryBytes: bytes, directory: folder, isConfined: isConfined, packs: packs,
-            engine: EngineLine(service.link))
+            plan: plan, threads: threads, memoryBytes: bytes, dataDirectory: service.configuration.dataDirectory,
+            directory: folder, isConfined: isConfined, packs: packs, engine: EngineLine(service.link))
         let files = try writer.write(connection)
         let violation = try keyViolation(plan, files, record)
         try recheck(found, poll, record)
@@ -82,7 +82,7 @@ struct LoadWork {
                 && key.columns.map(ColumnDefinition.folded).contains(ColumnDefinition.folded(sharding.column))
         }
         guard plan.isPartial || isLocal == false else {
-            let kept = plan.kept.flatMap(\.segments).map { "\(service.configuration.dataDirectory)/\($0.path)" }
+            let kept = plan.keptSegments.map { "\(service.configuration.dataDirectory)/\($0.path)" }
             defer { service.begin(connection) }
             return try check.violation(inSegments: kept + files.values.joined().map(\.path))
         }
@@ -122,7 +122,9 @@ struct LoadWork {
     /// What differs between all rows that the dataset will have and what the source says of its columns; nil when nothing does.
     private func disagreement(_ plan: LoadPlan, _ files: [Int64: [SegmentSummary]]) throws(LeibrixError) -> String? {
         var served = ServedColumns(plan.columns)
-        for segment in plan.kept.flatMap(\.segments) { served.add(try SegmentFile.map(service.configuration.dataDirectory + "/" + segment.path)) }
+        for segment in plan.keptSegments {
+            served.add(try SegmentFile.map(service.configuration.dataDirectory + "/" + segment.path))
+        }
         for file in files.values.joined() { served.add(file) }
         return served.disagreement(with: plan.table)
     }

@@ -67,18 +67,4 @@ struct Append: Sendable {
         }
         return survey
     }
-
-    /// Hands the rows that are served to the writers of their epochs' next versions. The scan verifies their checksums.
-    func copy(_ columns: [RelationColumn], into writers: [Int64: SegmentWriter], threads: Int) throws(LeibrixError) {
-        guard writers.keys.contains(where: { epochs[$0] != nil }) else { return }
-        let connection = try Database(DatabaseConfiguration(threads: threads, settings: ["preserve_insertion_order": "false"])).connect()
-        let relations = try RelationCatalog(attachingTo: connection, name: "served")
-        for (key, writer) in writers {
-            guard let epoch = epochs[key] else { continue }
-            var groups: [RowGroup] = []
-            for segment in try segments(epoch) { groups += try segment.rowGroups(for: columns) }
-            try relations.publish([.put(schema: "public", name: "rows", RelationSnapshot(columns: columns, rowGroups: groups))])
-            try connection.copy("SELECT * FROM served.public.rows", into: writer)
-        }
-    }
 }

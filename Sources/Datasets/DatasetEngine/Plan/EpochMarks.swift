@@ -31,11 +31,11 @@ struct EpochMarks {
     /// Whether what `epoch` holds is still what the source has for its rows and columns.
     func isUnchanged(_ epoch: EpochRecord) -> Bool { isLoaded(epoch, from: files(of: epoch.range)) }
 
-    /// Whether all files of the epoch are unchanged, beside newer ones. The source then still has all of its rows, so
-    /// an equal count proves that the newer files have none of this epoch.
-    func hasOnlyGainedFiles(_ epoch: EpochRecord) -> Bool {
+    /// The age of the oldest file that the epoch has gained, if all its others are unchanged. The source then still has
+    /// all of its rows, so an equal count proves that the newer files have none of this epoch.
+    func firstGainedAge(of epoch: EpochRecord) -> Int64? {
         let places: [Int] = files(of: epoch.range)
-        return Set(places.map { table.files[$0].age }).sorted(by: >).prefix(Self.addedAgesMax).contains { age in
+        return Set(places.map { table.files[$0].age }).sorted(by: >).prefix(Self.addedAgesMax).first { age in
             isLoaded(epoch, from: places.filter { table.files[$0].age < age })
         }
     }

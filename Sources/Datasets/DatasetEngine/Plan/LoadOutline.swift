@@ -37,7 +37,9 @@ struct LoadOutline: Sendable {
     var newMarks: [String: String] = [:]
 
     /// Rows to write.
-    var rows: Int64 { loads.reduce(0) { $0 + $1.expected.rows } }
+    var rows: Int64 { loads.reduce(0) { $0 + $1.rowsToWrite } }
+    /// The files that move from retired versions to new ones.
+    var inherited: Set<SegmentRecord> { Set(loads.flatMap(\.inherited)) }
     var isEmpty: Bool { loads.isEmpty && retired.isEmpty && skipped.isEmpty }
 }
 
@@ -47,8 +49,8 @@ extension LoadPlan {
             dataset: dataset, snapshotID: table.snapshotID, mark: SpreadMark(source: table.mark, sinceMS: sinceMS).text,
             timeColumn: keys.timeColumn, columns: columns, loads: loads,
             kept: kept.map(\.versionKey), retired: retired.map { ($0.record.versionKey, $0.reason) }, bytes: roughBytes,
-            reusesRows: !kept.isEmpty || append != nil, fileNotes: table.fileNotes, sheets: table.sheets,
-            newMarks: newMarks)
+            reusesRows: !kept.isEmpty || append != nil || !bases.isEmpty, fileNotes: table.fileNotes,
+            sheets: table.sheets, newMarks: newMarks)
     }
 }
 
@@ -105,6 +107,7 @@ extension PlannedEpoch {
             "key": .integer(key), "start_ms": .optional(slot.range?.startMS), "end_ms": .optional(slot.range?.endMS),
             "values": .array(slot.dimensionValues.map { .array([.string($0.column), .string($0.value)]) }), "mark": .string(sourceMark),
             "rows": .integer(expected.rows), "min": .optional(expected.minMicros), "max": .optional(expected.maxMicros),
+            "inherited": .array(inherited.map(\.json)),
         ]
     }
 
@@ -118,5 +121,6 @@ extension PlannedEpoch {
         let range = json["start_ms"]?.integer.flatMap { start in json["end_ms"]?.integer.map { TimeRange(startMS: start, endMS: $0) } }
         let expected = Survey.Epoch(rows: rows, minMicros: json["min"]?.integer, maxMicros: json["max"]?.integer)
         self.init(key: key, slot: EpochSlot(range: range, dimensionValues: values), expected: expected, sourceMark: mark)
+        inherited = json["inherited"]?.all { SegmentRecord(json: $0) } ?? []
     }
 }

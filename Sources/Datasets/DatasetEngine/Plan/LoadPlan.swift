@@ -23,9 +23,14 @@ struct LoadPlan: Sendable {
     var sinceMS: Int64?
     /// By epoch id: the marks of kept epochs whose rows now come from other files.
     var newMarks: [String: String] = [:]
+    /// By key, for the loads that only add rows.
+    var bases: [Int64: EpochBase] = [:]
+
+    /// The files of earlier loads that the dataset will still have.
+    var keptSegments: [SegmentRecord] { kept.flatMap(\.segments) + loads.flatMap(\.inherited) }
 
     /// Rows to write.
-    var rows: Int64 { loads.reduce(0) { $0 + $1.expected.rows } }
+    var rows: Int64 { loads.reduce(0) { $0 + $1.rowsToWrite } }
 }
 
 struct PlannedEpoch: Sendable {
@@ -34,6 +39,10 @@ struct PlannedEpoch: Sendable {
     /// What the source says of exactly these rows.
     var expected: Survey.Epoch
     var sourceMark: String
+    /// Files of the READY version that the new one begins with.
+    var inherited: [SegmentRecord] = []
+
+    var rowsToWrite: Int64 { inherited.reduce(expected.rows) { $0 - $1.rows } }
 }
 
 extension LoadPlan {
@@ -73,22 +82,26 @@ extension LoadPlan {
         var groups: [[PlannedEpoch]] = []
         var rows: Int64 = 0
         var staged: Int64 = 0
-        for epoch in loads.sorted(by: { $0.key < $1.key }) where epoch.expected.rows > 0 {
-            let own = min(epoch.expected.rows, Int64(threads) * rowGroupRows) * width
+        for epoch in loads.sorted(by: { (sinceAge($0), $0.key) < (sinceAge($1), $1.key) }) where epoch.rowsToWrite > 0 {
+            let own = min(epoch.rowsToWrite, Int64(threads) * rowGroupRows) * width
             let isFull = rows >= DatasetLimits.groupRowsMin && !sharesFiles(groups.last?.last, epoch)
             if groups.isEmpty || isFull || skipsRows(groups.last?.last, epoch) || staged + own > stagedBytesMax
                 || groups[groups.count - 1].count >= DatasetLimits.groupEpochsMax
+                || sinceAge(groups[groups.count - 1][0]) != sinceAge(epoch)
             {
                 groups.append([])
                 rows = 0
                 staged = 0
             }
             groups[groups.count - 1].append(epoch)
-            rows += epoch.expected.rows
+            rows += epoch.rowsToWrite
             staged += own
         }
         return groups
     }
+
+    /// Older files are not read for this epoch. It is the same throughout a group.
+    private func sinceAge(_ epoch: PlannedEpoch) -> Int64 { bases[epoch.key]?.sinceAge ?? .min }
 
     /// Whether one statement for both would have a database send a good part of its table in vain.
     private func skipsRows(_ earlier: PlannedEpoch?, _ later: PlannedEpoch) -> Bool {
@@ -139,7 +152,11 @@ extension LoadPlan {
 
     /// The files that hold rows of the group, where they can be told and read apart: opening one costs as much as reading many rows.
     private func relation(of group: [PlannedEpoch]) throws(LeibrixError) -> String {
-        let table = append?.table ?? table
+        var table = append?.table ?? table
+        if let age = group.first.map(sinceAge), age > .min {
+            table.files.removeAll { $0.age < age }
+            table.isReadByParts = true
+        }
         let ranges = group.compactMap(\.slot.range)
         if let filtered = table.server?.filtered, keys.timeColumn != nil, keys.encodedTime == nil,
             // PostgreSQL spells the years before 1 in a way of its own.

@@ -159,6 +159,20 @@ struct LoadPlanner {
         }
     }
 
+    /// nil unless the source has all rows of `existing`, and its new ones can be read apart.
+    private func base(_ existing: EpochRecord, for epoch: PlannedEpoch, _ marks: EpochMarks, _ plan: LoadPlan)
+        -> EpochBase?
+    {
+        let hasColumns: Bool = existing.has(plan.columns)
+        if plan.append != nil { return EpochBase(existing.segments, mayInherit: hasColumns, sinceAge: nil) }
+        // A partial dataset may evict the epoch to make room for this load. A spread one does not.
+        guard !reloadsAll, trustsMarks, mayAppend || spec.isSpread, existing.eviction == nil, hasColumns,
+            existing.rows < epoch.expected.rows, plan.table.part != nil, plan.table.hasExactParts,
+            let age = marks.firstGainedAge(of: existing)
+        else { return nil }
+        return EpochBase(existing.segments, mayInherit: true, sinceAge: age)
+    }
+
     /// Sorts epochs into those to keep and those to load; what is READY and not wanted retires.
     private func assign(_ wanted: [PlannedEpoch], _ widened: Bool, _ cutoff: Int64?, _ plan: inout LoadPlan) {
         var old = Dictionary(ready.map { ($0.epochID, $0) }, uniquingKeysWith: { $0.version > $1.version ? $0 : $1 })
@@ -171,11 +185,16 @@ struct LoadPlanner {
             if let existing, mayStay, isOld && existing.has(plan.columns) || trustsMarks && marks.isUnchanged(existing)
             {
                 plan.kept.append(existing)
-            } else if let existing, mayStay, plan.append != nil || trustsMarks && marks.hasOnlyGainedFiles(existing) {
+            } else if let existing, mayStay,
+                plan.append != nil || trustsMarks && marks.firstGainedAge(of: existing) != nil
+            {
                 plan.kept.append(existing)
                 plan.newMarks[existing.epochID] = marks.mark(of: existing.range, columns: existing.columns)
             } else {
                 epoch.sourceMark = marks.mark(of: epoch.slot.range, columns: plan.columns)
+                if let existing, !widened, let base = base(existing, for: epoch, marks, plan) {
+                    (plan.bases[epoch.key], epoch.inherited) = (base, base.inherited)
+                }
                 plan.loads.append(epoch)
                 if let existing { plan.retired.append((existing, "replaced by a newer load")) }
             }

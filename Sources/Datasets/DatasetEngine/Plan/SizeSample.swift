@@ -39,7 +39,12 @@ struct SizeSample {
                 "SELECT \(plan.selection) FROM \(try part(Array(found.rest)))"
             }
         }
-        return try Self.spread(loads, rows: \.expected.rows).map { found throws(LeibrixError) in try plan.query(of: found.first) }
+        // A few new rows would say little of their size.
+        var whole: LoadPlan = plan
+        whole.bases = [:]
+        return try Self.spread(loads, rows: \.expected.rows).map { found throws(LeibrixError) in
+            try whole.query(of: found.first)
+        }
     }
 
     /// The items that have the middle row of each of some equal shares of all rows, each with those behind it up to the end of its share.

@@ -24,7 +24,8 @@ extension ResidentEpoch {
             EpochValidation.bounds(segments, $0, record.columns[$0].type)
         }
         stub.eviction = Eviction(
-            bytes: record.bytes, timesMicros: times.map { $0.min...$0.max }, checksums: record.segments.map(\.checksum))
+            bytes: record.bytes, timesMicros: times.map { $0.min...$0.max }, checksums: record.segments.map(\.checksum),
+            segmentRows: record.segments.map(\.rows))
         (stub.version, stub.segments, stub.bytes) = (version, [], 0)
         return ResidentEpoch(record: stub, machine: EpochMachine(recovered: .ready))
     }
@@ -32,7 +33,7 @@ extension ResidentEpoch {
 
 extension EpochRecord {
     /// Empty unless it is evicted.
-    func absentGroups(in dataset: DatasetRecord) -> [RowGroup] {
+    func absentGroups(rows: Int64, in dataset: DatasetRecord) -> [RowGroup] {
         guard eviction != nil else { return [] }
         var statistics = dataset.columns.map { _ in ColumnStatistics(nullCount: ColumnStatistics.nullsUnknown) }
         if let time = dataset.spec.timeColumnIndex(in: dataset.columns) {
