@@ -97,6 +97,7 @@ with Server(program, f"{folder}/server") as server:
         glue.define("t", {"day": "date"}, DAYS)
         glue.partitions[0]["StorageDescriptor"]["InputFormat"] = "TextInputFormat"
         equal(loaded(named, **DAILY, start=DAYS[723]), WEEK)
+        print(f"     {len(store.requests)} requests")
         # Five polls list seven partitions and the table's folder, and each file takes about ten requests.
         assert len(store.requests) <= 120, len(store.requests)
         equal(opened(), set(WEEK))
