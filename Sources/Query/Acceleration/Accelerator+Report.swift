@@ -43,7 +43,8 @@ extension Accelerator {
             }
             let automatic = built.filter { !status.declaredIndexes.values.contains($0.column) }
             return (declared + automatic.map { (nil, $0.column, $0) }).map { name, column, index -> [Value] in
-                let counts = [index?.epochs, index?.bytes, index?.hits].map { Value.integer(Int64($0 ?? 0)) }
+                let epochs: Int? = index?.epochs.subtracting(status.snapshot?.laterSegmentIDs ?? []).count
+                let counts = [epochs, index?.bytes, index?.hits].map { Value.integer(Int64($0 ?? 0)) }
                 return [status.tenant, status.name, column].map(Value.string) + counts
                     + [name.map(Value.string) ?? .null, .string(name == nil ? "automatic" : "declared")]
             }
@@ -73,7 +74,8 @@ extension Accelerator {
             status.tenant, status.name, rollup.name, rollup.isDeclared ? "declared" : "automatic", state.rawValue,
             rollup.definition.shownDimensions, rollup.definition.measures.map(\.label).sorted().joined(separator: ", "),
         ]
-        let counts = [built, rollup.rows, rollup.bytes, usage.hits].map { Value.integer(Int64($0)) }
+        let later: Int = status.snapshot?.laterSegmentIDs.count { rollup.places[$0] != nil } ?? 0
+        let counts = [built - later, rollup.rows, rollup.bytes, usage.hits].map { Value.integer(Int64($0)) }
         let savedMS = Double(usage.savedRows) * usage.nanosPerRow / 1e6
         return texts.map(Value.string) + counts + [.double(savedMS), rollup.reason.map(Value.string) ?? .null]
     }

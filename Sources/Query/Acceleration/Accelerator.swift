@@ -49,7 +49,8 @@ public final class Accelerator: Sendable {
     {
         AggregateAdmission(kernels: DatasetKernels(self), options: options, stored: stored) { [self] estimate in
             if dataset(estimate.dataset)?.state.withLock({ $0.status.declared.isEmpty }) == false { return nil }
-            let isLoneJoin = estimate.hasJoins && estimate.epochs == 1
+            let later: Int? = dataset(estimate.dataset)?.state.withLock { $0.status.snapshot?.laterSegmentIDs.count }
+            let isLoneJoin = estimate.hasJoins && estimate.epochs == 1 + (later ?? 0)
             let rowsMin = isLoneJoin ? options.joinedSingleEpochRowsMin : options.datasetRowsMin
             if estimate.rows < rowsMin { return "the dataset has fewer than \(rowsMin) rows" }
             if let groups = estimate.kernelGroups, groups * AccelerationLimits.kernelReductionMin <= estimate.rows {

@@ -106,6 +106,7 @@ with Server(program, f"{folder}/server") as server:
             is_right("many", "many")
         until(lambda: "16 epochs from rollups" in route(totals("many") + " DESC"))
         equal(rows(server, totals("many") + " DESC")[::-1], rows(server, totals("many")))
+        equal(rows(server, "SELECT epochs FROM leibrix.rollups WHERE name = 'of_many'"), [(1,)])
         for size, number in (16 * SEALED + 1, 1), (1, 2):
             add("many", events(0, 1))
             equal((written("many"), len(files("many"))), (size, number))

@@ -32,6 +32,7 @@ extension DatasetEngine {
                     : try epoch.segments[place].rowGroups(for: relation)
                 groups += own
                 identity.epochs.append((part.id, own.count))
+                if place > 0 { identity.laterSegmentIDs.insert(part.id) }
             }
         }
         let snapshot = try RelationSnapshot(columns: relation, rowGroups: groups, onRelease: onRelease)

@@ -28,6 +28,8 @@ package struct DatasetIdentity: Sendable {
     package var loadedMicros: Int64 = 0
     /// In the order of the snapshot's row groups. Equal ids mean equal rows.
     package var epochs: [(id: UInt64, rowGroups: Int)] = []
+    /// Each segment of a dataset is one of `epochs`. These are not the first of the epoch that users see.
+    package var laterSegmentIDs: Set<UInt64> = []
 
     package init(id: String, timeColumn: String?) { (self.id, self.timeColumn) = (id, timeColumn) }
 }
@@ -36,6 +38,7 @@ extension RelationSnapshot {
     /// Before the snapshot is published.
     package func identify(as dataset: DatasetIdentity) {
         epochIDs = dataset.epochs.filter { $0.rowGroups > 0 }.map(\.id)
+        laterSegmentIDs = dataset.laterSegmentIDs
         let epochs = dataset.epochs.map { lbx_epoch(id: $0.id, row_groups: UInt32($0.rowGroups)) }
         unsafe withCStrings([dataset.id, dataset.timeColumn ?? "", dataset.sourceSnapshot]) { texts in
             unsafe epochs.withUnsafeBufferPointer { epochs in

@@ -27,6 +27,7 @@ public final class RelationSnapshot: @unchecked Sendable {
     let handle: OpaquePointer
     /// Of a dataset: its epochs that have rows. Set before it is published.
     package internal(set) var epochIDs: [UInt64] = []
+    package internal(set) var laterSegmentIDs: Set<UInt64> = []
 
     /// Throws `internal` when a layout's encoding or width does not fit its column's type.
     /// Complexity: O(row groups * columns).

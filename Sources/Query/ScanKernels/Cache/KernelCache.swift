@@ -11,7 +11,7 @@ package final class KernelCache: Sendable {
     package struct Index: Sendable {
         package let signature: String
         package let column: String
-        package let epochs: Int
+        package let epochs: Set<UInt64>
         package let bytes: Int
         package let hits: Int
         package let isLearned: Bool
@@ -129,7 +129,7 @@ package final class KernelCache: Sendable {
         let columns = state.withLock { $0.columns }.filter(\.value.wantsIndex)
         return columns.sorted { $0.key < $1.key }.map { signature, column in
             Index(
-                signature: signature, column: column.name, epochs: Set(column.index.groups.keys.map(\.epoch)).count,
+                signature: signature, column: column.name, epochs: Set(column.index.groups.keys.map(\.epoch)),
                 bytes: column.index.bytes, hits: column.indexHits,
                 isLearned: column.indexDemand >= KernelLimits.indexDemandMin)
         }
