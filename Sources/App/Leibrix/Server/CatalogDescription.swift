@@ -152,8 +152,9 @@ final class CatalogDescription: Sendable {
         for database in principals.tenant(tenant)?.databases ?? [] { snapshot.databases[database.name] = database.owner }
         snapshot.schemaAccess = described.schemaAccess
         let names = Set(snapshot.relations.filter { $0.schema == TableCatalog.publicSchema }.map(\.name))
-        for query in snapshot.relations.compactMap(\.definition) {
-            snapshot.qualifiedQueries[query] = try? SQLText(query).qualifying { names.contains($0) ? TableCatalog.publicSchema : nil }
+        snapshot.assignableColumns = { described.assignableColumns(schema: $0, view: $1) }
+        snapshot.qualifiedQuery = { query in
+            try? SQLText(query).qualifying { names.contains($0) ? TableCatalog.publicSchema : nil }
         }
         snapshot.types = catalog.types
         snapshot.functions = catalog.functions

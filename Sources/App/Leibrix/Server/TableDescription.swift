@@ -23,6 +23,11 @@ struct TableDescription {
         Dictionary(catalog.schemas.map { ($0.name, .init(owner: $0.owner, privileges: $0.shownPrivileges, defaults: $0.defaults, comment: $0.comment)) }) { $1 }
     }
 
+    func assignableColumns(schema: String, view name: String) -> [String]? {
+        guard case .view(let id)? = catalog.lookup(schema: schema, exactly: name) else { return nil }
+        return catalog.view(id).flatMap { SimpleView($0, in: catalog)?.assignable }
+    }
+
     private func relation(_ table: TableDefinition) -> CatalogSnapshot.Relation {
         var relation = CatalogSnapshot.Relation(
             schema: table.schema, name: table.name, columns: table.columns.map { column($0) }, comment: table.comment)
@@ -88,8 +93,6 @@ struct TableDescription {
         relation.checkOption = view.checkOption
         if view.isInvoker { relation.options = ["security_invoker=true"] }
         relation.comment(columns: view.columnComments)
-        relation.assignable = SimpleView(view, in: catalog)?.assignable
-        relation.isWritable = relation.assignable != nil
         return relation
     }
 

@@ -204,7 +204,7 @@ struct CatalogFunctions: Sendable {
     private func viewDefinition(_ more: [DataType]) -> [ScalarFunction] {
         @Sendable func query(_ model: PostgresModel, _ relation: DescribedRelation?, _ schemas: [String]) -> Value {
             guard relation?.kind == "v" || relation?.kind == "m", case let query = relation?.definition ?? "" else { return .null }
-            return .string(schemas.contains("public") ? query : model.snapshot.qualifiedQueries[query] ?? query)
+            return .string(schemas.contains("public") ? query : model.snapshot.qualifiedQuery(query) ?? query)
         }
         let byName = ScalarFunction("pg_get_viewdef", [.list(.varchar), .varchar] + more, returns: .varchar) { [published] (values) throws(LeibrixError) in
             guard !values.contains(.null), case .list(let path) = values[0] else { return .null }
@@ -263,10 +263,10 @@ struct CatalogFunctions: Sendable {
         functions += constant("pg_relation_is_publishable", [[.bigInt], [.varchar]], .boolean, false)
         // Bits of CmdType: INSERT 8, UPDATE 4, DELETE 16.
         functions.append(strict("pg_relation_is_updatable", [.bigInt, .boolean], .integer) { model, values in
-            model.relation(oid: values[0].number)?.isWritable == true ? 28 : 0
+            model.relation(oid: values[0].number).map(model.isWritable) == true ? 28 : 0
         })
         functions.append(strict("pg_column_is_updatable", [.bigInt, .bigInt, .boolean], .boolean) { model, values in
-            .boolean(model.relation(oid: values[0].number)?.isWritable == true)
+            .boolean(model.relation(oid: values[0].number).map(model.isWritable) == true)
         })
         return functions
     }

@@ -18,6 +18,7 @@ public final class PostgresModel: Sendable {
     private let relationsByRowType: [UInt32: DescribedRelation]
     private let relationsByArrayType: [UInt32: DescribedRelation]
     private let cache = Lock<[String: [[Value]]]>([:])
+    private let assignableByOID: Lock<[UInt32: [String]?]> = Lock([:])
 
     struct SQLNameKey: Hashable {
         let schema: String
@@ -81,6 +82,17 @@ public final class PostgresModel: Sendable {
     func relation(oid: UInt32) -> DescribedRelation? { relationsByOID[oid] }
     func relation(rowType oid: UInt32) -> DescribedRelation? { oid == 0 ? nil : relationsByRowType[oid] }
     func relation(arrayType oid: UInt32) -> DescribedRelation? { oid == 0 ? nil : relationsByArrayType[oid] }
+
+    /// nil for all but a view that rows can be written through.
+    func assignable(_ relation: DescribedRelation) -> [String]? {
+        guard relation.definition != nil else { return nil }
+        if let known = assignableByOID.withLock({ $0[relation.oid] }) { return known }
+        let found: [String]? = snapshot.assignableColumns(relation.schema, relation.name)
+        assignableByOID.withLock { $0[relation.oid] = .some(found) }
+        return found
+    }
+
+    func isWritable(_ relation: DescribedRelation) -> Bool { relation.isWritable || assignable(relation) != nil }
 
     /// A relation by its name; without a schema those that need none.
     func relation(_ name: SQLName) -> DescribedRelation? {
@@ -179,7 +191,6 @@ struct DescribedRelation: Sendable {
     let isSystem: Bool
     var owner: String?
     var isWritable = false
-    var assignable: [String]?
     var privileges: [PrivilegeGrant]?
     var rules = CatalogSnapshot.DatasetRules()
     var constraints: [CatalogSnapshot.Constraint] = []
@@ -240,7 +251,7 @@ struct DescribedRelation: Sendable {
         isShared = false
         isSystem = false
         owner = relation.owner
-        (isWritable, assignable) = (relation.isWritable, relation.assignable)
+        isWritable = relation.isWritable
         privileges = relation.privileges
         rules = relation.rules
         constraints = relation.constraints

@@ -16,8 +16,11 @@ public struct CatalogSnapshot: Sendable {
     public var roles: [Role]
     /// Owners and privileges of schemas, where something was said of them.
     public var schemaAccess: [String: Access] = [:]
-    /// For each view's query, the same with `public` before the relations of that schema.
-    public var qualifiedQueries: [String: String] = [:]
+    /// A view's query with `public` before the relations of that schema. Every DDL statement leads to a new snapshot,
+    /// so views are parsed only when somebody asks.
+    public var qualifiedQuery: @Sendable (String) -> String? = { _ in nil }
+    /// Of a view that rows can be written through: the columns that can be assigned.
+    public var assignableColumns: @Sendable (_ schema: String, _ view: String) -> [String]? = { _, _ in nil }
     /// What CREATE TYPE made.
     public var types: [TypeDefinition] = []
     /// Users' functions and procedures.
@@ -72,8 +75,6 @@ public struct CatalogSnapshot: Sendable {
         public var owner: String?
         /// Whether rows can be inserted, updated and deleted.
         public var isWritable = false
-        /// Of a view that rows can be written through: the columns that can be assigned.
-        public var assignable: [String]?
         /// Beside the owner's; nil where everybody may read.
         public var privileges: [PrivilegeGrant]?
         package var rules = DatasetRules()

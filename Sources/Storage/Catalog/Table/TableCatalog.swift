@@ -163,7 +163,7 @@ extension TableCatalog {
 
     /// By id, ascending: the order in which they were made.
     public var tables: [TableDefinition] { storage.tables.values.sorted { $0.id < $1.id } }
-    public var views: [ViewDefinition] { storage.views.values.sorted { $0.id < $1.id } }
+    public var views: [ViewDefinition] { storage.views.keys.sorted().compactMap { storage.views[$0] } }
     public var sequences: [SequenceDefinition] { storage.sequences.values.sorted { $0.id < $1.id } }
     public var types: [TypeDefinition] { storage.types.values.sorted { $0.id < $1.id } }
     public var functions: [FunctionDefinition] { storage.functions.values.sorted { $0.id < $1.id } }
