@@ -18,3 +18,15 @@ struct RereadTests {
         #expect(pauses == [6_000, 12_000, 2_000])
     }
 }
+
+extension RereadTests {
+    @Test(arguments: [false, true]) func otherDatabasesDoNotMoveAViewThatDependsOnRowsOnly(isRowsOnly: Bool) throws {
+        var spec: DatasetSpec = try DatasetSpec.make(tenant: "t", name: "v", source: ["c", "v"], options: [])
+        spec.dependsOnRowsOnly = isRowsOnly
+        let marks: [String] = ["s/1/0/A8 rows 7;", "s/1/0/F0 rows 7;", "s/1/0/F0 rows 8;"].map {
+            ServerAdapter.decisivePart(of: $0, for: spec)
+        }
+        #expect((marks[0] == marks[1]) == isRowsOnly)
+        #expect(marks[0] != marks[2])
+    }
+}

@@ -26,6 +26,9 @@ SCHEMA = """
     CREATE MATERIALIZED VIEW stored AS SELECT count(*) FROM items; INSERT INTO items (id) VALUES (3);
     CREATE VIEW copied AS SELECT unmarked(id) AS n FROM items; CREATE VIEW over_copy AS SELECT sum(n) FROM copied;
     CREATE VIEW highest AS SELECT host(max(ip)) FROM items;
+    CREATE TABLE words AS SELECT w COLLATE "en-x-icu", n FROM unnest('{a,B}'::text[]) w, generate_series(1, 2) n;
+    CREATE VIEW by_word AS SELECT w, array_agg(n) FROM (TABLE words ORDER BY w, n) s GROUP BY w;
+    CREATE VIEW by_number AS SELECT n, array_agg(w) FROM (TABLE words ORDER BY n, w) s GROUP BY n;
     CREATE VIEW secret AS TABLE hidden; CREATE VIEW over_secret AS TABLE secret;
     CREATE VIEW by_clock AS SELECT day(); CREATE VIEW over_clock AS TABLE by_clock;
     CREATE VIEW by_zone AS SELECT unmarked(id), at::date FROM items;
@@ -63,7 +66,8 @@ with postgres() as (source, options):
             equal({row[1] for row in report if row[2] != "CREATED" and row[5]},
                   {*skipped.split(), "taken()", "unmarked()", "caller()", "day()"})
             equal(sorted(name for (name,) in rows(server, "SELECT dataset FROM leibrix.datasets")),
-                  ["copied", "highest", "items", "parts", "stored"])
+                  ["by_number", "copied", "highest", "items", "parts", "stored", "words"])
+            same("SELECT * FROM by_word WHERE w = 'a'", "TABLE by_number ORDER BY 1")
             same("TABLE large", "TABLE stored", "TABLE over_copy", "TABLE highest", "SELECT * FROM above(1)")
             for name in "large", "copied":
                 refused(ana, f"TABLE {name}", "42501")
@@ -96,6 +100,8 @@ with postgres() as (source, options):
             source.execute("CREATE OR REPLACE FUNCTION twice(n percent) RETURNS int IMMUTABLE RETURN n * 20")
             source.execute("DROP VIEW over_copy; DROP FUNCTION closed")
             eventually(lambda: same("TABLE large", "TABLE over_copy", "SELECT closed()"), AssertionError)
+            source.execute("INSERT INTO items (id) VALUES (4); SELECT pg_stat_force_next_flush()")
+            eventually(lambda: same("TABLE copied ORDER BY 1"), AssertionError)
             source.execute("ALTER FUNCTION twice VOLATILE")
             eventually(lambda: refused(server, "SELECT twice(1)", "42883"), AssertionError)
             refused(server, "TABLE large", "does not follow its source")

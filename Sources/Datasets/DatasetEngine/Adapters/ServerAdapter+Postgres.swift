@@ -78,7 +78,11 @@ extension ServerAdapter {
               FROM t LEFT JOIN pg_stat_all_tables s ON s.relid = t.oid GROUP BY place)
             SELECT place::bigint AS place, mark::text AS mark, (is_uncounted OR is_far OR pg_is_in_recovery())::boolean AS is_blind,
               CASE WHEN is_far OR is_uncounted AND EXISTS (SELECT 1 FROM pg_class WHERE relkind = 'f' OR relpersistence = 'u') THEN clock_timestamp()::text
-                WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()::text WHEN is_uncounted THEN pg_current_wal_lsn()::text END AS log,
+                WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()::text WHEN is_uncounted THEN pg_current_wal_lsn()::text
+                  || coalesce((SELECT ' rows ' || pg_stat_get_db_tuples_inserted(oid) + pg_stat_get_db_tuples_updated(oid)
+                      + pg_stat_get_db_tuples_deleted(oid) || ';'
+                    FROM pg_database WHERE datname = current_database() AND current_setting('track_counts')::boolean), '')
+                END AS log,
               storage::text AS storage
             FROM m
             """, connection)
@@ -90,6 +94,13 @@ extension ServerAdapter {
                 mark: Self.mark(storage: row[4].text ?? "", changes: changes), isCertain: !isBlind)
         }
         return polls
+    }
+
+    /// A view's mark has the position of the log, which all databases move, and the count of its own database's changed
+    /// rows. This leaves the one that matters to a dataset.
+    static func decisivePart(of mark: String, for spec: DatasetSpec) -> String {
+        guard mark.contains(" rows ") else { return mark }
+        return mark.replacing(#/([0-9A-F]+/[0-9A-F]+) rows (\d+);/#) { spec.dependsOnRowsOnly ? $0.2 : $0.1 }
     }
 
     func describePostgres(

@@ -14,7 +14,8 @@ extension DatasetEngine {
     /// `sourceUnavailable`; with `wait` also what failed the load (the dataset then exists, and is tried again).
     public func createDataset(
         tenant: String, name: String, source: [String], options: [SpecOption], wait: Bool = false,
-        picksEpochs: Bool = false, check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
+        picksEpochs: Bool = false, dependsOnRowsOnly: Bool = false,
+        check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
     ) async throws(LeibrixError) {
         let spec = try DatasetSpec.make(tenant: tenant, name: name, source: source, options: options)
         guard readiness(tenant: tenant, name: name) == .unknown else {
@@ -38,6 +39,7 @@ extension DatasetEngine {
             complete.dialect = asked.dialect
             complete.adopt(found.schema)
             complete.acceptsFilteredRows = asked.acceptsFilteredRows
+            complete.dependsOnRowsOnly = dependsOnRowsOnly
             found.protection.apply(to: &complete, options: options)
             complete.selection.widensColumns = asked.selection.widensColumns
             try committing { () throws(LeibrixError) in try admit(complete) }

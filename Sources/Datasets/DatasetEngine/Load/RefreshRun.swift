@@ -31,7 +31,10 @@ struct RefreshRun: Sendable {
                     dataset.spec, catalog, wanted: wantedMark(dataset), last: dataset.record.polledMark)
             }
         engine.state.withLock { $0.datasets[key]?.isReread = !poll.isCertain }
-        let isSame = dataset.spec.recordedMark(poll.mark) == dataset.record.sourceMark && dataset.published != nil
+        func decisive(_ mark: String) -> String { ServerAdapter.decisivePart(of: mark, for: dataset.spec) }
+        let isSame: Bool =
+            decisive(dataset.spec.recordedMark(poll.mark)) == dataset.record.sourceMark.map(decisive)
+            && dataset.published != nil
         guard isSame, SourceAdapters.make(catalog, engine.configuration).marksAreExact || !isForced, !isPastWindow(dataset) else {
             // Another mark without a proof: reading takes a bounded share of the time.
             let isResting = !poll.isCertain && !isForced && dataset.published != nil && engine.steadyMS < dataset.rereadDueMS

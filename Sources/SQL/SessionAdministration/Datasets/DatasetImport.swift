@@ -14,6 +14,7 @@ struct DatasetImport {
     /// Of each dataset.
     private var options: [SpecOption]
     private let keepsDefinitions: Bool
+    private var isCopy: Bool = false
     private var enums: [[String]: [SourceEnum]] = [:]
 
     private var catalog: String { request.source.parts[0].name }
@@ -116,6 +117,7 @@ struct DatasetImport {
         async throws(LeibrixError) -> ImportRow
     {
         var closed: DatasetImport = self
+        closed.isCopy = true
         if !options.contains(where: { $0.name == "private" }) { closed.options.append(SpecOption("private", true)) }
         do throws(LeibrixError) {
             var row: ImportRow = try await closed.importTable(item)
@@ -156,7 +158,7 @@ struct DatasetImport {
             ])
         }
         try context.names.requireFree(name, at: request.source.position)
-        try await datasets.importDataset(name.key, source: [catalog] + table, options: options)
+        try await datasets.importDataset(name.key, source: [catalog] + table, options: options, dependsOnRowsOnly: isCopy)
     }
 }
 

@@ -12,7 +12,8 @@ public protocol DatasetDefinitions: DatasetAdministration {
     func enums(of catalog: String) async throws(LeibrixError) -> [SourceEnum]
     func alterCatalog(_ name: String, options: [SpecOption], replacesAll: Bool) async throws(LeibrixError)
     /// Creates it, and picks the epochs of a large table unless the options do.
-    func importDataset(_ name: String, source: [String], options: [SpecOption]) async throws(LeibrixError)
+    func importDataset(_ name: String, source: [String], options: [SpecOption], dependsOnRowsOnly: Bool)
+        async throws(LeibrixError)
     func replaceDataset(_ name: String, source: [String], options: [SpecOption]) async throws(LeibrixError)
     /// Its next refresh is to read all of its source.
     func requireFullRefresh(of name: String) throws(LeibrixError)

@@ -1,5 +1,6 @@
 package import Catalog
 internal import ControlStore
+internal import Scheduling
 
 extension SQLServer {
     /// Names that a connection may give to the first database.
@@ -7,7 +8,7 @@ extension SQLServer {
 
     package var databaseAlias: DatabaseAlias? {
         guard configuration.database == SQLServerConfiguration.firstDatabase else { return nil }
-        return principals.tenant(tenant ?? TenantRecord.defaultName)?.databaseAlias
+        return principals.tenant(engine.background.tenant)?.databaseAlias
     }
 
     package func isDatabase(_ name: String, _ tenant: TenantRecord?) -> Bool {

@@ -62,6 +62,7 @@ extension DatasetSpec {
             "refresh_window": .optional(selection.refreshWindow?.description),
             "widens_columns": selection.widensColumns ? .bool(true) : .null,
             "accepts_filtered_rows": acceptsFilteredRows.map { JSON.bool($0) } ?? .null,
+            "rows_only": dependsOnRowsOnly ? true : .null,
             "comments": comments.isEmpty ? .null : CatalogSpec.json(comments),
             "revision": revision == 0 ? .null : .integer(revision), "tail": .optional(tail?.text),
             "indexes": indexes.isEmpty ? .null : CatalogSpec.json(indexes),
@@ -78,6 +79,7 @@ extension DatasetSpec {
         selection.files = FileOptions(CatalogSpec.strings(json["files"]))
         selection.widensColumns = json["widens_columns"]?.bool ?? false
         acceptsFilteredRows = json["accepts_filtered_rows"]?.bool
+        dependsOnRowsOnly = json["rows_only"]?.bool ?? false
         comments = CatalogSpec.strings(json["comments"])
         indexes = CatalogSpec.strings(json["indexes"])
         constraints = (json["constraints"]?.array ?? []).compactMap { DatasetConstraint(json: $0) }

@@ -31,6 +31,8 @@ public struct DatasetSpec: Sendable, Hashable {
     /// Whether row security in a PostgreSQL source may hide rows from it. nil for other sources, and for the datasets of
     /// earlier releases, which load such rows with a warning.
     package var acceptsFilteredRows: Bool?
+    /// An import has found that its source changes only with the rows of its database, and not with the clock.
+    package var dependsOnRowsOnly: Bool = false
     /// Only rows whose time lies in it.
     public var filter: TimeFilter
     /// Every combination of one value a column is an epoch of each period.

@@ -47,9 +47,12 @@ struct CollationAnalysis {
         }
         if ranksRows, let order = use.order { use.rows = use.rows ?? order }
         var foldings: [SourceCollation?] = []
+        var grouped: [Int: Set<String>] = [:]
         for (place, node) in tree.nodes.enumerated() {
             switch node.kind {
-            case "QUERY": addQuery(node, isOutermost: place == 0, tree)
+            case "QUERY":
+                addQuery(node, isOutermost: place == 0, groupedAbove: grouped[place] ?? [], tree)
+                if let (subquery, references) = Self.groupedKeys(of: node, tree) { grouped[subquery] = references }
             case "AGGREF":
                 let arguments = tree.children("args", of: node)
                 for key in keys("aggorder", of: node, among: arguments, tree) { noteOrder(key.collation) }
@@ -81,7 +84,29 @@ struct CollationAnalysis {
         if let first = ascii.first, !use.foldsASCIIOnly { note("changes or ignores letter case", first) }
     }
 
-    private mutating func addQuery(_ query: NodeTree.Node, isOutermost: Bool, _ tree: NodeTree) {
+    /// Where a query groups the rows of one subquery: its place, and the references of its columns that are group keys.
+    /// They are equal within a group, so sorting by them cannot change the order in which an aggregate gets its rows.
+    private static func groupedKeys(of query: NodeTree.Node, _ tree: NodeTree) -> (Int, Set<String>)? {
+        let from: [NodeTree.Node] = tree.children("jointree", of: query).flatMap { tree.children("fromlist", of: $0) }
+        let entries: [NodeTree.Node] = tree.children("rtable", of: query)
+        guard from.count == 1, let number = Int(from[0]["rtindex"]), entries.indices.contains(number - 1),
+            let place = entries[number - 1].children["subquery"]?.first, query.children["groupingSets"] == nil,
+            !isLimited(query), !isLimited(tree.nodes[place]), tree.nodes[place]["hasDistinctOn"] != "true"
+        else { return nil }
+        let references: [String] = tree.children("groupClause", of: query).map { $0["tleSortGroupRef"] }
+        let targets: [NodeTree.Node] = tree.children("targetList", of: query).filter {
+            references.contains($0["ressortgroupref"])
+        }
+        // From version 18 on, the keys are in an entry of their own.
+        let keys: [NodeTree.Node] =
+            targets.flatMap { tree.children("expr", of: $0) } + entries.flatMap { tree.children("groupexprs", of: $0) }
+        let columns: [String] = keys.filter { $0["varno"] == String(number) && $0["varlevelsup"] == "0" }
+            .map { $0["varattno"] }
+        let inner: [NodeTree.Node] = tree.children("targetList", of: tree.nodes[place])
+        return (place, Set(inner.filter { columns.contains($0["resno"]) }.map { $0["ressortgroupref"] }))
+    }
+
+    private mutating func addQuery(_ query: NodeTree.Node, isOutermost: Bool, groupedAbove: Set<String>, _ tree: NodeTree) {
         let targets = tree.children("targetList", of: query)
         let distinct = keys("distinctClause", of: query, among: targets, tree)
         for key in distinct + keys("groupClause", of: query, among: targets, tree) { noteEquality(key.collation) }
@@ -89,7 +114,7 @@ struct CollationAnalysis {
             for key in keys("partitionClause", of: window, among: targets, tree) { noteEquality(key.collation) }
             for key in keys("orderClause", of: window, among: targets, tree) { noteOrder(key.collation) }
         }
-        for key in keys("sortClause", of: query, among: targets, tree) {
+        for key in keys("sortClause", of: query, among: targets, tree) where !groupedAbove.contains(key.reference) {
             guard let collation = key.collation, !collation.ordersBytes else { continue }
             // DISTINCT ON chooses each group's row by the other keys.
             let choosesRow = query["hasDistinctOn"] == "true" && !distinct.contains { $0.reference == key.reference }
