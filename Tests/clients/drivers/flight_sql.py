@@ -395,6 +395,21 @@ def ingest_in_transactions():
 
 
 @checked
+def ingest_beside_transaction():
+    """an ingest that commits by itself has the transaction's role, access mode and search path"""
+    server.execute("CREATE SCHEMA north; CREATE TABLE north.loaded (id int)")
+    eight = pa.table({"id": [8]})
+    with server.adbc(autocommit=False) as own, own.cursor() as cursor:
+        for first, error in ("SET LOCAL ROLE app", "permission denied"), ("SET TRANSACTION READ ONLY", "read-only"):
+            run(own, first)
+            refused(error, cursor.adbc_ingest, "loaded", eight, mode="append")
+            own.rollback()
+        run(own, "SET LOCAL search_path = north")
+        cursor.adbc_ingest("loaded", eight, mode="append")
+    equal((stored("loaded"), stored("north.loaded")), ([7], [8]))
+
+
+@checked
 def wide_rows():
     """batches are limited by bytes"""
     ticket = flight.Ticket("SELECT i, repeat('x', 9000) || i FROM generate_series(1, 3000) g(i)")

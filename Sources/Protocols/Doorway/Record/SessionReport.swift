@@ -48,6 +48,8 @@ package struct SessionReport: Sendable {
     /// The same with the transaction's local settings.
     package var current: SettingValues = SettingValues()
     package var hasWritten: Bool = false
+    /// Whether the transaction was made READ ONLY.
+    package var isReadOnly: Bool = false
 
     package init() {}
 
@@ -57,15 +59,19 @@ package struct SessionReport: Sendable {
             SettingValues(values.filter { !$0.key.hasPrefix("transaction_") || $0.key.contains(".") })
         }
         (lasting, current) = (portable(session), portable(session.merging(local) { $1 }))
-        self.hasWritten = hasWritten
+        (self.hasWritten, isReadOnly) = (hasWritten, local["transaction_read_only"] == "on")
     }
 
     /// The message that brings a reader from `older` to this; nil if they are equal.
     package func message(since older: SessionReport?) -> String? {
         let base: SessionReport = older ?? SessionReport()
         let (kept, now) = (lasting.changes(since: base.lasting), current.changes(since: base.current))
-        guard hasWritten != older?.hasWritten || !kept.isEmpty || !now.isEmpty else { return nil }
-        let changes: JSON = ["lasting": kept.json, "current": now.json, "written": .bool(hasWritten)]
+        guard hasWritten != older?.hasWritten || isReadOnly != base.isReadOnly || !kept.isEmpty || !now.isEmpty else {
+            return nil
+        }
+        let changes: JSON = [
+            "lasting": kept.json, "current": now.json, "written": .bool(hasWritten), "read_only": .bool(isReadOnly),
+        ]
         return changes.text()
     }
 
@@ -74,5 +80,6 @@ package struct SessionReport: Sendable {
         lasting.apply(SettingValues(json: changes["lasting"]))
         current.apply(SettingValues(json: changes["current"]))
         hasWritten = changes["written"]?.bool == true
+        isReadOnly = changes["read_only"]?.bool == true
     }
 }

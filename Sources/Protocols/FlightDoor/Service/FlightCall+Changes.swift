@@ -16,9 +16,13 @@ extension FlightCall {
             await session.waitForPendingQueries()
             var transaction: String? = command.transaction
             if transaction == nil { transaction = try session.ingestTransaction(isTemporary: command.isTemporary) }
+            let local: SettingValues = transaction == nil ? session.localSettings : SettingValues()
             count = try await session.withLink(in: transaction, for: stream) {
                 link async throws(LeibrixError) in
-                try await atomically(link) { () async throws(LeibrixError) in try await command.run(upload, link.sql) }
+                try await atomically(link) { () async throws(LeibrixError) in
+                    try await link.sql.apply(local, isLocal: true)
+                    return try await command.run(upload, link.sql)
+                }
             }
         default:
             throw LeibrixError(

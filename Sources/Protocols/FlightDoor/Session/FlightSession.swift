@@ -89,6 +89,16 @@ final class FlightSession: @unchecked Sendable {
             hint: "Send a transaction id with it.")
     }
 
+    /// What the only open transaction has set for itself. An ingest that commits beside it must still have its role,
+    /// search path and access mode.
+    var localSettings: SettingValues {
+        let open: [Link] = links.filter { $0.transaction != nil }
+        guard open.count == 1, let report = open[0].sql.report else { return SettingValues() }
+        var local: SettingValues = report.current.changes(since: report.lasting)
+        if report.isReadOnly { local.apply(SettingValues(["transaction_read_only": "on"])) }
+        return local
+    }
+
     /// Drivers return from `execute` while their DoGet is still on its way, and the next change must not overtake it.
     /// The wait is limited, since a ticket need never be read.
     func waitForPendingQueries() async {
