@@ -93,11 +93,13 @@ extension Connection {
     package func pinInputs(of facts: QueryFacts) -> Bool {
         guard let native = facts.native, facts.isExtracted else { return false }
         defer { extendLifetime(native) }
-        return facts.tables.first?.withSnapshotToken { token in
+        func pin(_ token: UInt64) -> Bool {
             setScanToken(token)
             defer { setScanToken(0) }
             return unsafe lbx_extracted_pin_tables(handle, native.handle)
-        } ?? true
+        }
+        // Datasets need no token, but samples and patches start from their pinned rows too.
+        return facts.tables.first?.withSnapshotToken(pin) ?? pin(0)
     }
 
     /// From now on plans may read stored subqueries whose inputs have changed, if they were current at that time of the
