@@ -31,6 +31,7 @@ def policy(condition):
 def seen():
     """What ann counts, over several runs of each text. All must agree."""
     texts = [("SELECT count(*) FROM {}", None), ("SELECT count(*) FROM {} WHERE id > %s", [0])] * 3
+    texts += [("SELECT count(*) FROM {}, generate_series(1, %s)", [1])] * 2
     counts = {ann.execute(sql.format(name), given).fetchone()[0] for name in RELATIONS for sql, given in texts}
     equal(len(counts), 1)
     return counts.pop()
@@ -79,6 +80,18 @@ with Server(program, f"{folder}/server") as server:
             "INSERT INTO tallies (n) SELECT count(*) FROM sales RETURNING taken_at",
         ):
             equal((sql, len({value(admin, sql) for _ in range(5)})), (sql, 5))
+
+    @checked
+    def needs_values():
+        """also where only the parameters' values make the plan"""
+        function("moment() RETURNS timestamptz", "SELECT now()")
+        for sql, given in (
+            ("SELECT moment(), count(*) FROM sales, generate_series(1, %s)", 2),
+            ("SELECT 'now'::timestamptz, count(*) FROM sales, generate_series(1, %s)", 2),
+            ("SELECT moment() FROM generate_series(1, %s)", 1),
+            ("SELECT %s::text::timestamptz, count(*) FROM sales", "now"),
+        ):
+            equal((sql, len({admin.execute(sql, [given]).fetchone() for _ in range(3)})), (sql, 3))
 
     @checked
     def expiry():

@@ -62,17 +62,16 @@ package struct Describer {
         names.formUnion(description.named)
         description.named = names
         description.isVolatile = hasEffects || facts.map { $0.volatility == .volatile } ?? mayBeVolatile(names)
-        description.mayHaveEffects = hasEffects || facts.map { $0.dependsOn.contains(.effects) } ?? mayBeVolatile(names)
-        if facts == nil, description.mayHaveEffects, !hasEffects {
-            description.mayHaveEffects = sampleMayHaveEffects(executor, description.bindTypes)
-        }
+        let state: StateDependencies? = facts?.dependsOn ?? sampledState(executor, description.bindTypes)
+        description.mayHaveEffects = hasEffects || state?.contains(.effects) ?? mayBeVolatile(names)
         description.isMonitoring = MonitoringQuery.matches(parsed.text, names, rewritten.references)
         if let facts, facts.readsDatasets {
             whole.add(facts, to: &description, executor)
             return description
         }
         whole.addRelations(to: &description, executor)
-        if let facts, facts.volatility != .immutable { description.isCacheable = false }
+        // The text does not show what its functions and row policies depend on.
+        if !(state?.isEmpty ?? rewritten.parameters.isEmpty) { description.isCacheable = false }
         if let facts, facts.aggregatesTables, facts.volatility != .volatile, names.functions.isEmpty, !hasEffects {
             (description.tableFacts, description.executor) = (facts.shared, executor.number)
         }
@@ -302,12 +301,15 @@ package struct Describer {
     }
 
     /// A statement that needs values to be planned has no facts, but calls the same functions with any values.
-    private func sampleMayHaveEffects(_ executor: Executor, _ types: [Int: DataType]) -> Bool {
-        guard !rewritten.parameters.isEmpty, prefix.isEmpty, case .query = parsed.statement else { return true }
-        let assembled: AssembledSQL = rewritten.assemble(session: session) { number, _ in
-            types[number].map { Self.sample(of: $0, text: Self.opaqueText) } ?? "NULL"
+    private func sampledState(_ executor: Executor, _ types: [Int: DataType]) -> StateDependencies? {
+        guard !rewritten.parameters.isEmpty, prefix.isEmpty, case .query = parsed.statement else { return nil }
+        for text in [Self.opaqueText, "'1'"] {
+            let assembled: AssembledSQL = rewritten.assemble(session: session) { number, _ in
+                types[number].map { Self.sample(of: $0, text: text) } ?? "NULL"
+            }
+            if let state = try? executor.connection.stateDependencies(of: assembled.sql + suffix) { return state }
         }
-        return (try? executor.connection.stateDependencies(of: assembled.sql + suffix))?.contains(.effects) ?? true
+        return nil
     }
 
     private static func sample(of type: DataType, text: String) -> String {

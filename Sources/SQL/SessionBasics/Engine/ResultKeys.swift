@@ -28,6 +28,9 @@ package struct ResultKeys {
         sql: String?, _ parameters: [Value], version: UInt64, rowsMax: Int, acceptsStale: Bool, minute: () -> UInt64
     ) -> RoutedQuery.CacheUse {
         if let obstacle { return .unusable(obstacle) }
+        // A plan that serves all values casts such a text while it runs, so its facts do not show the clock.
+        let words: [String] = parameters.compactMap(\.momentWord)
+        if words.contains("now") { return .unusable("a parameter may stand for the current time") }
         let others = facts?.relations.filter { !$0.isDataset } ?? []
         let versions = others.map { tables?.contentVersion(schema: $0.schema, engineName: $0.name) }
         let sql = facts?.volatility == .perTransaction ? nil : sql
@@ -37,15 +40,24 @@ package struct ResultKeys {
         let changing = versions.firstIndex(of: nil).map { others[$0] }
         if let changing, !mayBeStale { return .unusable("\(changing.shownName) is a stream's view, or is changing") }
         var key = ResultKey(sql: "", parameters: parameters, settings: profile.key, version: version)
-        key.inputs = versions.flatMap { $0 ?? [] }
+        key.inputs = versions.flatMap { $0 ?? [] } + (words.isEmpty ? [] : [minute()])
         var caching = RoutedQuery.Caching(base: changing == nil ? key : nil, described: facts)
         caching.rowsMax = rowsMax
         guard let sql else { return .keyed(caching) }
-        let minutes = facts?.volatility == .perMinute ? [minute()] : []
+        let minutes = facts?.volatility == .perMinute || !words.isEmpty ? [minute()] : []
         (key.sql, key.inputs) = (sql, key.inputs + minutes)
         if changing == nil { caching.byText = key }
         (key.inputs, key.isOfAnyRows) = (others.map(\.version) + minutes, true)
         if mayBeStale { caching.ofAnyRows = key }
         return .keyed(caching)
+    }
+}
+
+extension Value {
+    /// In lower case, if it is a text that a cast to a date would read from the clock.
+    fileprivate var momentWord: String? {
+        guard case .string(let text) = self, text.utf8.count <= 16 else { return nil }
+        let word: String = text.filter { !$0.isWhitespace }.lowercased()
+        return ["now", "today", "tomorrow", "yesterday"].contains(word) ? word : nil
     }
 }
