@@ -302,12 +302,15 @@ def computed_settings():
         GRANT SELECT ON bills TO app; ALTER TABLE bills ENABLE ROW LEVEL SECURITY;
         CREATE POLICY own ON bills USING (org = current_setting('app.org', true));
         CREATE FUNCTION enter(org text) RETURNS void LANGUAGE plpgsql
-        AS $$BEGIN PERFORM set_config('app.org', org, false); END$$""")
+        AS $$BEGIN PERFORM set_config('app.org', org, false); END$$;
+        CREATE FUNCTION entered(org text) RETURNS text LANGUAGE plpgsql STABLE
+        AS $$BEGIN RETURN set_config('app.org', org, false); END$$""")
     with server.adbc("app", autocommit=False) as own:
         for org, sql, end, later in (
             ("1", "SELECT set_config('app.org', ?, false)", own.commit, "1"),
             ("2", "SELECT enter(?)", own.commit, "2"),
             ("3", "SELECT enter(?)", own.rollback, "3"),
+            ("6", "SELECT entered(?)", own.commit, "6"),
             ("4", "SELECT set_config('app.org', ?, true)", own.commit, "0"),
         ):
             run(own, "SET app.org = '0'")

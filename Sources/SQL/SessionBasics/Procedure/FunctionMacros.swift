@@ -106,7 +106,9 @@ extension FunctionDefinition {
     fileprivate var hasEarlierMacro: Bool { !macro.hasPrefix(Self.bodyPrefix) }
 
     fileprivate var bodyMacro: String {
-        let macro = volatility == "VOLATILE" ? macro : macro.replacing("lbx_called(", with: "lbx_called_stable(")
+        // PostgreSQL lets a STABLE function change settings.
+        let hasEffects: Bool = volatility == "VOLATILE" || body.lowercased().contains("set_config")
+        let macro = hasEffects ? macro : macro.replacing("lbx_called(", with: "lbx_called_stable(")
         guard hasEarlierMacro, let parameters = macro.firstRange(of: "\"(") else { return macro }
         return "\(Self.bodyPrefix)\(id.rawValue)(" + macro[parameters.upperBound...]
     }
