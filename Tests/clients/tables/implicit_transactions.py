@@ -59,6 +59,8 @@ CALLS = [
     (f"SELECT pg_catalog.{TWO} WHERE false", "3"),
     (f"SELECT {TWO} WHERE EXISTS (SELECT FROM members WHERE firm = 2)", "3"),
     (f"SELECT {TWO} FROM members HAVING count(*) > 5", "3"),
+    (f"SELECT 1 WHERE (SELECT firm FROM members WHERE person = 'bo') = 2 AND {TWO} = '2'", "3"),
+    (f"SELECT 1 WHERE (SELECT firm FROM members WHERE person = 'ida') = 1 AND {TWO} = '2'", "2"),
     (f"SELECT {TWO} LIMIT 0", "3"),
     (f"SELECT CASE WHEN EXISTS (SELECT FROM members) THEN {ONE} ELSE {TWO} END", "1"),
     (f"SELECT coalesce({ONE}, {TWO})", "1"),

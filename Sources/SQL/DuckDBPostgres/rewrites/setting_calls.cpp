@@ -21,6 +21,10 @@ class SettingGuards {
 public:
 	bool Visit(QueryNode &node) {
 		bool sets = false;
+		if (node.type == QueryNodeType::SELECT_NODE) {
+			filters.insert(node.Cast<SelectNode>().where_clause.get());
+			filters.insert(node.Cast<SelectNode>().having.get());
+		}
 		ParsedExpressionIterator::EnumerateQueryNodeChildren(node, [&](Tree &child) { sets |= Visit(child, false); });
 		return sets;
 	}
@@ -68,6 +72,10 @@ private:
 				}
 				Tree decides = condition.Copy();
 				if (conjunction.GetExpressionType() == ExpressionType::CONJUNCTION_AND) {
+					if (filters.count(&conjunction)) {
+						decides = make_uniq<OperatorExpression>(ExpressionType::OPERATOR_COALESCE, std::move(decides),
+						                                        make_uniq<ConstantExpression>(Value::BOOLEAN(false)));
+					}
 					decides = make_uniq<OperatorExpression>(ExpressionType::OPERATOR_NOT, std::move(decides));
 				}
 				guarded->case_checks.push_back({std::move(decides), make_uniq<ConstantExpression>(Value())});
@@ -98,6 +106,8 @@ private:
 
 	static constexpr idx_t COPIES_MAX = 256;
 	idx_t copies = 0;
+	// WHERE and HAVING, whose conditions stop at NULL too.
+	unordered_set<const ParsedExpression *> filters;
 };
 
 } // namespace
