@@ -130,6 +130,8 @@ with running:
             for pattern in "a_b", r"a\_b", r"a\%b":
                 same_condition(f"code {operator} %s", [pattern], "ducks")
                 same_condition(f"code {operator} concat('%', '{pattern}', '%')", relation="ducks")
+                same_condition(f"code {operator} '{pattern}' || '%'", relation="ducks")
+                same_condition(f"code {operator} '{pattern}'::text", relation="ducks")
             same_condition(rf"'axb' {operator} replace(code, '_', '\_')", relation="ducks")
 
 

@@ -219,6 +219,8 @@ extension Rewriter {
 
     /// A pattern with a backslash escapes with it, unless ESCAPE says otherwise.
     mutating func rewriteLikePattern(_ token: Token) -> Bool {
+        // A pattern that goes on gets its escape from the dialect.
+        guard kind(index + 1) != .cast, !text.isSymbol(self.token(at: index + 1), "||") else { return false }
         guard !isWord(index + 1, "escape"), let pattern = text.stringValue(token), pattern.unicodeScalars.contains("\\") else { return false }
         pending.append((index + 1, " ESCAPE '\\'"))
         return false
