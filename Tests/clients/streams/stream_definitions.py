@@ -125,6 +125,11 @@ with Server(*sys.argv[1:3]) as server:
             for name in "slow", "mart.slow", "kept":
                 sql = f"CREATE OR REPLACE MATERIALIZED VIEW {name} AS {SLOW}"
                 equal(refusal(other, sql).sqlstate, "57014")
+            # A checkpoint waits for running work, and one chunk of this join would take many minutes.
+            server.execute("CREATE TABLE few AS SELECT i FROM generate_series(1, 1000) i")
+            pairs = "SELECT max(md5(lpad((a.i + b.i)::text, 40000, 'x'))) FROM few a, few b"
+            equal(refusal(other, f"CREATE MATERIALIZED VIEW slow AS {pairs}").sqlstate, "57014")
+            server.execute("CHECKPOINT")
         equal((rows(server, everything), rows(server, "TABLE kept")), (before, [(1,)]))
         bills_agree()
 

@@ -76,11 +76,16 @@ final class ChangesJoin: Operator {
     private var firstPairs = [Int](repeating: 0, count: StreamLimits.chunkRowsMax)
     private var nextPair = 0
     private let limit: Int
+    private let watch: Stopwatch
     private var outRows = 0
     private var mark = Int64.min
     private var finished = 0
 
-    init(_ plan: JoinPlan, left leftNode: PlanNode, right rightNode: PlanNode, limit: Int, next: Operator) {
+    init(
+        _ plan: JoinPlan, left leftNode: PlanNode, right rightNode: PlanNode, limit: Int, watch: Stopwatch,
+        next: Operator
+    ) {
+        self.watch = watch
         self.plan = plan
         self.limit = limit
         isHalf = plan.kind == .semi || plan.kind == .anti
@@ -112,7 +117,7 @@ final class ChangesJoin: Operator {
         side.bind(chunk)
         counts.rowsIn += chunk.count
         var tested = 0
-        for row in 0..<chunk.count {
+        for row in 0..<chunk.count where !watch.isAbandoned {
             if let residual {
                 if row == tested { tested = test(row..<chunk.count, residual, isLeft) }
                 nextPair = firstPairs[row]

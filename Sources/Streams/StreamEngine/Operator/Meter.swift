@@ -1,6 +1,7 @@
 // How long operators take. Before each stands a meter; the clock is looked at for chunks that are worth it, and of small ones, which a look
 // at the clock would cost more than the work, for one in some, which then counts for all of those.
 internal import Platform
+internal import Synchronization
 
 /// Whose time runs, in the operators of one core.
 final class Stopwatch {
@@ -19,6 +20,9 @@ final class Stopwatch {
     fileprivate var isStopped = false
 
     init(_ account: StateAccount?) { self.account = account }
+
+    /// Nobody wants the rest of the running turn, which in a join can be very long.
+    var isAbandoned: Bool { account?.isAbandoned.load(ordering: .relaxed) == true }
 
     fileprivate static var now: Int { Int(truncatingIfNeeded: Clock.system.monotonicNanos()) }
 }
@@ -46,7 +50,7 @@ final class Meter: Operator {
         measure { next!.push(chunk) }
         guard let account = watch.account else { return }
         next!.stateOwner.charge(account)
-        watch.isStopped = account.isStopped
+        watch.isStopped = account.isStopped || watch.isAbandoned
     }
 
     override func advance(_ watermark: Int64) {

@@ -76,7 +76,7 @@ struct PipelineBuilder {
             build(child, next: add(RetractingTop(plan, child: child, limit: keysMax, next: next)), needed: Set(child.types.indices))
         case .top(let child, let plan): build(child, next: add(TopOperator(plan, child: child, needed: needed, limit: keysMax, next: next)), needed: Set(child.types.indices))
         case .join(let left, let right, let plan) where plan.isOfChanges:
-            let made = add(ChangesJoin(plan, left: left, right: right, limit: keysMax, next: next))
+            let made = add(ChangesJoin(plan, left: left, right: right, limit: keysMax, watch: watch, next: next))
             build(left, next: ChangesPort(made, isLeft: true), needed: Set(left.types.indices))
             build(right, next: ChangesPort(made, isLeft: false), needed: Set(right.types.indices))
         case .join(let left, let right, let plan):

@@ -77,6 +77,8 @@ package final class StateAccount: Sendable {
     fileprivate let outputs: [String]
     /// The limit that stopped it, or -1.
     private let stoppedAt = Atomic<Int>(-1)
+    /// The stream was dropped while a lane ran it.
+    let isAbandoned: Atomic<Bool> = Atomic(false)
     package let budget: StateBudget
     /// nil once it no longer counts.
     private let held = Lock<Int?>(0)

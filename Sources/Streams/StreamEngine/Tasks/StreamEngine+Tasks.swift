@@ -68,10 +68,11 @@ extension StreamEngine {
         return found
     }
 
-    /// Discards the backlog of a stream that gets no more rows. A turn that is running ends by itself.
+    /// Discards the backlog of a stream that gets no more rows. A turn that is running ends after its current chunk.
     func abandonBacklog(of pipeline: StreamPipeline) {
         guard let task = pipeline.task, let lane = task.lane else { return }
         task.isDropped.store(true, ordering: .releasing)
+        pipeline.account.isAbandoned.store(true, ordering: .relaxed)
         lane.remove(task)
         for output in task.outputs { output.abandon() }
     }
