@@ -75,8 +75,11 @@ package struct AccessScript {
                 groups.compactMap { list([$0]) }.flatMap { grant($0, to: [role.name]) }
             }
             lines += memberships(role.inherited)
-            lines += memberships(role.notInherited).map { Self.comment("Left out, since members always inherit here: \($0)") }
-            for (name, value) in (session.roleSettings[role.name] ?? [:]).sorted(by: <) where role.name != session.user {
+            lines += memberships(role.notInherited).map {
+                Self.comment("Left out, since members always inherit here: \($0)")
+            }
+            for (name, value) in (session.roleSettings[role.name] ?? [:]).sorted(by: <) where role.name != session.user
+            {
                 lines.append(SourceSession.statement(setting: name, to: value, of: local(role.name)) + ";")
             }
         }
@@ -89,7 +92,9 @@ package struct AccessScript {
         return present.union(needed.map(\.schema)).sorted().flatMap { name -> [String] in
             let (schema, users): (String, [String]) = (sqlIdentifier(name), source.schemas[name] ?? [])
             var lines: [String] = present.contains(name) ? [] : ["CREATE SCHEMA IF NOT EXISTS \(schema);"]
-            if !users.contains(PrivilegeGrant.everybody) { lines.append("REVOKE USAGE ON SCHEMA \(schema) FROM PUBLIC;") }
+            if !users.contains(PrivilegeGrant.everybody) {
+                lines.append("REVOKE USAGE ON SCHEMA \(schema) FROM PUBLIC;")
+            }
             return lines + grant("USAGE ON SCHEMA \(schema)", to: users + readersOfAll)
         }
     }
@@ -123,7 +128,10 @@ package struct AccessScript {
         var lines: [String] = []
         for function in missingFunctions {
             let rights: String = function.isDefiner ? " REVIEW IT: it will run with an administrator's rights." : ""
-            lines += [Self.comment("A policy calls this function, which was not imported." + rights), function.definition + ";"]
+            lines += [
+                Self.comment("A policy calls this function, which was not imported." + rights),
+                function.definition + ";",
+            ]
             guard !function.callers.contains(PrivilegeGrant.everybody) else { continue }
             let object: String = "EXECUTE ON FUNCTION \(function.name.sql)(\(function.argumentTypes))"
             lines += ["REVOKE \(object) FROM PUBLIC;"] + grant(object, to: function.callers)
@@ -159,7 +167,8 @@ package struct AccessScript {
         let exemption: String = "current_user IN (\(exempt))"
         var policies: [SourceRights.Policy] = relation.policies
         if !exempt.isEmpty {
-            policies.append(SourceRights.Policy(name: Self.exemptionPolicy, condition: exemption, roles: relation.exempt))
+            policies.append(
+                SourceRights.Policy(name: Self.exemptionPolicy, condition: exemption, roles: relation.exempt))
         }
         return ["ALTER TABLE \(relation.name.sql) ENABLE ROW LEVEL SECURITY;"]
             + policies.flatMap { policy -> [String] in
@@ -176,13 +185,18 @@ package struct AccessScript {
     }
 
     private func grants(on relation: SourceRights.Relation) -> [String] {
-        if let obstacle = obstacle(to: relation) { return [Self.comment("No grants on \(relation.name): \(obstacle).")] }
-        let columns: [String] = Dictionary(grouping: relation.columnReaders) { $0[0] }.flatMap { role, pairs -> [String] in
+        if let obstacle = obstacle(to: relation) {
+            return [Self.comment("No grants on \(relation.name): \(obstacle).")]
+        }
+        let columns: [String] = Dictionary(grouping: relation.columnReaders) { $0[0] }.flatMap {
+            role, pairs -> [String] in
             let names: String = pairs.map { sqlIdentifier($0[1]) }.joined(separator: ", ")
             return grant("SELECT (\(names)) ON \(relation.name.sql)", to: [role])
         }.sorted()
         let isDataset: Bool = imported.relations[relation.name] == .dataset
         return grant("SELECT ON \(relation.name.sql)", to: relation.readers + readersOfAll)
-            + columns.map { isDataset ? $0 : Self.comment("Left out, since only datasets have grants on columns: \($0)") }
+            + columns.map {
+                isDataset ? $0 : Self.comment("Left out, since only datasets have grants on columns: \($0)")
+            }
     }
 }

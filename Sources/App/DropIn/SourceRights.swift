@@ -132,7 +132,8 @@ extension SourceRights {
         for row in found {
             let reads: [DatasetName] = pairs(row[5]).map { DatasetName(schema: $0[0], name: $0[1]) }
             policies[row[0], default: []].append(
-                Policy(name: row[1], condition: row[2], roles: names(row[3]), isPermissive: row[4] == "t", reads: reads))
+                Policy(name: row[1], condition: row[2], roles: names(row[3]), isPermissive: row[4] == "t", reads: reads)
+            )
         }
         return try query(
             """

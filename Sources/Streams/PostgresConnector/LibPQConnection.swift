@@ -46,7 +46,8 @@ final class LibPQConnection {
             // Without any, libpq would send the server's PGPASSWORD or .pgpass entry to a host that a tenant names.
             ("password", "none"), ("passfile", "/nonexistent"),
             ("application_name", "leibrix"), ("dbname", address.connectionText),
-            ("replication", isReplication ? "database" : appliesSettings ? "false" : ""), ("client_encoding", appliesSettings ? "" : "UTF8"),
+            ("replication", isReplication ? "database" : appliesSettings ? "false" : ""),
+            ("client_encoding", appliesSettings ? "" : "UTF8"),
         ]
         unsafe handle = Self.withCStrings(parameters.map(\.0)) { names in
             unsafe Self.withCStrings(parameters.map(\.1)) { unsafe PQconnectdbParams(names, $0, 1) }

@@ -13,7 +13,8 @@ struct AccessScriptTests {
         var (rights, imported): (SourceRights, ImportedObjects) = (SourceRights(), ImportedObjects())
         rights.roles = [.init(name: "admin"), .init(name: "ana", inherited: ["admin", "pg_monitor"])]
         (rights.relations, rights.functions, imported.relations) = ([relation], functions, [relation.name: kind])
-        let session: SourceSession = SourceSession(user: "bi", database: "shop", collation: "C", stored: [], current: [])
+        let session: SourceSession = SourceSession(
+            user: "bi", database: "shop", collation: "C", stored: [], current: [])
         return AccessScript(rights, session, imported, login: "bi").text.split(separator: "\n")
     }
 

@@ -77,7 +77,7 @@ def move(port, database, *flags):
             copies = {name for (name,) in rows(server, "SELECT dataset FROM leibrix.datasets")}
             equal({name.split(".")[-1] for name in copies},
                   {"keyless", "tags"} | (set() if flags else {"sales", "members", "slips"}))
-            for text in "till.stamped", "setting or the clock", "till.own_firm()", "Not granted to bi:\n  till.unshared":
+            for text in "till.stamped", "or the clock", "till.own_firm()", "Not granted to bi:\n  till.unshared":
                 assert text in server.output(), server.output()
             assert "p@ss" not in server.output()
             equal(rows(server, "SHOW timezone"), [("UTC",)])

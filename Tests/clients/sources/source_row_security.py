@@ -84,7 +84,7 @@ with postgres("wal_level=logical") as (source, _):
 
         @checked
         def mirrors():
-            """mirrors leave out a view that its owner's policies filter, and default privileges open no protected table"""
+            """mirrors leave out a view whose owner has policies, and default privileges open no protected table"""
             server.execute("CREATE SCHEMA live; GRANT USAGE ON SCHEMA live TO north")
             server.execute("ALTER DEFAULT PRIVILEGES IN SCHEMA live GRANT SELECT ON TABLES TO north")
             report = rows(server, "IMPORT MIRRORS FROM source INTO live WITH (keep_definitions = true)")

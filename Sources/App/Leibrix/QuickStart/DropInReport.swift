@@ -29,7 +29,8 @@ struct DropInReport {
         lines += Self.section("Not granted to \(user)", withheld) + (warnings.isEmpty ? [] : [""] + warnings)
         lines += [
             "", "Other users need a grant. Review the source's roles, grants and policies, and run them as admin:",
-            "  \(scriptPath)", "Try your own queries with leibrix compare. Then change only your clients' host and port:",
+            "  \(scriptPath)",
+            "Try your own queries with leibrix compare. Then change only your clients' host and port:",
             "  postgresql://\(PercentEncoding.encoded(user))@\(address)/\(PercentEncoding.encoded(database))",
         ]
         return lines.joined(separator: "\n")

@@ -92,7 +92,8 @@ struct DropInSetup {
 
     /// Before the import, whose functions may then take the calls of built-in ones, as they do at the source.
     func nameDatabase() async throws(LeibrixError) {
-        let alias: DatabaseAlias = try await withSource { (query) throws(LeibrixError) in try SourceSession(query).alias }
+        let alias: DatabaseAlias = try await withSource { (query) throws(LeibrixError) in try SourceSession(query).alias
+        }
         try await pool.run { [parts] () throws(LeibrixError) in
             try parts.principals.setDatabaseAlias(of: Self.tenant, alias)
         }

@@ -167,7 +167,9 @@ public struct QuickStart: Sendable {
     }
 
     /// Returns the number of failures.
-    private func bringUpMirrors(_ server: Server, once: Bool, _ dropIn: inout DropInSetup?) async throws(LeibrixError) -> Int {
+    private func bringUpMirrors(_ server: Server, once: Bool, _ dropIn: inout DropInSetup?) async throws(LeibrixError)
+        -> Int
+    {
         let report = MirrorReport(progress) { (sql) async throws(LeibrixError) in try await rows(sql, server) }
         let isServing = try await report.mirrorCount() > 0
         if isServing { try announce(server, once: once) }
@@ -177,7 +179,8 @@ public struct QuickStart: Sendable {
             let mirrors = server.parts.home.mirrors
             // A directory that has mirrors keeps their kind.
             let keeps = !isServing || mirrors?.keepsDefinitions(of: Self.catalog) == true
-            let options: String = "follow_schema = true, keep_definitions = \(keeps)" + (isDropIn ? ", " + datasetOptions : "")
+            let options: String =
+                "follow_schema = true, keep_definitions = \(keeps)" + (isDropIn ? ", " + datasetOptions : "")
             try await dropIn?.nameDatabase()
             let noted: [[String]] = try await report.runImport(from: importedName, options: options) {
                 mirrors?.progress(of: Self.catalog)
@@ -203,7 +206,9 @@ public struct QuickStart: Sendable {
     }
 
     /// Imports the tables that appear, and tries again those that failed, until the task is cancelled.
-    private func follow(_ server: Server, _ watch: inout SourceWatch, _ options: inout TableOptions, _ dropIn: inout DropInSetup?) async {
+    private func follow(
+        _ server: Server, _ watch: inout SourceWatch, _ options: inout TableOptions, _ dropIn: inout DropInSetup?
+    ) async {
         var report = LoadReport(server.parts.datasets, progress)
         report.marksPrivate = !isDropIn
         report.markShown()
@@ -247,11 +252,14 @@ public struct QuickStart: Sendable {
         try Files.replace(marker, with: Array(served.utf8))
     }
 
-    private func importTables(_ server: Server, _ watch: inout SourceWatch, _ dropIn: inout DropInSetup?) async throws(LeibrixError) {
+    private func importTables(_ server: Server, _ watch: inout SourceWatch, _ dropIn: inout DropInSetup?)
+        async throws(LeibrixError)
+    {
         try await defineCatalog(server)
         let counter = Ticker(name: "up-progress", milliseconds: 200) {
             let all: [DatasetRecord] = server.parts.datasets.datasets(tenant: TenantRecord.defaultName)
-            progress.status("\(all.count) found" + (isDropIn ? ", \(all.count { $0.flippedMicros != nil }) loaded" : ""))
+            progress.status(
+                "\(all.count) found" + (isDropIn ? ", \(all.count { $0.flippedMicros != nil }) loaded" : ""))
         }
         defer { counter.stop() }
         try await dropIn?.nameDatabase()

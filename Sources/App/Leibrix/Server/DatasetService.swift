@@ -67,7 +67,9 @@ final class DatasetService: DatasetDefinitions {
             tenant: tenant, name: name, source: source, options: completed(options), check: check)
     }
 
-    func importDataset(_ name: String, source: [String], options: [SpecOption], dependsOnRowsOnly: Bool) async throws(LeibrixError) {
+    func importDataset(_ name: String, source: [String], options: [SpecOption], dependsOnRowsOnly: Bool)
+        async throws(LeibrixError)
+    {
         try checkCount()
         try await engine.createDataset(
             tenant: tenant, name: name, source: source, options: completed(options), picksEpochs: true,

@@ -12,7 +12,8 @@ enum UpCommand: Command {
         Arguments.Flag("refresh", placeholder: "PERIOD", "How often new datasets ask their source for changes. [10s]"),
         Arguments.Flag(
             "live", "Follow PostgreSQL or MySQL change by change. Creates a replication slot in PostgreSQL."),
-        Arguments.Flag("drop-in", "Stand in for a PostgreSQL database: its name, login, settings, views and functions."),
+        Arguments.Flag(
+            "drop-in", "Stand in for a PostgreSQL database: its name, login, settings, views and functions."),
         Arguments.Flag("once", "End when the tables are loaded; with exit code 1 if one failed."),
         Arguments.Flag("config", placeholder: "FILE", "Configuration file (YAML). [LEIBRIX_CONFIG]"),
     ]

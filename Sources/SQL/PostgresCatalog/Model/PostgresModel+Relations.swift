@@ -47,7 +47,9 @@ extension PostgresModel {
             "relhasindex": .boolean(!relation.indexes.isEmpty), "relhastriggers": .boolean(hasTriggers),
             "relacl": accessList(relation.owner, relation.privileges, relation.kind == "S" ? TablePrivilege.ofSequences : TablePrivilege.ofTables),
             "relispartition": .boolean(relation.partition != nil), "relpartbound": .optional(relation.partition?.bound), "relhassubclass": .boolean(!parents.isEmpty),
-            "reloptions": relation.checkOption.map { .list((relation.options + ["check_option=" + $0]).map(Value.string)) }
+            "reloptions": relation.checkOption.map {
+                .list((relation.options + ["check_option=" + $0]).map(Value.string))
+            }
                 ?? (relation.options.isEmpty ? .null : .list(relation.options.map { .string($0) })),
             "relrowsecurity": .boolean(relation.rules.hasRowSecurity),
             "relforcerowsecurity": .boolean(relation.rules.forcesRowSecurity),

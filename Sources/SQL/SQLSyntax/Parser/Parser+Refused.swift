@@ -52,7 +52,9 @@ extension Parser {
         case "table", "view", "schema", "sequence", "index": hint = "Leave \(words.joined(separator: " ")) out."
         case "type": hint = "CREATE TYPE … AS ENUM and CREATE DOMAIN make types."
         case "domain": hint = "DROP DOMAIN and CREATE DOMAIN; ALTER TABLE … ALTER COLUMN … TYPE takes the new one."
-        case "database": hint = "CREATE DATABASE and DROP DATABASE; settings come with the connection, by SET, or by ALTER USER … SET."
+        case "database":
+            hint =
+                "CREATE DATABASE and DROP DATABASE; settings come with the connection, by SET, or by ALTER USER … SET."
         case "role", "group": hint = "Use the word USER."
         case "function", "procedure", "macro", "aggregate", "trigger", "cast", "operator", "extension", "rule",
             "policy", "publication", "subscription", "statistics", "collation", "server", "language", "secret":

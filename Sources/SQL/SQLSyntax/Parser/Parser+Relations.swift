@@ -55,7 +55,8 @@ extension Parser {
                     view.checkOption = word
                 default:
                     throw refusal(
-                        of: "this option of a view", "There are security_invoker, and check_option = local or cascaded.",
+                        of: "this option of a view",
+                        "There are security_invoker, and check_option = local or cascaded.",
                         at: option.name.position)
                 }
             }

@@ -61,7 +61,9 @@ package struct MirrorSession: Sendable {
 
     /// Runs statements that create all overloads of a function, gives those the origin, and drops the imported ones
     /// that they have not replaced.
-    package func replaceFunctions(named name: DatasetName, by statements: [String], origin: MirrorOrigin?, isPublic: Bool)
+    package func replaceFunctions(
+        named name: DatasetName, by statements: [String], origin: MirrorOrigin?, isPublic: Bool
+    )
         async throws(LeibrixError)
     {
         let session: SQLSession = try server.sinkSession("import functions", of: user)
@@ -79,7 +81,8 @@ package struct MirrorSession: Sendable {
             }
             for var function in overloads() {
                 function.mirror = origin
-                try await session.context.defining(StatementControl()) { [function] (tables) async throws(LeibrixError) in
+                try await session.context.defining(StatementControl()) {
+                    [function] (tables) async throws(LeibrixError) in
                     try tables.put(function)
                 }
             }

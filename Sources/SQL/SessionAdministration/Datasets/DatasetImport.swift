@@ -60,7 +60,10 @@ struct DatasetImport {
             rows += items.compactMap { views[$0.table] } + functions
         }
         return rows.map {
-            [$0.source, $0.name, $0.status.rawValue, $0.dataset?.timeColumn, $0.dataset?.granularity?.description, $0.reason]
+            [
+                $0.source, $0.name, $0.status.rawValue, $0.dataset?.timeColumn, $0.dataset?.granularity?.description,
+                $0.reason,
+            ]
         }
     }
 
@@ -113,7 +116,9 @@ struct DatasetImport {
     }
 
     /// Loads what cannot be a view or a mirror. Like those, it starts without grants.
-    func copy(_ item: ImportPlan.Item, because reason: String, else status: ImportRow.Status, _ control: StatementControl)
+    func copy(
+        _ item: ImportPlan.Item, because reason: String, else status: ImportRow.Status, _ control: StatementControl
+    )
         async throws(LeibrixError) -> ImportRow
     {
         var closed: DatasetImport = self
@@ -158,7 +163,8 @@ struct DatasetImport {
             ])
         }
         try context.names.requireFree(name, at: request.source.position)
-        try await datasets.importDataset(name.key, source: [catalog] + table, options: options, dependsOnRowsOnly: isCopy)
+        try await datasets.importDataset(
+            name.key, source: [catalog] + table, options: options, dependsOnRowsOnly: isCopy)
     }
 }
 

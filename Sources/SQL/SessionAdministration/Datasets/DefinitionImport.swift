@@ -8,7 +8,12 @@ internal import SessionCore
 
 /// What an import says of one table, view or function.
 struct ImportRow {
-    enum Status: String { case created = "CREATED", exists = "EXISTS", skipped = "SKIPPED", failed = "FAILED" }
+    enum Status: String {
+        case created = "CREATED"
+        case exists = "EXISTS"
+        case skipped = "SKIPPED"
+        case failed = "FAILED"
+    }
 
     static let copied: String = "it is loaded as a dataset"
 

@@ -56,7 +56,8 @@ struct MirrorImport {
             if let copier, let error, error.code == .incompatibleSchema {
                 rows[item.table] = try await copier.copy(item, because: ImportRow.reason(error), else: .failed, control)
             } else {
-                rows[item.table] = ImportRow(catalog, item, error == nil ? .created : .failed, error.map(ImportRow.reason))
+                rows[item.table] = ImportRow(
+                    catalog, item, error == nil ? .created : .failed, error.map(ImportRow.reason))
             }
         }
         let chosen = Set(items.map(\.table))
@@ -74,7 +75,9 @@ struct MirrorImport {
             [catalog] + namespace, into: request.schema?.name,
             except: request.except.isEmpty ? [] : others.filter(\.isImplied).map(\.path),
             owner: context.user.name, options: options, check: control.check)
-        return (items.compactMap { rows[$0.table] } + functions).map { [$0.source, $0.name, $0.status.rawValue, $0.reason] }
+        return (items.compactMap { rows[$0.table] } + functions).map {
+            [$0.source, $0.name, $0.status.rawValue, $0.reason]
+        }
     }
 
     /// Other sessions do an import's work, and would wait for this one's definitions.
@@ -111,7 +114,8 @@ struct MirrorImport {
     static func notices(for rows: [[String?]]) -> [LeibrixError] {
         rows.compactMap { row in
             guard row[2] == "CREATED", let name = row[1], let caveat = row[3] else { return nil }
-            let kind: String = name.hasSuffix("()") ? "function" : caveat.hasPrefix(ImportRow.copied) ? "relation" : "view"
+            let kind: String =
+                name.hasSuffix("()") ? "function" : caveat.hasPrefix(ImportRow.copied) ? "relation" : "view"
             return LeibrixError(.notSupported, "\(kind) \"\(name)\" is imported, but \(caveat)", sqlState: "00000")
         }
     }

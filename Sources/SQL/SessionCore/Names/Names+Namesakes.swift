@@ -20,9 +20,10 @@ extension Names {
                 schema = schemas.lazy.compactMap { catalog.type(schema: $0, name: name) }.first.flatMap { $0.isNamesake ? $0.schema : nil }
             } else if text.isCall(place), !context.server.facts.builtInNames.contains(name.lowercased()) {
                 // A server that stands in for its source has no earlier calls for an import to take over.
-                schema = catalog.functions(named: name, in: schemas).first {
-                    $0.isNamesake && (!catalog.isImportedOverBuiltIn($0) || context.server.databaseAlias != nil)
-                }?.schema
+                schema =
+                    catalog.functions(named: name, in: schemas).first {
+                        $0.isNamesake && (!catalog.isImportedOverBuiltIn($0) || context.server.databaseAlias != nil)
+                    }?.schema
             }
             guard let schema else { continue }
             edits.insert(at: token.start + (isSpelled ? 1 : 0), sqlIdentifierIfNeeded(schema) + ".")

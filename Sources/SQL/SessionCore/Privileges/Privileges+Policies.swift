@@ -44,7 +44,9 @@ extension Privileges {
                 (relation.id.map { $0 == id } ?? (relation.name == DatasetName(schema: schema, name: name)))
                     || views.contains { relation.isRead(by: $0, newest) }
             }
-            let hasSameViews = views.allSatisfy { known.view($0.id)?.sql == $0.sql && known.view($0.id)?.isInvoker == $0.isInvoker }
+            let hasSameViews = views.allSatisfy {
+                known.view($0.id)?.sql == $0.sql && known.view($0.id)?.isInvoker == $0.isInvoker
+            }
             if reached.allSatisfy({ isSame && hasSameViews && isUnchanged($0, since: known) }) { continue }
             throw LeibrixError(
                 .serializationFailure, "the definition of \"\(name)\" has changed since the transaction began",

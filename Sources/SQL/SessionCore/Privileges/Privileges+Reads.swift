@@ -68,7 +68,9 @@ extension Privileges {
         let catalog = context.tableCatalog
         let invoker: String? = Visitor.tenant(ofUser: context.login.name) == nil ? context.user.name : nil
         for (view, role) in catalog.readers(from: first, invoker: invoker) {
-            guard context.users.user(role)?.isAdministrator == false || view.isInvoker && role == invoker else { continue }
+            guard context.users.user(role)?.isAdministrator == false || view.isInvoker && role == invoker else {
+                continue
+            }
             try requireDatasets(behind: view, of: role, named)
             let roles = context.users.roles(of: role)
             let reading: String = "View \(view.name) reads it as its \(view.isInvoker ? "user" : "owner")"

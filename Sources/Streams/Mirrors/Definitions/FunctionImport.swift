@@ -132,7 +132,9 @@ final class FunctionImport {
                 guard try importFunction(path, by: importer, importView) else {
                     throw LeibrixError(.notSupported, "it calls \(path[0]).\(path[1]), which is left out")
                 }
-                if call.schema == nil, hidesNamesake(call.name), local(path).contains(where: catalog.isImportedOverBuiltIn) {
+                if call.schema == nil, hidesNamesake(call.name),
+                    local(path).contains(where: catalog.isImportedOverBuiltIn)
+                {
                     throw LeibrixError(.notSupported, "its call of \(call.name) would reach a built-in function here")
                 }
             }
@@ -150,7 +152,8 @@ final class FunctionImport {
         let statements: [String] = ["SELECT set_config('search_path', \(sqlString(path)), false)"] + definitions
         let isPublic: Bool = overloads.allSatisfy(\.isPublic)
         try replication.statements.wait { (server) async throws(LeibrixError) in
-            try await server.replaceFunctions(named: name, by: statements, origin: origin, isPublic: isPublic, as: owner)
+            try await server.replaceFunctions(
+                named: name, by: statements, origin: origin, isPublic: isPublic, as: owner)
         }
     }
 

@@ -198,7 +198,8 @@ final class ViewImport {
         of view: WantedView, _ described: SourceView, reading read: [ImportScope.Relation], replacing old: ImportedView?
     ) throws(LeibrixError) -> String {
         let query: String = try described.localQuery(
-            relation: { (path) throws(LeibrixError) in try scope.require(path, view.base, near: view.name.schema).name },
+            relation: { (path) throws(LeibrixError) in try scope.require(path, view.base, near: view.name.schema).name
+            },
             type: scope.type)
         if let use = described.collations.rows, old?.isCollationChecked != false {
             throw LeibrixError(.notSupported, "it \(use)")

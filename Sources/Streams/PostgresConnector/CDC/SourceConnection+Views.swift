@@ -91,7 +91,8 @@ extension SourceConnection {
         let table: DatasetName = DatasetName(schema: row[0], name: row[1])
         var view: SourceView = SourceView()
         (view.columns, view.relations) = ((try? JSON.parse(row[3]))?.names ?? [], [[row[0], row[1]]])
-        view.query = "SELECT \(view.columns.map(sqlIdentifier).joined(separator: ", ")) FROM \(table.sql) WHERE \(row[2])"
+        view.query =
+            "SELECT \(view.columns.map(sqlIdentifier).joined(separator: ", ")) FROM \(table.sql) WHERE \(row[2])"
         if row[4] == "t" { view.refusal = "it is a partition by a hash or a range of texts" }
         return view
     }

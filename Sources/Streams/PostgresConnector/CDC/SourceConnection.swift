@@ -20,7 +20,8 @@ final class SourceConnection {
         _ address: PostgresAddress, isReplication: Bool, silenceSeconds: Int, localSettings: String? = nil,
         check: @escaping CancellationCheck
     ) throws(LeibrixError) {
-        prefix = localSettings.map { "\(LibPQConnection.settings); \($0); ".replacing("SET ", with: "SET LOCAL ") } ?? ""
+        prefix =
+            localSettings.map { "\(LibPQConnection.settings); \($0); ".replacing("SET ", with: "SET LOCAL ") } ?? ""
         let (deadline, silenceNanos) = (deadline, UInt64(silenceSeconds) * 1_000_000_000)
         self.silenceNanos = silenceNanos
         deadline.nanos.withLock { $0 = Clock.system.monotonicNanos() + silenceNanos }

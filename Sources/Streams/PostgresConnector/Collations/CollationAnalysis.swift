@@ -106,7 +106,9 @@ struct CollationAnalysis {
         return (place, Set(inner.filter { columns.contains($0["resno"]) }.map { $0["ressortgroupref"] }))
     }
 
-    private mutating func addQuery(_ query: NodeTree.Node, isOutermost: Bool, groupedAbove: Set<String>, _ tree: NodeTree) {
+    private mutating func addQuery(
+        _ query: NodeTree.Node, isOutermost: Bool, groupedAbove: Set<String>, _ tree: NodeTree
+    ) {
         let targets = tree.children("targetList", of: query)
         let distinct = keys("distinctClause", of: query, among: targets, tree)
         for key in distinct + keys("groupClause", of: query, among: targets, tree) { noteEquality(key.collation) }
