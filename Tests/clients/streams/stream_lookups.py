@@ -94,6 +94,21 @@ with Server(PROGRAM, FOLDER) as server:
         equal(rows(server, "SELECT DISTINCT state, error, dropped_rows FROM leibrix.streams"), [("RUNNING", None, 0)])
 
     @checked
+    def namesake():
+        """a user's view does not read a table or a view that has taken the name of its dataset"""
+        run(server, """CREATE USER kit PASSWORD 'p';\nCREATE SOURCE visits (shop bigint);
+            GRANT SELECT ON visits TO kit;\nCREATE TABLE closed AS SELECT 1::bigint AS id, 'secret' AS town""")
+        kit = server.connect("kit")
+        kit.execute("CREATE MATERIALIZED VIEW visited AS SELECT town FROM visits JOIN shops ON id = shop")
+        server.execute("DROP DATASET shops")
+        for kind in "TABLE", "VIEW", "MATERIALIZED VIEW":
+            run(server, f"CREATE {kind} shops AS SELECT * FROM closed;\nINSERT INTO visits VALUES (1)")
+            equal(refusal(kit, "TABLE visited").sqlstate, "42501")
+            server.execute(f"DROP {kind} shops")
+        replace_shops("fifth", "id,town\n1,Ayr\n")
+        until(kit, "TABLE visited", [("Ayr",)] * 3)
+
+    @checked
     def bound():
         """at the bound only the sources of the waiting stream refuse rows"""
         server.execute("DROP DATASET shops")

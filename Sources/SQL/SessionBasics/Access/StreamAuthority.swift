@@ -40,6 +40,12 @@ package struct StreamAuthority: Sendable {
             needs += Need.of([.insert, .update, .delete], on: target, catalog)
         }
         for lookup in stream.lookups where lookup.table == nil {
+            // A dataset is read by its name, which a relation with other privileges may have taken since.
+            if catalog.lookup(schema: lookup.schema, engineName: lookup.name) != nil
+                || inputs.contains(where: lookup.isNamesake)
+            {
+                return "\(owner) may read \(lookup.name) only as a dataset, which it no longer is"
+            }
             needs += Need.usage(of: lookup.schema, catalog)
             guard let access = datasets?.directory.dataset(schema: lookup.schema, name: lookup.name)?.spec.access,
                 access.filtersRows || access.columns(for: roles) != .all

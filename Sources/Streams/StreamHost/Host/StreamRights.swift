@@ -55,7 +55,12 @@ extension StreamHost {
             guard let stream = object(next), stream.kind != .source else { continue }
             let names = rights.inputs.withLock { $0[next] } ?? []
             open += names.filter { seen.insert($0).inserted }
-            guard stream.kind != .late, let missing = authority(stream, names.compactMap(object)) else { continue }
+            let namesakes: [StreamObject] = stream.lookups.flatMap { lookup in
+                state.withLock { $0.objects.values.filter(lookup.isNamesake) }
+            }
+            guard stream.kind != .late, let missing = authority(stream, names.compactMap(object) + namesakes) else {
+                continue
+            }
             return LeibrixError(
                 .permissionDenied,
                 "\(stream.kind.rawValue.lowercased()) \"\(CatalogViews(self).label(stream.name).name)\" is stopped: its owner \(missing)",
@@ -63,6 +68,13 @@ extension StreamHost {
                     "It resumes when the privilege is granted again, or ALTER TABLE … OWNER TO gives it another owner.")
         }
         return nil
+    }
+}
+
+extension LookupInput {
+    /// Whether a view of the host would be read in the place of this dataset.
+    package func isNamesake(_ object: StreamObject) -> Bool {
+        table == nil && object.kind == .view && schema == "public" && object.name.lowercased() == name.lowercased()
     }
 }
 
