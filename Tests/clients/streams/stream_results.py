@@ -69,6 +69,28 @@ with Server(*OPTIONS) as server:
         equal(rows(server, "SELECT sum(dropped_rows) FROM leibrix.sinks"), [(0,)])
 
     @checked
+    def other_keys():
+        """a sink matches its query if its key is not that of the groups, or an expression fails for an empty group"""
+        both = "SELECT k, {} AS n FROM votes GROUP BY k HAVING sum(n) {} 0"
+        sinks = [("k", "SELECT k, n FROM votes GROUP BY k, n HAVING count(*) > 0"),
+                 ("k, n", "SELECT k, sum(n) AS n FROM votes GROUP BY k"),
+                 ("k", f"{both.format('sum(n)', '<')} UNION ALL {both.format('sum(n)', '>')}"),
+                 ("k, n", f"{both.format(1, '<')} UNION ALL {both.format(2, '>')} EMIT ON UPDATE"),
+                 ("k", "SELECT k, 100 / count(*) AS n FROM votes GROUP BY k"),
+                 ("k", "SELECT k, count(*) AS n FROM votes GROUP BY k HAVING 100 / count(*) > 1"),
+                 ("k", both.format("100 / coalesce(sum(n), 0)", "<"))]
+        server.execute("CREATE TABLE votes (k int, n int)")
+        for number, (key, query) in enumerate(sinks):
+            server.execute(f"CREATE TABLE u{number} (k int, n bigint, PRIMARY KEY ({key}))")
+            equal(notices(server, f"CREATE SINK to_u{number} AS {query} INTO TABLE u{number}"), [])
+        for change in ("INSERT INTO votes VALUES (1, -5), (2, 3), (3, 4)", "UPDATE votes SET n = -n WHERE k > 1",
+                       "INSERT INTO votes VALUES (1, 9);\nDELETE FROM votes WHERE n = -5", "TRUNCATE votes"):
+            run(server, change)
+            for number, (_, query) in enumerate(sinks):
+                until(server, f"SELECT * FROM u{number} ORDER BY 1", sorted(rows(server, query.split(" EMIT")[0])))
+        equal(rows(server, "SELECT sum(dropped_rows) FROM leibrix.sinks"), [(0,)])
+
+    @checked
     def values():
         """conversions that a query does not spell out use the view's zone, and descending percentiles are right"""
         zoned = server.connect()

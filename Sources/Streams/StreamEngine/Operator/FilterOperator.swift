@@ -48,7 +48,8 @@ final class FilterOperator: Operator {
         var count = 0
         for row in 0..<chunk.count {
             if predicate.failed && predicate.errors[row] != 0 {
-                if chunk.weight(row) == 0 { continue }
+                // A delete that fails goes on as a tombstone.
+                if chunk.weight(row) == 0 || chunk.weight(row) < 0 && tombstones != nil { continue }
                 counts.failed += 1
                 counts.lastError = 9_000 + Int(predicate.errors[row])
             } else if result.bools[row] != 0 && !result.isNull(row) {

@@ -6,8 +6,11 @@ final class ProjectOperator: Operator {
     private let selection: Lane<Int32>
     private let buffer: RowBuffer
     private let arena = Arena()
+    /// Set where its rows are updates of groups.
+    private let keys: KeyProjection?
 
-    init(_ program: Program, next: Operator) {
+    init(_ program: Program, keys: KeyProjection?, next: Operator) {
+        self.keys = keys
         self.program = program
         outputCount = program.results.count
         outputs = arena.lane(Vector.self, count: outputCount)
@@ -28,10 +31,36 @@ final class ProjectOperator: Operator {
         var out = chunk
         out.columns = outputs
         counts.rowsIn += chunk.count
-        if program.failed { return pushWhole(out) }
+        if program.failed {
+            if let keys, chunk.hasWeights { return pushKeepingDeletes(out, of: chunk, keys) }
+            return pushWhole(out)
+        }
         counts.emitted += chunk.count
         counts.rowsOut += chunk.count
         next!.push(out)
+    }
+
+    @inline(never)
+    private func pushKeepingDeletes(_ chunk: Chunk, of input: Chunk, _ keys: KeyProjection) {
+        keys.run(input)
+        var count: Int = 0
+        for row in 0..<chunk.count {
+            buffer.copyRows(chunk, row, 1, to: count)
+            if program.errors[row] == 0 || chunk.weight(row) <= 0 && keys.copy(row, to: buffer, at: count) {
+                count += 1
+            } else if chunk.weight(row) == 0 {
+                // A tombstone is no row of the result.
+                counts.filtered += 1
+            } else {
+                counts.fail(1, 9_000 + UInt16(program.errors[row]))
+            }
+        }
+        counts.emitted += count
+        counts.rowsOut += count
+        var result: Chunk = buffer.chunk(count, mark: chunk.mark)
+        (result.marks, result.hasMarks) = (buffer.marks, chunk.hasMarks)
+        (result.weights, result.hasWeights) = (buffer.weights, true)
+        if count > 0 { next!.push(result) }
     }
 
     /// Leaves out the rows that failed.
@@ -40,12 +69,7 @@ final class ProjectOperator: Operator {
         var count = 0
         for row in 0..<chunk.count {
             if program.errors[row] != 0 {
-                // A tombstone is no row of the result.
-                if chunk.weight(row) == 0 {
-                    counts.filtered += 1
-                } else {
-                    counts.fail(1, 9_000 + UInt16(program.errors[row]))
-                }
+                counts.fail(1, 9_000 + UInt16(program.errors[row]))
             } else {
                 selection[count] = Int32(row)
                 count += 1

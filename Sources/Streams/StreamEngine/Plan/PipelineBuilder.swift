@@ -57,7 +57,8 @@ struct PipelineBuilder {
             build(child, next: add(filter), needed: needed.union(columns([predicate])))
         case .project(let child, let scalars):
             let program = ProgramCompiler.compile(scalars, inputTypes: child.types)
-            build(child, next: add(ProjectOperator(program, next: next)), needed: columns(scalars))
+            let keys: KeyProjection? = node.upsertKey.map { KeyProjection(scalars, key: $0, inputTypes: child.types) }
+            build(child, next: add(ProjectOperator(program, keys: keys, next: next)), needed: columns(scalars))
         case .group(let child, let plan, let mode): buildGroup(child, plan, mode, next)
         case .window(let child, let plan, let window, let mode): buildWindow(child, plan, window, mode, next)
         case .union(let children):

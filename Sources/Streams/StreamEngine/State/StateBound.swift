@@ -69,7 +69,11 @@ extension StreamEngine {
                 columns: planned.columns.map { DataType.Field($0.name, $0.type) }, inputs: Self.inputs(planned.node),
                 operators: pipeline.cores[0].reversed().map(\.name), bounds: pipeline.stateBounds,
                 evaluation: evaluation(of: pipeline),
-                isPartitioned: Partitioning.split(planned.node) != nil, retracts: planned.changes == .retract, replaces: planned.changes == .upsert)
+                isPartitioned: Partitioning.split(planned.node) != nil, retracts: planned.changes == .retract,
+                replaces: planned.changes == .upsert,
+                filtersUpdates: filtersUpdates(planned.node),
+                hasWindow: planned.node.contains { if case .window = $0.kind { true } else { false } },
+                upsertKey: planned.node.upsertKey)
         }
     }
 
@@ -102,6 +106,10 @@ public struct StreamExplanation: Sendable, Hashable {
     public var retracts: Bool
     /// Rows replace the one of their key.
     public var replaces: Bool
+    /// Such a row can leave the result without a message.
+    package var filtersUpdates: Bool = false
+    package var hasWindow: Bool = false
+    var upsertKey: UpsertKey?
 }
 
 public struct TopologyNode: Sendable, Hashable {

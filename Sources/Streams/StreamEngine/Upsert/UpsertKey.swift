@@ -5,21 +5,44 @@
 //
 // A tombstone has the weight 0, and NULL in all but its key. Filters make them only on the way to such a sink, and each
 // stream's outlet hides them from all its other readers.
+internal import Columnar
 
 /// The columns that tell which earlier row a row replaces.
-struct UpsertKey: Sendable {
+struct UpsertKey: Sendable, Hashable {
     /// Those that follow from the keys of GROUP BY alone.
     var columns: Set<Int>
-    /// For each key of GROUP BY, and for the window: the columns that show it.
+    /// For each key of GROUP BY, for the window, and for the branch of a UNION ALL: the columns that show it.
     var parts: [Set<Int>]
+    /// The values of the columns that are constant in each branch.
+    var constants: [Int: Set<Value>] = [:]
 
-    /// Whether it still tells all groups apart.
-    var isComplete: Bool { parts.allSatisfy { !$0.isDisjoint(with: columns) } }
+    /// Whether each group has one value of a sink's key, which no other group has.
+    func matches(_ sinkKey: [Int]) -> Bool {
+        !sinkKey.isEmpty && columns.isSuperset(of: sinkKey) && parts.allSatisfy { !$0.isDisjoint(with: sinkKey) }
+    }
+
+    /// Both branches may have a group of one key, unless a constant tells them apart.
+    fileprivate func united(with other: UpsertKey) -> UpsertKey {
+        var all: [Int: Set<Value>] = [:]
+        var tags: Set<Int> = []
+        for (column, own) in constants {
+            guard let theirs = other.constants[column] else { continue }
+            all[column] = own.union(theirs)
+            if own.isDisjoint(with: theirs) { tags.insert(column) }
+        }
+        return UpsertKey(
+            columns: columns.intersection(other.columns), parts: parts + other.parts + [tags], constants: all)
+    }
 
     fileprivate func projected(by scalars: [Scalar]) -> UpsertKey {
         let kept: Set<Int> = Set(scalars.indices.filter { scalars[$0].columns.isSubset(of: columns) })
-        return UpsertKey(
+        var key: UpsertKey = UpsertKey(
             columns: kept, parts: parts.map { part in kept.filter { !scalars[$0].columns.isDisjoint(with: part) } })
+        for place in kept {
+            if case .constant(let value, _) = scalars[place] { key.constants[place] = [value] }
+            if case .column(let column, _) = scalars[place] { key.constants[place] = constants[column] }
+        }
+        return key
     }
 }
 
@@ -37,9 +60,8 @@ extension PlanNode {
             return UpsertKey(columns: Set(0..<count + 2), parts: plan.keys.indices.map { [$0] } + [[count, count + 1]])
         case .union(let children):
             let keys: [UpsertKey] = children.compactMap(\.upsertKey)
-            guard keys.count == children.count else { return nil }
-            return UpsertKey(
-                columns: keys.reduce(Set(types.indices)) { $0.intersection($1.columns) }, parts: keys.flatMap(\.parts))
+            guard keys.count == children.count, let first = keys.first else { return nil }
+            return keys.dropFirst().reduce(first) { $0.united(with: $1) }
         default: return nil
         }
     }
@@ -59,6 +81,11 @@ extension Scalar {
     }
 }
 
+extension StreamExplanation {
+    /// Whether its rows replace each other by another key than these columns.
+    package func replacesByOtherKey(than sinkKey: [Int]) -> Bool { upsertKey?.matches(sinkKey) == false }
+}
+
 extension StreamEngine {
     /// Whether rows can leave a stream's result without a message.
     package func filtersUpdates(of stream: String) -> Bool {
@@ -72,12 +99,11 @@ extension StreamEngine {
     }
 
     /// Has a sink's stream, which was just made, delete the rows that leave its result. It does nothing unless the
-    /// sink's key follows from that of the groups.
+    /// sink's key is that of the groups.
     package func deleteFilteredRows(of stream: String, sinkKey: [Int]) {
         enter {
             guard let pipeline = streams[stream.lowercased()], filtersUpdates(pipeline.relation.node),
-                let key = pipeline.relation.node.upsertKey, key.isComplete, !sinkKey.isEmpty,
-                key.columns.isSuperset(of: sinkKey)
+                let key = pipeline.relation.node.upsertKey, key.matches(sinkKey)
             else { return }
             gather()
             pipeline.outlet.emittedRows = EmittedRows(pipeline.relation, key: key.columns.sorted(), pipeline.account)

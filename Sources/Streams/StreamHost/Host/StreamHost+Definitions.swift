@@ -32,6 +32,7 @@ extension StreamHost {
             _ = try explain(object)
         }
         try resolveInputs(of: &object)
+        SinkInput.chooseEmit(for: &object, self)
         StreamTasks(self).catchUp(inputsOf: object)
         if object.kind == .sink, object.table == nil {
             object.delivery.mayCopyInput = !SinkInput.hasUniqueKey(object, self)

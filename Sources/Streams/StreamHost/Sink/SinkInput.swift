@@ -57,11 +57,8 @@ struct SinkInput {
             case .select(let select) = query.body, case .table(let name) = select.from.kind,
             name.name == sink.tables[0].name, query.relations.count == 1,
             let table = host.tables?.catalog.table(schema: sink.tables[0].schema, name: name.name),
-            let primaryKey = table.primaryKey,
-            case .string(let text)? =
-                (sink.options.first { $0.name == "primary_key" } ?? sink.options.first { $0.name == "key" })?.value
+            let primaryKey = table.primaryKey, case let key = keyNames(of: sink, host), !key.isEmpty
         else { return false }
-        let key = text.split { $0 == "," || $0 == " " }.map(String.init)
         let isPlain = select.list.allSatisfy { item in
             switch item.kind {
             case .star(let star): star.replaced.isEmpty && star.renamed.isEmpty && !star.isColumns
@@ -71,6 +68,36 @@ struct SinkInput {
         }
         return isPlain
             && table.columns.allSatisfy { !primaryKey.columns.contains($0.attributeNumber) || key.contains($0.name) }
+    }
+
+    /// The target's key, before there is a writer to ask.
+    private static func keyNames(of sink: StreamObject, _ host: StreamHost) -> [String] {
+        if let path = sink.table {
+            guard let table = host.tables?.catalog.table(schema: path[0], name: path[1]) else { return [] }
+            return table.columns.filter { table.primaryKey?.columns.contains($0.attributeNumber) == true }.map(\.name)
+        }
+        let option = sink.options.first { $0.name == "primary_key" } ?? sink.options.first { $0.name == "key" }
+        guard case .string(let text)? = option?.value else { return [] }
+        return text.split(separator: ",").map { $0.split(separator: " ").joined(separator: " ") }
+    }
+
+    /// Under ON UPDATE a row replaces or deletes that of its group. With another key at the target, as `id` under
+    /// `GROUP BY id, name`, it would hit another group's row or miss its own. So a new sink gets retractions then.
+    static func chooseEmit(for sink: inout StreamObject, _ host: StreamHost) {
+        guard sink.kind == .sink, sink.query != nil, sink.emit == nil, sink.stateTTLMicros == nil,
+            case let names = keyNames(of: sink, host), !names.isEmpty,
+            let plan = try? host.explainUnmade(sink).explanation,
+            plan.filtersUpdates || !sink.tables.isEmpty
+                || plan.inputs.contains(where: { host.engine.changes(of: $0) == .retract })
+        else { return }
+        let key: [Int] = names.compactMap { name in
+            plan.columns.firstIndex { [$0.name, $0.name.lowercased()].contains(name) }
+        }
+        // EMIT CHANGES would also make a window in a subquery emit before it closes.
+        guard key.count == names.count, !plan.hasWindow, plan.replacesByOtherKey(than: key) else { return }
+        var retracting: StreamObject = sink
+        retracting.emit = .changes
+        if (try? host.explainUnmade(retracting).explanation.retracts) == true { sink = retracting }
     }
 
     /// A stream's subscribers get no deletes for the updates that it filters, so a new sink reads it by its own query.
