@@ -53,11 +53,26 @@ with Server(*sys.argv[1:3]) as server:
         run(server, f"""CREATE TYPE size AS ENUM ('s');\nCREATE TABLE shirts (label text);
             CREATE FUNCTION is_big(t text) RETURNS boolean LANGUAGE sql AS $$SELECT t::size > 's'$$;
             CREATE MATERIALIZED VIEW big AS SELECT count(*) FROM shirts WHERE label::size > 's' AND is_big(label);
+            INSERT INTO shirts VALUES ('xl');\nTABLE big;\nALTER TYPE size ADD VALUE 'xl';\nDELETE FROM shirts;
             ALTER TYPE size ADD VALUE 'm';\nINSERT INTO shirts VALUES ('m');
             CREATE TYPE wide AS ENUM {tuple(map(str, range(255)))};
             CREATE TABLE widest AS SELECT '7'::wide AS w""")
         equal(refusal(server, "ALTER TYPE wide ADD VALUE 'x'").sqlstate, "54000")
         equal(rows(server, "SELECT * FROM big, widest"), [(1, "7")])
+
+    @checked
+    def cast_types():
+        """a type that a stream casts to can only grow, and the growth of an equal type leaves the stream alone"""
+        run(server, """CREATE TYPE risk AS ENUM ('low', 'high');\nCREATE TYPE heat AS ENUM ('low', 'high');
+            CREATE TABLE alarms (level text);
+            CREATE MATERIALIZED VIEW risky AS SELECT greatest(level::risk, 'low')::text AS level FROM alarms;
+            ALTER TYPE heat ADD VALUE 'mild' BEFORE 'high'""")
+        for sql in "DROP TYPE risk", "ALTER TYPE risk RENAME TO r", "ALTER TYPE risk RENAME VALUE 'high' TO 'h'":
+            equal(refusal(server, sql).sqlstate, "2BP01")
+        run(server, "ALTER TYPE risk ADD VALUE 'dire';\nINSERT INTO alarms VALUES ('high'), ('dire')")
+        equal(sorted(rows(server, "TABLE risky")), [("dire",), ("high",)])
+        server.execute("DROP TYPE risk CASCADE")
+        equal(refusal(server, "TABLE risky").sqlstate, "42P01")
 
     @checked
     def late_reader():

@@ -24,12 +24,15 @@ struct DefinitionHandler: StatementWork {
         if case .lock(let lock) = statement, lock.isWeak {} else { try context.refuseReadOnly(statement.tag) }
         if try await PartitionMoves(context).perform(statement, parsed) { return SQLExecution(tag: .fixed(statement.tag)) }
         try await context.run(try Dependents(context).cascading(statement).map(\.drop))
-        let types = context.tableCatalog.types
+        let earlier: TableCatalog = context.tableCatalog
         let defined = try await context.recorded(parsed, route: "control") { (control) async throws(LeibrixError) -> Defined in
             if case .maintenance = statement { return try await perform(statement, parsed, control) }
             return try await anew(control) { () async throws(LeibrixError) in try await perform(statement, parsed, control) }
         }
-        try await EngineNames(context).forget(types)
+        if case .drop(let drop) = statement, drop.cascade {
+            try await TypeReaders(context).dropReaders(ofTypesIn: earlier)
+        }
+        try await EngineNames(context).forget(earlier.types)
         switch statement {
         case .maintenance, .lock: break
         default: context.noteDefinitions()

@@ -15,7 +15,9 @@ package struct ComputedViewHandler: StatementWork {
     package init(context: StatementContext) { self.context = context }
 
     package func computedView(_ name: SQLSyntax.ObjectName) throws(LeibrixError) -> ViewDefinition? {
-        guard case .view(let id)? = try context.names.lookup(name), let view = context.tableCatalog.view(id), view.isMaterialized else { return nil }
+        guard case .view(let id)? = try context.names.lookup(name), let view = context.tableCatalog.view(id),
+            view.isMaterialized
+        else { return nil }
         return view
     }
 
@@ -26,7 +28,8 @@ package struct ComputedViewHandler: StatementWork {
     {
         let isInTransaction = MaterializedViewHandler(context).isInTransaction
         func hasNoStream(_ name: SQLSyntax.ObjectName) -> Bool {
-            (context.server.streams == nil || isInTransaction || context.names.plainName(name) == nil) && context.names.streamObject(name) == nil
+            (context.server.streams == nil || isInTransaction || context.names.plainName(name) == nil)
+                && context.names.streamObject(name) == nil
         }
         switch statement {
         case .createStream(let create)
@@ -34,18 +37,24 @@ package struct ComputedViewHandler: StatementWork {
             && (hasNoStream(create.name) || !create.columns.isEmpty && context.names.streamObject(create.name) == nil):
             // Rows that only pass are no query's.
             let names = parsed.text.tokens(in: create.query).compactMap { parsed.text.name($0) }
-            guard !names.contains(where: { context.server.streams?.object($0).map { $0.kind != .view } ?? false }) else { return nil }
+            guard !names.contains(where: { context.server.streams?.object($0).map { $0.kind != .view } ?? false })
+            else { return nil }
             if let notices = try await replacedComputed(create, parsed) { return notices }
             return try await defineComputed(create, parsed)
         case .refreshView(let name) where hasNoStream(name):
-            guard let view = try computedView(name) else { throw try context.names.missing(name, wanted: "materialized view") }
+            guard let view = try computedView(name) else {
+                throw try context.names.missing(name, wanted: "materialized view")
+            }
             return try refresh(view)
         case .drop(let drop) where drop.kind == .view && drop.names.allSatisfy(hasNoStream):
             for name in drop.names where try context.names.lookup(name) != nil {
-                guard try computedView(name) != nil else { throw try context.names.missing(name, wanted: "materialized view") }
+                guard try computedView(name) != nil else {
+                    throw try context.names.missing(name, wanted: "materialized view")
+                }
             }
             return try await DefinitionHandler(context).defined(
-                .drop(DropRelations(kind: .view, names: drop.names, ifExists: drop.ifExists, cascade: drop.cascade)), parsed
+                .drop(DropRelations(kind: .view, names: drop.names, ifExists: drop.ifExists, cascade: drop.cascade)),
+                parsed
             ).notices
         default: return nil
         }
@@ -53,7 +62,8 @@ package struct ComputedViewHandler: StatementWork {
 
     /// Makes such a view of what streams refused; throws their refusal where the rows are only passing, or where it is not about the query.
     package func computed(
-        _ create: CreateStream, _ object: StreamObject, _ parsed: ParsedQuery, _ host: StreamHost, instead refusal: LeibrixError
+        _ create: CreateStream, _ object: StreamObject, _ parsed: ParsedQuery, _ host: StreamHost,
+        instead refusal: LeibrixError
     ) async throws(LeibrixError) -> [LeibrixError] {
         // A SELECT may name columns that depend on a grouped primary key.
         let mayBeSelect = Self.concernsQuery(refusal.code) || refusal.sqlState == "42803"
@@ -61,7 +71,9 @@ package struct ComputedViewHandler: StatementWork {
             throw refusal
         }
         let inputs = try? await host.pool.run { () throws(LeibrixError) in try host.relations(in: object) }
-        guard !(inputs ?? []).contains(where: { host.object($0).map { $0.kind != .view } ?? false }) else { throw refusal }
+        guard !(inputs ?? []).contains(where: { host.object($0).map { $0.kind != .view } ?? false }) else {
+            throw refusal
+        }
         do throws(LeibrixError) { return try await defineComputed(create, parsed) } catch {
             // What the SELECT itself has wrong is said as a SELECT says it.
             throw error.code == .notSupported ? refusal : error
@@ -70,7 +82,8 @@ package struct ComputedViewHandler: StatementWork {
 
     private static func concernsQuery(_ code: ErrorCode) -> Bool {
         [
-            .streamNotSupported, .streamUnbounded, .streamUnboundedJoin, .streamJoin, .streamOverChanges, .streamName, .streamSyntax, .undefinedColumn,
+            .streamNotSupported, .streamUnbounded, .streamUnboundedJoin, .streamJoin, .streamOverChanges, .streamName,
+            .streamSyntax, .undefinedColumn,
             .syntax, .notSupported, .typeMismatch, .undefinedFunction,
         ].contains(code)
     }
@@ -126,7 +139,9 @@ package struct ComputedViewHandler: StatementWork {
     package func replacedComputed(_ create: CreateStream, _ parsed: ParsedQuery) async throws(LeibrixError)
         -> [LeibrixError]?
     {
-        guard create.isView, create.ifNotExists || create.orReplace, let view = try computedView(create.name) else { return nil }
+        guard create.isView, create.ifNotExists || create.orReplace, let view = try computedView(create.name) else {
+            return nil
+        }
         guard create.ifNotExists else { return try await defineComputed(create, parsed) }
         return [LeibrixError(.duplicateObject, "materialized view \"\(view.name)\" already exists, skipping")]
     }

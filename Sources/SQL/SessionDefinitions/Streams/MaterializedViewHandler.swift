@@ -24,6 +24,7 @@ package struct MaterializedViewHandler: StatementWork {
 
     func prepareCommit() async throws(LeibrixError) -> ViewCommit? {
         try StreamDependents(context).checkCommit()
+        let growth: EnumGrowth = try TypeReaders(context).checkedGrowth()
         let changes = context.work.views
         context.work.views = ViewChanges()
         guard let host = context.server.streams, !changes.isEmpty || !ViewMaintenance(host).objects.isEmpty else {
@@ -35,7 +36,7 @@ package struct MaterializedViewHandler: StatementWork {
             if changesEvents { try views.checkpointEvents() }
             return (try views.prepare(changes, catalog, base: base), changesEvents)
         }
-        return ViewCommit(context, host, changes, parked: parked, changesEvents: changesEvents)
+        return ViewCommit(context, host, changes, parked: parked, changesEvents: changesEvents, growth: growth)
     }
 
     /// Makes the transaction's statements see its changes.

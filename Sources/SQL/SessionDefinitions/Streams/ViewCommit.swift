@@ -19,11 +19,13 @@ final class ViewCommit: PreparedCommit {
     private var interruption: LeibrixError?
 
     /// Before the commit.
-    init(_ context: StatementContext, _ host: StreamHost, _ changes: ViewChanges, parked: [String], changesEvents: Bool)
-    {
+    init(
+        _ context: StatementContext, _ host: StreamHost, _ changes: ViewChanges, parked: [String], changesEvents: Bool,
+        growth: EnumGrowth
+    ) {
         (self.context, self.host, self.changes) = (context, host, changes)
         (self.parked, self.changesEvents) = (parked, changesEvents)
-        growth = EnumGrowth(from: context.tables?.committedCatalog, to: context.tableCatalog)
+        self.growth = growth
         undoable = changes.standalone.flatMap(context.tableCatalog.view).flatMap { view in
             guard let tables = context.tables, !tables.hasWrittenRows, context.work.pendingRows.isEmpty else {
                 return nil

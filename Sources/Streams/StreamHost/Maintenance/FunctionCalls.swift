@@ -1,9 +1,9 @@
-internal import Catalog
+package import Catalog
 internal import SQLSyntax
 
 extension TableCatalog {
     /// The users' functions that a text may call, itself or through others. Overloads are not told apart.
-    func functions(calledBy sql: String, among all: [FunctionDefinition]? = nil) -> [FunctionDefinition] {
+    package func functions(calledBy sql: String, among all: [FunctionDefinition]? = nil) -> [FunctionDefinition] {
         var (found, left) = (
             [FunctionDefinition](), (all ?? functions).filter { !$0.isProcedure && !$0.returnsTrigger }
         )

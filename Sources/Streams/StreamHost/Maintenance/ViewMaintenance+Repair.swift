@@ -67,11 +67,22 @@ extension ViewMaintenance {
 
     /// After a commit: the streams that go on use its functions and enum labels from now on.
     package func replan(with growth: EnumGrowth) {
-        for object in host.namedObjects where object.failure == nil && object.query != nil {
+        for object in host.namedObjects where [nil, Self.rebuilding].contains(object.failure) && object.query != nil {
+            let growth: EnumGrowth = growth.affecting(object.name)
             host.library(object).replan(with: growth)
             guard let old = object.meaning?.text, case let new = growth.applied(to: old), new != old else { continue }
             logged { () throws(LeibrixError) in
                 try host.amend(object.name) { if $0.meaning?.text == old { $0.meaning?.text = new } }
+            }
+        }
+        if growth.readers.isEmpty { return }
+        // A row that has failed for lack of the label would now be retracted, though it was never added.
+        StreamTasks(host).catchUp()
+        let report: StreamEngineReport = host.engine.report
+        logged { () throws(LeibrixError) in
+            try host.defining { () throws(LeibrixError) in
+                let readers: [StreamObject] = growth.readers.compactMap(host.object)
+                try park(withReaders(readers.filter { report.droppedCount(of: $0) > 0 && isRebuildable($0) }))
             }
         }
     }

@@ -96,7 +96,9 @@ struct InitialLoad {
 
     /// Steps 2 to 4.
     private func load(_ object: StreamObject) throws(LeibrixError) {
-        guard let tables else { throw LeibrixError(.notSupported, "this host has no tables", hint: "Read sources and streams.") }
+        guard let tables else {
+            throw LeibrixError(.notSupported, "this host has no tables", hint: "Read sources and streams.")
+        }
         let reader = host.readerPrefix + String(object.number)
         // A DROP takes its view's tables out of the registered readers only. One that came in between would leave them
         // in this reader, which would be lost when they are dropped.
@@ -119,7 +121,8 @@ struct InitialLoad {
             follower.isJoining.store(true, ordering: .releasing)
             defer { follower.isJoining.store(false, ordering: .releasing) }
             let result = follower.feeding.withLock { _ -> Result<Void, LeibrixError> in
-                do throws(LeibrixError) { return .success(try join(feed, object, all, commit, isAlone: isAlone)) } catch { return .failure(error) }
+                do throws(LeibrixError) { return .success(try join(feed, object, all, commit, isAlone: isAlone)) } catch
+                { return .failure(error) }
             }
             try result.get()
             host.wakeFollower()
@@ -141,7 +144,9 @@ struct InitialLoad {
     /// A table's rows, one record of the log a batch. An empty table says so.
     private func copy(_ snapshot: TableTransaction, to object: StreamObject) throws(LeibrixError) {
         for input in object.tables {
-            let empty = ChangedRows(input.id, isAdded: true, Batch.rows([], input.columns.map { DataType.Field($0.name, $0.type.carried) }), input.places)
+            let empty = ChangedRows(
+                input.id, isAdded: true, Batch.rows([], input.columns.map { DataType.Field($0.name, $0.type.carried) }),
+                input.places)
             var last = try host.tell(
                 ChangeRecord(object: object.number, commit: snapshot.snapshot, position: 0, rows: [empty]))
             var rows = 0
@@ -187,7 +192,9 @@ struct InitialLoad {
     }
 
     /// Step 4, while no round runs.
-    private func join(_ feed: ChangeFeed, _ object: StreamObject, _ all: [UInt32], _ begun: UInt64, isAlone: Bool) throws(LeibrixError) {
+    private func join(_ feed: ChangeFeed, _ object: StreamObject, _ all: [UInt32], _ begun: UInt64, isAlone: Bool)
+        throws(LeibrixError)
+    {
         var commit = begun
         var told: (number: Int64, end: LSN?)?
         // The others come as far as the new feed is.
@@ -213,7 +220,8 @@ struct InitialLoad {
         if let told { try host.settle(told.number, told.end) }
         let before = host.state.withLock { $0.following.reader }
         let record = FollowRecord(
-            object: object.number, commit: commit, position: position.rawValue, reader: feed.reader, tables: all, isAlone: isAlone)
+            object: object.number, commit: commit, position: position.rawValue, reader: feed.reader, tables: all,
+            isAlone: isAlone)
         var last = try host.told(host.log == nil ? [] : record.encoded, InputRecord.followKind, urgency: .now) { () in
             host.join(record)
         }

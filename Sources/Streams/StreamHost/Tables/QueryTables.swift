@@ -118,7 +118,8 @@ extension StreamHost {
     private func mentioned(_ query: Query, _ reader: StreamObject, _ catalog: TableCatalog? = nil) throws(LeibrixError)
         -> (
             tables: [(table: TableDefinition, isAsked: Bool)], datasets: [TableName]
-    ) {
+        )
+    {
         guard let catalog = catalog ?? tables?.catalog else { return ([], []) }
         var found: [(table: TableDefinition, isAsked: Bool)] = []
         var datasets: [TableName] = []
