@@ -17,7 +17,7 @@ internal import StoredSubqueries
 
 final class RecipeKeeper: Sendable {
     private enum Step {
-        case report([Recipe], isFirst: Bool)
+        case report([Recipe])
         case warmUp(Recipe)
         case save
     }
@@ -38,7 +38,7 @@ final class RecipeKeeper: Sendable {
             if hasChanged, now >= savesAt { return .save }
             guard !waiting.isEmpty, now >= roundAt, rounds < RecipeKeeper.roundsMax else { return nil }
             (rounds, roundAt) = (rounds + 1, now + 1 << rounds)
-            return .report(exchange(&waiting, with: []), isFirst: rounds == 1)
+            return .report(exchange(&waiting, with: []))
         }
     }
 
@@ -110,9 +110,9 @@ final class RecipeKeeper: Sendable {
     private func perform(_ step: Step, _ job: BackgroundJob) {
         switch step {
         case .save: save()
-        case .report(let recipes, let isFirst):
-            // A statement that crashes the server must not do so at each start.
-            if isFirst { save(withRecipes: false) }
+        case .report(let recipes):
+            // A statement that crashes the server must not do so at each start, in whichever round it runs.
+            save(without: Set(recipes.map(\.name)))
             replay.reportSubqueries(of: recipes.filter(\.readsStoredSubquery), job)
             state.withLock { $0.reported = recipes }
         case .warmUp(let recipe):
@@ -127,16 +127,16 @@ final class RecipeKeeper: Sendable {
         }
     }
 
-    private func save(withRecipes: Bool = true) {
+    private func save(without running: Set<ShapeName> = []) {
         let current: [String: [JSON]] = replay.learner.accelerator.tableIndexes(tenant: reruns.runner.tenant)
         let (now, wallSeconds): (Int, Int) = (Self.now, Self.wallSeconds)
         var contents: RecipeFile.Contents = RecipeFile.Contents()
         contents.distrusted = reruns.distrusted
         (contents.recipes, contents.indexes) = state.withLock { state in
-            (state.hasChanged, state.savesAt) = (!withRecipes, withRecipes ? now + Self.saveSeconds : now)
+            (state.hasChanged, state.savesAt) = (!running.isEmpty, running.isEmpty ? now + Self.saveSeconds : now)
             // The accelerator forgets a table that is idle.
             state.indexes = state.indexes.merging(current) { $1 }.filter { !$1.isEmpty }
-            return (withRecipes ? state.book.worthKeeping(atSeconds: wallSeconds) : [], state.indexes)
+            return (state.book.worthKeeping(atSeconds: wallSeconds).filter { !running.contains($0.name) }, state.indexes)
         }
         guard contents != RecipeFile.Contents() || Files.exists(file.path) else { return }
         do throws(LeibrixError) { try file.write(contents) } catch {
