@@ -67,6 +67,7 @@ CALLS = [
     (f"SELECT {ONE}, {TWO}, {ONE}", "1"),
     (f"WITH unused AS (SELECT {TWO}) SELECT 1", "3"),
     (f"SELECT * FROM (SELECT {TWO}) s WHERE false", "3"),
+    (f"WITH s AS (SELECT {TWO}), t AS (SELECT * FROM s) SELECT * FROM t WHERE false", "3"),
     (f"SELECT count(*) FROM (SELECT {TWO} FROM members) s", "2"),
     (f"SELECT (SELECT {TWO} FROM members WHERE firm = 2)", "3"),
     (f"SELECT 1 FROM members WHERE person = 'bo' AND {TWO} = '2'", "3"),
@@ -170,6 +171,9 @@ with Server(*sys.argv[1:3]) as server:
             (f"SELECT {TWO}, ({FIRMS})", ("2", "2")),
             (f"WITH s AS (SELECT {TWO}) SELECT ({FIRMS}) FROM s", ("2",)),
             (f"SELECT max(firm) FROM {TWO}, bills", (2,)),
+            (f"{FIRMS} WHERE (SELECT {TWO}) IS NOT NULL AND id > 0", ("2",)),
+            (f"WITH s AS (SELECT {TWO}) {FIRMS} WHERE EXISTS (SELECT 1 FROM s)", ("2",)),
+            (f"WITH s AS (SELECT {TWO}), own AS (SELECT firm FROM s, bills) SELECT firm FROM own GROUP BY 1", (2,)),
         ]:
             equal((sql, app.execute(sql).fetchone()), (sql, want))
 

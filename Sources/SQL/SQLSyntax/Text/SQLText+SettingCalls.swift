@@ -3,20 +3,23 @@
 //
 //   SELECT set_config(…), set_config(…)
 //   SELECT … FROM (SELECT set_config(…)) s, bills          also FROM set_config(…), and a query of WITH that FROM names
+//   SELECT … FROM bills WHERE (SELECT set_config(…)) …     as the first condition; also EXISTS (SELECT … FROM s)
 //
-// Anywhere else the engine calls it for the rows and branches that reach it.
+// These may be nested. Anywhere else the engine calls it for the rows and branches that reach it.
 extension SQLText {
     private static let clauses: Set<String> = [
         "from", "where", "group", "having", "qualify", "window", "order", "limit", "offset", "fetch",
     ]
     private static let setOperations: Set<String> = ["union", "intersect", "except"]
+    private static let nestingMax: Int = 8
 
     /// Whether the statement's calls of set_config() and current_setting() must be made while it runs. O(length).
     package var defersSettingCalls: Bool {
         let writes: [Int] = calls(of: "set_config")
         guard let firstWrite = writes.first, let lastWrite = writes.last else { return false }
         let outer: [Int] = level(from: 0)
-        guard unconditionalPlaces(outer).isSuperset(of: writes) else { return true }
+        var common: [String?: Int] = [:]
+        guard unconditionalPlaces(outer, &common).isSuperset(of: writes) else { return true }
         // Beforehand, a setting is read once, in the order of the text, and computed values are not known.
         let reads: [Int] = calls(of: "current_setting")
         guard let firstRead = reads.first, let lastRead = reads.last else { return false }
@@ -51,27 +54,46 @@ extension SQLText {
         return query.filter { $0 == query[0] || tokens[$0].kind == .comma }.map { afterSystemSchema($0 + 1) }
     }
 
-    private func unconditionalPlaces(_ outer: [Int]) -> Set<Int> {
-        let words: [String] = outer.map(keyword)
-        guard ["select", "with"].contains(words.first), Self.setOperations.isDisjoint(with: words) else { return [] }
-        guard let from = outer.firstIndex(where: { keyword($0) == "from" && keyword($0 - 1) != "distinct" }) else {
-            return Set(bareItems(outer))
+    /// `common` has the brackets of the queries of WITH that nobody has read yet. `isGuarded` says that an outer query
+    /// has a clause about this one alone.
+    private func unconditionalPlaces(
+        _ query: [Int], _ common: inout [String?: Int], isGuarded: Bool = false, depth: Int = 0
+    ) -> Set<Int> {
+        let words: [String] = query.map(keyword)
+        guard depth < Self.nestingMax, ["select", "with"].contains(words.first),
+            Self.setOperations.isDisjoint(with: words)
+        else { return [] }
+        guard let from = query.firstIndex(where: { keyword($0) == "from" && keyword($0 - 1) != "distinct" }) else {
+            return isGuarded ? [] : Set(bareItems(query))
         }
-        let end: Int = words[(from + 1)...].firstIndex(where: Self.clauses.contains) ?? outer.count
-        let joins: [Int] = outer[from..<end].filter { tokens[$0].kind == .comma || keyword($0) == "join" }
-        // Without another relation, a clause can only be about this one row.
-        guard !joins.isEmpty || end == outer.count else { return [] }
-        var common: [String?: Int] = [:]
-        for place in outer[..<from] where keyword(place) == "as" {
+        let end: Int = words[(from + 1)...].firstIndex(where: Self.clauses.contains) ?? query.count
+        let joins: [Int] = query[from..<end].filter { tokens[$0].kind == .comma || keyword($0) == "join" }
+        for place in query[..<from] where keyword(place) == "as" {
             let open: Int = place + (keyword(place + 1) == "materialized" ? 2 : 1)
             if token(at: open).kind == .leftParen, let label = name(tokens[place - 1]) { common[label] = open }
         }
+        // Without another relation, a clause can only be about this one.
+        let guardsItem: Bool = joins.isEmpty && (isGuarded || end < query.count)
         var places: Set<Int> = []
-        for before in [outer[from]] + joins.filter({ tokens[$0].kind == .comma || keyword($0 - 1) == "cross" }) {
+        for before in [query[from]] + joins.filter({ tokens[$0].kind == .comma || keyword($0 - 1) == "cross" }) {
             let item: Int = common.removeValue(forKey: name(token(at: before + 1))) ?? before + 1
-            let isQuery: Bool = token(at: item).kind == .leftParen
-            places.formUnion(isQuery ? bareItems(level(from: item + 1)) : [afterSystemSchema(item)])
+            if token(at: item).kind == .leftParen {
+                places.formUnion(
+                    unconditionalPlaces(level(from: item + 1), &common, isGuarded: guardsItem, depth: depth + 1))
+            } else if !guardsItem {
+                places.insert(afterSystemSchema(item))
+            }
         }
-        return places
+        // PostgreSQL tests such a condition once, before it reads a row.
+        guard words[end...].first == "where", !words[end...].contains("or") else { return places }
+        let open: Int = query[end] + (keyword(query[end] + 1) == "exists" ? 2 : 1)
+        let rest = query[end...].drop { $0 <= open }.prefix {
+            keyword($0) != "and" && !Self.clauses.contains(keyword($0))
+        }
+        let readsRow: Bool = rest.contains {
+            tokens[$0].kind == .leftParen || tokens[$0].isName && !["is", "not", "null"].contains(keyword($0))
+        }
+        guard token(at: open).kind == .leftParen, !readsRow else { return places }
+        return places.union(unconditionalPlaces(level(from: open + 1), &common, depth: depth + 1))
     }
 }
