@@ -56,6 +56,6 @@ extension ClientStatement {
         }
         guard let facts, plan.prepared.kind == .select else { throw .stalePlan }
         named.formUnion(plan.named)
-        return (facts.shared, named)
+        return (facts, named)
     }
 }

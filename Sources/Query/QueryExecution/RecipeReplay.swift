@@ -100,6 +100,6 @@ struct RecipeReplay: Sendable {
         guard let (facts, named) = ran.result else { throw .tooEarly }
         guard access.mayRead(named), facts.volatility != .volatile else { throw .refused }
         guard let tables = (try? database.connect())?.pinTables(of: facts) else { throw .tooEarly }
-        return RerunInput(statement, facts: facts, tables: tables)
+        return RerunInput(statement, facts: facts.shared, tables: tables)
     }
 }
