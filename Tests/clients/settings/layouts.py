@@ -4,6 +4,7 @@ import contextlib
 import datetime
 import json
 import os
+import subprocess
 import time
 
 from lakes import psycopg
@@ -15,6 +16,13 @@ LAYOUTS = ["server", "replicas", "spread", "shards"]
 FLIGHT = "--flight", "127.0.0.1:0"
 CLOCK_CACHE_SECONDS = 1
 COPIED_ROWS_MAX = 3000
+# libfaketime also shifts the deadlines of monotonic timers, and then no sleeping Swift task ever wakes.
+REAL_TIMERS = """
+#include <sys/syscall.h>
+#include <unistd.h>
+int timerfd_settime(int timer, int flags, const void *value, void *old) {
+    return syscall(SYS_timerfd_settime, timer, flags, value, old);
+}"""
 
 
 def connect(port, password=None):
@@ -32,7 +40,9 @@ class Servers(contextlib.ExitStack):
             self.cluster = Cluster(program, folder)
             self.cluster.gateways[0].command += FLIGHT
             self.nodes = list(self.cluster.nodes.values())
-        clock = [word for word in with_clock("") if word != "FAKETIME="]
+        timers = f"{folder}/timers.so"
+        subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-o", timers, "-"], input=REAL_TIMERS.encode(), check=True)
+        clock = [word.replace("PRELOAD=", f"PRELOAD={timers}:") for word in with_clock("") if word != "FAKETIME="]
         clock += f"FAKETIME_TIMESTAMP_FILE={folder}/clock", f"FAKETIME_CACHE_DURATION={CLOCK_CACHE_SECONDS}"
         for node in self.nodes:
             node.command = clock + node.command
@@ -56,7 +66,7 @@ class Servers(contextlib.ExitStack):
         node = self.cluster.workers[0] if self.cluster else self.nodes[0]
         self.admin.close()
         node.process.kill() if is_killed else node.process.terminate()
-        node.process.wait()
+        node.process.wait(timeout=120)
         meanwhile()
         self.cluster.start() if self.cluster else node.__enter__()
         self.connect()
