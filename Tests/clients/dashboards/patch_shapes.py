@@ -20,8 +20,8 @@ ROWS = {
         FROM range(11000) r(i)""",
     "parties": "SELECT i::int AS id, 'n' || i % 50 AS name FROM range(2000) r(i)",
 }
-# It makes a subquery worth storing.
-TOKEN = "max(md5(md5(l.id::text)))"
+# No cached partial can serve it, so its subquery is worth storing.
+TOKEN = "md5(string_agg(md5(l.id::text), '' ORDER BY l.id))"
 SHAPES = {
     "outer joins": f"""SELECT s.id, concat(count(l.id), max(name)), {TOKEN} FROM sales s
         LEFT JOIN lines l ON l.sale = s.id LEFT JOIN parties p ON p.id = s.party GROUP BY 1""",
