@@ -136,7 +136,8 @@ final class RecipeKeeper: Sendable {
             (state.hasChanged, state.savesAt) = (!running.isEmpty, running.isEmpty ? now + Self.saveSeconds : now)
             // The accelerator forgets a table that is idle.
             state.indexes = state.indexes.merging(current) { $1 }.filter { !$1.isEmpty }
-            return (state.book.worthKeeping(atSeconds: wallSeconds).filter { !running.contains($0.name) }, state.indexes)
+            let recipes: [Recipe] = state.book.worthKeeping(atSeconds: wallSeconds)
+            return (recipes.filter { !running.contains($0.name) }, state.indexes)
         }
         guard contents != RecipeFile.Contents() || Files.exists(file.path) else { return }
         do throws(LeibrixError) { try file.write(contents) } catch {
