@@ -12,7 +12,8 @@ from check import checked, done
 from own_server import Server
 
 program, folder = sys.argv[1:]
-EVENTS = """SELECT i AS id, i // 4 AS visit, json_object('kind', i // 3 % 7, 'text', repeat(md5((i // 3)::text), 8)) AS body
+EVENTS = """SELECT i AS id, i // 4 AS visit,
+    json_object('kind', i // 3 % 7, 'text', repeat(md5((i // 3)::text), 8)) AS body
     FROM range(300000) r(i)"""
 # A statement reads a thousandth of what a build would.
 RECENT = """SELECT count(DISTINCT token) FROM (
