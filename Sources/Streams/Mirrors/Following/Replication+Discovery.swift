@@ -1,6 +1,7 @@
 // New tables of followed schemas. They are imported by an ordinary statement, so they get their names, and are checked
 // against other objects and their owner's privileges, as in the import that asked for it.
 internal import Base
+internal import Catalog
 internal import Columnar
 internal import Platform
 
