@@ -117,7 +117,7 @@ enum FunctionTable {
     ]
 
     private static let times = [
-        "CURTIME/0": "CAST(date_trunc('second', CAST(now() AS TIMESTAMP)) AS TIME)",
+        "CURTIME/0": "CAST(date_trunc('second', CAST(now() AS TIMESTAMP)) AS TIME)"
     ]
 
     private static let all: [(result: ValueType, templates: [String: String])] = [

@@ -139,7 +139,8 @@ struct Followers {
 	vector<shared_ptr<Follower>> InUse(const string &relation) {
 		std::lock_guard guard(lock);
 		vector<shared_ptr<Follower>> found;
-		for (auto own = entries.lower_bound({relation, ""}); own != entries.end() && own->first.first == relation; own++) {
+		for (auto own = entries.lower_bound({relation, ""}); own != entries.end() && own->first.first == relation;
+		     own++) {
 			if (std::chrono::steady_clock::now() - own->second->used_at < FOLLOWED_IDLE_TIME) {
 				found.push_back(own->second);
 			}

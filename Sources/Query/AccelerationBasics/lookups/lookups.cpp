@@ -226,7 +226,8 @@ void LookupVersions::Add(const Expression &expression) {
 	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) { Add(child); });
 	if (auto lookup = LookupOf(expression); lookup && lookup->history) {
 		auto &key = KeyOfLookup(expression);
-		auto column = key.return_type == lookup->dimension->keys[0]->return_type ? IntegerColumnOf(key) : optional_idx();
+		auto column =
+			key.return_type == lookup->dimension->keys[0]->return_type ? IntegerColumnOf(key) : optional_idx();
 		auto name = lookup->lasting_name + (column.IsValid() ? std::to_string(column.GetIndex()) : "");
 		lookups.try_emplace(name, lookup->history, column);
 	}

@@ -12,7 +12,8 @@ namespace {
 
 using Op = LogicalOperatorType;
 
-// By a dataset's statistics or a table's key, if the column reaches the top of the plan unchanged, and is never filled in.
+// By a dataset's statistics or a table's key, if the column reaches the top of the plan unchanged, and is never filled
+// in.
 bool HasNoNull(ClientContext &context, LogicalOperator &plan, const Expression &value) {
 	auto column = ColumnOf(WithoutIntegerWidening(value));
 	if (!column || column->depth > 0) {

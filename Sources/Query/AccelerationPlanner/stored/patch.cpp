@@ -98,7 +98,8 @@ struct lbx_patcher {
 	void Pin(const Inputs &versions, const Selection &selected) const {
 		ScanContext::Snapshots pinned;
 		for (idx_t i = 0; i < versions.size(); i++) {
-			pinned[plan->inputs[i].entry->relation.live] = Restricted(versions[i], selected[i] ? &*selected[i] : nullptr);
+			pinned[plan->inputs[i].entry->relation.live] =
+				Restricted(versions[i], selected[i] ? &*selected[i] : nullptr);
 		}
 		ScanContext::Of(context)->Pin(std::move(pinned));
 	}
@@ -132,7 +133,8 @@ struct lbx_patcher {
 		} else {
 			(*selected)[largest->input] = std::move(sample);
 		}
-		return selected ? (Pin(inputs, *selected), CountRows(*(*selected)[largest->input]) / (rows.RowCount() + 1.0)) : 0;
+		return selected ? (Pin(inputs, *selected), CountRows(*(*selected)[largest->input]) / (rows.RowCount() + 1.0))
+		                : 0;
 	}
 
 	ClientContext &context;

@@ -33,7 +33,8 @@ extension KernelCache {
         guard !missing.isEmpty else { return known.dictionary }
         let cost = missing.reduce(0) { $0 + GroupIds.cost(of: $1.chunks[index], rows: $1.rows) }
         // Their dictionary would be a second copy of the column.
-        if known.dictionary == nil, column.kind == .text, column.distinct * KernelLimits.longTextRepeatsMin > request.datasetRows,
+        if known.dictionary == nil, column.kind == .text,
+            column.distinct * KernelLimits.longTextRepeatsMin > request.datasetRows,
             hasLongTexts()
         {
             return nil

@@ -112,7 +112,8 @@ final class KernelRun {
     /// Later calls for a column must be for rows that the first had too.
     func findIds(of column: Int, for use: IdsUse, _ pieces: [Piece]) throws(KernelError) {
         guard dictionaries[column] == nil, Numbering.denseBounds(of: column, request, pieces) == nil,
-            let dictionary = cache.ids(of: column, for: use, request, pieces, hasLongTexts: { hasLongTexts(column, pieces) })
+            let dictionary = cache.ids(
+                of: column, for: use, request, pieces, hasLongTexts: { hasLongTexts(column, pieces) })
         else { return }
         let missing = pieces.map(\.scan).filter { $0.ids[column] == nil }
         let team = team.limited(

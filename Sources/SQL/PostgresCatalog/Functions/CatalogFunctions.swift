@@ -263,11 +263,11 @@ struct CatalogFunctions: Sendable {
         functions += constant("pg_relation_is_publishable", [[.bigInt], [.varchar]], .boolean, false)
         // Bits of CmdType: INSERT 8, UPDATE 4, DELETE 16.
         functions.append(strict("pg_relation_is_updatable", [.bigInt, .boolean], .integer) { model, values in
-            model.relation(oid: values[0].number).map(model.isWritable) == true ? 28 : 0
-        })
+                model.relation(oid: values[0].number).map(model.isWritable) == true ? 28 : 0
+            })
         functions.append(strict("pg_column_is_updatable", [.bigInt, .bigInt, .boolean], .boolean) { model, values in
-            .boolean(model.relation(oid: values[0].number).map(model.isWritable) == true)
-        })
+                .boolean(model.relation(oid: values[0].number).map(model.isWritable) == true)
+            })
         return functions
     }
 }

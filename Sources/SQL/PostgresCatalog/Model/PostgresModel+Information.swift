@@ -39,7 +39,8 @@ extension PostgresModel {
     private func tableRow(_ shape: TableShape, _ relation: DescribedRelation) -> [Value] {
         shape.row([
             "table_catalog": catalog, "table_schema": .string(relation.schema), "table_name": .string(relation.name),
-            "table_type": relation.kind == "v" ? "VIEW" : relation.kind == "f" ? "FOREIGN" : "BASE TABLE", "is_insertable_into": yes(isWritable(relation)),
+            "table_type": relation.kind == "v" ? "VIEW" : relation.kind == "f" ? "FOREIGN" : "BASE TABLE",
+            "is_insertable_into": yes(isWritable(relation)),
             "is_typed": "NO",
         ])
     }
@@ -73,7 +74,8 @@ extension PostgresModel {
                 "identity_generation": column.identity.isEmpty ? .null : column.identity == "a" ? "ALWAYS" : "BY DEFAULT",
                 "column_default": column.isGenerated ? .null : .optional(column.defaultSQL),
                 "is_generated": column.isGenerated ? "ALWAYS" : "NEVER", "generation_expression": column.isGenerated ? .optional(column.defaultSQL) : .null,
-                "character_maximum_length": .optional(facets.characters), "is_updatable": yes(assignable(relation)?.contains(column.name) ?? relation.isWritable),
+                "character_maximum_length": .optional(facets.characters),
+                "is_updatable": yes(assignable(relation)?.contains(column.name) ?? relation.isWritable),
             ])
         }
     }
@@ -83,7 +85,8 @@ extension PostgresModel {
         return shape.row([
             "table_catalog": catalog, "table_schema": .string(relation.schema), "table_name": .string(relation.name),
             "view_definition": .optional(relation.definition), "check_option": .string(relation.checkOption?.uppercased() ?? "NONE"),
-            "is_updatable": yes(isWritable(relation)), "is_insertable_into": yes(isWritable(relation)), "is_trigger_updatable": instead("UPDATE"),
+            "is_updatable": yes(isWritable(relation)), "is_insertable_into": yes(isWritable(relation)),
+            "is_trigger_updatable": instead("UPDATE"),
             "is_trigger_deletable": instead("DELETE"), "is_trigger_insertable_into": instead("INSERT"),
         ])
     }

@@ -38,7 +38,9 @@ package struct Privileges: StatementWork {
 
     package func require(_ privilege: TablePrivilege, on table: TableDefinition) throws(LeibrixError) {
         guard !context.user.isAdministrator, table.owner != context.user.name else { return }
-        if table.isSource, let object = context.server.streams?.object(table.name) { return try require(privilege, on: object) }
+        if table.isSource, let object = context.server.streams?.object(table.name) {
+            return try require(privilege, on: object)
+        }
         try requireUsage(of: table.schema)
         guard !mayUse(privilege, table.privileges, owner: table.owner) else { return }
         throw denied("table", table.name, privilege, table.owner)
