@@ -32,7 +32,7 @@ def add(table, content):
 def written(name):
     """Refreshes, and returns the number of rows that were written."""
     server.execute(f"REFRESH DATASET {name}")
-    return rows(server, f"SELECT arg_max(rows_total, load_id) FROM leibrix.loads WHERE dataset = '{name}'")[0][0]
+    return rows(server, f"SELECT arg_max(rows, load_id) FROM leibrix.loads WHERE dataset = '{name}'")[0][0]
 
 
 def files(name, retiring=0):

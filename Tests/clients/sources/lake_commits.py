@@ -37,6 +37,8 @@ program, folder = sys.argv[1:3]
 COMMITS = int(sys.argv[3]) if sys.argv[3:] else sized(48, 2_000)
 SEED = int(sys.argv[4]) if sys.argv[4:] else 1
 COMMITS_A_DAY, KILLS = 5.5, 2 + COMMITS // 400
+# As with a periodic poll, a refresh often meets several commits.
+REFRESHED_SHARE = 0.7 if COMMITS < 500 else 0.25
 RETAINED_DAYS, SOURCE_DAYS = 7, 10
 # Rows with negative ids that never change. They give a dataset a segment that its appends keep.
 HISTORY_ROWS = 62_000
@@ -252,7 +254,8 @@ with Server(program, f"{folder}/server", f"--dataset-memory={budget}") as server
             if number in kills:
                 kill_while_refreshing(writer)
             try:
-                writer.compare()
+                if number in kills or dice.random() < REFRESHED_SHARE:
+                    writer.compare()
             except (AssertionError, psycopg.Error) as error:
                 raise AssertionError(f"commit {number}, {action} by {type(writer).__name__}: {error}") from error
             if number >= COMMITS // 2 and number % max(COMMITS // 100, 2) == 0:

@@ -128,7 +128,8 @@ def database():
             name = load(server, "shop.public.t", **more)
             connection.execute("UPDATE t SET amount = amount + 1 WHERE id = 7")
             update = cpu_ms(f"REFRESH DATASET {name}")
-            assert rows(server, f"SELECT amount FROM {name} WHERE id = 7") == rows(connection, "SELECT amount FROM t WHERE id = 7")
+            changed = "SELECT amount FROM {} WHERE id = 7"
+            assert rows(server, changed.format(name)) == rows(connection, changed.format("t"))
             full = cpu_ms(f"REFRESH DATASET {name} FULL")
             figure(f"one update in PostgreSQL, {way}, against FULL ({full:.0f} ms)", update / full, 1.2)
 
@@ -138,14 +139,16 @@ def printed(pattern, *command):
 
 
 def page():
-    options = "--live", "--loads=5", "--storage=datasets", f"--binary={program}", f"--scale={SCALE}", f"--results={lake}"
+    options = "--live", "--loads=5", "--storage=datasets"
+    options += f"--binary={program}", f"--scale={SCALE}", f"--results={lake}"
     ratio = printed(r"taking the changes: ([\d.]+)", f"{root}/scripts/bench-applications", "freight", *options)
     figure("taking freight's small files, against DuckDB's page", ratio, 0.5)
 
 
 def glue():
     script = f"{os.path.dirname(__file__)}/wanted_partitions.py"
-    figure("S3 requests for 7 of 730 Glue partitions", printed(r"(\d+) requests", sys.executable, script, program, lake), 80)
+    requests = printed(r"(\d+) requests", sys.executable, script, program, lake)
+    figure("S3 requests for 7 of 730 Glue partitions", requests, 80)
 
 
 PARTS = {part.__name__: part for part in (writes, epochs, hours, neighbours, database, page, glue)}
