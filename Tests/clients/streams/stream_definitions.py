@@ -56,7 +56,7 @@ with Server(*sys.argv[1:3]) as server:
             INSERT INTO shirts VALUES ('xl');\nTABLE big;\nALTER TYPE size ADD VALUE 'xl';\nDELETE FROM shirts;
             ALTER TYPE size ADD VALUE 'm';\nINSERT INTO shirts VALUES ('m');
             CREATE TYPE wide AS ENUM {tuple(map(str, range(255)))};
-            CREATE TABLE widest AS SELECT '7'::wide AS w""")
+            CREATE TABLE widest (w wide);\nINSERT INTO widest VALUES ('7')""")
         equal(refusal(server, "ALTER TYPE wide ADD VALUE 'x'").sqlstate, "54000")
         equal(rows(server, "SELECT * FROM big, widest"), [(1, "7")])
 

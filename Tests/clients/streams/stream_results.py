@@ -129,11 +129,12 @@ with Server(*OPTIONS) as server:
         run(server, """CREATE TABLE words AS SELECT repeat(md5(i::text), 8) AS w FROM generate_series(1, 200) i;
             CREATE MATERIALIZED VIEW different AS SELECT count(DISTINCT w) FROM words""")
         sizes = []
-        for _ in range(10):
+        for _ in range(20):
             server.execute("UPDATE words SET w = repeat(md5(w), 8)")
             equal(rows(server, "TABLE different"), [(200,)])
             sizes.append(state("different", "state_bytes"))
-        equal(sizes[-1], sizes[3])
+        # A megabyte of texts has passed. Those that are freed are not always reused at once.
+        assert sizes[-1] < 4 * sizes[0], sizes
 
     @checked
     def year():

@@ -166,7 +166,7 @@ extension TypeHandler {
             }
             // With so many labels DuckDB's values are wider than the stored ones, and the table could not be read.
             if isAdded, [256, 65_536].contains(changed.labels.count),
-                try await context.hasRows("SELECT 1 FROM \(table.quotedName) LIMIT 1", control, exempt: [table.id])
+                try await context.hasRows("SELECT 1 FROM \(table.quotedName)", control, exempt: [table.id])
             {
                 throw LeibrixError(
                     .limitExceeded,
