@@ -39,7 +39,7 @@ with Server(PROGRAM, FOLDER) as server:
 
     @checked
     def views():
-        """stopped and wrong views are rebuilt, and one that reads the clock is computed, with its grants"""
+        """wrong views are rebuilt, and one that reads the clock is computed, with its grants"""
         equal(rows(server, "SELECT * FROM top, above"), [(12, 12)])
         server.execute("UPDATE t SET due = '2000-01-01'")
         equal(rows(server.connect("lou"), "TABLE due"), [(True, 10)])
