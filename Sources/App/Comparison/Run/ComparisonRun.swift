@@ -90,7 +90,8 @@ package final class ComparisonRun {
 
     private func admit(_ trial: Trial) throws -> Bool {
         let reach: SourceDefinitions.Reach
-        do { reach = try definitions.reach(of: SQLText(trial.sample.sql)) } catch let error as ClientError {
+        let text: SQLText = try SQLText(trial.sample.inlined().sql)
+        do { reach = try definitions.reach(of: text) } catch let error as ClientError {
             trial.finding = Finding(.incomplete, "its views and functions could not be checked: \(error.summary)")
             return false
         }

@@ -57,6 +57,7 @@ struct SourceDefinitions {
         var reach = Reach()
         let own: [Reference] = Self.references(in: query)
         var (pending, seen): ([Reference], Set<Reference>) = (own, [])
+        var (unopened, runsText): ([SQLText], Bool) = ([query], Self.runsText(query))
         while !pending.isEmpty {
             try load(Set(pending.map(\.name)))
             for reference in exchange(&pending, with: []) where seen.insert(reference).inserted {
@@ -64,7 +65,14 @@ struct SourceDefinitions {
                     if definition.isVolatile { reach.volatileFunction = reach.volatileFunction ?? reference.name }
                     reach.texts += definition.texts
                     pending += definition.texts.flatMap(Self.references)
+                    unopened += definition.texts
+                    runsText = runsText || definition.texts.contains(where: Self.runsText)
                 }
+            }
+            // Any string may then be the query that runs, or the name of what it reads.
+            while runsText, !unopened.isEmpty {
+                unopened = Self.strings(in: unopened)
+                pending += unopened.flatMap(Self.references)
             }
         }
         reach.systemObject = own.first(where: describesServer)?.name
@@ -105,6 +113,14 @@ struct SourceDefinitions {
         }
     }
 
+    /// Whether it has dynamic SQL, or calls a function that is not volatile and takes a query or a relation as text.
+    private static func runsText(_ text: SQLText) -> Bool {
+        text.tokens.lazy.compactMap { text.name($0) }.contains { name in
+            name == "execute"
+                || ["crosstab", "connectby", "table_to_xml", "xpath_table"].contains(where: name.hasPrefix)
+        }
+    }
+
     private static func strings(in texts: [SQLText]) -> [SQLText] {
         texts.flatMap { $0.tokens.compactMap($0.stringValue) }.compactMap { try? SQLText($0) }
     }
@@ -121,7 +137,7 @@ struct SourceDefinitions {
             let relation = Reference(kind: "relation", schema: schema, name: name)
             if isQualified { return [relation, Reference(kind: "field", schema: nil, name: name)] }
             let mayBeRelation: Bool =
-                [.comma, .leftParen].contains(text.token(at: place - 1).kind)
+                place == 0 || [.comma, .leftParen].contains(text.token(at: place - 1).kind)
                 || ["from", "join", "only", "table"].contains(text.word(at: place - 1))
             return mayBeRelation && next != .dot ? [relation] : []
         }

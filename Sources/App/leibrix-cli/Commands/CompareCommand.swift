@@ -56,6 +56,9 @@ enum CompareCommand: Command {
         if source.database.isEmpty { source.database = source.user }
         let (path, bar): (String, ProgressBar) = (arguments.operands[0], ProgressBar())
         defer { bar.clear() }
+        guard arguments.value("html").map(Files.absolute) != Files.absolute(path) else {
+            throw LeibrixError(.configuration, "--html would overwrite the input", hint: "Name another file.")
+        }
         let input: () throws -> [UInt8] = try reader(of: path, bar)
         let run = ComparisonRun(
             postgres: try server(source, isLeibrix: false, timeoutMS: timeoutMS),
