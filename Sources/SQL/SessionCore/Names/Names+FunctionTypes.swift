@@ -58,7 +58,12 @@ extension Names {
     }
 
     private func fields(of names: some Collection<String>) throws(LeibrixError) -> [TableColumn]? {
-        guard (1...3).contains(names.count), let id = try lookup(SQLSyntax.ObjectName(names.map { Identifier($0, position: 1) }))?.id else { return nil }
+        guard (1...3).contains(names.count) else { return nil }
+        let name: SQLSyntax.ObjectName = SQLSyntax.ObjectName(names.map { Identifier($0, position: 1) })
+        guard let id = try lookup(name)?.id else {
+            return try dataset(name).flatMap { context.datasetDirectory.dataset(schema: $0.schema, name: $0.name) }?
+                .columns.map { TableColumn(attributeNumber: 0, name: $0.name, type: $0.type) }
+        }
         return (context.tableCatalog.table(id) ?? context.tableCatalog.view(id).map { TriggerOwner($0).table })?.columns
     }
 

@@ -87,9 +87,24 @@ final class FunctionImport {
         ]
         let origin: MirrorOrigin = MirrorOrigin(catalog: replication.catalog, slot: "", layout: layout.text())
         if present.first?.mirror != origin { try create(name, definitions, overloads, origin, owner: importer.owner) }
-        let isHidden: Bool = local(path).contains(where: catalog.isImportedOverBuiltIn) && hidesNamesake(path[1])
-        let caveat: String? = isHidden ? "a built-in function has its name, so a call must name its schema" : nil
-        return .imported(name, isNew: present.isEmpty, caveat: caveat)
+        return .imported(name, isNew: present.isEmpty, caveat: try caveat(of: path, overloads))
+    }
+
+    private func caveat(of path: [String], _ overloads: [SourceFunction]) throws(LeibrixError) -> String? {
+        // At the source, one with other argument types than PostgreSQL's own gets its calls.
+        if Namespace.isBuiltIn(function: path[1])
+            || local(path).contains(where: catalog.isImportedOverBuiltIn) && hidesNamesake(path[1])
+        {
+            return "a built-in function has its name, so a call must name its schema"
+        }
+        // An inlined body's calls are resolved when it is created.
+        for overload in overloads where !local(path).allSatisfy(\.runsStatements) {
+            for call in try overload.references().calls
+            where call.schema == nil && functionPaths[call.name, default: []].count > 1 {
+                return "several schemas have a function \(call.name), and its call ignores the caller's search_path"
+            }
+        }
+        return nil
     }
 
     /// PostgreSQL's own functions come first at the source too.
