@@ -80,6 +80,7 @@ package struct AccessScript {
             }
             for (name, value) in (session.roleSettings[role.name] ?? [:]).sorted(by: <) where role.name != session.user
             {
+                let value: String = name == "role" ? local(value) : value
                 lines.append(SourceSession.statement(setting: name, to: value, of: local(role.name)) + ";")
             }
         }
@@ -149,7 +150,7 @@ package struct AccessScript {
     private func obstacle(to relation: SourceRights.Relation) -> String? {
         let isView: Bool = imported.relations[relation.name] == .view
         if relation.isInvoker, !isView { return "it is loaded as a dataset, which cannot have security_invoker" }
-        guard relation.hasRowSecurity else { return nil }
+        guard relation.hasRowSecurity else { return source.skippedCheck(behind: relation.name, imported) }
         if isView { return "it has row security of its own, and is a view of its table here" }
         for policy in relation.policies {
             if let missing = policy.reads.first(where: { imported.relations[$0] == nil }) {

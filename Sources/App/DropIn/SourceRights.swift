@@ -53,6 +53,7 @@ package struct SourceRights: Sendable {
     /// The roles with USAGE, by schema.
     var schemas: [String: [String]] = [:]
     var relations: [Relation] = []
+    var views: [DatasetName: View] = [:]
     var functions: [Function] = []
 
     init() {}
@@ -60,6 +61,10 @@ package struct SourceRights: Sendable {
     /// What the connected user reads of a relation.
     package func reading(_ name: DatasetName, _ query: SourceQuery) throws(LeibrixError) -> Reading {
         guard relations.contains(where: { $0.name == name && $0.isReadable }) else { return .denied }
+        // Only the owners' privileges are in question: the source checks this user's when it loads a copy.
+        guard views[name]?.isMaterialized == true || skippedCheck(behind: name, ImportedObjects()) == nil else {
+            return .denied
+        }
         guard relations.contains(where: \.hasRowSecurity) else { return .whole }
         let rows: [[String]] = try query(SourceRowSecurity.query(schema: name.schema, name: name.name), 3)
         return SourceRowSecurity(rows: rows).filter == nil ? .whole : .filtered
@@ -82,7 +87,7 @@ extension SourceRights {
         for row in try query("SELECT nspname, \(usage) FROM pg_namespace WHERE \(Self.ownSchemas)", 2) {
             schemas[row[0]] = Self.names(row[1])
         }
-        relations = try Self.readRelations(query)
+        (relations, views) = (try Self.readRelations(query), try Self.readViews(query))
         functions = try query(
             """
             SELECT nspname, proname, pg_get_functiondef(p.oid),

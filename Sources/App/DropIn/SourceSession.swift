@@ -49,7 +49,10 @@ package struct SourceSession: Sendable {
     /// and values of the user's session.
     init(user: String, database: String, collation: String, stored: [[String]], current: [[String]]) {
         var byRole: [String: [String: String]] = [:]
-        for row in stored where Self.keptSettings.contains(row[1]) || row[1].contains(".") {
+        for row in stored {
+            // Policies ask for the role that a login takes. The URI's user gets that role's grants instead.
+            let isRole: Bool = row[1] == "role" && !["", user].contains(row[0])
+            guard isRole || Self.keptSettings.contains(row[1]) || row[1].contains(".") else { continue }
             byRole[row[0], default: [:]][row[1]] = row[2]
         }
         var common: [String: String] = byRole.removeValue(forKey: "") ?? [:]
