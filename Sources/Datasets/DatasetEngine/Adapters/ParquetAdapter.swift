@@ -137,7 +137,8 @@ struct ParquetAdapter: SourceAdapter {
         }
         if !isUniform { try footers.refuseRounding(to: columns) }
         let reader = ParquetReader(
-            footers: footers, columns: columns, folders: folders, isUniform: isUniform, isRetyped: columns != guessed)
+            footers: footers, columns: columns, folders: folders, isUniform: isUniform, isRetyped: columns != guessed,
+            contradicted: try footers.contradicted(folders))
         return SourceTable(
             snapshotID: poll.snapshotID, mark: poll.mark, relation: reader.empty, columns: columns, files: files,
             part: { files throws(LeibrixError) in try reader.relation(files.map(\.uri)) }, isReadByParts: true,
@@ -164,6 +165,8 @@ private struct ParquetReader: Sendable {
     let isUniform: Bool
     /// Some folder's column has another type than DuckDB would give it.
     let isRetyped: Bool
+    /// DuckDB gives these columns their folders' values, but plans with the statistics of the files' own.
+    let contradicted: Set<String>
 
     var empty: String { "(SELECT \(columns.map { "NULL::\($0.type) AS \(sqlIdentifier($0.name))" }.joined(separator: ", ")) WHERE false)" }
 
@@ -180,6 +183,11 @@ private struct ParquetReader: Sendable {
         let hive =
             types.isEmpty || paths.count == footers.forms.count && !isRetyped
             ? "" : ", hive_types = {\(types.joined(separator: ", "))}"
-        return "read_parquet(\(SQLText.files(try footers.readable(paths))), union_by_name = \(!isUniform), hive_partitioning = \(!folders.isEmpty)\(hive))"
+        let options: String = "union_by_name = \(!isUniform), hive_partitioning = \(!folders.isEmpty)\(hive)"
+        let scan: String = "read_parquet(\(SQLText.files(try footers.readable(paths))), \(options))"
+        let names: [String] = columns.filter { contradicted.contains($0.foldedName) }.map { sqlIdentifier($0.name) }
+        guard !names.isEmpty else { return scan }
+        // The result of `least` has no statistics.
+        return "(SELECT * REPLACE (\(names.map { "least(\($0)) AS \($0)" }.joined(separator: ", "))) FROM \(scan))"
     }
 }

@@ -150,10 +150,9 @@ struct ParquetFooters {
         let bounds = try timeColumn.map { column throws(LeibrixError) in try self.bounds(column) } ?? [:]
         for index in files.indices {
             files[index].rows = rows[files[index].uri.bytewise] ?? 0
-            guard
-                let found = bounds[files[index].uri.bytewise]
-                    ?? timeColumn.flatMap({ readsFolders ? Self.partition(files[index].uri, $0) : nil })
-            else { continue }
+            var found: Bounds? = bounds[files[index].uri.bytewise]
+            if readsFolders, let timeColumn { found = Self.widened(found, byFolderOf: files[index].uri, timeColumn) }
+            guard let found else { continue }
             files[index].timeBounds = found.bounds
             files[index].mayHaveNullTimes = found.nulls
             files[index].times = found.nulls ? nil : found.times
@@ -165,6 +164,17 @@ struct ParquetFooters {
         return try StatedRanges(statistics: statistics, rowsTotal: rowsTotal, absentIsNull: true).read(columns, connection)
     }
 
+    /// Of these folded names of folders' columns, those that some file has too, and perhaps with other values.
+    func contradicted(_ folders: Set<String>) throws(LeibrixError) -> Set<String> {
+        guard !folders.isEmpty else { return [] }
+        let rows: [[Value]] = try connection.rows(
+            """
+            SELECT DISTINCT "column" FROM \(Self.table)
+            WHERE (low = high AND nulls = 0 AND contains(file_name, '/' || "column" || '=' || low || '/')) IS NOT TRUE
+            """)
+        return folders.intersection(rows.compactMap { $0[0].text.map(ColumnDefinition.folded) })
+    }
+
     /// Of a column that is a folder's name (`day=2024-02-29`): with a day to both sides, whatever the value's time zone.
     static func partition(_ path: String, _ column: String) -> Bounds? {
         let prefix = ColumnDefinition.folded(column) + "="
@@ -172,6 +182,19 @@ struct ParquetFooters {
             let instant = Instant.parse(String(folder.dropFirst(prefix.count)))
         else { return nil }
         return (TimeBounds(minMS: instant - 86_400_000, maxMS: instant + 86_400_000), nil, false)
+    }
+
+    /// A folder's value may replace a file's own column of that name, so the file's bounds must cover it too.
+    private static func widened(_ own: Bounds?, byFolderOf path: String, _ column: String) -> Bounds? {
+        guard let own else { return partition(path, column) }
+        guard path.utf8.contains(UInt8(ascii: "=")),
+            ParquetAdapter.partitions(path[...]).contains(ColumnDefinition.folded(column))
+        else { return own }
+        guard let named = partition(path, column)?.bounds else { return nil }
+        let (low, high): (Int64, Int64) = (own.bounds.minMS, own.bounds.maxMS)
+        let value: Int64 = (named.minMS + named.maxMS) / 2
+        if low < value, value < high { return own }
+        return (TimeBounds(minMS: min(low, value - 1), maxMS: max(high, value + 1)), nil, own.nulls)
     }
 
     typealias Bounds = (bounds: TimeBounds, times: ClosedRange<Int64>?, nulls: Bool)
