@@ -155,6 +155,7 @@ with Server(program, f"{folder}/server") as server:
         for words, key in {
             "injected": {"type": "injected"},
             "not read": {"type": "date", "format": "yyyy-MMM", "range": "2024-Jan,NOW"},
+            "a range": {"type": "date", "format": "yyyy", "range": "2024,2023"},
             "more than 200000": {"type": "integer", "range": "0,99999"},
         }.items():
             glue.define("p", types, **projection(template, **keys | {"h": key}))

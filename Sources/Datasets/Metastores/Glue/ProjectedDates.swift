@@ -40,6 +40,7 @@ struct ProjectedDates: Sendable, Equatable {
         else { return nil }
         (step, bounds) = (unit.times(Int64(count)), range.compactMap { bound($0) })
         guard range.count == 2, bounds.count == 2 else { return nil }
+        if case .fixed(let first) = bounds[0], case .fixed(let last) = bounds[1], first > last { return nil }
     }
 
     /// Each in the format, and as an ISO timestamp.
