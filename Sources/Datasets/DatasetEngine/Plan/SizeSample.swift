@@ -16,20 +16,31 @@ struct SizeSample {
         let loads = plan.loads.filter { $0.expected.rows > 0 }
         // Header, footer and sketches, which each epoch has once.
         let fixed = try write(nil).bytes
-        var samples: [(rows: Int64, bytes: Int64)] = []
+        var samples: [[(rows: Int64, bytes: Int64)]] = [try sample(loads)]
         if let append = plan.append {
-            samples = Self.spread(append.epochs.sorted { $0.key < $1.key }.map(\.value), rows: \.rows).map { ($0.first.rows, $0.first.bytes) }
-        } else {
-            let queries = try queries(loads)
-            var written: [String: (rows: Int64, bytes: Int64)] = [:]
-            let distinct = Set(queries)
-            let rows = min(DatasetLimits.sampleRowsMax, DatasetLimits.sampleBytesMax / max(plan.roughBytes / max(plan.rows, 1), 1))
-            for query in distinct { written[query] = try write("\(query) LIMIT \(max(rows / Int64(distinct.count), 1))") }
-            samples = queries.compactMap { written[$0] }
+            let served: [EpochRecord] = append.epochs.sorted { $0.key < $1.key }.map(\.value)
+            samples.append(Self.spread(served, rows: \.rows).map { ($0.first.rows, $0.first.bytes) })
         }
-        let widths = samples.filter { $0.rows > 0 }.map { Double(max($0.bytes - fixed, 0)) / Double($0.rows) }
-        guard !widths.isEmpty else { return plan.roughBytes }
-        return fixed * Int64(loads.count) + Int64(widths.reduce(0, +) / Double(widths.count) * Double(plan.rows))
+        let means: [Double] = samples.compactMap { sample in
+            let widths: [Double] = sample.filter { $0.rows > 0 }.map {
+                Double(max($0.bytes - fixed, 0)) / Double($0.rows)
+            }
+            return widths.isEmpty ? nil : widths.reduce(0, +) / Double(widths.count)
+        }
+        // Few rows, new or served, seem far wider than they are. Too high an estimate would refuse every retry, while
+        // too low a one only begins a load, whose bytes are counted.
+        guard let width = means.min() else { return plan.roughBytes }
+        return fixed * Int64(loads.count) + Int64(width * Double(plan.rows))
+    }
+
+    private func sample(_ loads: [PlannedEpoch]) throws(LeibrixError) -> [(rows: Int64, bytes: Int64)] {
+        let queries: [String] = try queries(loads)
+        var written: [String: (rows: Int64, bytes: Int64)] = [:]
+        let distinct: Set<String> = Set(queries)
+        let width: Int64 = max(plan.roughBytes / max(plan.rows, 1), 1)
+        let rows: Int64 = min(DatasetLimits.sampleRowsMax, DatasetLimits.sampleBytesMax / width)
+        for query in distinct { written[query] = try write("\(query) LIMIT \(max(rows / Int64(distinct.count), 1))") }
+        return queries.compactMap { written[$0] }
     }
 
     /// Each stands for as many rows as the others.
