@@ -118,13 +118,15 @@ extension DatasetEngine {
         }
     }
 
-    func ended(_ key: TenantName, _ generation: Int64, _ result: Result<Void, LeibrixError>) {
+    /// An eviction does not ask the source, so its success neither ends a failure nor postpones the next poll.
+    func ended(_ key: TenantName, _ generation: Int64, _ result: Result<Void, LeibrixError>, isEviction: Bool = false) {
         let now = steadyMS
         let jitter = Double(UInt32(truncatingIfNeeded: Random.integer(UInt64.self))) / Double(UInt32.max)
         let next = state.withLock { state -> (waiters: [RefreshLane.Waiter], startsNext: Bool, isForced: Bool)? in
             guard var dataset = state.datasets[key], dataset.generation == generation else { return nil }
             dataset.running = nil
             switch result {
+            case .success where isEviction: break
             case .success:
                 (dataset.failure, dataset.confirmedMicros) = (nil, nowMicros)
                 dataset.schedule.succeeded(now)
