@@ -6,13 +6,18 @@ internal import Catalog
 internal import Platform
 
 /// Lets the epochs that a dataset replaces lie outside the budget. One dataset has it at a time.
+///
+/// All shards count as one, whose name is nil. A shard's old epochs stay until the others have loaded, here and at
+/// other workers, so shards that waited for each other would wait for ever.
 struct Overdraft: Sendable {
     private var holder: TenantName?
     private var loads: Int = 0
     /// These do not count once they retire.
     private(set) var versions: Set<EpochVersion> = []
 
-    mutating func take(for dataset: TenantName, replacing replaced: [EpochVersion]) -> Bool {
+    var isHeldByReaders: Bool { loads == 0 && !versions.isEmpty }
+
+    mutating func take(for dataset: TenantName?, replacing replaced: [EpochVersion]) -> Bool {
         guard holder == dataset || loads == 0 && versions.isEmpty else { return false }
         (holder, loads) = (dataset, loads + 1)
         versions.formUnion(replaced)
@@ -30,6 +35,9 @@ struct Overdraft: Sendable {
 
 /// The memory of one load. Only that load's thread uses it.
 final class LoadMemory {
+    /// How long a load that waits for readers keeps another one from its thread.
+    private static let blockingMSMax: Int = 3_000
+
     /// What the overdraft would take out of the count: the epochs to be replaced, and earlier ones that still have readers.
     let replacedBytes: Int64
 
@@ -57,6 +65,7 @@ final class LoadMemory {
     /// May wait for the overdraft. Throws `memoryBudget`, and `objectInUse` if another dataset keeps the overdraft.
     func reserve(_ bytes: Int64) throws(LeibrixError) {
         let deadlineMS: Int64 = engine.steadyMS + DatasetLimits.overdraftWaitMS
+        var blockingMS: Int = 0
         while true {
             do throws(LeibrixError) { return try count(bytes) } catch {
                 guard error.code == .memoryBudget, replacedBytes > 0, !hasOverdraft else { throw error }
@@ -68,7 +77,10 @@ final class LoadMemory {
                     || state.datasets[plan.dataset]?.running?.isInterrupted == true
             }
             guard !isEnded else { throw LeibrixError(.cancelled, "the load was ended") }
-            guard engine.steadyMS < deadlineMS else {
+            // Readers may stay for hours, and a load that waits for this thread may need no overdraft.
+            let isBlocking: Bool = engine.loadPool.queued > 0 && engine.state.withLock { $0.overdraft.isHeldByReaders }
+            blockingMS = isBlocking ? blockingMS + DatasetLimits.tickMS : 0
+            guard engine.steadyMS < deadlineMS, blockingMS < Self.blockingMSMax else {
                 throw LeibrixError(
                     .objectInUse,
                     "dataset \"\(plan.dataset.name)\" waits for memory that another dataset's replaced epochs still take",
@@ -96,7 +108,8 @@ final class LoadMemory {
         hasOverdraft = engine.state.withLock { state in
             let earlier: [EpochVersion] = state.retiring.filter { $0.value.record.datasetKey == plan.dataset }.map(
                 \.key)
-            return state.overdraft.take(for: plan.dataset, replacing: earlier + plan.retired.map(\.version))
+            let holder: TenantName? = state.datasets[plan.dataset]?.spec.isShard == true ? nil : plan.dataset
+            return state.overdraft.take(for: holder, replacing: earlier + plan.retired.map(\.version))
         }
     }
 
