@@ -74,9 +74,9 @@ package final class Scheduler: Sendable {
         add(BackgroundJob(ticket, isAwaited: false, work))
     }
 
-    /// Returns when a build has run.
+    /// Returns when a build or a patch has run. Jobs of other kinds may be refused.
     package func complete(_ ticket: JobTicket, _ work: @escaping BackgroundJob.Work) async {
-        precondition(ticket.kind.isBuild)
+        precondition(ticket.kind.waitingMax == .max)
         await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
             let awaited: BackgroundJob = BackgroundJob(ticket, isAwaited: true) { job in
                 work(job)
