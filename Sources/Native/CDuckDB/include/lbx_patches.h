@@ -22,8 +22,8 @@ bool lbx_facts_subquery_fits(const lbx_facts *facts, size_t index);
 
 // It holds the inputs from which the latest rows of one build were computed.
 typedef struct lbx_patcher lbx_patcher;
-// After `builder` has pinned the inputs of the plan with these facts. From now on `connection` plans the same statement for patches,
-// and must outlive the patcher.
+// After `builder` has pinned the inputs of the plan with these facts. From now on `connection` plans the same statement
+// for patches, and must outlive the patcher.
 lbx_patcher *lbx_patcher_make(duckdb_connection builder, const lbx_facts *built, duckdb_connection connection);
 // That plan is never bound again. Returns the name of its key, which is empty without one; NULL if it cannot serve.
 const char *lbx_patcher_keep_plan(lbx_patcher *patcher, duckdb_prepared_statement plan);

@@ -8,8 +8,8 @@ namespace lbx {
 // Immutable.
 class KeyHistory {
 public:
-	// Up to these rows, in `columns`. `key` is one of them and an integer; without it a change reaches all keys. Null if
-	// the rows belong to no relation that can be followed.
+	// Up to these rows, in `columns`. `key` is one of them and an integer; without it a change reaches all keys. Null
+	// if the rows belong to no relation that can be followed.
 	static shared_ptr<const KeyHistory> Of(const shared_ptr<Snapshot> &rows, const std::set<column_t> &columns,
 	                                       duckdb::optional_idx key);
 	// For a dataset's new version, while the one before it is still mapped.
