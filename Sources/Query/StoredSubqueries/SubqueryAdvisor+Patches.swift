@@ -40,7 +40,7 @@ extension SubqueryAdvisor {
         guard let record = records[key], let patching = record.patching, !patching.needsBackground else { return nil }
         let saved: Int = record.baselines.values.reduce(0, +) / max(record.baselines.count, 1)
         guard patching.nanos < saved else { return nil }
-        let share: Double = Double(saved) / Double(max(record.buildNanos, 1))
+        let share: Double = Double(saved) / Double(max(record.cost.buildNanos, 1))
         return PatchBudget(shareMax: min(share, StoredLimits.patchedShareMax), waitNanos: saved)
     }
 
@@ -64,7 +64,7 @@ extension SubqueryAdvisor {
         guard var record = records[key], var patching = record.patching else { return }
         defer { records[key] = record }
         earn(-nanos)
-        record.patchNanos += nanos
+        record.patches.nanos += nanos
         if isInBackground { (patching.isInBackground, patching.needsBackground) = (false, false) }
         switch outcome {
         case .patched(let keys, let rows, let hiddenRows, let bytes):
@@ -73,7 +73,8 @@ extension SubqueryAdvisor {
             patching.changedAt = nil
             patching.isFragmented = Double(hiddenRows) > StoredLimits.hiddenShareMax * Double(rows + hiddenRows)
             (record.size, record.change) = ((rows, bytes), .current)
-            (record.patches, record.patchedKeys) = (record.patches + min(keys, 1), record.patchedKeys + keys)
+            record.patches.count += min(keys, 1)
+            record.patches.keys += keys
             if isInBackground { record.currentAt = max(record.currentAt, beganAt) }
             if record.state == .stale { record.state = .ready }
         case .skipped: break
@@ -82,7 +83,7 @@ extension SubqueryAdvisor {
         case .impossible(let reason): return record.stopPatching(reason)
         }
         record.patching = patching
-        if isInBackground, upkeepNanos < -record.buildNanos {
+        if isInBackground, upkeepNanos < -record.cost.buildNanos {
             record.stopPatching("its patches cost more than it saved")
         }
     }

@@ -96,7 +96,7 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         guard var record = records[key], record.size != nil else { return true }
         defer { records[key] = record }
         (record.hits, record.isInUse) = (record.hits + 1, true)
-        record.unreadNanos -= exchange(&record.awaitedNanos, with: 0)
+        record.cost.unreadNanos -= exchange(&record.cost.awaitedNanos, with: 0)
         record.tolerate(use.maxStalenessSeconds, at: now)
         let baseline = record.baselines[use.shape]
         let saved = baseline.map { ($0 - use.nanos) / count } ?? 0
@@ -192,18 +192,19 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         running = (now, record.state == .outdated || record.state == .stale || isFragmented)
         if isFragmented { records[key]?.rebuildReason = "patches have replaced an eighth of its rows" }
         records[key]?.state = .building
-        let invested = max(limits.buildNanosMin, record.creditNanos * limits.buildCostPerCredit, 2 * record.buildNanos)
+        let invested = max(
+            limits.buildNanosMin, record.creditNanos * limits.buildCostPerCredit, 2 * record.cost.buildNanos)
         let loads: Int = StoredLimits.repayingLoads * record.loadNanos.values.reduce(0, +)
         return BuildOrder(
             number: record.number, statement: record.statement, inputs: Array(record.inputs.keys),
             extraction: record.demand.extraction(of: key), nanosMax: invested,
             tableBytes: record.tableBytes.values.reduce(0, +), isUrgent: record.state == .stale && record.isOutdated,
-            repaidNanos: record.buildNanos > 0 ? nil : max(limits.freeBuildNanos, loads, record.creditNanos))
+            repaidNanos: record.cost.buildNanos > 0 ? nil : max(limits.freeBuildNanos, loads, record.creditNanos))
     }
 
     /// Of those in use whose inputs have changed. No statement has to miss them first, and no pause is waited for.
     private func mostUrgentRebuild(at now: Double) -> (key: Subquery.Digest, value: Record)? {
-        let allSeconds = records.values.reduce(0) { $0 + ($1.isOutdated && $1.size != nil ? $1.buildSeconds : 0) }
+        let allSeconds = records.values.reduce(0) { $0 + ($1.isOutdated && $1.size != nil ? $1.cost.buildSeconds : 0) }
         func dueAt(_ record: Record) -> Double {
             if let patching = record.patching { return patching.isFragmented ? now : .infinity }
             guard record.isOutdated, record.size != nil, let tolerance = record.tolerances.keys.min() else {
@@ -232,15 +233,15 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
 
     func hasBuilds(at now: Double) -> Bool { records.values.contains { $0.state == .building || isDue($0, at: now) } }
 
-    private func isAffordable(_ record: Record) -> Bool { upkeepNanos >= record.buildNanos }
+    private func isAffordable(_ record: Record) -> Bool { upkeepNanos >= record.cost.buildNanos }
 
     mutating func describe(_ key: Subquery.Digest, sql: String) { records[key]?.sql = sql }
 
     mutating func buildEnded(_ key: Subquery.Digest, _ outcome: BuildOutcome, nanos: Int, at now: Double) {
         guard var record = records[key] else { return }
         defer { records[key] = record }
-        record.spentNanos += nanos
-        record.unreadNanos += nanos
+        record.cost.spentNanos += nanos
+        record.cost.unreadNanos += nanos
         if running.isUpkeep { upkeepNanos -= nanos }
         switch outcome {
         case .built(let rows, let bytes, let isPatchable, let patchKey):
@@ -250,11 +251,13 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
             record.neededCreditNanos =
                 isSettling ? limits.creditNanosMin : max(record.creditNanos, nanos) * StoredLimits.retryCreditFactor
             (record.state, record.reason, record.size) = (.ready, nil, (rows, bytes))
-            (record.buildNanos, record.buildSeconds) = (nanos, now - running.orderedAt)
-            (record.patching, record.patchKey, record.isOutdated, record.rebuildAt) = (Patching(), patchKey, false, nil)
+            (record.cost.buildNanos, record.cost.buildSeconds) = (nanos, now - running.orderedAt)
+            (record.patching, record.patches.key, record.isOutdated, record.rebuildAt) = (
+                Patching(), patchKey, false, nil
+            )
             if !isPatchable { record.stopPatching("its statement could not be planned for patches") }
             (record.currentAt, record.change) = (running.orderedAt, .current)
-            (record.isInUse, record.hasFailed, record.awaitedNanos) = (false, false, nanos)
+            (record.isInUse, record.hasFailed, record.cost.awaitedNanos) = (false, false, nanos)
             record.tolerances = record.tolerances.filter { [record] in record.isWorthTolerating($0.key) }
             record.trials = record.baselines.mapValues { _ in ShapeTrial(at: now) }
             record.forgetCredit()
@@ -297,12 +300,12 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
     private func outdate(_ record: inout Record, at now: Double) {
         (record.isOutdated, record.reason) = (true, "a dataset or table that it reads has changed")
         record.wastedBuilds = record.isInUse ? 0 : min(record.wastedBuilds + 1, StoredLimits.wastedBuildsMax)
-        let hasPaid: Bool = record.trials.values.reduce(0) { $0 + max($1.savedNanos, 0) } >= record.buildNanos
+        let hasPaid: Bool = record.trials.values.reduce(0) { $0 + max($1.savedNanos, 0) } >= record.cost.buildNanos
         if hasPaid, record.change != .redefined, now - record.seenAt < StoredLimits.unjudgedSeconds {
             record.rebuildAt = now + limits.datasetPatchSeconds
         } else if !hasPaid, !record.tableBytes.isEmpty {
             // Tables may change again at any time.
-            record.neededCreditNanos = max(record.neededCreditNanos, record.buildNanos << record.wastedBuilds)
+            record.neededCreditNanos = max(record.neededCreditNanos, record.cost.buildNanos << record.wastedBuilds)
         }
     }
 
@@ -336,7 +339,8 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
     private static func drop(_ record: inout Record, _ reason: String, at now: Double) {
         if record.state != .building { record.state = .dropped }
         (record.size, record.reason, record.pausedUntil) = (nil, reason, now + StoredLimits.droppedSeconds)
-        record.neededCreditNanos = max(record.neededCreditNanos, record.buildNanos) * StoredLimits.retryCreditFactor
+        record.neededCreditNanos =
+            max(record.neededCreditNanos, record.cost.buildNanos) * StoredLimits.retryCreditFactor
         record.forgetCredit()
     }
 }

@@ -13,6 +13,23 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
         case dropped = "DROPPED"
     }
 
+    struct BuildCost: Sendable {
+        /// Of the last build of all rows.
+        var buildNanos: Int = 0
+        var buildSeconds: Double = 0
+        var spentNanos: Int = 0
+        /// The part of it whose rows no statement has read, and the part of that whose rows one still may read.
+        var unreadNanos: Int = 0
+        var awaitedNanos: Int = 0
+    }
+
+    struct PatchHistory: Sendable {
+        var key: String?
+        var count: Int = 0
+        var keys: Int = 0
+        var nanos: Int = 0
+    }
+
     let number: Int
     /// The latest that had it, and from which it is built.
     var statement: Statement
@@ -47,13 +64,7 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
     var hasFailed: Bool = false
     /// When each `max_staleness` was last asked with.
     var tolerances: [Double: Double] = [:]
-    /// Of the last build of all rows.
-    var buildNanos: Int = 0
-    var buildSeconds: Double = 0
-    var spentNanos: Int = 0
-    /// The part of it whose rows no statement has read, and the part of that whose rows one still may read.
-    var unreadNanos: Int = 0
-    var awaitedNanos: Int = 0
+    var cost: BuildCost = BuildCost()
     /// How often current rows were replaced for other columns or conditions.
     var replacements: Int = 0
     /// How many builds in a row were outdated before anybody read them.
@@ -63,10 +74,7 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
 
     /// nil once the rows cannot follow their inputs.
     var patching: Patching?
-    var patchKey: String?
-    var patches: Int = 0
-    var patchedKeys: Int = 0
-    var patchNanos: Int = 0
+    var patches: PatchHistory = PatchHistory()
     /// Why a patch last could not do.
     var rebuildReason: String?
     /// Its rows were seen to be outdated for good.
@@ -108,7 +116,7 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
     }
 
     /// A build must leave time in which its rows are young enough.
-    func isWorthTolerating(_ seconds: Double) -> Bool { seconds > buildSeconds * StoredLimits.rebuildLeadFactor }
+    func isWorthTolerating(_ seconds: Double) -> Bool { seconds > cost.buildSeconds * StoredLimits.rebuildLeadFactor }
 
     mutating func tolerate(_ seconds: Double, at now: Double) {
         guard isWorthTolerating(seconds), tolerances[seconds] != nil || tolerances.count < StoredLimits.tolerancesMax

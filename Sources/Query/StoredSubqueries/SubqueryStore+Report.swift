@@ -8,7 +8,7 @@ extension SubqueryStore: MemoryHolder {
             let rows: LedgerEntry = LedgerEntry(
                 .storedSubquery, relation: Set(record.inputs.values).sorted().joined(separator: ", "),
                 name: String(record.number), bytes: record.size?.bytes ?? 0, entries: 1, hits: record.hits,
-                savedNanos: record.savedNanos, spentNanos: record.spentNanos + record.patchNanos)
+                savedNanos: record.savedNanos, spentNanos: record.cost.spentNanos + record.patches.nanos)
             return [
                 rows, LedgerEntry(.statement, name: "with subqueries", bytes: record.statement.keptBytes, entries: 1),
             ]
@@ -34,13 +34,13 @@ extension SubqueryStore: MemoryHolder {
             let counts: [Value] = [record.size?.rows ?? 0, record.size?.bytes ?? 0, record.hits].map {
                 .integer(Int64($0))
             }
-            let times: [Value] = [record.savedNanos, record.spentNanos].map { .double(Double($0) / 1e6) }
+            let times: [Value] = [record.savedNanos, record.cost.spentNanos].map { .double(Double($0) / 1e6) }
             let last: [Value] = [.string(record.statement.sql), record.reason.map(Value.string) ?? .null]
-            let unread: [Value] = [.double(Double(record.unreadNanos) / 1e6)]
+            let unread: [Value] = [.double(Double(record.cost.unreadNanos) / 1e6)]
             let first: [Value] = [Value.integer(Int64(record.number))] + texts
             let patches: [Value] = [
-                record.patchKey.map(Value.string) ?? .null, .integer(Int64(record.patches)),
-                .integer(Int64(record.patchedKeys)), .double(Double(record.patchNanos) / 1e6),
+                record.patches.key.map(Value.string) ?? .null, .integer(Int64(record.patches.count)),
+                .integer(Int64(record.patches.keys)), .double(Double(record.patches.nanos) / 1e6),
                 record.rebuildReason.map(Value.string) ?? .null,
             ]
             return [first, counts, times, last, unread, patches].flatMap(\.self)
@@ -49,9 +49,9 @@ extension SubqueryStore: MemoryHolder {
 
     /// For EXPLAIN ROUTE: how the statement's stored subqueries follow their inputs. Only administrators may see it.
     package func patchReport(of facts: QueryFacts) -> [(String, String)] {
-        facts.subqueries.compactMap { record(of: $0.key) }.filter { $0.buildNanos > 0 }.map { record in
-            let patches: String? = record.patchKey.map {
-                "key \($0), \(record.patches) patches of \(record.patchedKeys) keys"
+        facts.subqueries.compactMap { record(of: $0.key) }.filter { $0.cost.buildNanos > 0 }.map { record in
+            let patches: String? = record.patches.key.map {
+                "key \($0), \(record.patches.count) patches of \(record.patches.keys) keys"
             }
             let reason: String = record.rebuildReason.map { "; a whole build was last needed because " + $0 } ?? ""
             return ("stored subquery \(record.number)", (patches ?? "no key") + reason)

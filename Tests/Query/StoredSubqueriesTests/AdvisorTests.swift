@@ -151,9 +151,9 @@ import Testing
     @Test mutating func onlyBuildsThatNoStatementHasReadCountAsUnread() {
         build(1, ms: 300)
         build(1, ms: 500, at: 3)
-        let before: Int? = advisor.records[1]?.unreadNanos
+        let before: Int? = advisor.records[1]?.cost.unreadNanos
         for _ in 0..<2 { observe(subquery(1, served: true), ms: 10, at: 4) }
-        let after: Int? = advisor.records[1]?.unreadNanos
+        let after: Int? = advisor.records[1]?.cost.unreadNanos
         #expect(before == 800_000_000 && after == 300_000_000)
     }
 

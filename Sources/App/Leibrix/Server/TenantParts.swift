@@ -118,10 +118,7 @@ final class TenantParts: Sendable {
         for aggregate in configuration.functions.aggregates { try connection.register(aggregate) }
         try catalog.readFunctions(of: connection)
         systemRows = SystemRows(description.systemTables)
-        try publishRelations(of: tenant, datasets)
         try start(tenant, datasets, cluster, engine)
-        // The folder of a home holds only what its standby has too.
-        if cluster == nil { sql.keepRecipes(in: folder) }
     }
 
     private func publishRelations(of tenant: TenantRecord, _ datasets: DatasetEngine) throws(LeibrixError) {
@@ -150,6 +147,7 @@ final class TenantParts: Sendable {
     private func start(_ tenant: TenantRecord, _ datasets: DatasetEngine, _ cluster: HomeKeeper?, _ engine: Database)
         throws(LeibrixError)
     {
+        try publishRelations(of: tenant, datasets)
         if let cluster, database == nil {
             try coordinator?.start(ReplicaFreshness(tenant.name, cluster.member, datasets, relations))
         }
@@ -169,6 +167,8 @@ final class TenantParts: Sendable {
         mirrors?.runStatements(by: ServerStatements(sql, engine: engine, datasets, tenant: tenant.name))
         mirrors?.start()
         tails?.start()
+        // The folder of a home holds only what its standby has too.
+        if cluster == nil { sql.keepRecipes(in: folder) }
     }
 
     /// Something of this database that a role owns or has privileges for, in words.

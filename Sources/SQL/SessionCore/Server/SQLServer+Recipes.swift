@@ -1,7 +1,6 @@
 internal import Base
 internal import Catalog
 internal import ControlStore
-internal import Doorway
 internal import QueryExecution
 
 extension SQLServer {
