@@ -40,7 +40,7 @@ import Testing
     }
 
     @Test mutating func jobsStartByPriorityAndOneOfEachLane() {
-        for kind in JobKind.allCases.dropFirst().reversed() { add(kind) }
+        for kind in JobKind.allCases.reversed() where kind >= .warmUp { add(kind) }
         let first = tick()
         endAll()
         let second = tick()

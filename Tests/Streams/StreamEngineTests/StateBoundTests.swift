@@ -35,7 +35,7 @@ internal import Testing
         let (_, interval) = try harness(JoinTests.queries[0])
         #expect(interval.map(\.timeToLiveMicros) == [5_000_000, 3_000_000])
         let (_, asof) = try harness(JoinTests.queries[8])
-        #expect(asof.map(\.timeToLiveMicros) == [4_000_000, nil])
+        #expect(asof.map(\.timeToLiveMicros) == [4_000_000, 0])
     }
 
     @Test func tellsWhatReadsWhat() throws {
