@@ -123,10 +123,17 @@ package struct ViewMaintenance: Sendable {
                 }
                 if !names.isEmpty { host.configuration.fault("views-committed") }
                 for view in host.objects where view.failure == Self.rebuilding && !suspended.contains(view.name) {
-                    try rebuild(view, check: view.backedView.map(created.contains) == true ? check : nil)
+                    try rebuild(view, check: Self.backs(view, oneOf: created) ? check : nil)
                 }
             }
         }
+    }
+
+    /// Swift 6.3's optimizer crashes if this is inlined into the loop of `finish`.
+    @inline(never)
+    private static func backs(_ object: StreamObject, oneOf views: Set<TableID>) -> Bool {
+        guard let view = object.backedView else { return false }
+        return views.contains(view)
     }
 
     /// When the server starts, after the host's views are published.
