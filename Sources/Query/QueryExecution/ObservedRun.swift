@@ -101,14 +101,15 @@ final class ObservedRun: @unchecked Sendable {
             let use = SubqueryUse(facts.subqueries, shape: shape, constants: constants, nanos: taskNanos)
             subqueries.observe(use, of: statement)
         }
+        let usedIndex: Bool = (routed.scannedRows ?? 0) < (routed.estimatedRows ?? 0) / 2
         if let recipes, let statement, let facts = routed.query, Learner.canLearn(from: facts) {
+            // However quick an index has made it, only its recipe brings that index back.
             let cost: RecipeBook.Run = RecipeBook.Run(
-                nanos: taskNanos, readsStoredSubquery: facts.readsStoredSubquery,
-                readsRollup: routed.decision.route == .rollup)
+                nanos: max(taskNanos, usedIndex ? RecipeLimits.nanosMin : 0),
+                readsStoredSubquery: facts.readsStoredSubquery, readsRollup: routed.decision.route == .rollup)
             recipes.note(cost, of: run, statement)
         }
         // The same plan twice would only use up the budget.
-        let usedIndex = (routed.scannedRows ?? 0) < (routed.estimatedRows ?? 0) / 2
         let differs = routed.query?.isRewritten == true || usedIndex || planningNanos > taskNanos
         reruns.ranAccelerated(
             run, route: Self.checkedRoute(route, routed.query), nanos: nanos, kept.take(), isCold: input != nil,

@@ -15,7 +15,7 @@ from visits import value, wait_until
 program, folder = sys.argv[1:]
 ITEMS = "SELECT i::int AS id, (i % 5)::int AS owner, (i * 7919 % 50021)::int AS code FROM range(250000) r(i)"
 TILE = """SELECT max(rate), max(token), max(owner) FROM (
-    SELECT i.id, i.owner, r.rate * v.factor AS rate, md5(i.id::text) AS token FROM {} i
+    SELECT i.id, i.owner, r.rate * v.factor AS rate, ascii(md5(i.id::text)) AS token FROM {} i
     JOIN rates r ON r.kind = i.id / 125000 JOIN (VALUES (0, 1), (1, 1)) v(kind, factor) ON v.kind = r.kind) r
     WHERE id > %s GROUP BY id < 0"""
 bounds = itertools.count(1)
