@@ -34,10 +34,10 @@ CHANGES = [
 
 
 def is_cached(dimension):
-    return visits.judge(admin, REPORT.format(dimension))["route"] == "partial"
+    return visits.judge(admin, REPORT.format(dimension))["route"] == "partials"
 
 
-with Server(program, f"{folder}/server", "--plan-by-cost=false", "--result-cache=0") as server:
+with Server(program, f"{folder}/server", "--plan-by-cost=false", "--result-cache=0", "--auto-rollups=false") as server:
     admin = server.connect()
     visits.write(f"{folder}/lake/people.parquet", RIDERS)
     for sql in (
@@ -95,10 +95,11 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false", "--result-cache
             ]
             with admin.transaction(force_rollback=step % 7 == 0):
                 admin.execute(dice.choice(changes))
-                routes.append(visits.judge(admin, report)["route"])
+                visits.judge(admin, report)
+            routes.append(visits.judge(admin, report)["route"])
             if step % 3 == 0:
                 visits.judge(old, report)
-        assert routes.count("partial") > len(routes) / 3, routes
+        assert routes.count("partials") > len(routes) / 3, routes
 
 
 done()

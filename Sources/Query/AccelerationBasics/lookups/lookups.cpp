@@ -1,4 +1,5 @@
 #include "lookups.hpp"
+#include "../changes/row_sets.hpp"
 #include "join_index.hpp"
 #include "calendar_steps.hpp"
 #include "row_evaluator.hpp"
@@ -258,8 +259,37 @@ Bound Lookup::Call(vector<Bound> arguments) const {
 	return make_uniq<BoundFunctionExpression>(type, std::move(function), std::move(arguments), Copy());
 }
 
+// Each value that the sample has only once stands for many that it lacks.
+static idx_t SampledValueCount(const Snapshot &rows, column_t column) {
+	constexpr idx_t SAMPLED_ROWS = 256;
+	uint32_t places[SAMPLED_ROWS];
+	idx_t count = 0, stride = rows.RowCount() / SAMPLED_ROWS;
+	for (idx_t i = 0; stride > 0 && i < SAMPLED_ROWS; i++) {
+		auto place = i * stride + MurmurHash64(i) % stride, group = rows.GroupOf(place);
+		if (auto row = place - rows.GroupStart(group); IsVisibleRow(rows.Group(group), row)) {
+			places[count++] = group * Dimension::GROUP_PLACES + row;
+		}
+	}
+	if (count < SAMPLED_ROWS / 4 || rows.types[column].IsNested()) {
+		return rows.RowCount();
+	}
+	Vector values(rows.types[column], count), hashes(LogicalType::HASH, count);
+	FetchRows(rows, column, places, count, values);
+	VectorOperations::Hash(values, hashes, count);
+	std::map<hash_t, idx_t> repeats;
+	std::for_each_n(FlatVector::GetData<hash_t>(hashes), count, [&](hash_t hash) { repeats[hash]++; });
+	idx_t singles = std::count_if(repeats.begin(), repeats.end(), [](auto &value) { return value.second == 1; });
+	return repeats.size() - singles + singles * rows.RowCount() / count;
+}
+
 idx_t Lookup::ValueCount() const {
-	return column.IsValid() ? dimension->distinct[column.GetIndex()] : 2;
+	if (!column.IsValid()) {
+		return 2;
+	}
+	auto known = dimension->distinct[column.GetIndex()];
+	// A table has no counts of values until it has filled a row group, and most dimensions never do.
+	auto rows = dimension->is_table ? dimension->Rows() : nullptr;
+	return rows && known >= rows->RowCount() ? SampledValueCount(*rows, column.GetIndex()) : known;
 }
 
 const Lookup *LookupOf(const Expression &expression) {
