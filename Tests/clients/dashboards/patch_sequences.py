@@ -36,6 +36,7 @@ SETUP = f"""
 REPORT = """SELECT l.booking, l.shop, b.stage, p.name, sum(price * rate) AS total, max(md5(l.id::text)) AS token
     FROM lines l LEFT JOIN bookings b ON b.id = l.booking LEFT JOIN parties p ON p.id = b.party CROSS JOIN rates
     GROUP BY 1, 2, 3, 4"""
+TIGHT_MEMORY = ["--memory=128MB", "--table-memory=64MB", "--dataset-memory=8MB"]
 counts = collections.Counter()
 
 
@@ -145,9 +146,10 @@ with server:
         admin.execute(sql)
     check(f"patched rows agree with the reference mode, with seed {seed}", lambda: run(steps * 2 // 3))
 
+server.command += TIGHT_MEMORY
 with server:
     admin = server.connect()
-    check("and again after kill -9", lambda: run(steps // 3))
+    check("and again after kill -9, with little memory", lambda: run(steps // 3))
 
     @checked
     def unread():

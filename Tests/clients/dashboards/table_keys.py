@@ -28,8 +28,7 @@ DEFINITIONS = [
 def applies(session, rule, sql):
     """Also compares the answer with that of the plain plan."""
     visits.judge(session, sql)
-    lines = [line for (line,) in session.execute("EXPLAIN " + sql)]
-    return any(rule in line for line in lines if line.startswith("Rewrites"))
+    return (f"After {rule}:",) in session.execute("EXPLAIN (REWRITES) " + sql).fetchall()
 
 
 with Server(program, f"{folder}/server", "--plan-by-cost=false", "--stored-subqueries=false") as server:
@@ -71,7 +70,7 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false", "--stored-subqu
         admin.execute("INSERT INTO rates VALUES (0, 0, 1), (1, 90, 900), (3, 5, 2)")
         other.execute("BEGIN ISOLATION LEVEL REPEATABLE READ")
         for change in (
-            "SELECT",
+            "SELECT 1",
             "INSERT INTO rates VALUES (1, 50, 7), (2, 20, 3)",
             "UPDATE rates SET since = 30 WHERE since = 50",
             "DELETE FROM rates WHERE machine = 3",
