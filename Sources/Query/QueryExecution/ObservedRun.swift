@@ -103,9 +103,9 @@ final class ObservedRun: @unchecked Sendable {
         }
         let usedIndex: Bool = (routed.scannedRows ?? 0) < (routed.estimatedRows ?? 0) / 2
         if let recipes, let statement, let facts = routed.query, Learner.canLearn(from: facts) {
-            // However quick an index has made it, only its recipe brings that index back.
+            // However quick it is, only its recipe brings back the index that it has used or asked for.
             let cost: RecipeBook.Run = RecipeBook.Run(
-                nanos: max(taskNanos, usedIndex ? RecipeLimits.nanosMin : 0),
+                nanos: max(taskNanos, usedIndex || input != nil ? RecipeLimits.nanosMin : 0),
                 readsStoredSubquery: facts.readsStoredSubquery, readsRollup: routed.decision.route == .rollup)
             recipes.note(cost, of: run, statement)
         }

@@ -108,11 +108,15 @@ import Testing
         instance.settings.timeZone = "America/Denver"
         try await learn(subquery)
         let names = Self.relations.keys.filter { subquery.contains($0) }.sorted()
+        var wasPatched = false
         for step in 0..<min(Seeded.count(8), 60) {
             for name in names where name == names[step % names.count] || Bool.random(using: &dice) { try change(name) }
             #expect(try judge(subquery), "step \(step): \(shown("rebuild_reason"))")
+            wasPatched = wasPatched || shown("patches").contains { $0 != 0 }
+            // Many patches start a rebuild, which must not race with the next change.
+            try await instance.store.catchUp()
         }
-        #expect(shown("patches").contains { $0 != 0 })
+        #expect(wasPatched)
     }
 
     @Test(arguments: [

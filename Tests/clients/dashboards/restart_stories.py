@@ -70,6 +70,9 @@ with server:
     learn(server.connect("ann"), "goods")
     search = "SELECT owner, count(*) FROM items WHERE code = {} GROUP BY 1"
     wait_until(lambda: admin.execute(search.format(next(bounds))) and is_indexed(), "an index")
+    # A statement that has used the index only once is not saved.
+    for _ in range(2):
+        admin.execute(search.format(next(bounds)))
     stop()
 
 with server:
