@@ -6,6 +6,8 @@
 // ended first.
 #include "scan.hpp"
 
+#include "duckdb/execution/operator/join/physical_comparison_join.hpp"
+#include "duckdb/execution/operator/order/physical_top_n.hpp"
 #include "duckdb/execution/operator/set/physical_cte.hpp"
 #include "duckdb/execution/operator/set/physical_recursive_cte.hpp"
 #include "duckdb/execution/physical_operator.hpp"
@@ -13,6 +15,7 @@
 #include "duckdb/main/capi/capi_internal.hpp"
 #include "duckdb/main/prepared_statement.hpp"
 #include "duckdb/main/prepared_statement_data.hpp"
+#include "duckdb/planner/filter/dynamic_filter.hpp"
 #include "duckdb/storage/buffer_manager.hpp"
 
 namespace lbx {
@@ -25,7 +28,19 @@ struct ActiveQuery {
 };
 template struct Reveal<ActiveQuery, &ClientContext::active_query>;
 
+// DuckDB drops these as their operator starts again, but a scan below an aggregate may start before it.
+static void ForgetSentFilters(PhysicalOperator &op) {
+	if (auto join = dynamic_cast<PhysicalComparisonJoin *>(&op); join && join->filter_pushdown) {
+		for (auto &target : join->filter_pushdown->probe_info) {
+			target.dynamic_filters->ClearFilters(op);
+		}
+	} else if (auto top = dynamic_cast<PhysicalTopN *>(&op); top && top->dynamic_filter) {
+		top->dynamic_filter->Reset();
+	}
+}
+
 static void Settle(PhysicalOperator &op) {
+	ForgetSentFilters(op);
 	op.sink_state.reset();
 	op.op_state.reset();
 	if (op.type == PhysicalOperatorType::CTE) {
