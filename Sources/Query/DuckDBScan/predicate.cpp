@@ -3,6 +3,7 @@
 #include "decode_values.hpp"
 #include "mask.hpp"
 
+#include "duckdb/common/vector_operations/vector_operations.hpp"
 #include "duckdb/planner/filter/bloom_filter.hpp"
 #include "duckdb/planner/filter/conjunction_filter.hpp"
 #include "duckdb/planner/filter/constant_filter.hpp"
@@ -166,10 +167,14 @@ static bool StoredRange(const lbx_column &column, Interval interval, column_t in
 
 // 3. Settling them for a row group
 
-bool Predicates::Enter(ClientContext &context, const Snapshot &snapshot, idx_t group) {
+bool Predicates::Enter(ClientContext &context, const Snapshot &snapshot, idx_t group, bool is_listed) {
 	ranges.clear();
 	always_true = true;
 	for (auto &leaf : leaves) {
+		if (is_listed && !leaf.moving) {
+			leaf.way = leaf.state && !leaf.optional ? Way::GENERAL : Way::DROPPED;
+			continue;
+		}
 		leaf.way = Way::DROPPED;
 		auto statistics = snapshot.GroupStatistics(group, columns[leaf.slot]);
 		auto verdict = leaf.filter->CheckStatistics(statistics);
@@ -365,6 +370,23 @@ static bool MovingInterval(const TableFilter &filter, PhysicalType type, Interva
 
 // 4. IN lists
 
+static constexpr idx_t MEMBER_BITS = 1 << 16, MEMBERS_MAX = 1024;
+
+// Empty if the list is not worth it. A collation would have kept it out of the scan.
+static std::vector<bool> HashesOf(const vector<Value> &values, const LogicalType &type) {
+	auto has_type = [&](const Value &value) { return value.type() == type; };
+	bool is_key = type.IsIntegral() || type.id() == LogicalTypeId::UUID || type.id() == LogicalTypeId::VARCHAR;
+	if (!is_key || type.HasAlias() || values.size() > MEMBERS_MAX ||
+	    !std::all_of(values.begin(), values.end(), has_type)) {
+		return {};
+	}
+	std::vector<bool> hashes(MEMBER_BITS);
+	for (auto &value : values) {
+		hashes[value.Hash() % MEMBER_BITS] = true;
+	}
+	return hashes;
+}
+
 // An IN list, which DuckDB pushes as optional, where it costs one look-up a row: strings of a dictionary, and integers
 // stored in one byte.
 bool Predicates::SettleIn(const Snapshot &snapshot, idx_t group, Leaf &leaf) {
@@ -376,7 +398,13 @@ bool Predicates::SettleIn(const Snapshot &snapshot, idx_t group, Leaf &leaf) {
 	auto &column = snapshot.Group(group).columns[index];
 	bool strings = column.encoding == LBX_DICTIONARY;
 	bool bytes = column.width == 1 && HasIntervals(snapshot.types[index], column);
-	if (child.filter_type != TableFilterType::IN_FILTER || (!strings && !bytes)) {
+	if (child.filter_type != TableFilterType::IN_FILTER) {
+		return true;
+	} else if (!strings && !bytes) {
+		if (leaf.hashes.empty()) {
+			leaf.hashes = HashesOf(child.Cast<InFilter>().values, snapshot.types[index]);
+		}
+		leaf.way = leaf.hashes.empty() ? Way::DROPPED : Way::MEMBERS;
 		return true;
 	}
 	leaf.codes = column;
@@ -455,6 +483,37 @@ bool Predicates::FillMask(const Snapshot &snapshot, idx_t group, idx_t start, id
 	return filled;
 }
 
+Vector &Predicates::DecodeFor(Leaf &leaf, const Snapshot &snapshot, idx_t group, const Slice &slice) {
+	auto index = columns[leaf.slot];
+	if (!leaf.values) {
+		auto type = index < snapshot.ColumnCount() ? snapshot.types[index] : LogicalType::BIGINT;
+		leaf.cache = make_uniq<VectorCache>(Allocator::DefaultAllocator(), type);
+		leaf.values = make_uniq<Vector>(*leaf.cache);
+	}
+	leaf.values->ResetFromCache(*leaf.cache);
+	Decode(snapshot, group, index, slice, *leaf.values);
+	return *leaf.values;
+}
+
+idx_t Predicates::SelectMembers(const Snapshot &snapshot, idx_t group, Leaf &leaf, const Slice &slice,
+                                sel_t *selected) {
+	hash_t room[STANDARD_VECTOR_SIZE];
+	Vector hashed(LogicalType::HASH, data_ptr_cast(room));
+	VectorOperations::Hash(DecodeFor(leaf, snapshot, group, slice), hashed, slice.count);
+	hashed.Flatten(slice.count);
+	auto hashes = FlatVector::GetData<hash_t>(hashed);
+	idx_t kept = 0;
+	for (idx_t i = 0; i < slice.count; i++) {
+		selected[kept] = selected[i];
+		kept += leaf.hashes[hashes[i] % MEMBER_BITS];
+	}
+	// Where many rows pass, gathering them costs more than it saves.
+	if (kept > STANDARD_VECTOR_SIZE / 8) {
+		leaf.way = Way::DROPPED;
+	}
+	return kept;
+}
+
 // DuckDB's evaluation on the `count` rows in `selected` (or all from `start`, when `dense`), decoded densely.
 idx_t Predicates::SelectGeneral(const Snapshot &snapshot, idx_t group, Leaf &leaf, idx_t start, sel_t *selected,
                                 idx_t count, bool dense) {
@@ -462,15 +521,7 @@ idx_t Predicates::SelectGeneral(const Snapshot &snapshot, idx_t group, Leaf &lea
 	    !leaf.state->Cast<SelectivityOptionalFilterState>().stats.IsActive()) {
 		return count;
 	}
-	auto index = columns[leaf.slot];
-	auto type = index < snapshot.ColumnCount() ? snapshot.types[index] : LogicalType::BIGINT;
-	if (!leaf.values) {
-		leaf.cache = make_uniq<VectorCache>(Allocator::DefaultAllocator(), type);
-		leaf.values = make_uniq<Vector>(*leaf.cache);
-	}
-	leaf.values->ResetFromCache(*leaf.cache);
-	Slice slice {start, dense ? nullptr : selected, count};
-	Decode(snapshot, group, index, slice, *leaf.values);
+	DecodeFor(leaf, snapshot, group, {start, dense ? nullptr : selected, count});
 	UnifiedVectorFormat format;
 	leaf.values->ToUnifiedFormat(count, format);
 	SelectionVector passing;
@@ -521,10 +572,24 @@ idx_t Predicates::Select(const Snapshot &snapshot, idx_t group, idx_t start, idx
 		}
 		if (leaf.way == Way::GENERAL) {
 			found = SelectGeneral(snapshot, group, leaf, start, selected, found, dense);
-			dense = dense && found == count;
+		} else if (leaf.way == Way::MEMBERS) {
+			found = SelectMembers(snapshot, group, leaf, {start, dense ? nullptr : selected, found}, selected);
 		}
+		dense = dense && found == count;
 	}
 	return found;
+}
+
+idx_t Predicates::SelectAmong(const Snapshot &snapshot, idx_t group, sel_t *selected, idx_t count) {
+	if (auto visible = snapshot.Group(group).visible) {
+		count = KeepVisible(visible, selected, count);
+	}
+	for (auto &leaf : leaves) {
+		if (count > 0 && leaf.way == Way::GENERAL) {
+			count = SelectGeneral(snapshot, group, leaf, 0, selected, count, false);
+		}
+	}
+	return count;
 }
 
 } // namespace lbx

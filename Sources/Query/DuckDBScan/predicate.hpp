@@ -9,7 +9,8 @@
 //   TABLE    any deterministic filter of a dictionary-encoded column: evaluated once on the dictionary, then looked up;
 //            and IN lists over integers stored in one byte
 //   NULLS    IS NULL and IS NOT NULL from the validity bits
-//   GENERAL  DuckDB's own evaluation on the decoded values of the rows that are left
+//   MEMBERS  an optional IN list of other integers, texts or UUIDs: a table by hash drops most rows that lack its
+//   values GENERAL  DuckDB's own evaluation on the decoded values of the rows that are left
 // RANGE, TABLE and NULLS write one byte a row, which is what compilers turn into vector instructions.
 #pragma once
 #include "decode.hpp"
@@ -21,7 +22,7 @@
 namespace lbx {
 
 struct Predicates {
-	enum class Way : uint8_t { DROPPED, RANGE, TABLE, NULLS, GENERAL };
+	enum class Way : uint8_t { DROPPED, RANGE, TABLE, NULLS, MEMBERS, GENERAL };
 
 	struct Leaf {
 		idx_t slot = 0; // index into the scan's columns
@@ -32,6 +33,7 @@ struct Predicates {
 		int cost = 0;               // order of GENERAL leaves
 		bool optional = false;      // a join's bound: rows that fail may be dropped, and need not be
 		bool moving = false;        // the constant may change while the scan runs (the boundary of a Top-N)
+		std::vector<bool> hashes;   // MEMBERS
 		// For the current row group:
 		Way way = Way::DROPPED;
 		vector<uint8_t> table; // TABLE: one byte a code, and one for NULL
@@ -47,7 +49,10 @@ struct Predicates {
 
 	void Initialize(ClientContext &context, const vector<column_t> &columns, duckdb::TableFilterSet &filters);
 	// Settles the leaves for a row group; false when none of its rows can pass.
-	bool Enter(ClientContext &context, const Snapshot &snapshot, idx_t group);
+	// `is_listed`: only `SelectAmong` follows, so nothing is prepared for the other rows.
+	bool Enter(ClientContext &context, const Snapshot &snapshot, idx_t group, bool is_listed = false);
+	// Keeps the visible and passing ones of at most a vector's rows; returns how many.
+	idx_t SelectAmong(const Snapshot &snapshot, idx_t group, sel_t *selected, idx_t count);
 	// Whether every row of the current group passes.
 	bool AlwaysTrue() const {
 		return always_true;
@@ -65,6 +70,8 @@ private:
 	bool AddRange(const Snapshot &snapshot, idx_t group, const Leaf &leaf);
 	void MaskStored(const Snapshot &snapshot, idx_t group, const Range &range, idx_t start, idx_t count, bool and_it);
 	bool FillMask(const Snapshot &snapshot, idx_t group, idx_t start, idx_t count);
+	Vector &DecodeFor(Leaf &leaf, const Snapshot &snapshot, idx_t group, const Slice &slice);
+	idx_t SelectMembers(const Snapshot &snapshot, idx_t group, Leaf &leaf, const Slice &slice, sel_t *selected);
 	idx_t SelectGeneral(const Snapshot &snapshot, idx_t group, Leaf &leaf, idx_t start, sel_t *selected, idx_t count,
 	                    bool dense);
 

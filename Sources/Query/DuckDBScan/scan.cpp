@@ -124,6 +124,13 @@ static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, T
 	state->budget = bind.is_virtual || found ? nullptr : ScanBudget::Of(context);
 	state->columns = input.column_ids;
 	state->filters = input.filters;
+	if (IsGeneric(bind)) {
+		state->allowance = RowAllowance::Of(context);
+		state->own_filters = FiltersWithKeys(context, bind, input.column_ids, input.filters);
+		if (!(state->filters = state->own_filters.get())) {
+			return std::move(state);
+		}
+	}
 	state->is_newest_first = bind.order && bind.order->order_type == OrderType::DESCENDING &&
 	                         bind.IsTimeColumn(bind.order->column_idx.GetPrimaryIndex());
 	if (input.projection_ids.empty()) {
@@ -138,7 +145,7 @@ static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, T
 			state->groups.push_back(group);
 		}
 	}
-	if (state->filters) {
+	if (state->filters && !found) {
 		state->found_rows = Layers::Get().find_rows_by_index(context, bind, state->snapshot, state->columns,
 		                                                     *state->filters, state->groups);
 	}
@@ -153,8 +160,8 @@ static unique_ptr<LocalTableFunctionState> InitLocal(ExecutionContext &context, 
                                                      GlobalTableFunctionState *global) {
 	auto &shared = global->Cast<ScanGlobalState>();
 	auto state = make_uniq<ScanLocalState>();
-	if (input.filters) {
-		state->predicates.Initialize(context.client, shared.columns, *input.filters);
+	if (shared.filters) {
+		state->predicates.Initialize(context.client, shared.columns, *shared.filters);
 	}
 	return std::move(state);
 }
@@ -189,12 +196,20 @@ static bool NextGroup(ClientContext &context, ScanGlobalState &shared, ScanLocal
 		}
 		shared.snapshot->Verify(local.group, shared.columns);
 		// The filters of a Top-N move while the scan runs: the zone map is asked again here.
-		if (!local.predicates.Enter(context, *shared.snapshot, local.group)) {
+		bool is_listed = is_found && found->second.size() <= STANDARD_VECTOR_SIZE;
+		if (!local.predicates.Enter(context, *shared.snapshot, local.group, is_listed)) {
 			continue;
 		}
 		local.rows = shared.snapshot->Group(local.group).rows;
 		local.visible = shared.snapshot->Group(local.group).visible;
-		if (is_found) {
+		local.position = 0;
+		local.pending = 0;
+		if (is_listed) {
+			std::copy(found->second.begin(), found->second.end(), local.selected);
+			local.pending =
+				local.predicates.SelectAmong(*shared.snapshot, local.group, local.selected, found->second.size());
+			local.position = local.rows;
+		} else if (is_found) {
 			local.found_bits.assign((local.rows + 63) / 64, 0);
 			for (auto row : found->second) {
 				local.found_bits[row / 64] |= uint64_t(1) << row % 64;
@@ -205,9 +220,10 @@ static bool NextGroup(ClientContext &context, ScanGlobalState &shared, ScanLocal
 			local.visible = local.found_bits.data();
 		} else if (shared.budget) {
 			shared.budget->Spend(local.rows);
+			if (shared.allowance) {
+				shared.allowance->Spend(local.rows);
+			}
 		}
-		local.position = 0;
-		local.pending = 0;
 		local.in_group = true;
 		shared.groups_read++;
 		shared.rows_read += local.rows;
@@ -300,6 +316,9 @@ static void Scan(ClientContext &context, TableFunctionInput &input, DataChunk &o
 		if (local.in_group) {
 			ScanGroup(shared, local, output);
 			shared.snapshot->CheckMemory(local.group);
+			if (shared.allowance) {
+				shared.allowance->Spend(output.size() * RowAllowance::EMITTED_ROW_COST);
+			}
 			if (output.size() > 0) {
 				return;
 			}
@@ -332,7 +351,8 @@ static unique_ptr<NodeStatistics> Cardinality(ClientContext &context, const Func
 		return nullptr;
 	}
 	auto rows = bind.Known()->RowCount();
-	return bind.facts ? make_uniq<NodeStatistics>(rows) : make_uniq<NodeStatistics>(rows, rows);
+	auto expected = EstimateKeyedRows(bind);
+	return bind.facts ? make_uniq<NodeStatistics>(expected) : make_uniq<NodeStatistics>(expected, rows);
 }
 
 static InsertionOrderPreservingMap<string> ToText(TableFunctionToStringInput &input) {

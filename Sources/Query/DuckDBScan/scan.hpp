@@ -17,6 +17,7 @@
 namespace lbx {
 
 struct ScanKeys;
+class RowAllowance;
 
 struct ScanBindData final : public duckdb::TableFunctionData {
 	explicit ScanBindData(RelationEntry &entry);
@@ -89,6 +90,9 @@ struct ScanGlobalState final : public duckdb::GlobalTableFunctionState {
 	vector<column_t> columns; // what is scanned: columns of the relation, or virtual
 	vector<idx_t> outputs;    // what leaves: indexes into `columns`
 	optional_ptr<duckdb::TableFilterSet> filters;
+	// In a generic plan: the filters with this run's keys, and what its scans may still read.
+	unique_ptr<duckdb::TableFilterSet> own_filters;
+	shared_ptr<RowAllowance> allowance;
 	vector<idx_t> groups; // those that static filters and the filters of finished joins left, in the order of the scan
 	// Of the row groups in which an index has found the only rows that can pass.
 	std::unordered_map<idx_t, std::vector<uint32_t>> found_rows;

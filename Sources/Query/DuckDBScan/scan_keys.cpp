@@ -14,25 +14,38 @@ using namespace duckdb;
 
 namespace {
 
+// Those that a row can equal. Nothing after an error, which the condition itself reports if a row gets that far.
+std::optional<vector<Value>> EvaluateKey(ClientContext &context, const ScanKeys::Column &key) {
+	vector<Value> values;
+	for (auto &expression : key.values) {
+		Value value;
+		try {
+			value = ExpressionExecutor::EvaluateScalar(context, *expression, true);
+		} catch (const Exception &) {
+			return {};
+		}
+		// An integer beyond the column's range equals no row.
+		if (!value.IsNull() && (!key.type.IsIntegral() || value.DefaultTryCastAs(key.type))) {
+			values.push_back(std::move(value));
+		}
+	}
+	return values;
+}
+
+// A key may also be compared by a collation, which a filter does not apply.
+bool SuitsFilter(const LogicalType &type) {
+	bool is_plain_text = type.id() == LogicalTypeId::VARCHAR && StringType::GetCollation(type).empty();
+	return !type.HasAlias() &&
+	       (type.IsIntegral() || is_plain_text || type.id() == LogicalTypeId::UUID || type.id() == LogicalTypeId::DATE);
+}
+
 // The shortest list of possible values that is known for each column.
 class KeyValues {
 public:
 	void AddPlanned(ClientContext &context, uint32_t column, const ScanKeys::Column &key) {
-		vector<Value> values;
-		for (auto &expression : key.values) {
-			Value value;
-			try {
-				value = ExpressionExecutor::EvaluateScalar(context, *expression, true);
-			} catch (const Exception &) {
-				// The condition itself reports this, if a row gets that far.
-				return;
-			}
-			// An integer beyond the column's range equals no row.
-			if (!value.IsNull() && (!key.type.IsIntegral() || value.DefaultTryCastAs(key.type))) {
-				values.push_back(std::move(value));
-			}
+		if (auto values = EvaluateKey(context, key)) {
+			Add(column, key.type, *values);
 		}
-		Add(column, key.type, values);
 	}
 
 	void AddPushed(uint32_t column, const LogicalType &type, const TableFilter &filter) {
@@ -124,7 +137,7 @@ private:
 shared_ptr<Snapshot> FindByKeys(ClientContext &context, const ScanBindData &scan, const vector<column_t> &columns,
                                 optional_ptr<TableFilterSet> filters) {
 	auto table = scan.keys ? scan.live.lock() : nullptr;
-	if (!table || ScanContext::Of(context)->IsPinned()) {
+	if (!table || !table->find || ScanContext::Of(context)->IsPinned()) {
 		return nullptr;
 	}
 	KeyValues values;
@@ -147,6 +160,59 @@ shared_ptr<Snapshot> FindByKeys(ClientContext &context, const ScanBindData &scan
 	}
 	found->snapshot->is_sparse = true;
 	return found->snapshot;
+}
+
+shared_ptr<RowAllowance> RowAllowance::Of(ClientContext &context) {
+	return context.registered_state->GetOrCreate<RowAllowance>("lbx_row_allowance");
+}
+
+void RowAllowance::Renew() {
+	// About a millisecond. It covers the open row groups of a few tables, which have no automatic index.
+	left = 750'000;
+}
+
+void RowAllowance::Spend(idx_t filtered_rows) {
+	if ((left -= int64_t(filtered_rows)) < 0) {
+		throw InvalidInputException("the statement reads too many rows for its generic plan");
+	}
+}
+
+idx_t EstimateKeyedRows(const ScanBindData &scan) {
+	auto known = scan.Known();
+	auto rows = known->RowCount();
+	if (!IsGeneric(scan)) {
+		return rows;
+	}
+	for (auto &[column, key] : scan.keys->columns) {
+		auto statistics = column < known->ShownCount() ? known->ColumnStatistics(column) : nullptr;
+		if (auto distinct = statistics ? statistics->GetDistinctCount() : 0) {
+			rows = MinValue(rows, (known->RowCount() / distinct + 1) * key.values.size());
+		}
+	}
+	return rows;
+}
+
+unique_ptr<TableFilterSet> FiltersWithKeys(ClientContext &context, const ScanBindData &scan,
+                                           const vector<column_t> &columns, optional_ptr<TableFilterSet> filters) {
+	auto result = filters ? filters->Copy() : make_uniq<TableFilterSet>();
+	auto known = scan.Known();
+	for (auto &[column, key] : scan.keys->columns) {
+		idx_t slot = std::find(columns.begin(), columns.end(), column) - columns.begin();
+		bool suits = slot < columns.size() && column < known->ShownCount() && key.type == known->types[column];
+		auto values = suits && SuitsFilter(key.type) ? EvaluateKey(context, key) : std::nullopt;
+		auto has_type = [&type = key.type](const Value &value) { return value.type() == type; };
+		if (!values || !std::all_of(values->begin(), values->end(), has_type)) {
+			continue;
+		} else if (values->empty()) {
+			return nullptr;
+		} else if (values->size() == 1) {
+			result->PushFilter(ColumnIndex(slot),
+			                   make_uniq<ConstantFilter>(ExpressionType::COMPARE_EQUAL, values->front()));
+		} else {
+			result->PushFilter(ColumnIndex(slot), make_uniq<OptionalFilter>(make_uniq<InFilter>(std::move(*values))));
+		}
+	}
+	return result;
 }
 
 } // namespace lbx

@@ -14,7 +14,35 @@ struct ScanKeys {
 	};
 	// By column, numbered as in lbx_key_values.
 	std::map<uint32_t, Column> columns;
+	// The scan is in a generic plan: it has no filters but those of joins, and may be of a dataset too.
+	bool is_generic = false;
 };
+
+// What the scans of a generic plan may still read. Beyond it, a plan for the values pays.
+class RowAllowance final : public duckdb::ClientContextState {
+public:
+	// Operators take about so many times as long for a row as a scan's filter does.
+	static constexpr int64_t EMITTED_ROW_COST = 16;
+
+	static shared_ptr<RowAllowance> Of(ClientContext &context);
+	void Renew();
+	void Lift() { left = INT64_MAX; }
+	// Throws when it is used up.
+	void Spend(idx_t filtered_rows);
+
+private:
+	std::atomic<int64_t> left{0};
+};
+
+inline bool IsGeneric(const ScanBindData &scan) {
+	return scan.keys && scan.keys->is_generic;
+}
+// For an average value of the most selective key of a generic scan; otherwise all rows.
+idx_t EstimateKeyedRows(const ScanBindData &scan);
+// The filters of a generic scan that is starting, and one for each key. Null if a key leaves no row.
+unique_ptr<duckdb::TableFilterSet> FiltersWithKeys(ClientContext &context, const ScanBindData &scan,
+                                                   const vector<column_t> &columns,
+                                                   optional_ptr<duckdb::TableFilterSet> filters);
 
 // The rows for a scan that is starting; null if no index helps. `filters` add the keys of finished joins.
 shared_ptr<Snapshot> FindByKeys(ClientContext &context, const ScanBindData &scan, const vector<column_t> &columns,

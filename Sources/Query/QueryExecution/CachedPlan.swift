@@ -60,8 +60,19 @@ package final class CachedPlan: QueryPlan, SampleQuery {
     /// Planning has computed something that can change, such as the time or a membership in a role.
     private var holdsState: Bool { facts?.folded.isEmpty == false }
 
-    /// Whether other parameters, or such state, make DuckDB bind it again.
-    var holdsValues: Bool { holdsState || !(isOpen || numbers.isEmpty) }
+    package var holdsValues: Bool { holdsState || !(isOpen || numbers.isEmpty) }
+
+    func makeGeneric(_ parameters: QueryParameters) throws(LeibrixError) -> Bool {
+        _ = try set(parameters)
+        return query.makeGeneric()
+    }
+
+    func beginGeneric(_ parameters: QueryParameters, keeping kept: Dependencies?) throws(LeibrixError)
+        -> PreparedQuery.GenericFit
+    {
+        _ = try set(parameters)
+        return query.beginGeneric(keeping: kept)
+    }
 
     package func bind(_ parameters: QueryParameters, tableRows: Int, on connection: Connection) throws(LeibrixError)
         -> QueryFacts?

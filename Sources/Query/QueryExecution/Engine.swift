@@ -20,6 +20,7 @@ package final class Engine: Sendable {
     package let memoryQueue: MemoryQueue
     package let planHits: Counter
     package let planMisses: Counter
+    private let genericRuns: Counter
     package let replans: Counter
     package let background: BackgroundAccount
     package let ledger: MemoryLedger
@@ -81,6 +82,8 @@ package final class Engine: Sendable {
         replans = metrics.counter(
             "leibrix_replans_total", "Statements planned again because a relation was published while they began.")
         planMisses = metrics.counter("leibrix_plan_cache_misses_total", "Statements that an executor had to plan.")
+        genericRuns = metrics.counter(
+            "leibrix_generic_plan_runs_total", "Statements that a generic plan has answered, without any planning.")
         scheduled = ScheduledEngine(background, admission: admission, reruns: reruns, ledger: ledger)
         ledger.register(JoinCaches(monitor: background.monitor))
         if let subqueries { ledger.register(subqueries) }
@@ -121,6 +124,12 @@ package final class Engine: Sendable {
         var (request, policy) = (request, QueryRetries())
         request.observed = ObservedRun(request.routed, reruns, subqueries, learner)
         request.observed?.recipes = scheduled.recipes.withLock { $0 }
+        // An error of a generic plan would end a held executor's transaction.
+        if learner != nil, held == nil, request.profile.accelerates, request.routed?.inputs.isDryRun != true,
+            request.routed?.shape?.plan.followsMismatch != true
+        {
+            request.genericProfile = request.profile
+        }
         if let shape = request.routed?.shape, shape.plan != .accelerated {
             request.profile.setMode(accelerates: false, isReference: shape.plan == .reference)
         }
@@ -135,6 +144,7 @@ package final class Engine: Sendable {
                 try control.check()
                 return try attempt(request, held, number, control)
             } catch {
+                request.genericProfile = nil
                 if request.observed?.givesUpPlainPlan(after: error) == true {
                     request.profile.accelerates = true
                     continue
@@ -206,7 +216,7 @@ package final class Engine: Sendable {
             defer { control.leave() }
             control.sampleMemory(executor.connection)
             defer { control.sampleMemory(executor.connection) }
-            return try execute(request, executor, giveBack)
+            return try execute(request, executor, control, giveBack)
         } catch {
             executor.settle()
             giveBack(executor)
@@ -215,7 +225,8 @@ package final class Engine: Sendable {
     }
 
     private func execute(
-        _ request: EngineRequest, _ executor: Executor, _ giveBack: @escaping @Sendable (Executor) -> Void
+        _ request: EngineRequest, _ executor: Executor, _ control: StatementControl,
+        _ giveBack: @escaping @Sendable (Executor) -> Void
     ) throws(LeibrixError) -> EngineStream {
         let damageBefore = MappedFile.damageCount
         try executor.apply(request.profile)
@@ -223,6 +234,19 @@ package final class Engine: Sendable {
         executor.connection.setMoment(request.momentMicros)
         executor.connection.setSession(request.session, replay: request.replay)
         executor.connection.revive()
+        if let profile = request.genericProfile {
+            if let result = try runGenericPlan(request, profile, executor, control) {
+                planHits.add()
+                genericRuns.add()
+                let stream: EngineStream = EngineStream(
+                    result, isPlanHit: true, callsSession: false, on: executor, damageBefore: damageBefore,
+                    giveBack: giveBack)
+                stream.observed = request.observed
+                return stream
+            }
+            try executor.apply(request.profile)
+        }
+        let began: Int = CPUClock.threadNanos()
         let (plan, isHit) = try findPlan(request, executor)
         if request.plansAnew { plan.prepared.isUnsplittable = true }
         (isHit ? planHits : planMisses).add()
@@ -236,6 +260,9 @@ package final class Engine: Sendable {
             try Self.check(expected, result?.columns ?? request.routed?.cached?.fields ?? expected)
         }
         if executor.connection.takeCalls() { plan.prepared.callsSession = true }
+        if let profile = request.genericProfile, plan.holdsValues, plan.prepared.kind == .select {
+            executor.noteCustomRun(request.text.sql, profile, nanos: CPUClock.threadNanos() - began)
+        }
         let stream = EngineStream(
             result, isPlanHit: isHit, callsSession: plan.prepared.callsSession, on: executor,
             damageBefore: damageBefore, giveBack: giveBack)
@@ -258,7 +285,7 @@ package final class Engine: Sendable {
     }
 
     /// Executing may bind the statement anew. Its error may show a value, so that is kept back, too.
-    private func run(_ plan: any QueryPlan, _ request: EngineRequest, _ executor: Executor) throws(LeibrixError)
+    func run(_ plan: any QueryPlan, _ request: EngineRequest, _ executor: Executor) throws(LeibrixError)
         -> QueryResult?
     {
         guard let requireReadable = request.requireReadable else { return try route(plan, request, executor) }

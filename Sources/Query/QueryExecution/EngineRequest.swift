@@ -152,6 +152,8 @@ package struct EngineRequest: Sendable {
     /// Of a query that reads datasets, or aggregates a large table.
     package var routed: RoutedQuery?
     var observed: ObservedRun?
+    /// Set if a generic plan may answer: the session's profile, whichever plan its shape has chosen.
+    var genericProfile: ExecutionProfile?
 
     package init(
         text: EngineText, profile: ExecutionProfile, parameters: [Int: (value: Value, type: DataType)],

@@ -20,6 +20,8 @@ package enum ExecutionLimits {
     static let openPlanRowsMax = 50_000
     /// Such a plan compares each row with each parameter of an IN (…); of constants the engine makes a hash table.
     static let openPlanParametersMax = 64
+    /// After so many runs in a row whose values did not fit a generic plan, it is made for the new ones.
+    static let genericMisfitsMax: Int = 3
     /// Beside a longer run, a template saves too little planning to do without stored subqueries for it.
     static let templateRunNanosMax: Int = 15_000_000
     /// What an administrator has beyond the limits, to list sessions and to cancel.

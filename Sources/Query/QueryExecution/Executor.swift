@@ -15,6 +15,8 @@ package final class Executor: @unchecked Sendable {
     private var plans = LRUCache<PlanKey, any QueryPlan>(countMax: ExecutionLimits.plansPerExecutorMax)
     private var templates: LRUCache<PlanKey, Template> = LRUCache(countMax: ExecutionLimits.templatesPerExecutorMax)
     private var filters: LRUCache<PlanKey, CachedPlan> = LRUCache(countMax: ExecutionLimits.filtersPerExecutorMax)
+    private var generics: LRUCache<PlanKey, GenericPlan.Entry> = LRUCache(countMax: ExecutionLimits.plansPerExecutorMax)
+    private var hasRunGenericPlan: Bool = false
 
     private var macroVersion = 0
     /// When it was last given back, by the count of its pool's sweeps.
@@ -96,10 +98,7 @@ package final class Executor: @unchecked Sendable {
     package func plan(
         _ sql: String, _ caution: Caution = Caution(), isAnew: Bool = false, parameters: QueryParameters? = nil
     ) throws(LeibrixError) -> (plan: any QueryPlan, isHit: Bool) {
-        if case let version = connection.macroVersion, version != macroVersion {
-            forgetPlans()
-            macroVersion = version
-        }
+        followFunctions()
         // The plan that is made now stays until the next, since a description is followed by its execution.
         if budget?.isExceeded == true { trimPlans() }
         defer { report() }
@@ -138,6 +137,48 @@ package final class Executor: @unchecked Sendable {
         }
         note(plan)
         return (plan, false)
+    }
+
+    private func followFunctions() {
+        guard case let version = connection.macroVersion, version != macroVersion else { return }
+        forgetPlans()
+        macroVersion = version
+    }
+
+    /// After a run with a plan for its values.
+    func noteCustomRun(_ sql: String, _ profile: ExecutionProfile, nanos: Int) {
+        guard sql.utf8.count <= ExecutionLimits.planTextBytesMax else { return }
+        let key: PlanKey = PlanKey(sql: sql, profile: profile, caution: Caution())
+        let known: GenericPlan.Entry? = generics.value(for: key)
+        let entry: GenericPlan.Entry = known ?? GenericPlan.Entry()
+        entry.trial.ranCustom(nanos: nanos)
+        if known == nil { generics.insert(entry, for: key, cost: key.bytes()) }
+    }
+
+    /// nil unless its generic plan is to be tried now. That is made if need be, and the profile is applied.
+    func dueGenericEntry(_ sql: String, _ profile: ExecutionProfile, _ parameters: QueryParameters)
+        throws(LeibrixError) -> GenericPlan.Entry?
+    {
+        guard generics.count > 0 else { return nil }
+        followFunctions()
+        let key: PlanKey = PlanKey(sql: sql, profile: profile, caution: Caution())
+        guard let entry = generics.value(for: key), entry.trial.isDue else { return nil }
+        try apply(profile)
+        if entry.plan?.facts?.dependencies.hold != true {
+            entry.plan = nil
+            if let (made, isKept) = try? prepare(sql, Caution(), as: .whole), isKept, !made.callsSession {
+                entry.plan = GenericPlan(made, parameters, on: connection)
+            }
+            generics.insert(entry, for: key, cost: key.bytes(with: entry.plan?.prepared))
+            report()
+        }
+        guard let plan = entry.plan else {
+            entry.trial.foundUnsuitable()
+            return nil
+        }
+        note(plan.prepared)
+        hasRunGenericPlan = true
+        return entry
     }
 
     /// A text is translated for the datasets that it reads, so their change needs more than another bind.
@@ -228,14 +269,16 @@ package final class Executor: @unchecked Sendable {
         plans.removeAll()
         templates.removeAll()
         filters.removeAll()
+        generics.removeAll()
         report()
     }
 
     /// Evicts the least recently used entries of its largest cache until it is within its share of the budget.
     func trimPlans() {
         guard let bytesMax = budget?.allowance(beside: reported) else { return }
-        while plans.cost + templates.cost + filters.cost > bytesMax {
-            switch max(plans.cost, templates.cost, filters.cost) {
+        while planBytes > bytesMax {
+            switch max(plans.cost, templates.cost, filters.cost, generics.cost) {
+            case generics.cost: generics.evict(toCost: generics.cost - 1)
             case plans.cost: plans.evict(toCost: plans.cost - 1)
             case filters.cost: filters.evict(toCost: filters.cost - 1)
             default: templates.evict(toCost: templates.cost - 1)
@@ -244,9 +287,11 @@ package final class Executor: @unchecked Sendable {
         report()
     }
 
+    private var planBytes: Int { plans.cost + templates.cost + filters.cost + generics.cost }
+
     private func report() {
         let use: SharedBudget.Use = SharedBudget.Use(
-            bytes: plans.cost + templates.cost + filters.cost, entries: plans.count + templates.count + filters.count)
+            bytes: planBytes, entries: plans.count + templates.count + filters.count + generics.count)
         if use != reported { budget?.replace(exchange(&reported, with: use), with: use) }
     }
 
@@ -256,6 +301,7 @@ package final class Executor: @unchecked Sendable {
     package func settle() {
         connection.endQuery()
         for plan in ran { plan.settle() }
+        if exchange(&hasRunGenericPlan, with: false) { connection.endGenericRun() }
         connection.releaseStoredRows()
         ran.removeAll(keepingCapacity: true)
     }

@@ -51,7 +51,8 @@ final class ObservedRun: @unchecked Sendable {
         statement = plan.prepared.kind == .select ? ClientStatement(request, tenant: run.origin.tenant) : nil
         (learnable, forLearner) = (learner != nil && facts.map(Learner.canLearn) == true ? request : nil, nil)
         learnable?.observed = nil
-        connection.deferKernelBuilds(learnable != nil)
+        // A warm-up has another plan, which may need other indexes.
+        connection.deferKernelBuilds(learnable != nil && !(plan is GenericPlan))
         guard run.plan == .accelerated, let facts, facts.volatility != .volatile,
             reruns.mayRerun(run, route: Self.checkedRoute(route, facts)), let tables = connection.pinTables(of: facts)
         else { return }

@@ -16,6 +16,8 @@ package protocol QueryPlan: AnyObject {
     var facts: QueryFacts? { get }
     /// The CPU time of making it, until its first execution takes that over.
     var planningNanos: Int { get set }
+    /// Whether other parameters, or state such as the time, make DuckDB bind it again.
+    var holdsValues: Bool { get }
     /// What DuckDB executes for it.
     var prepared: CachedPlan { get }
 

@@ -18,6 +18,7 @@ final class SplitPlan: QueryPlan {
     private var parts: (template: QueryFacts, filter: QueryFacts)?
 
     var columns: [DataType.Field]? { prepared.columns }
+    var holdsValues: Bool { prepared.holdsValues || filter.holdsValues }
     var parameterTypes: [Int: DataType?] {
         let (ofTemplate, ofFilter) = (prepared.parameterTypes, filter.parameterTypes)
         return filterNumbers.mapValues { ofFilter[$0] ?? nil }

@@ -74,5 +74,7 @@ lbx_state StateDependenciesOf(duckdb::LogicalOperator &plan);
 // Replaces the date, and the clock truncated to an hour or more, by their values. Returns whether there were any.
 bool FoldCalendar(ClientContext &context, Bound &expression);
 void MarkClockFunctions(ClientContext &context);
+// How often this thread has run one of them.
+uint64_t ClockReadsOfThread();
 
 } // namespace lbx

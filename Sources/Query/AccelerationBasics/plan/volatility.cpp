@@ -99,10 +99,18 @@ lbx_state StateDependenciesOf(LogicalOperator &plan) {
 	return result;
 }
 
-// DuckDB declares these consistent, so a prepared plan would keep their first value for ever.
+static thread_local uint64_t clock_reads = 0;
+
+uint64_t ClockReadsOfThread() {
+	return clock_reads;
+}
+
+// DuckDB declares the first three consistent, so a prepared plan would keep their first value for ever.
 void MarkClockFunctions(ClientContext &context) {
 	for (auto schema : {DEFAULT_SCHEMA, "pg_catalog"}) {
-		for (string name : {"current_localtimestamp", "current_localtime", "age"}) {
+		for (string name :
+		     {"current_localtimestamp", "current_localtime", "age", "now", "get_current_timestamp",
+		      "transaction_timestamp", "statement_timestamp", "current_date", "today", "get_current_time"}) {
 			EntryLookupInfo lookup(CatalogType::SCALAR_FUNCTION_ENTRY, name);
 			auto entry = Catalog::GetEntry(context, SYSTEM_CATALOG, schema, lookup, OnEntryNotFound::RETURN_NULL);
 			if (!entry || entry->type != CatalogType::SCALAR_FUNCTION_ENTRY) {
@@ -111,6 +119,11 @@ void MarkClockFunctions(ClientContext &context) {
 			for (auto &function : entry->Cast<ScalarFunctionCatalogEntry>().functions.functions) {
 				if (function.arguments.size() < 2) {
 					function.SetStability(FunctionStability::CONSISTENT_WITHIN_QUERY);
+					function.function = [run = function.function](DataChunk &input, ExpressionState &state,
+					                                              Vector &result) {
+						clock_reads++;
+						run(input, state, result);
+					};
 				}
 			}
 		}

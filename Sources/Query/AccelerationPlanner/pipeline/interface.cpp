@@ -1,6 +1,7 @@
 // The C interface of lbx_facts.h.
 #include "Query/AccelerationBasics/terms/aggregate.hpp"
 #include "SQL/DuckDBPostgres/dialect.hpp"
+#include "rewrites.hpp"
 
 #include "duckdb/execution/physical_plan_generator.hpp"
 #include "duckdb/main/capi/capi_internal.hpp"
@@ -133,8 +134,11 @@ void lbx_dependencies_release(lbx_dependencies *handle) {
 	delete handle;
 }
 
-// DuckDB has one version for a whole catalog. A plan whose own names are unchanged gets the current one.
-static void KeepPlan(ClientContext &context, PreparedStatementData &data, const Dependencies &dependencies) {
+void lbx::KeepPlan(ClientContext &context, PreparedStatementData &data, const lbx_dependencies *kept) {
+	if (!kept || !kept->dependencies->catalog) {
+		return;
+	}
+	auto &dependencies = *kept->dependencies;
 	auto &transaction = RelationTransaction::Get(context, *dependencies.catalog);
 	if (!transaction.CurrentOverlay(context) && dependencies.HoldIn(*transaction.state)) {
 		data.properties.read_databases.erase(dependencies.catalog->GetName());
@@ -165,30 +169,34 @@ static bool BindForValues(ClientContext &context, PreparedStatementWrapper &wrap
 	return true;
 }
 
-bool lbx_prepared_bind(duckdb_prepared_statement statement, const lbx_dependencies *kept, bool may_replace) {
-	auto &wrapper = *reinterpret_cast<PreparedStatementWrapper *>(statement);
-	auto &context = *wrapper.statement->context;
-	bool is_bound = false;
-	auto bind = [&] {
+bool lbx::TryInNewTransaction(ClientContext &context, const std::function<bool()> &body) {
+	bool result = false;
+	auto run = [&] {
 		// An internal error that reached the transaction would invalidate the instance.
 		try {
-			if (kept && kept->dependencies->catalog) {
-				KeepPlan(context, *wrapper.statement->data, *kept->dependencies);
-			}
-			is_bound = !wrapper.statement->data->RequireRebind(context, &wrapper.values) ||
-			           (may_replace && BindForValues(context, wrapper));
+			result = body();
 		} catch (const std::exception &) {
-			is_bound = false;
+			result = false;
 		}
 	};
 	try {
 		// A result that was not read to its end still has its transaction, with an old catalog and an old now().
 		context.CancelTransaction();
-		context.RunFunctionInTransaction(bind);
+		context.RunFunctionInTransaction(run);
 	} catch (const std::exception &) {
 		return false;
 	}
-	return is_bound;
+	return result;
+}
+
+bool lbx_prepared_bind(duckdb_prepared_statement statement, const lbx_dependencies *kept, bool may_replace) {
+	auto &wrapper = *reinterpret_cast<PreparedStatementWrapper *>(statement);
+	auto &context = *wrapper.statement->context;
+	return TryInNewTransaction(context, [&] {
+		KeepPlan(context, *wrapper.statement->data, kept);
+		return !wrapper.statement->data->RequireRebind(context, &wrapper.values) ||
+		       (may_replace && BindForValues(context, wrapper));
+	});
 }
 
 void lbx_prepared_expire(duckdb_prepared_statement statement) {

@@ -195,6 +195,9 @@ constexpr Rewrite REWRITES[] = {
      "The few rows of partials are merged and sorted without DuckDB's start-up costs."},
 	{Phase::FINAL, STEP, "derived relations first", OrderDerivedInputs, KEEPS,
      "A subquery whose result the kernels read runs before them."},
+	{Phase::FINAL, FAST_PATH, GENERIC_PLAN, nullptr, KEEPS,
+     "A statement whose keys select few rows keeps one finished plan, without any of the above, for all values of its "
+     "parameters and of the clock."},
 };
 
 } // namespace

@@ -40,6 +40,8 @@ struct Rewrite {
 	const char *summary = "";
 };
 
+constexpr const char *GENERIC_PLAN = "generic plan";
+
 // In the order in which they run.
 const std::vector<Rewrite> &Rewrites();
 
@@ -47,6 +49,11 @@ const std::vector<Rewrite> &Rewrites();
 void RunPhase(RuleContext &context, Phase phase);
 // Adds the plan to EXPLAIN (REWRITES), if that is asked for and the plan differs from the last one.
 void Trace(RuleContext &context, const string &step);
+
+// interface.cpp. DuckDB has one version for a whole catalog. A plan whose own names are unchanged gets the current one.
+void KeepPlan(ClientContext &context, duckdb::PreparedStatementData &data, const lbx_dependencies *kept);
+// False if `body` throws.
+bool TryInNewTransaction(ClientContext &context, const std::function<bool()> &body);
 
 // match.cpp
 void MatchFastPaths(RuleContext &context);

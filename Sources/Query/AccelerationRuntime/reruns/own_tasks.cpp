@@ -19,12 +19,19 @@ struct OwnScheduler final : ClientContextState {
 	explicit OwnScheduler(DatabaseInstance &instance) : scheduler(instance) {}
 
 	TaskScheduler scheduler;
+	std::atomic<bool> is_used{true};
 };
 
 void KeepTasksOnOwnThread(ClientContext &context) {
 	Value ignored;
 	if (!ClientConfig::GetConfig(context).GetUserVariable("lbx_uses_workers", ignored)) {
-		context.registered_state->GetOrCreate<OwnScheduler>(OwnScheduler::KEY, *context.db);
+		context.registered_state->GetOrCreate<OwnScheduler>(OwnScheduler::KEY, *context.db)->is_used = true;
+	}
+}
+
+void ShareTasksWithWorkers(ClientContext &context) {
+	if (auto own = context.registered_state->Get<OwnScheduler>(OwnScheduler::KEY)) {
+		own->is_used = false;
 	}
 }
 
@@ -34,5 +41,5 @@ void KeepTasksOnOwnThread(ClientContext &context) {
 __attribute__((visibility("default"))) duckdb::TaskScheduler &
 duckdb::TaskScheduler::GetScheduler(duckdb::ClientContext &context) {
 	auto own = context.registered_state->Get<lbx::OwnScheduler>(lbx::OwnScheduler::KEY);
-	return own ? own->scheduler : GetScheduler(*context.db);
+	return own && own->is_used ? own->scheduler : GetScheduler(*context.db);
 }

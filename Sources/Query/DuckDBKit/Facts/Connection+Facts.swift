@@ -41,6 +41,12 @@ extension Connection {
     /// Rows that the last statement has read from relations and rollups.
     package var scannedRows: Int { unsafe Int(clamping: lbx_connection_scanned_rows(handle)) }
 
+    /// A generic plan that has given its first rows can no longer yield to another.
+    package func liftGenericRowLimit() { unsafe lbx_generic_lift_row_limit(handle) }
+
+    /// After `endQuery`.
+    package func endGenericRun() { unsafe lbx_generic_end(handle) }
+
     /// Counts memory against the instance's limit, or gives it back if negative. False if there is no room. Any thread.
     package func reserveMemory(_ bytes: Int) -> Bool { unsafe lbx_connection_reserve(handle, Int64(bytes)) }
 }

@@ -91,6 +91,20 @@ public struct PreparedQuery: ~Copyable {
     /// The statement is bound again before it runs.
     package func expire() { unsafe lbx_prepared_expire(handle) }
 
+    package enum GenericFit { case ready, otherValues, outdated }
+
+    /// See `lbx_generic_plan`.
+    package func makeGeneric() -> Bool {
+        watch.willTake()
+        defer { watch.didGive() }
+        return unsafe lbx_generic_plan(handle)
+    }
+
+    package func beginGeneric(keeping kept: Dependencies?) -> GenericFit {
+        let fit: lbx_generic_fit = withExtendedLifetime(kept) { unsafe lbx_generic_begin(handle, kept?.handle) }
+        return fit == LBX_GENERIC_READY ? .ready : fit == LBX_GENERIC_OTHER_VALUES ? .otherValues : .outdated
+    }
+
     /// Makes it the plan of all patches. Returns the name of their key, which is empty without one; nil if it cannot serve.
     package func keep(for patcher: Patcher) -> String? {
         unsafe lbx_patcher_keep_plan(patcher.handle, handle).map { unsafe String(cString: $0) }

@@ -28,13 +28,13 @@ ScanBindData *IndexedScanOf(LogicalOperator &op) {
 	}
 	auto &scan = op.Cast<LogicalGet>().bind_data->Cast<ScanBindData>();
 	auto table = scan.live.lock();
-	return table && table->find ? &scan : nullptr;
+	return IsGeneric(scan) || (table && table->find) ? &scan : nullptr;
 }
 
-// The queries of changes, row locks and foreign keys do.
-bool ReadsRowIds(LogicalOperator &op) {
-	if (!IndexedScanOf(op)) {
-		return false;
+// Generic plans do, and the queries of changes, row locks and foreign keys, which read row ids.
+bool WantsKeys(LogicalOperator &op) {
+	if (auto scan = IndexedScanOf(op); !scan || IsGeneric(*scan)) {
+		return scan;
 	}
 	auto &columns = op.Cast<LogicalGet>().GetColumnIds();
 	return std::any_of(columns.begin(), columns.end(), [](auto &column) { return column.IsRowIdColumn(); });
@@ -53,12 +53,12 @@ const Expression *OnlyOperand(const Expression &value) {
 class KeyFinder {
 public:
 	KeyFinder(ClientContext &context, LogicalGet &get, const vector<const Expression *> &above)
-		: context(context), get(get), scan(*IndexedScanOf(get)), first_derived(scan.facts->ShownCount()) {
+		: context(context), get(get), scan(*IndexedScanOf(get)), first_derived(scan.Known()->ShownCount()) {
 		for (auto condition : above) {
 			conditions.push_back(ByTableColumns(condition->Copy()));
 		}
 		LogicalFilter::SplitPredicates(conditions);
-		if (!conditions.empty()) {
+		if (!conditions.empty() && scan.facts) {
 			for (auto &sql : scan.entry->relation.live->derived) {
 				derived.push_back(sql.empty() ? nullptr
 				                              : BindIndexedExpression(context, sql, *scan.entry, get.table_index));
@@ -262,7 +262,7 @@ void VisitKeys(ClientContext &context, LogicalOperator &op, vector<const Express
 }
 
 void ForEachKeyedScan(ClientContext &context, LogicalOperator &plan, const KeysVisitor &visit) {
-	if (AnyOperator(plan, ReadsRowIds) && !IsReferenceMode(context)) {
+	if (AnyOperator(plan, WantsKeys) && !IsReferenceMode(context)) {
 		VisitKeys(context, plan, {}, visit);
 	}
 }

@@ -1,0 +1,34 @@
+// The places of a generic plan that get their values before each run. No rule can read such a value, so none can
+// conclude anything from it.
+#pragma once
+#include "Query/AccelerationBasics/plan/plan_walks.hpp"
+
+#include "duckdb/planner/bound_parameter_map.hpp"
+#include "duckdb/planner/expression/bound_parameter_expression.hpp"
+
+namespace lbx {
+
+using ParameterValues = duckdb::case_insensitive_map_t<duckdb::BoundParameterData>;
+
+class Slots {
+public:
+	// Before binding. A parameter gets its value's type. One that is NULL, or in a LIMIT, becomes a constant.
+	void TypeParameters(duckdb::QueryNode &query, const ParameterValues &values);
+	// After it. Each call that reads the clock becomes a slot.
+	void Place(duckdb::LogicalOperator &plan);
+	// After the optimizer. A bare slot is a constant vector, so what is computed from it is computed once for a chunk.
+	static void Unwrap(Bound &expression);
+
+	// False if the plan was made for other constants or types.
+	bool Fit(const duckdb::bound_parameter_map_t &parameters, const ParameterValues &values) const;
+	// Inside a transaction.
+	void ReadClock(ClientContext &context) const;
+
+private:
+	void Place(Bound &expression);
+
+	std::map<string, duckdb::Value> constants;
+	vector<std::pair<Bound, shared_ptr<duckdb::BoundParameterData>>> clocks;
+};
+
+} // namespace lbx

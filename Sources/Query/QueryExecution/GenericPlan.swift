@@ -1,0 +1,76 @@
+// The finished plan of a small statement, with slots for its parameters and the clock (docs/adr/0052). Whenever it
+// gives no answer, the statement is planned for its values, which also reports its errors.
+internal import Base
+internal import Columnar
+internal import DuckDBKit
+internal import Platform
+internal import QueryRouter
+
+final class GenericPlan: QueryPlan {
+    /// What an executor knows of a statement that is planned for each run.
+    final class Entry {
+        var trial: GenericTrial = GenericTrial()
+        var plan: GenericPlan?
+    }
+
+    let prepared: CachedPlan
+    var named: AskedNames
+    var planningNanos: Int = 0
+    private(set) var facts: QueryFacts?
+    /// Runs in a row whose values had other types, or another LIMIT.
+    private var misfits: Int = 0
+    private(set) var isOutdated: Bool = false
+
+    var columns: [DataType.Field]? { prepared.columns }
+    var parameterTypes: [Int: DataType?] { prepared.parameterTypes }
+    var holdsValues: Bool { false }
+
+    init?(_ prepared: CachedPlan, _ parameters: QueryParameters, on connection: Connection) {
+        var (names, found): (AskedNames, QueryFacts?) = (AskedNames(), nil)
+        let isPlanned: Bool? = try? connection.namesAsked(into: &names) { () throws(LeibrixError) in
+            try connection.noteFacts(in: &found) { () throws(LeibrixError) in try prepared.makeGeneric(parameters) }
+        }
+        let (calls, bytes): (Bool, Int) = (connection.takeCalls(), connection.takePlanConstants())
+        guard isPlanned == true, let found, !calls, bytes <= ExecutionLimits.planConstantBytesMax else { return nil }
+        names.formUnion(prepared.named)
+        (self.prepared, named, facts) = (prepared, names, found)
+    }
+
+    func bind(_ parameters: QueryParameters, tableRows: Int, on connection: Connection) throws(LeibrixError)
+        -> QueryFacts?
+    {
+        let kept: Dependencies? = facts?.readsOnlyDatasets == true ? facts?.dependencies : nil
+        let fit: PreparedQuery.GenericFit = try prepared.beginGeneric(parameters, keeping: kept)
+        misfits = fit == .otherValues ? misfits + 1 : 0
+        isOutdated = fit == .outdated || misfits >= ExecutionLimits.genericMisfitsMax
+        guard fit == .ready else { throw .stalePlan }
+        return facts
+    }
+}
+
+extension Engine {
+    /// nil if the statement must be planned for its values. `profile` is the session's.
+    func runGenericPlan(
+        _ request: EngineRequest, _ profile: ExecutionProfile, _ executor: Executor, _ control: StatementControl
+    ) throws(LeibrixError) -> QueryResult? {
+        guard let entry = try executor.dueGenericEntry(request.text.sql, profile, request.parameters),
+            let plan = entry.plan
+        else { return nil }
+        let began: Int = CPUClock.threadNanos()
+        var nanos: Int?
+        defer { entry.trial.ranGeneric(nanos: nanos) }
+        do throws(LeibrixError) {
+            guard let result = try run(plan, request, executor) else { throw LeibrixError.stalePlan }
+            try Self.check(request.expected ?? result.columns, result.columns)
+            executor.connection.liftGenericRowLimit()
+            nanos = CPUClock.threadNanos() - began
+            return result
+        } catch {
+            if plan.isOutdated { entry.plan = nil }
+            executor.settle()
+            executor.connection.revive()
+            try control.check()
+            return nil
+        }
+    }
+}

@@ -1,0 +1,32 @@
+/// When a statement tries its generic plan, by the CPU time of that and of plans for its values. No I/O and no clock.
+package struct GenericTrial: Sendable {
+    /// A statement that comes less often pays for no further plan.
+    private static let customRunsMin: Int = 3
+    /// The first tries fail while they earn the indexes that they need.
+    private static let freeLosses: Int = 8
+    private static let lossesMax: Int = 16
+
+    private var pausedRuns: Int = customRunsMin
+    private var losses: Int = 0
+    /// It follows a fall at once and a rise slowly, since one run may have built an index.
+    private var customNanos: Int?
+
+    package init() {}
+
+    package var isDue: Bool { pausedRuns == 0 }
+
+    package mutating func ranCustom(nanos: Int) {
+        customNanos = customNanos.map { min(nanos, $0 + $0 / 8) } ?? nanos
+        pausedRuns = max(pausedRuns - 1, 0)
+    }
+
+    /// `nanos` is nil if it gave no answer.
+    package mutating func ranGeneric(nanos: Int?) {
+        let hasWon: Bool = nanos.map { $0 <= customNanos ?? 0 } ?? false
+        losses = hasWon ? max(losses - 1, 0) : min(losses + 1, Self.lossesMax)
+        if !hasWon, losses > Self.freeLosses { pausedRuns = 4 << (losses - Self.freeLosses) }
+    }
+
+    /// Its tables may grow, so this is not for ever.
+    package mutating func foundUnsuitable() { pausedRuns = 4 << (Self.lossesMax - Self.freeLosses) }
+}
