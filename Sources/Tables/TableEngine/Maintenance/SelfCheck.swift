@@ -3,7 +3,7 @@
 // order, and unequal for all but one in 2^64 of differences.
 //
 // The check reads everything once, so it takes at most a twentieth of a thread: after one the next waits twenty times as long as it
-// took.
+// took. An index of a table that changes all day is checked every ten minutes.
 internal import Base
 internal import Catalog
 internal import Platform
@@ -16,6 +16,8 @@ struct SelfCheck {
         var isEqual: Bool
         var changes: UInt64
     }
+
+    static let periodMicros: Int64 = 600_000_000
 
     var results: [TableID: Result] = [:]
     var notBefore: UInt64 = 0
@@ -34,7 +36,9 @@ extension TableEngine {
             let (indexes, changes) = store.locked { ($0.indexes, $0.changes) }
             for index in indexes {
                 let last = known[index.definition.id]
-                if let last, last.changes == changes { continue }
+                if let last, last.changes == changes || abs(clock.wallMicros() - last.micros) < SelfCheck.periodMicros {
+                    continue
+                }
                 if last?.micros ?? 0 < oldest?.micros ?? .max { oldest = (store, index, last?.micros ?? 0) }
             }
         }
