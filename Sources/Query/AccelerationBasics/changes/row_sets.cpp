@@ -1,4 +1,5 @@
 #include "row_sets.hpp"
+#include "key_directory.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -77,6 +78,28 @@ public:
 		default:
 			throw NotImplementedException("a value of this type is no key");
 		}
+	}
+
+	// A bit for each vector that may have one of the keys.
+	uint64_t VectorsWith(idx_t group, const KeySet &keys, KeyDirectory &directory) {
+		// Looking a key up takes as long as testing so many rows.
+		constexpr idx_t ROWS_FOR_EACH_KEY = 32;
+		idx_t rows = snapshot.Group(group).rows;
+		auto build = [&] {
+			std::vector<std::vector<int64_t>> vectors;
+			for (idx_t first = 0; first < rows; first += STANDARD_VECTOR_SIZE) {
+				auto &own = vectors.emplace_back();
+				Read(
+					group, {first, nullptr, MinValue<idx_t>(rows - first, STANDARD_VECTOR_SIZE)},
+					[&](idx_t, int64_t key) { own.push_back(key); }, [](idx_t) {});
+			}
+			snapshot.CheckMemory(group);
+			return GroupKeys(vectors);
+		};
+		bool suits = !source.bucket && !(keys.has_null && source.takes_null) &&
+		             keys.Count() * ROWS_FOR_EACH_KEY <= rows && rows <= GroupKeys::VECTORS_MAX * STANDARD_VECTOR_SIZE;
+		auto known = suits ? directory.Find(group, source.column, build) : nullptr;
+		return known ? known->VectorsWith(keys) : UINT64_MAX;
 	}
 
 private:
@@ -206,7 +229,8 @@ void AddKeysOfRows(ClientContext &context, const Snapshot &snapshot, const KeyCo
 }
 
 std::optional<RowSet> RowsWithKeys(ClientContext &context, const Snapshot &snapshot, const KeyColumn &column,
-                                   const KeySet &keys, idx_t rows_max, idx_t first_group) {
+                                   const KeySet &keys, KeyDirectory &directory, idx_t rows_max, idx_t first_group) {
+	directory.Follow(snapshot);
 	KeyReader reader(context, snapshot, column);
 	RowSet result;
 	for (idx_t group = first_group; group < snapshot.GroupCount() && keys.Count() > 0; group++) {
@@ -216,7 +240,11 @@ std::optional<RowSet> RowsWithKeys(ClientContext &context, const Snapshot &snaps
 		snapshot.Verify(group, {column.column});
 		auto &own = snapshot.Group(group);
 		std::vector<sel_t> found;
+		auto wanted = reader.VectorsWith(group, keys, directory);
 		for (idx_t first = 0; first < own.rows; first += STANDARD_VECTOR_SIZE) {
+			if (!(wanted >> first / STANDARD_VECTOR_SIZE % GroupKeys::VECTORS_MAX & 1)) {
+				continue;
+			}
 			auto take = [&](idx_t i, bool has_key) {
 				if (has_key && IsVisibleRow(own, first + i)) {
 					found.push_back(first + i);

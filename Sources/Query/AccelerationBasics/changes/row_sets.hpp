@@ -43,6 +43,7 @@ public:
 	}
 	bool Overlaps(int64_t low, int64_t high) const;
 	idx_t Count() const { return keys.size() + has_null; }
+	const std::vector<int64_t> &Values() const { return keys; }
 
 	bool has_null = false;
 
@@ -54,6 +55,8 @@ private:
 	std::vector<uint64_t> filter;
 	int shift = 0;
 };
+
+class KeyDirectory;
 
 // Where the rows of a relation have their key.
 struct KeyColumn {
@@ -70,6 +73,6 @@ void AddKeysOfRows(ClientContext &context, const Snapshot &snapshot, const KeyCo
                    KeySet &keys);
 // The visible rows with these keys, from a row group on. Nothing if there are more than `rows_max`.
 std::optional<RowSet> RowsWithKeys(ClientContext &context, const Snapshot &snapshot, const KeyColumn &column,
-                                   const KeySet &keys, idx_t rows_max, idx_t first_group = 0);
+                                   const KeySet &keys, KeyDirectory &directory, idx_t rows_max, idx_t first_group = 0);
 
 } // namespace lbx

@@ -1,5 +1,6 @@
 // These files are compiled as one translation unit.
 #include "../changes/difference.cpp"
 #include "../changes/key_history.cpp"
+#include "../changes/key_directory.cpp"
 #include "../changes/row_sets.cpp"
 #include "../changes/version.cpp"

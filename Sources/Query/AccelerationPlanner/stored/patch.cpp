@@ -6,6 +6,7 @@
 // 4. The stored rows of the dirty keys are found. The caller hides them, and appends the plan's.
 #include "patch.hpp"
 #include "Query/AccelerationBasics/changes/difference.hpp"
+#include "Query/AccelerationBasics/changes/key_directory.hpp"
 #include "Query/AccelerationRuntime/reruns/own_tasks.hpp"
 
 #include "duckdb/main/capi/capi_internal.hpp"
@@ -71,7 +72,7 @@ struct lbx_patcher {
 	}
 
 	// Nothing if the plan would read more than `rows_max`.
-	std::optional<Selection> RowsOnPaths(const Inputs &versions, const KeySet &keys, idx_t rows_max) const {
+	std::optional<Selection> RowsOnPaths(const Inputs &versions, const KeySet &keys, idx_t rows_max) {
 		auto &paths = plan->keys.paths;
 		Selection selected(versions.size());
 		idx_t count = 0;
@@ -85,7 +86,8 @@ struct lbx_patcher {
 			}
 			auto &rows = selected[path.input];
 			if (path.own) {
-				rows = RowsWithKeys(context, *versions[path.input], *path.own, path.parent ? values : keys, rows_max);
+				rows = RowsWithKeys(context, *versions[path.input], *path.own, path.parent ? values : keys,
+				                    directories[path.input], rows_max);
 			}
 			count += rows ? CountRows(*rows) : versions[path.input]->RowCount();
 			if (count > rows_max) {
@@ -110,7 +112,7 @@ struct lbx_patcher {
 	}
 
 	// Whole keys keep the joins and groups of a sample as they are. Without a key only the largest input is cut.
-	double PinSample(double share) const {
+	double PinSample(double share) {
 		const KeyPath *largest = nullptr;
 		idx_t all = 0;
 		for (auto &path : plan->keys.paths) {
@@ -143,6 +145,9 @@ struct lbx_patcher {
 	// Those of the published rows.
 	vector<shared_ptr<Snapshot>> inputs;
 	std::timed_mutex turn;
+	// By input, and of the stored rows.
+	std::map<idx_t, KeyDirectory> directories;
+	KeyDirectory stored_directory;
 };
 
 struct lbx_patch {
@@ -260,7 +265,7 @@ private:
 			AddKeysOfRows(context, after, *path.own, changes->came, values);
 			for (auto &[column, wanted] : reached[i]) {
 				wanted.Seal();
-				auto rows = RowsWithKeys(context, after, {column}, wanted, rows_max);
+				auto rows = RowsWithKeys(context, after, {column}, wanted, patcher.directories[path.input], rows_max);
 				if (!rows) {
 					return LBX_PATCH_TOO_LARGE;
 				}
@@ -280,7 +285,7 @@ private:
 	KeyColumn StoredKey() const { return {*source.key_column, true}; }
 
 	bool FindStoredRows() {
-		auto rows = RowsWithKeys(context, *stored->rows, StoredKey(), keys, PATCHED_ROWS_MAX);
+		auto rows = RowsWithKeys(context, *stored->rows, StoredKey(), keys, patcher.stored_directory, PATCHED_ROWS_MAX);
 		for (auto &[group, dirty] : rows.value_or(RowSet())) {
 			auto &bits = remaining[group] = VisibleBits(stored->rows->Group(group));
 			for (auto row : dirty) {
@@ -298,7 +303,7 @@ private:
 		while (first < rows.GroupCount() && rows.FirstRowID(first) <= last_id) {
 			first++;
 		}
-		return CountRows(*RowsWithKeys(context, rows, StoredKey(), keys, SIZE_MAX, first));
+		return CountRows(*RowsWithKeys(context, rows, StoredKey(), keys, patcher.stored_directory, SIZE_MAX, first));
 	}
 
 	lbx_patcher &patcher;
@@ -351,6 +356,8 @@ double lbx_patcher_begin_sample(lbx_patcher *patcher, duckdb_connection builder,
 
 void lbx_patcher_end_sample(lbx_patcher *patcher) {
 	patcher->Unpin();
+	// Inputs that never change need none.
+	patcher->directories.clear();
 }
 
 lbx_patch *lbx_patch_begin(lbx_patcher *patcher, lbx_patch_request *request, uint64_t token, double share_max,
