@@ -152,7 +152,6 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         if record.baselines.count < StoredLimits.shapesMax || record.baselines[use.shape] != nil {
             // The first run of a shape also pays for ids and indexes.
             record.baselines[use.shape] = min(use.nanos, 2 * (record.baselines[use.shape] ?? use.nanos))
-            record.loadNanos[use.shape] = nanos
         }
         var parent = subquery.parent
         while let outer = parent.map({ use.subqueries[$0] }) {
@@ -194,7 +193,8 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         records[key]?.state = .building
         let invested = max(
             limits.buildNanosMin, record.creditNanos * limits.buildCostPerCredit, 2 * record.cost.buildNanos)
-        let loads: Int = StoredLimits.repayingLoads * record.loadNanos.values.reduce(0, +)
+        // Its share of the work is too low a guess of the saving: flat rows also bring rollups to the rest.
+        let loads: Int = StoredLimits.repayingLoads * record.baselines.values.reduce(0, +)
         return BuildOrder(
             number: record.number, statement: record.statement, inputs: Array(record.inputs.keys),
             extraction: record.demand.extraction(of: key), nanosMax: invested,

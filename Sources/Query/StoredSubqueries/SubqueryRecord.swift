@@ -82,8 +82,6 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
 
     /// By shape: what a statement took without the stored rows.
     var baselines: [Int: Int] = [:]
-    /// By shape: what its last statement spent on this subquery. Together they are one load of a page.
-    var loadNanos: [Int: Int] = [:]
     var hits: Int = 0
     var savedNanos: Int = 0
     /// By shape, for those that have a baseline.

@@ -17,7 +17,9 @@ package final class SubqueryStore: StoredRelations {
         var reported: RelationSnapshot?
 
         mutating func report(at now: Double) {
-            (reported, status.snapshot, status.bytes) = (rows.snapshot, rows.snapshot, rows.unpackedBytes)
+            if reported !== rows.snapshot {
+                (reported, status.snapshot, status.bytes) = (rows.snapshot, rows.snapshot, rows.unpackedBytes)
+            }
             status.settledEpochs = rows.settledEpochs(at: now)
         }
     }
