@@ -22,7 +22,8 @@ package struct GenericTrial: Sendable {
 
     /// `nanos` is nil if it gave no answer.
     package mutating func ranGeneric(nanos: Int?) {
-        let hasWon: Bool = nanos.map { $0 <= customNanos ?? 0 } ?? false
+        // The time of a plan for the values lacks what other threads did for it.
+        let hasWon: Bool = nanos.map { $0 - $0 / 4 <= customNanos ?? 0 } ?? false
         losses = hasWon ? max(losses - 1, 0) : min(losses + 1, Self.lossesMax)
         if !hasWon, losses > Self.freeLosses { pausedRuns = 4 << (losses - Self.freeLosses) }
     }

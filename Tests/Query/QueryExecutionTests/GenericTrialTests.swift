@@ -17,7 +17,7 @@ import Testing
 
     @Test func someLargeCustomersDoNotEndIt() { #expect(tries { $0 % 3 == 0 ? nil : 20 } == 997) }
 
-    @Test(arguments: [nil, 101]) func oneThatLosesIsSeldomTried(nanos: Int?) { #expect(tries { _ in nanos } < 20) }
+    @Test(arguments: [nil, 140]) func oneThatLosesIsSeldomTried(nanos: Int?) { #expect(tries { _ in nanos } < 20) }
 
     @Test func itReturnsOnceItsIndexIsThere() { #expect(tries { $0 < 50 ? nil : 20 } > 900) }
 }

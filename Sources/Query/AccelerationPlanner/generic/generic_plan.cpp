@@ -10,7 +10,9 @@
 
 #include "duckdb/execution/physical_plan_generator.hpp"
 #include "duckdb/main/capi/capi_internal.hpp"
+#include "duckdb/main/client_config.hpp"
 #include "duckdb/main/prepared_statement_data.hpp"
+#include "duckdb/main/settings.hpp"
 #include "duckdb/planner/operator/logical_cteref.hpp"
 #include "duckdb/planner/planner.hpp"
 
@@ -21,6 +23,8 @@ namespace {
 
 // A scan of fewer rows needs no key. A key must be expected to leave at most so many.
 constexpr idx_t UNKEYED_ROWS_MAX = 20'000, KEYED_ROWS_MAX = 2'000;
+// A join with so few rows sends their keys to the other side's scan, which can look them up.
+constexpr idx_t SENT_KEYS_MAX = 1'024;
 
 // DuckDB binds it with the values if the catalog changes just as it starts.
 struct GenericStatement final : SelectStatement {
@@ -79,7 +83,8 @@ bool ReadsFewRows(LogicalOperator &plan) {
 // DuckDB gives up a parameter that reaches a scan which takes filters, so they take only those of joins.
 LogicalPlan Optimize(Binder &binder, LogicalPlan plan) {
 	auto skipped = RulesThatCopy(*plan);
-	skipped.insert(OptimizerType::JOIN_FILTER_PUSHDOWN);
+	// Statistics make hash tables as large as a key's whole range.
+	skipped.insert({OptimizerType::JOIN_FILTER_PUSHDOWN, OptimizerType::STATISTICS_PROPAGATION});
 	SkipOptimizerRules(binder.context, std::move(skipped));
 	EachOperator(*plan, [](LogicalOperator &op) {
 		if (ScanOf(op)) {
@@ -109,19 +114,20 @@ bool PlanGeneric(ClientContext &context, FactsState &state, PreparedStatementWra
 
 	DialectState::Binding binding(*DialectState::Of(context), old.unbound_statement.get());
 	WithoutRewrites without_rewrites(context, state);
+	auto clock = statement->slots.ReplaceClock(context, *QueryOf(*typed), typed->query);
 	auto clock_reads = ClockReadsOfThread();
 	Planner planner(context);
 	planner.CreatePlan(std::move(typed));
 	if (!planner.plan || !planner.properties.bound_all_parameters || AnyOperator(*planner.plan, IsUnsuitable) ||
-	    state.facts->IsVolatile()) {
+	    AnyOperator(*planner.plan, Slots::ShadowsClock) || state.facts->IsVolatile()) {
 		return false;
 	}
-	statement->slots.Place(*planner.plan);
+	state.facts->depends_on |= clock;
 	auto plan = Optimize(*planner.binder, std::move(planner.plan));
 	if (!ReadsFewRows(*plan) || state.facts->IsVolatile()) {
 		return false;
 	}
-	small::UseSmallOperators(context, plan);
+	small::UseForAllAggregates(plan);
 	auto data = make_shared_ptr<PreparedStatementData>(old.statement_type);
 	data->physical_plan = PhysicalPlanGenerator(context).Plan(std::move(plan));
 	// A call that has run by now has left its value in the plan.
@@ -168,9 +174,11 @@ lbx_generic_fit lbx_generic_begin(duckdb_prepared_statement statement, const lbx
 		if (data.RequireRebind(context, &wrapper.values)) {
 			return false;
 		}
-		slots.ReadClock(context);
+		slots.Fill(context, wrapper.values);
 		RowAllowance::Of(context)->Renew();
 		KeepTasksOnOwnThread(context);
+		ClientConfig::GetConfig(context).user_settings.SetUserSetting(DynamicOrFilterThresholdSetting::SettingIndex,
+		                                                              Value::UBIGINT(SENT_KEYS_MAX));
 		return true;
 	});
 	return holds ? LBX_GENERIC_READY : LBX_GENERIC_OUTDATED;
@@ -181,5 +189,7 @@ void lbx_generic_lift_row_limit(duckdb_connection connection) {
 }
 
 void lbx_generic_end(duckdb_connection connection) {
-	ShareTasksWithWorkers(ContextOf(connection));
+	auto &context = ContextOf(connection);
+	ShareTasksWithWorkers(context);
+	ClientConfig::GetConfig(context).user_settings.ClearSetting(DynamicOrFilterThresholdSetting::SettingIndex);
 }

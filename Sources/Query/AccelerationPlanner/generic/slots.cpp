@@ -1,10 +1,12 @@
 #include "slots.hpp"
 
+#include "duckdb/parser/expression/bound_expression.hpp"
 #include "duckdb/parser/expression/list.hpp"
 #include "duckdb/parser/parsed_expression_iterator.hpp"
 #include "duckdb/parser/query_node/select_node.hpp"
 #include "duckdb/parser/tableref/emptytableref.hpp"
 #include "duckdb/parser/tableref/table_function_ref.hpp"
+#include "duckdb/planner/expression_binder/constant_binder.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -14,21 +16,98 @@ namespace {
 using Parsed = unique_ptr<ParsedExpression>;
 using ParameterVisitor = std::function<void(Parsed &, const string &name)>;
 
-void EachParameter(Parsed &expression, const ParameterVisitor &visit) {
-	auto inside = [&](Parsed &child) { EachParameter(child, visit); };
-	if (expression->GetExpressionClass() == ExpressionClass::PARAMETER) {
-		return visit(expression, string(expression->Cast<ParameterExpression>().identifier));
-	} else if (expression->GetExpressionClass() == ExpressionClass::SUBQUERY) {
+// DuckDB would not cast a bare parameter, but change its type. So the slot is the only operand of a COALESCE.
+Bound SlotExpression(const string &name, shared_ptr<BoundParameterData> data, optional_idx position) {
+	auto slot = make_uniq<BoundParameterExpression>(name);
+	slot->return_type = data->return_type;
+	slot->parameter_data = std::move(data);
+	auto typed = make_uniq<BoundOperatorExpression>(ExpressionType::OPERATOR_COALESCE, slot->return_type);
+	typed->children.push_back(std::move(slot));
+	typed->SetQueryLocation(position);
+	return std::move(typed);
+}
+
+// The binder takes it as it is, and may copy and compare it before that.
+struct ParsedSlot final : BoundExpression {
+	ParsedSlot(string name, shared_ptr<BoundParameterData> data, optional_idx position)
+		: BoundExpression(SlotExpression(name, data, position)), name(std::move(name)), data(std::move(data)) {}
+
+	Parsed Copy() const override {
+		auto copy = make_uniq<ParsedSlot>(name, data, GetQueryLocation());
+		copy->CopyProperties(*this);
+		return std::move(copy);
+	}
+	bool Equals(const BaseExpression &other) const override {
+		auto slot = dynamic_cast<const ParsedSlot *>(&other);
+		return slot && slot->name == name;
+	}
+	bool HasParameter() const override { return true; }
+	string ToString() const override { return "$" + name; }
+
+	const string name;
+	const shared_ptr<BoundParameterData> data;
+};
+
+shared_ptr<BoundParameterData> EmptySlot(const LogicalType &type) {
+	return make_shared_ptr<BoundParameterData>(Value(type), type);
+}
+
+// Children come before their parents.
+void EachPart(Parsed &expression, const std::function<void(Parsed &)> &visit) {
+	auto inside = [&](Parsed &child) { EachPart(child, visit); };
+	if (expression->GetExpressionClass() == ExpressionClass::SUBQUERY) {
 		auto &query = *expression->Cast<SubqueryExpression>().subquery->node;
 		ParsedExpressionIterator::EnumerateQueryNodeChildren(query, inside);
 	}
 	ParsedExpressionIterator::EnumerateChildren(*expression, inside);
+	visit(expression);
+}
+
+void EachParameter(Parsed &expression, const ParameterVisitor &visit) {
+	EachPart(expression, [&](Parsed &part) {
+		if (part->GetExpressionClass() == ExpressionClass::PARAMETER) {
+			visit(part, string(part->Cast<ParameterExpression>().identifier));
+		}
+	});
+}
+
+bool IsClockKeyword(const string &name) {
+	static const case_insensitive_set_t words{"current_date", "current_timestamp", "localtimestamp"};
+	return words.count(name);
+}
+
+// DuckDB parses the keywords as columns, whether or not they are quoted.
+bool NamesClock(const ParsedExpression &part, const string &sql) {
+	static const case_insensitive_set_t calls{"now", "transaction_timestamp", "current_date"};
+	if (part.GetExpressionClass() == ExpressionClass::FUNCTION) {
+		auto &call = part.Cast<FunctionExpression>();
+		return call.children.empty() && calls.count(call.function_name);
+	} else if (part.GetExpressionClass() != ExpressionClass::COLUMN_REF) {
+		return false;
+	}
+	auto &names = part.Cast<ColumnRefExpression>().column_names;
+	return names.size() == 1 && IsClockKeyword(names[0]) &&
+	       !StringUtil::Contains(StringUtil::Lower(sql), '"' + StringUtil::Lower(names[0]) + '"');
 }
 
 void Replace(Parsed &place, Parsed replacement) {
 	replacement->SetAlias(place->GetAlias());
 	replacement->SetQueryLocation(place->GetQueryLocation());
 	place = std::move(replacement);
+}
+
+// A slot is never NULL. `= ANY` and optional filters ask that, and would hide their keys.
+void SettleNullTest(Parsed &part) {
+	if (part->GetExpressionType() != ExpressionType::OPERATOR_IS_NULL) {
+		return;
+	}
+	auto tested = part->Cast<OperatorExpression>().children[0].get();
+	while (tested->GetExpressionClass() == ExpressionClass::CAST && !tested->Cast<CastExpression>().try_cast) {
+		tested = tested->Cast<CastExpression>().child.get();
+	}
+	if (auto slot = dynamic_cast<ParsedSlot *>(tested); slot && !slot->data->return_type.HasAlias()) {
+		Replace(part, make_uniq<ConstantExpression>(Value::BOOLEAN(false)));
+	}
 }
 
 // The binder computes the bounds of a series, unless one of them is a subquery.
@@ -71,35 +150,43 @@ void Slots::TypeParameters(QueryNode &query, const ParameterValues &values) {
 		if (value.IsNull()) {
 			fix(place, name);
 		} else if (value.type().id() != LogicalTypeId::VARCHAR) {
-			// The binder would not cast a bare parameter, but change its type. A text takes that of its use anyway.
-			auto typed = make_uniq<CastExpression>(value.type(), place->Copy());
-			Replace(place, make_uniq<OperatorExpression>(ExpressionType::OPERATOR_COALESCE, std::move(typed)));
+			// A text stays DuckDB's own parameter, since it takes the type of its use as a literal does.
+			auto &slot = typed.emplace(name, EmptySlot(value.type())).first->second;
+			Replace(place, make_uniq<ParsedSlot>(name, slot, place->GetQueryLocation()));
 		}
 	};
 	ParsedExpressionIterator::EnumerateQueryNodeChildren(
-		query, [&](Parsed &own) { EachParameter(own, type); }, DeferSeries);
+		query,
+		[&](Parsed &own) {
+			EachParameter(own, type);
+			EachPart(own, SettleNullTest);
+		},
+		DeferSeries);
 }
 
-void Slots::Place(LogicalOperator &plan) {
-	EachExpression(plan, [&](Bound &expression) { Place(expression); });
+lbx_state Slots::ReplaceClock(ClientContext &context, QueryNode &query, const string &sql) {
+	lbx_state read = 0;
+	auto replace = [&](Parsed &part) {
+		auto copy = NamesClock(*part, sql) ? part->Copy() : nullptr;
+		auto binder = copy ? Binder::CreateBinder(context) : nullptr;
+		auto call = copy ? ConstantBinder(*binder, context, "a slot").Bind(copy) : nullptr;
+		if (call && call->IsFoldable() && !call->IsConsistent()) {
+			auto slot = EmptySlot(call->return_type);
+			read |= call->return_type.id() == LogicalTypeId::DATE ? LBX_STATE_MINUTE : LBX_STATE_CLOCK;
+			Replace(part, make_uniq<ParsedSlot>(part->ToString(), slot, part->GetQueryLocation()));
+			clocks.emplace_back(std::move(call), std::move(slot));
+		}
+	};
+	ParsedExpressionIterator::EnumerateQueryNodeChildren(query, [&](Parsed &own) { EachPart(own, replace); });
+	return read;
 }
 
-void Slots::Place(Bound &expression) {
-	if (expression->IsConsistent()) {
-		return;
-	} else if (!expression->IsFoldable() || expression->GetExpressionClass() != ExpressionClass::BOUND_FUNCTION ||
-	           !expression->Cast<BoundFunctionExpression>().children.empty()) {
-		// What is computed from the clock stays, since the dialect's passes have yet to give it its meaning.
-		return ExpressionIterator::EnumerateChildren(*expression, [&](Bound &child) { Place(child); });
+bool Slots::ShadowsClock(LogicalOperator &op) {
+	auto names = op.type == LogicalOperatorType::LOGICAL_GET ? op.Cast<LogicalGet>().names : vector<string>();
+	for (auto &expression : op.expressions) {
+		names.push_back(expression->GetAlias());
 	}
-	auto slot = make_uniq<BoundParameterExpression>("clock " + to_string(clocks.size()));
-	slot->return_type = expression->return_type;
-	slot->parameter_data = make_shared_ptr<BoundParameterData>(Value(slot->return_type), slot->return_type);
-	auto typed = make_uniq<BoundOperatorExpression>(ExpressionType::OPERATOR_COALESCE, slot->return_type);
-	typed->SetQueryLocation(expression->GetQueryLocation());
-	clocks.emplace_back(std::move(expression), slot->parameter_data);
-	typed->children.push_back(std::move(slot));
-	expression = std::move(typed);
+	return std::any_of(names.begin(), names.end(), IsClockKeyword);
 }
 
 void Slots::Unwrap(Bound &expression) {
@@ -116,14 +203,20 @@ bool Slots::Fit(const bound_parameter_map_t &parameters, const ParameterValues &
 		auto &value = values.at(constant.first).GetValue();
 		return value.type() == constant.second.type() && Value::NotDistinctFrom(value, constant.second);
 	};
-	auto has_type = [&](auto &slot) { return values.at(slot.first).GetValue().type() == slot.second->return_type; };
+	auto has_type = [&](auto &slot) {
+		auto &value = values.at(slot.first).GetValue();
+		return !value.IsNull() && value.type() == slot.second->return_type;
+	};
 	auto kept_type = [](auto &clock) { return clock.first->return_type == clock.second->return_type; };
 	return std::all_of(constants.begin(), constants.end(), is_same) &&
 	       std::all_of(parameters.begin(), parameters.end(), has_type) &&
-	       std::all_of(clocks.begin(), clocks.end(), kept_type);
+	       std::all_of(typed.begin(), typed.end(), has_type) && std::all_of(clocks.begin(), clocks.end(), kept_type);
 }
 
-void Slots::ReadClock(ClientContext &context) const {
+void Slots::Fill(ClientContext &context, const ParameterValues &values) const {
+	for (auto &[name, slot] : typed) {
+		slot->SetValue(values.at(name).GetValue());
+	}
 	for (auto &[call, slot] : clocks) {
 		slot->SetValue(ExpressionExecutor::EvaluateScalar(context, *call));
 	}

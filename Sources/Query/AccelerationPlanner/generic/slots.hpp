@@ -14,20 +14,21 @@ class Slots {
 public:
 	// Before binding. A parameter gets its value's type. One that is NULL, or in a LIMIT, becomes a constant.
 	void TypeParameters(duckdb::QueryNode &query, const ParameterValues &values);
-	// After it. Each call that reads the clock becomes a slot.
-	void Place(duckdb::LogicalOperator &plan);
+	// Likewise, since the binder computes a call's constant arguments. Returns what the slots depend on.
+	lbx_state ReplaceClock(ClientContext &context, duckdb::QueryNode &query, const string &sql);
+	// Whether it has a column that such a keyword may have meant.
+	static bool ShadowsClock(duckdb::LogicalOperator &op);
 	// After the optimizer. A bare slot is a constant vector, so what is computed from it is computed once for a chunk.
 	static void Unwrap(Bound &expression);
 
 	// False if the plan was made for other constants or types.
 	bool Fit(const duckdb::bound_parameter_map_t &parameters, const ParameterValues &values) const;
 	// Inside a transaction.
-	void ReadClock(ClientContext &context) const;
+	void Fill(ClientContext &context, const ParameterValues &values) const;
 
 private:
-	void Place(Bound &expression);
-
 	std::map<string, duckdb::Value> constants;
+	duckdb::bound_parameter_map_t typed;
 	vector<std::pair<Bound, shared_ptr<duckdb::BoundParameterData>>> clocks;
 };
 

@@ -1,4 +1,4 @@
-// Only the top of a plan is changed, and only where it has this form:
+// Except in a generic plan, only the top is changed, and only where it has this form:
 //
 //   projections, [sort or top-N], projections and filters, aggregate, anything with few estimated rows
 //
@@ -36,7 +36,7 @@ bool IsPlainCall(const unique_ptr<Expression> &expression) {
 	return !call.IsDistinct() && !call.filter && !call.order_bys && !call.function.destructor;
 }
 
-bool IsSmallAggregate(ClientContext &context, LogicalOperator &op) {
+bool IsPlainAggregate(LogicalOperator &op) {
 	if (op.type != Kind::LOGICAL_AGGREGATE_AND_GROUP_BY) {
 		return false;
 	}
@@ -44,24 +44,20 @@ bool IsSmallAggregate(ClientContext &context, LogicalOperator &op) {
 	auto &sets = aggregate.grouping_sets;
 	bool has_one_set = sets.empty() || (sets.size() == 1 && sets[0].size() == aggregate.groups.size());
 	return has_one_set && !aggregate.groups.empty() && aggregate.grouping_functions.empty() &&
-	       std::all_of(op.expressions.begin(), op.expressions.end(), IsPlainCall) &&
-	       HasFewRows(context, *op.children[0]);
+	       std::all_of(op.expressions.begin(), op.expressions.end(), IsPlainCall);
 }
 
 Plan &Below(Plan &plan, Kind skipped) {
 	return plan->type == Kind::LOGICAL_PROJECTION || plan->type == skipped ? Below(plan->children[0], skipped) : plan;
 }
 
-} // namespace
-
-bool UseSmallOperators(ClientContext &context, Plan &plan) {
+bool ReplaceTop(Plan &plan, const std::function<bool(LogicalOperator &)> &is_small) {
 	auto &top = Below(plan, Kind::LOGICAL_EXPLAIN);
 	bool is_sorted = top->type == Kind::LOGICAL_ORDER_BY || top->type == Kind::LOGICAL_TOP_N;
 	auto &aggregate = Below(is_sorted ? top->children[0] : top, Kind::LOGICAL_FILTER);
-	if (!IsSmallAggregate(context, *aggregate)) {
+	if (!IsPlainAggregate(*aggregate) || !is_small(*aggregate)) {
 		return false;
 	}
-	aggregate->EstimateCardinality(context);
 	aggregate = MakeGrouping(aggregate->Cast<LogicalAggregate>());
 	if (top->type == Kind::LOGICAL_ORDER_BY) {
 		top = MakeSort(*top, std::move(top->Cast<LogicalOrder>().orders), NumericLimits<idx_t>::Maximum(), 0);
@@ -70,6 +66,23 @@ bool UseSmallOperators(ClientContext &context, Plan &plan) {
 		top = MakeSort(first, std::move(first.orders), first.limit, first.offset);
 	}
 	return true;
+}
+
+} // namespace
+
+bool UseSmallOperators(ClientContext &context, Plan &plan) {
+	return ReplaceTop(plan, [&](LogicalOperator &aggregate) {
+		return HasFewRows(context, *aggregate.children[0]) && (aggregate.EstimateCardinality(context), true);
+	});
+}
+
+void UseForAllAggregates(Plan &plan) {
+	ReplaceTop(plan, [](LogicalOperator &) { return true; });
+	EachPlace(plan, [](Plan &place) {
+		if (IsPlainAggregate(*place)) {
+			place = MakeGrouping(place->Cast<LogicalAggregate>());
+		}
+	});
 }
 
 string Lines(const vector<unique_ptr<Expression>> &expressions, idx_t first, idx_t end) {

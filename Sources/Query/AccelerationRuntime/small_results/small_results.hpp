@@ -16,6 +16,8 @@ using Plan = unique_ptr<duckdb::LogicalOperator>;
 // planning.cpp. Of an optimized plan with per-epoch aggregates: replaces its last aggregate and its sort, if they are
 // small. Returns whether they were.
 bool UseSmallOperators(ClientContext &context, Plan &plan);
+// Of a plan that is stopped if it reads many rows: also replaces the other aggregates, whatever the estimates.
+void UseForAllAggregates(Plan &plan);
 
 // grouping.cpp. Takes the expressions and the input of `aggregate`.
 Plan MakeGrouping(duckdb::LogicalAggregate &aggregate);

@@ -1,0 +1,157 @@
+"""A small statement keeps one finished plan, and that holds nothing of an earlier run's values, rows, clock or rights.
+
+generic_plans.py LEIBRIX FOLDER
+"""
+
+import datetime
+import hashlib
+import random
+import sys
+import uuid
+
+import visits
+from check import checked, done, equal
+from lakes import psycopg
+from own_server import Server
+from visits import answer, assert_agree
+
+program, folder = sys.argv[1:]
+draw = random.Random(1)
+# Seller 0 has a third of all sales.
+SALES = """SELECT id, (CASE WHEN id % 3 = 0 THEN 0 ELSE nullif(id % 2000, 7) END)::int AS seller,
+    (id * 7919 % 30000)::int AS item, 'b' || id % 5003 AS buyer, md5((id % 4001)::text)::uuid AS card,
+    (id % 977 / 4)::decimal(10, 2) AS price, current_date - to_minutes(260000 - id) AS sold
+    FROM range(260000) r(id)"""
+ITEMS = "SELECT i::int AS id, (i % 2000)::int AS seller, 'item ' || i AS title FROM range(30000) r(i)"
+TAKINGS = "SELECT count(*), sum(price) FROM sales WHERE seller = %(seller)s AND sold >= %(since)s"
+STATEMENTS = [
+    TAKINGS,
+    "SELECT sold::date, count(*) FROM sales WHERE buyer = %(buyer)s AND sold > now() - interval '999 days' GROUP BY 1",
+    "SELECT id, price * %(top)s FROM sales WHERE card = %(card)s ORDER BY sold DESC LIMIT %(top)s",
+    "SELECT count(DISTINCT buyer) FROM sales WHERE item = ANY (%(items)s::int[])",
+    "SELECT item, max(sold) FROM sales WHERE item IN (%(seller)s, %(top)s, 17) GROUP BY 1",
+    "SELECT title, sum(price) FROM sales s JOIN items i ON i.id = item WHERE s.seller = %(seller)s GROUP BY 1",
+    "SELECT title, (SELECT max(sold) FROM sales WHERE item = i.id) FROM items i WHERE seller = %(seller)s",
+    "SELECT title, s.id FROM items i LEFT JOIN sales s ON item = i.id AND sold >= %(since)s "
+    "WHERE i.seller = %(seller)s",
+    "SELECT id, price / sum(price + 1) OVER (PARTITION BY item) FROM sales WHERE seller = %(seller)s",
+    "SELECT w, count(id) FROM generate_series(%(since)s, current_date::timestamp, interval '1 week') w "
+    "LEFT JOIN sales ON seller = %(seller)s AND sold >= w AND sold < w + interval '1 week' GROUP BY 1",
+    "WITH own AS (SELECT item FROM sales WHERE seller = %(seller)s) "
+    "SELECT min(item) FROM own UNION SELECT max(item) FROM own",
+]
+EXTREMES = [{"seller": 0}, {"seller": None}, {"seller": 2**40}, {"items": []}, {"items": [None, 5]}, {"top": 3}]
+EXTREMES += [{"buyer": ""}, {"buyer": None}, {"since": datetime.datetime(1, 1, 1)}]
+
+
+def values():
+    return {
+        "seller": draw.randrange(1, 2000),
+        "since": datetime.datetime.now() - datetime.timedelta(days=draw.randrange(200)),
+        "buyer": f"b{draw.randrange(5003)}",
+        "card": uuid.UUID(hashlib.md5(str(draw.randrange(4001)).encode()).hexdigest()),
+        "items": draw.sample(range(30000), draw.randint(1, 30)),
+        "top": 10,
+    }
+
+
+def generic_runs():
+    return visits.metric(admin, "generic_plan_runs_total")
+
+
+def judge(sql, **own):
+    """Returns whether a generic plan has answered."""
+    given, before = values() | own, generic_runs()
+    assert_agree(answer(session, sql, given), answer(plain, sql, given), (sql, given))
+    return generic_runs() > before
+
+
+def learn(sql, **own):
+    assert any(judge(sql, **own) for _ in range(300)), f"no generic plan: {sql}"
+
+
+def connect(schema, *user):
+    pair = server.connect(*user), server.connect(*user)
+    for one in pair:
+        one.execute(f"SET search_path = {schema}; SET use_result_cache = off")
+    pair[1].execute("SET acceleration = off")
+    return pair
+
+
+with Server(program, f"{folder}/server") as server:
+    admin = server.connect()
+    visits.write(f"{folder}/lake/sales/0.parquet", SALES)
+    visits.write(f"{folder}/lake/items/0.parquet", ITEMS)
+    admin.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{folder}/lake', dialect = 'postgres')")
+    admin.execute("IMPORT DATASETS FROM lake; CREATE SCHEMA live; CREATE USER ann PASSWORD 'p'")
+    for name in "sales", "items":
+        admin.execute(f"REFRESH DATASET {name}")
+        admin.execute(f"CREATE TABLE live.{name} AS SELECT * FROM {name}; ALTER TABLE live.{name} ADD PRIMARY KEY (id)")
+
+    for schema in "public", "live":
+        session, plain = connect(schema)
+
+        @checked
+        def other_values():
+            """any values get their own rows"""
+            for sql in STATEMENTS:
+                learn(sql)
+                for own in EXTREMES:
+                    judge(sql, **own)
+                    judge(sql)
+
+        @checked
+        def largest_seller():
+            """a value that selects far more rows is planned for itself"""
+            learn(TAKINGS)
+            assert not judge(TAKINGS, seller=0)
+            learn(TAKINGS)
+
+        @checked
+        def clock():
+            """each run has its own time, also where binding reads it"""
+            counted = "SELECT now(), count(*) FROM sales WHERE seller = %s"
+            cut = "SELECT id FROM sales WHERE seller = %s LIMIT extract(microseconds FROM now())::int %% 50"
+            before = generic_runs()
+            for seller in range(10, 40):
+                with session.transaction():
+                    now = visits.value(session, "SELECT now()")
+                    equal(session.execute(counted, [seller]).fetchone()[0], now)
+                    equal(len(session.execute(cut, [seller]).fetchall()), now.microsecond % 50)
+            assert generic_runs() > before
+
+    @checked
+    def wider_bounds():
+        """rows beyond the earlier bounds are found, after a write and after a refresh"""
+        global session, plain
+        row = f"SELECT * REPLACE (30001 AS seller) FROM ({SALES}) WHERE id = 259999"
+        visits.write(f"{folder}/lake/sales/1.parquet", row)
+        changes = {"public": "REFRESH DATASET sales", "live": "UPDATE live.sales SET seller = 30001 WHERE id = 259999"}
+        for schema, change in changes.items():
+            session, plain = connect(schema)
+            learn(TAKINGS)
+            admin.execute(change)
+            equal(answer(session, TAKINGS, {"seller": 30001, "since": datetime.datetime(2000, 1, 1)})[1][0][0], 1)
+            learn(TAKINGS, seller=30001)
+
+    @checked
+    def rights():
+        """a new policy and a REVOKE apply to the next run"""
+        global session, plain
+        admin.execute("GRANT USAGE ON SCHEMA live TO ann; GRANT SELECT ON live.sales TO ann")
+        session, plain = connect("live", "ann")
+        learn(TAKINGS)
+        admin.execute("CREATE POLICY own ON live.sales USING (seller = 5)")
+        admin.execute("ALTER TABLE live.sales ENABLE ROW LEVEL SECURITY")
+        equal(answer(session, TAKINGS, values() | {"seller": 8})[1], [[0, None]])
+        learn(TAKINGS, seller=5)
+        judge(TAKINGS, seller=8)
+        admin.execute("REVOKE ALL ON live.sales FROM ann")
+        try:
+            session.execute(TAKINGS, values())
+        except psycopg.errors.InsufficientPrivilege:
+            return
+        raise AssertionError("it has run")
+
+
+done()
