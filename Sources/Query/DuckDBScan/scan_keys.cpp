@@ -32,6 +32,12 @@ std::optional<vector<Value>> EvaluateKey(ClientContext &context, const ScanKeys:
 	return values;
 }
 
+int64_t CPUNanosOfThread() {
+	timespec time{};
+	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+	return time.tv_sec * 1'000'000'000 + time.tv_nsec;
+}
+
 // A key may also be compared by a collation, which a filter does not apply.
 bool SuitsFilter(const LogicalType &type) {
 	bool is_plain_text = type.id() == LogicalTypeId::VARCHAR && StringType::GetCollation(type).empty();
@@ -169,6 +175,19 @@ shared_ptr<RowAllowance> RowAllowance::Of(ClientContext &context) {
 void RowAllowance::Renew() {
 	// About a millisecond. It covers the open row groups of a few tables, which have no automatic index.
 	left = 750'000;
+	deadline_nanos = CPUNanosOfThread() + 50'000'000;
+	thread = std::this_thread::get_id();
+}
+
+void RowAllowance::Lift() {
+	left = INT64_MAX;
+	thread = std::thread::id();
+}
+
+void RowAllowance::OnTaskStart(ClientContext &context) {
+	if (thread.load() == std::this_thread::get_id() && CPUNanosOfThread() > deadline_nanos) {
+		context.Interrupt();
+	}
 }
 
 void RowAllowance::Spend(idx_t filtered_rows) {

@@ -3,6 +3,8 @@
 #pragma once
 #include "scan.hpp"
 
+#include <thread>
+
 namespace lbx {
 
 // What the conditions above a scan say about its rows. DuckDBPostgres/optimizer/index_keys.cpp finds these.
@@ -26,11 +28,15 @@ public:
 
 	static shared_ptr<RowAllowance> Of(ClientContext &context);
 	void Renew();
-	void Lift() { left = INT64_MAX; }
+	void Lift();
 	// Throws when it is used up.
 	void Spend(idx_t filtered_rows);
+	// Series and joins make rows that no scan counts, so the run's CPU time is limited too.
+	void OnTaskStart(ClientContext &context) override;
 
 private:
+	std::atomic<std::thread::id> thread{};
+	int64_t deadline_nanos = 0;
 	std::atomic<int64_t> left{0};
 };
 

@@ -110,15 +110,26 @@ with Server(program, f"{folder}/server") as server:
         @checked
         def clock():
             """each run has its own time, also where binding reads it"""
-            counted = "SELECT now(), count(*) FROM sales WHERE seller = %s"
+            counted = "SELECT now(), current_timestamp, localtimestamp::timestamptz, count(*) "
+            counted += "FROM sales WHERE seller = %s"
             cut = "SELECT id FROM sales WHERE seller = %s LIMIT extract(microseconds FROM now())::int %% 50"
             before = generic_runs()
             for seller in range(10, 40):
                 with session.transaction():
                     now = visits.value(session, "SELECT now()")
-                    equal(session.execute(counted, [seller]).fetchone()[0], now)
+                    equal(session.execute(counted, [seller]).fetchone()[:3], (now, now, now))
                     equal(len(session.execute(cut, [seller]).fetchall()), now.microsecond % 50)
             assert generic_runs() > before
+
+    @checked
+    def long_series():
+        """a run that makes many rows without reading them yields too, and a cast that fails still does"""
+        sql = "SELECT count(*) FROM sales, generate_series(1, %(top)s::bigint) g WHERE seller = %(seller)s AND g = id"
+        learn(sql, top="2")
+        assert not judge(sql, top="5000000")
+        sql = "SELECT count(*), %(top)s::int::smallint IS NULL FROM sales WHERE seller = %(seller)s"
+        learn(sql, top="2")
+        assert not judge(sql, top="99999")
 
     @checked
     def wider_bounds():

@@ -119,12 +119,11 @@ bool PlanGeneric(ClientContext &context, FactsState &state, PreparedStatementWra
 	Planner planner(context);
 	planner.CreatePlan(std::move(typed));
 	if (!planner.plan || !planner.properties.bound_all_parameters || AnyOperator(*planner.plan, IsUnsuitable) ||
-	    AnyOperator(*planner.plan, Slots::ShadowsClock) || state.facts->IsVolatile()) {
+	    AnyOperator(*planner.plan, Slots::ShadowsClock) || state.facts->depends_on) {
 		return false;
 	}
-	state.facts->depends_on |= clock;
 	auto plan = Optimize(*planner.binder, std::move(planner.plan));
-	if (!ReadsFewRows(*plan) || state.facts->IsVolatile()) {
+	if (!ReadsFewRows(*plan) || state.facts->depends_on) {
 		return false;
 	}
 	small::UseForAllAggregates(plan);
@@ -142,6 +141,7 @@ bool PlanGeneric(ClientContext &context, FactsState &state, PreparedStatementWra
 	data->unbound_statement = std::move(statement);
 	wrapper.statement->data = std::move(data);
 	state.facts->rewrites.push_back({GENERIC_PLAN});
+	state.facts->depends_on = clock;
 	state.facts->is_rewritten = true;
 	return true;
 }
@@ -190,6 +190,7 @@ void lbx_generic_lift_row_limit(duckdb_connection connection) {
 
 void lbx_generic_end(duckdb_connection connection) {
 	auto &context = ContextOf(connection);
+	RowAllowance::Of(context)->Lift();
 	ShareTasksWithWorkers(context);
 	ClientConfig::GetConfig(context).user_settings.ClearSetting(DynamicOrFilterThresholdSetting::SettingIndex);
 }

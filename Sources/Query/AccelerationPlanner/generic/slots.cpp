@@ -90,6 +90,13 @@ bool NamesClock(const ParsedExpression &part, const string &sql) {
 	       !StringUtil::Contains(StringUtil::Lower(sql), '"' + StringUtil::Lower(names[0]) + '"');
 }
 
+// For each run: localtimestamp keeps the time of its binding.
+Bound BindClock(ClientContext &context, const ParsedExpression &call) {
+	auto copy = call.Copy();
+	auto binder = Binder::CreateBinder(context);
+	return ConstantBinder(*binder, context, "a slot").Bind(copy);
+}
+
 void Replace(Parsed &place, Parsed replacement) {
 	replacement->SetAlias(place->GetAlias());
 	replacement->SetQueryLocation(place->GetQueryLocation());
@@ -102,10 +109,14 @@ void SettleNullTest(Parsed &part) {
 		return;
 	}
 	auto tested = part->Cast<OperatorExpression>().children[0].get();
-	while (tested->GetExpressionClass() == ExpressionClass::CAST && !tested->Cast<CastExpression>().try_cast) {
+	idx_t casts = 0;
+	for (; tested->GetExpressionClass() == ExpressionClass::CAST && !tested->Cast<CastExpression>().try_cast; casts++) {
 		tested = tested->Cast<CastExpression>().child.get();
 	}
-	if (auto slot = dynamic_cast<ParsedSlot *>(tested); slot && !slot->data->return_type.HasAlias()) {
+	// The first cast states its type. Another may fail, but `= ANY` repeats those of its list.
+	auto slot = dynamic_cast<ParsedSlot *>(tested);
+	if (slot && !slot->data->return_type.HasAlias() &&
+	    (casts <= 1 || slot->data->return_type.id() == LogicalTypeId::LIST)) {
 		Replace(part, make_uniq<ConstantExpression>(Value::BOOLEAN(false)));
 	}
 }
@@ -167,14 +178,12 @@ void Slots::TypeParameters(QueryNode &query, const ParameterValues &values) {
 lbx_state Slots::ReplaceClock(ClientContext &context, QueryNode &query, const string &sql) {
 	lbx_state read = 0;
 	auto replace = [&](Parsed &part) {
-		auto copy = NamesClock(*part, sql) ? part->Copy() : nullptr;
-		auto binder = copy ? Binder::CreateBinder(context) : nullptr;
-		auto call = copy ? ConstantBinder(*binder, context, "a slot").Bind(copy) : nullptr;
+		auto call = NamesClock(*part, sql) ? BindClock(context, *part) : nullptr;
 		if (call && call->IsFoldable() && !call->IsConsistent()) {
 			auto slot = EmptySlot(call->return_type);
 			read |= call->return_type.id() == LogicalTypeId::DATE ? LBX_STATE_MINUTE : LBX_STATE_CLOCK;
+			clocks.emplace_back(part->Copy(), slot);
 			Replace(part, make_uniq<ParsedSlot>(part->ToString(), slot, part->GetQueryLocation()));
-			clocks.emplace_back(std::move(call), std::move(slot));
 		}
 	};
 	ParsedExpressionIterator::EnumerateQueryNodeChildren(query, [&](Parsed &own) { EachPart(own, replace); });
@@ -207,7 +216,7 @@ bool Slots::Fit(const bound_parameter_map_t &parameters, const ParameterValues &
 		auto &value = values.at(slot.first).GetValue();
 		return !value.IsNull() && value.type() == slot.second->return_type;
 	};
-	auto kept_type = [](auto &clock) { return clock.first->return_type == clock.second->return_type; };
+	auto kept_type = [](auto &clock) { return clock.second->GetValue().type() == clock.second->return_type; };
 	return std::all_of(constants.begin(), constants.end(), is_same) &&
 	       std::all_of(parameters.begin(), parameters.end(), has_type) &&
 	       std::all_of(typed.begin(), typed.end(), has_type) && std::all_of(clocks.begin(), clocks.end(), kept_type);
@@ -218,7 +227,7 @@ void Slots::Fill(ClientContext &context, const ParameterValues &values) const {
 		slot->SetValue(values.at(name).GetValue());
 	}
 	for (auto &[call, slot] : clocks) {
-		slot->SetValue(ExpressionExecutor::EvaluateScalar(context, *call));
+		slot->SetValue(ExpressionExecutor::EvaluateScalar(context, *BindClock(context, *call)));
 	}
 }
 

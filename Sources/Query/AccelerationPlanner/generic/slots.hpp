@@ -29,7 +29,7 @@ public:
 private:
 	std::map<string, duckdb::Value> constants;
 	duckdb::bound_parameter_map_t typed;
-	vector<std::pair<Bound, shared_ptr<duckdb::BoundParameterData>>> clocks;
+	vector<std::pair<unique_ptr<duckdb::ParsedExpression>, shared_ptr<duckdb::BoundParameterData>>> clocks;
 };
 
 } // namespace lbx
