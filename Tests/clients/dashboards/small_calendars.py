@@ -13,6 +13,14 @@ with Server(*sys.argv[1:3]) as server:
               FROM generate_series(1, 210000) i) r""")
 
     @checked
+    def local_days():
+        """a subquery's dates begin at the session's midnight, also in DuckDB's dialect without the optimizer"""
+        session = server.connect()
+        session.execute("SET TimeZone = 'America/Los_Angeles'; SET sql_dialect = duckdb; SET reference_mode = on")
+        sql = "SELECT count(*) FROM rides WHERE date_trunc('day', hour) IN (SELECT hour::date FROM rides)"
+        equal(session.execute(sql).fetchone(), (210000,))
+
+    @checked
     def charts():
         """the rides are aggregated before the join, whether their times are many or few"""
         for joined in (

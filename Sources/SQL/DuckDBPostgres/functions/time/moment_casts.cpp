@@ -171,6 +171,12 @@ public:
 			VisitExpression(&cast.child);
 			return CastTo(context, CastTo(context, std::move(cast.child), LogicalType::TIMESTAMP), cast.return_type);
 		}
+		// DuckDB casts the rows of IN (SELECT …) without the connection, and so as if the zone were UTC.
+		if (type == LogicalTypeId::TIMESTAMP_TZ && cast.child->return_type.IsTemporal() && !cast.bound_cast.cast_data) {
+			GetCastFunctionInput input(context);
+			cast.bound_cast =
+				CastFunctionSet::Get(context).GetCastFunction(cast.child->return_type, cast.return_type, input);
+		}
 		if (type == LogicalTypeId::VARCHAR && cast.return_type == TEXT && cast.child->return_type.id() == LogicalTypeId::TIMESTAMP_TZ &&
 		    cast.bound_cast.function != CastWithWholeOffset && DialectState::Of(context)->IsPostgres(context)) {
 			cast.bound_cast = BoundCastInfo(CastWithWholeOffset, make_uniq<MomentCast>(std::move(cast.bound_cast), MomentKind::TIMESTAMP_TZ, LBX_MONTH_FIRST, nullptr));
