@@ -33,7 +33,7 @@ SETUP = f"""
     CREATE TABLE parties (id int, name text);
     {ALL_PARTIES};
     CREATE TABLE rates AS SELECT 2 AS rate"""
-REPORT = """SELECT l.booking, l.shop, b.stage, p.name, sum(price * rate) AS total, max(md5(l.id::text)) AS token
+REPORT = """SELECT l.booking, l.shop, b.stage, p.name, sum(price * rate) AS total, max(l.id::text) AS token
     FROM lines l LEFT JOIN bookings b ON b.id = l.booking LEFT JOIN parties p ON p.id = b.party CROSS JOIN rates
     GROUP BY 1, 2, 3, 4"""
 TIGHT_MEMORY = ["--memory=128MB", "--table-memory=64MB", "--dataset-memory=8MB"]
@@ -55,7 +55,8 @@ def write(session, dice):
         f"UPDATE lines SET booking = {dice.choice([booking, 'NULL'])} WHERE id = {line}",
         f"UPDATE lines SET price = round(price, {dice.randrange(3)}) WHERE id = {line}",
         f"UPDATE lines SET shop = {party % 5} WHERE id = {line}",
-        f"DELETE FROM lines WHERE id BETWEEN {line} AND {line + 9}",
+        # No more go than come, or the table would become too small to be accelerated.
+        f"DELETE FROM lines WHERE id = {line}",
         f"INSERT INTO bookings VALUES ({booking}, {party}, 1) ON CONFLICT (id) DO UPDATE SET party = excluded.party",
         f"DELETE FROM bookings WHERE id = {booking}",
         f"UPDATE parties SET name = 'name {line}', id = id + {line % 2} WHERE id = {party}",
