@@ -51,6 +51,9 @@ public enum DatasetLimits {
     static let lastLoaderMS: Int64 = 600_000
     /// A loader is replaced after so many requests, since its heap grows a little with each load.
     static let loaderRequestsMax: Int = 2_000
+    /// Its heap is measured at this interval. It is also replaced once that has grown by half, and by so much.
+    static let loaderSampleRequests: Int = 40
+    static let loaderGrowthBytes: Int = 32 << 20
     /// Datasets of which it is remembered which loader read them last.
     static let readersRememberedMax = 10_000
     /// Columns of row groups that a loader remembers.

@@ -28,6 +28,7 @@ final class LoaderWorker: Sendable {
     private let requestCount = Atomic<Int>(0)
     /// When it last had done anything, by its processor time.
     private let seen = Lock<(atMS: Int64, ticks: Int)?>(nil)
+    private let earlyHeapBytes: Atomic<Int> = Atomic(0)
 
     init(tenant: String, generation: Int, _ configuration: DatasetEngineConfiguration) throws(LeibrixError) {
         self.tenant = tenant
@@ -52,7 +53,22 @@ final class LoaderWorker: Sendable {
     deinit { interrupt() }
 
     /// Counts a finished request, and returns whether it may take another.
-    func countRequest() -> Bool { requestCount.add(1, ordering: .relaxed).newValue < DatasetLimits.loaderRequestsMax }
+    func countRequest() -> Bool {
+        let count: Int = requestCount.add(1, ordering: .relaxed).newValue
+        guard count % DatasetLimits.loaderSampleRequests == 0, let bytes = processID.flatMap(Self.heapBytes) else {
+            return count < DatasetLimits.loaderRequestsMax
+        }
+        if count == DatasetLimits.loaderSampleRequests { earlyHeapBytes.store(bytes, ordering: .relaxed) }
+        let early: Int = earlyHeapBytes.load(ordering: .relaxed)
+        return count < DatasetLimits.loaderRequestsMax
+            && bytes <= early + max(early / 2, DatasetLimits.loaderGrowthBytes)
+    }
+
+    private static func heapBytes(_ processID: Int32) -> Int? {
+        guard let bytes = try? File("/proc/\(processID)/status", .read).read(4_096, at: 0) else { return nil }
+        let words: [Substring] = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace)
+        return words.drop { $0 != "RssAnon:" }.dropFirst().first.flatMap { Int($0) }.map { $0 << 10 }
+    }
 
     /// nil on a thread of this process.
     var processID: Int32? {
