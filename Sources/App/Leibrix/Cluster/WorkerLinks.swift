@@ -82,7 +82,7 @@ final class WorkerLinks: Sendable {
 
     /// The tenant's process that serves a request; nil for this process.
     private func process(for request: JSON) async throws(LeibrixError) -> TenantProcess? {
-        let user = request["record"]?["user"]?.string.flatMap(parts.principals.user)
+        let user = request["record"]?["user"]?.string.flatMap { parts.principals.user($0) ?? Visitor.user($0) }
         let named = request["tenant"] ?? request["versions"]?.array?.first?["tenant"]
         guard let processes = parts.processes, let tenant = user?.tenant ?? named?.string else { return nil }
         // A process that does not run has neither rows to show nor views to update.
