@@ -93,21 +93,27 @@ final class DatasetService: DatasetDefinitions {
     private func replaceSpread(_ old: DatasetSpec, source: [String], options: [SpecOption]) async throws(LeibrixError) {
         try await engine.redefineSpread(old.key, source: source, options: options, check: check)
         do throws(LeibrixError) {
-            // A holder that has not heard of the definition yet refreshes the old one.
-            repeat {
-                try check()
-                try await refreshDataset(old.name)
-            } while !isServedAsDefined(old.key)
+            try await refreshToCurrentRevision(old.key)
         } catch {
             try? await engine.redefineSpread(as: old)
             throw error
         }
     }
 
-    private func isServedAsDefined(_ key: TenantName) -> Bool {
+    /// A holder that has not heard of the revision yet refreshes the one before.
+    private func refreshToCurrentRevision(_ key: TenantName) async throws(LeibrixError) {
+        let revision: Int64 = engine.record(key)?.spec.revision ?? 0
+        repeat {
+            try check()
+            try await refreshDataset(key.name)
+        } while !isServed(key, atLeastAt: revision)
+    }
+
+    private func isServed(_ key: TenantName, atLeastAt revision: Int64) -> Bool {
         guard let cluster, let record = engine.record(key) else { return true }
         let mark = cluster.member.mayLoad(key) ? record.sourceMark : cluster.member.readyMark(key)
-        return mark?.hasSuffix(record.spec.recordedMark("")) ?? false
+        // It may be a new dataset of this name by now.
+        return mark.map { DatasetSpec.parts(ofMark: $0).revision >= min(revision, record.spec.revision) } ?? false
     }
 
     func noteFailedImport(of source: [String], as name: DatasetName, _ error: LeibrixError) {
@@ -202,8 +208,13 @@ final class DatasetService: DatasetDefinitions {
         await cluster?.awaitReplicas(of: TenantName(tenant, name))
     }
 
-    func requireFullRefresh(of name: String) throws(LeibrixError) {
-        try engine.requireFullRefresh(tenant: tenant, name: name)
+    func refreshFully(_ name: String) async throws(LeibrixError) {
+        guard cluster != nil else {
+            try engine.requireFullRefresh(tenant: tenant, name: name)
+            return try await refreshDataset(name)
+        }
+        try await engine.requireFullRefreshOfAllCopies(TenantName(tenant, name))
+        try await refreshToCurrentRevision(TenantName(tenant, name))
     }
 
     /// The leader refuses a load that another replica has overtaken.

@@ -47,7 +47,7 @@ struct WorkerRecords: Sendable {
     // MARK: - This worker's writes
 
     /// An engine writes a dataset's whole record when it loads or unloads epochs, and hears of other workers' changes a
-    /// moment after this store. Such a write must undo neither an ALTER nor a DROP.
+    /// moment after this store. Such a write must undo no ALTER, DROP or REFRESH … FULL.
     mutating func reconciled(_ writes: [ControlWrite]) throws(LeibrixError) -> [ControlWrite] {
         for case .delete(.dataset(let key)) in writes {
             if let dropped = datasets[key] { superseded[ControlKey.dataset(key).path] = dropped.createdMicros }
@@ -61,6 +61,12 @@ struct WorkerRecords: Sendable {
                 throw LeibrixError(.cancelled, "dataset \"\(record.spec.name)\" was dropped meanwhile")
             }
             if changesEpochs, record.spec.revision <= defined.spec.revision { record.spec = defined.spec }
+            if record.spec.definitionRevision == defined.spec.definitionRevision,
+                record.spec.revision < defined.spec.revision
+            {
+                record.spec.revision = defined.spec.revision
+                record.spec.reloadedRevision = defined.spec.reloadedRevision
+            }
             return .put(.dataset(record))
         }
     }

@@ -31,7 +31,7 @@ struct DatasetState: Sendable {
     var rereadDueMS: Int64 = 0
     /// How long its last load took.
     var loadMS: Int64 = 0
-    /// Counts of REFRESH … FULL. While they differ, a refresh reads everything.
+    /// Counts of REFRESH … FULL on a single server. While they differ, a refresh reads everything.
     var fullRefreshes = (asked: 0, done: 0)
     var residency = ResidencyPolicy()
     var rebalanceDueMS: Int64 = 0
@@ -64,7 +64,7 @@ struct DatasetState: Sendable {
         return periods
     }
 
-    var needsFullRefresh: Bool { fullRefreshes.asked != fullRefreshes.done }
+    var needsFullRefresh: Bool { fullRefreshes.asked != fullRefreshes.done || record.awaitsReload }
     var spec: DatasetSpec { record.spec }
     var ready: [EpochRecord] { epochs.values.filter { $0.machine.state == .ready }.map(\.record) }
 }

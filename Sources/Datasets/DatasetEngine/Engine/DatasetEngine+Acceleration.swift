@@ -89,7 +89,9 @@ extension EngineState {
 
 extension DatasetRecord {
     /// Differs from that of an earlier dataset with the same name.
-    var accelerationID: String { stableDigest([spec.tenant, spec.name, String(max(createdMicros, spec.revision))]) }
+    var accelerationID: String {
+        stableDigest([spec.tenant, spec.name, String(max(createdMicros, spec.definitionRevision))])
+    }
 
     var identity: DatasetIdentity {
         // Unix time and text are ordinary columns to queries.

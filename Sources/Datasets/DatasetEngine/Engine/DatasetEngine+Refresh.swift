@@ -1,7 +1,7 @@
 // When a dataset is refreshed: by the clock, by REFRESH, at its creation. The poll runs on one pool, the load on another,
 // so that a long load does not keep other sources from being asked.
 package import Base
-internal import Catalog
+package import Catalog
 internal import DuckDBKit
 internal import Platform
 internal import RemoteCalls
@@ -66,12 +66,14 @@ extension DatasetEngine {
     /// Refreshes of the dataset read all of its source, until one that began after this call has succeeded.
     package func requireFullRefresh(tenant: String, name: String) throws(LeibrixError) {
         let key = TenantName(tenant, name)
-        guard try requireDataset(key).spec.sharding == nil else {
-            throw LeibrixError(
-                .notSupported, "a sharded or spread dataset has no REFRESH … FULL",
-                hint: "Leave FULL out: its REFRESH reads all rows of a database's table.")
-        }
+        _ = try requireDataset(key)
         state.withLock { $0.datasets[key]?.fullRefreshes.asked += 1 }
+    }
+
+    /// The same for every replica, shard and period in a cluster, also at workers that are away. The revision is part
+    /// of each mark, so what they load is a new READY set even if the source looks unchanged.
+    package func requireFullRefreshOfAllCopies(_ key: TenantName) async throws(LeibrixError) {
+        try await update(key) { $0.reloaded() }
     }
 
     func request(_ key: TenantName, isForced: Bool, waiter: RefreshLane.Waiter?) {

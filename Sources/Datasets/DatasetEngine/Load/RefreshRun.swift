@@ -46,14 +46,20 @@ struct RefreshRun: Sendable {
 
     private func wantedMark(_ dataset: DatasetState) -> String? {
         // Moving epochs in and out of memory is no reason to leave the snapshot.
-        if !isForced, dataset.spec.refreshMS == nil, dataset.failure == nil, dataset.isPartial {
+        if !isForced, dataset.spec.refreshMS == nil, dataset.failure == nil, dataset.isPartial,
+            !dataset.record.awaitsReload
+        {
             let isBehind = engine.configuration.readyMark(key).map { $0 != dataset.record.sourceMark } ?? false
             return isBehind ? nil : dataset.record.polledMark
         }
         guard let whole = dataset.spec.wholeKey else { return nil }
-        return ShardRule.wanted(
+        let wanted: String? = ShardRule.wanted(
             isFirst: key == whole.shard(0), first: engine.configuration.readyMark(whole.shard(0)), whole: engine.configuration.readyMark(whole),
             isImpatient: isForced || engine.steadyMS > dataset.rereadDueMS + DatasetLimits.shardPatienceMS)
+        guard let parts = wanted.map(DatasetSpec.parts(ofMark:)), parts.revision == dataset.spec.revision else {
+            return nil
+        }
+        return parts.source
     }
 
     /// Whether an epoch has left the retention window while the source stayed the same.

@@ -10,16 +10,16 @@ extension RefreshRun {
     private func followedMark(_ dataset: DatasetState) -> SpreadMark? {
         guard let candidate = engine.configuration.readyMark(key), let whole = dataset.spec.wholeKey else { return nil }
         // The first holder to load a new definition chooses its state.
-        let revision = dataset.spec.recordedMark("")
-        guard candidate.hasSuffix(revision) else { return nil }
-        let followed = SpreadMark(String(candidate.dropLast(revision.count)))
+        let (source, revision) = DatasetSpec.parts(ofMark: candidate)
+        guard revision >= dataset.spec.revision else { return nil }
+        let followed = SpreadMark(source)
         // REFRESH asks a holder that has loaded. A first load is forced too, and is no reason to leave the snapshot.
         if isForced, dataset.published != nil { return nil }
         if engine.lagsBehindPlacement(dataset) { return followed }
         let isImpatient = engine.steadyMS > dataset.rereadDueMS + DatasetLimits.shardPatienceMS
         let served = engine.configuration.readyMark(whole)
         return ShardRule.wanted(isFirst: true, first: candidate, whole: served, isImpatient: isImpatient)
-            .map { SpreadMark(String($0.dropLast(revision.count))) }
+            .map { _ in followed }
     }
 
     func needsSpreadLoad(_ dataset: DatasetState) throws(LeibrixError) -> Bool {
@@ -43,7 +43,7 @@ extension RefreshRun {
         let ready = dataset.ready.filter { $0.eviction == nil || !placed.contains(spec.period(of: $0.range)) }
         let options: JSON = [
             "partial": true, "all": .bool(reloadsAll), "wanted": .optional(followed?.source),
-            "followed": .optional(followed?.text),
+            "followed": .optional(followed?.text), "full": .bool(dataset.needsFullRefresh),
         ]
         let isServed = spec.wholeKey.flatMap(engine.configuration.readyMark) != nil
         return try load(dataset, loadID, ready: ready, options: options, &planned) { plan, _ in

@@ -86,8 +86,12 @@ struct AdministrationHandler: StatementWork {
         case .refreshDataset(let name, let isFull):
             try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
                 let key = try context.names.requireDataset(name).key
-                if isFull { try (datasets as? any DatasetDefinitions)?.requireFullRefresh(of: key) }
-                try await datasets.stoppable(by: check).refreshDataset(key)
+                let stoppable: any DatasetAdministration = datasets.stoppable(by: check)
+                if isFull, let definitions = stoppable as? any DatasetDefinitions {
+                    try await definitions.refreshFully(key)
+                } else {
+                    try await stoppable.refreshDataset(key)
+                }
             }
             return try (datasets as? any DatasetDefinitions)?.fileNotice(of: context.names.requireDataset(name).key)
         default: break

@@ -15,8 +15,8 @@ public protocol DatasetDefinitions: DatasetAdministration {
     func importDataset(_ name: String, source: [String], options: [SpecOption], dependsOnRowsOnly: Bool)
         async throws(LeibrixError)
     func replaceDataset(_ name: String, source: [String], options: [SpecOption]) async throws(LeibrixError)
-    /// Its next refresh is to read all of its source.
-    func requireFullRefresh(of name: String) throws(LeibrixError)
+    /// A refresh that reads all of the source, for every copy.
+    func refreshFully(_ name: String) async throws(LeibrixError)
     func renameDataset(_ name: String, to new: String) async throws(LeibrixError)
     func comment(on name: String, column: String?, text: String?) async throws(LeibrixError)
     func createIndex(_ name: String, on dataset: String, column: String) async throws(LeibrixError)

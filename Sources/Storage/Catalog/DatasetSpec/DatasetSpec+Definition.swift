@@ -38,7 +38,7 @@ extension DatasetSpec {
     /// What CREATE OR REPLACE makes of this dataset: the new definition, with what other statements attached to it.
     public func replaced(by definition: DatasetSpec, revision: Int64) -> DatasetSpec {
         var next = definition
-        next.revision = revision
+        (next.revision, next.reloadedRevision) = (revision, nil)
         next.comments = comments
         next.rollups = rollups
         next.indexes = indexes
@@ -53,6 +53,26 @@ extension DatasetSpec {
     /// A source's mark as a record keeps it. Sets that different definitions made of one snapshot must differ in it.
     public func recordedMark(_ mark: String) -> String { revision == 0 ? mark : "\(mark) revision \(revision)" }
 
+    /// The parts of a `recordedMark`.
+    package static func parts(ofMark mark: String) -> (source: String, revision: Int64) {
+        let (label, digits): (String, Int) = (" revision ", mark.reversed().prefix(while: \.isNumber).count)
+        guard mark.dropLast(digits).hasSuffix(label), let revision = Int64(mark.suffix(digits)) else {
+            return (mark, 0)
+        }
+        return (String(mark.dropLast(digits + label.count)), revision)
+    }
+
+    /// Changes only with CREATE OR REPLACE.
+    package var definitionRevision: Int64 { reloadedRevision ?? revision }
+
+    /// The same definition, of which every copy is outdated. A replacement's revision is a time, so it stays the later
+    /// one even if another worker is loading it now.
+    package func reloaded() -> DatasetSpec {
+        var next: DatasetSpec = self
+        (next.revision, next.reloadedRevision) = (revision + 1, definitionRevision)
+        return next
+    }
+
     /// The stored form of what most datasets do not have. Absent members keep older definitions' text unchanged.
     var optionalMembers: [JSON.Member] {
         let all: JSON = [
@@ -65,6 +85,7 @@ extension DatasetSpec {
             "rows_only": dependsOnRowsOnly ? true : .null,
             "comments": comments.isEmpty ? .null : CatalogSpec.json(comments),
             "revision": revision == 0 ? .null : .integer(revision), "tail": .optional(tail?.text),
+            "reloaded_revision": .optional(reloadedRevision),
             "indexes": indexes.isEmpty ? .null : CatalogSpec.json(indexes),
             "constraints": constraints.isEmpty ? .null : .array(constraints.map(\.json)),
         ]
@@ -84,11 +105,19 @@ extension DatasetSpec {
         indexes = CatalogSpec.strings(json["indexes"])
         constraints = (json["constraints"]?.array ?? []).compactMap { DatasetConstraint(json: $0) }
         revision = json["revision"]?.integer ?? 0
+        reloadedRevision = json["reloaded_revision"]?.integer
         tail = json["tail"]?.string.map(DatasetTail.init)
     }
 }
 
 extension DatasetRecord {
     /// Whether its columns and epochs are still those of a definition that another worker has replaced.
-    public var isOutdated: Bool { sourceMark?.hasSuffix(spec.recordedMark("")) == false }
+    public var isOutdated: Bool {
+        loadedRevision.map { $0 < spec.definitionRevision || (spec.revision > 0 && $0 > spec.revision) } ?? false
+    }
+
+    /// Whether this copy has not been loaded since the cluster's last REFRESH … FULL.
+    package var awaitsReload: Bool { spec.reloadedRevision != nil && loadedRevision != spec.revision }
+
+    private var loadedRevision: Int64? { sourceMark.map { DatasetSpec.parts(ofMark: $0).revision } }
 }

@@ -44,8 +44,10 @@ public struct DatasetSpec: Sendable, Hashable {
     public var selection = SourceSelection()
     /// By column; the dataset's own is under the empty name.
     public var comments: [String: String] = [:]
-    /// Changes with each CREATE OR REPLACE.
+    /// Changes with each CREATE OR REPLACE, and in a cluster with each REFRESH … FULL.
     public var revision: Int64 = 0
+    /// The revision of its definition, once a REFRESH … FULL has advanced `revision` beyond it.
+    package var reloadedRevision: Int64?
 
     public struct Dimension: Sendable, Hashable {
         public var column: String
