@@ -185,9 +185,11 @@ final class ServerParts: Sendable {
         _ configuration: Configuration, _ directory: String, _ principals: PrincipalDirectory, _ homes: HomeKeeper
     ) throws(LeibrixError) -> ShardConfiguration {
         let cluster = configuration.cluster
-        return ShardConfiguration(
+        var shards: ShardConfiguration = ShardConfiguration(
             tls: try cluster.tls(), patienceMS: cluster.leaseMS, exchangeBytesMax: cluster.exchangeBytes, view: { homes.view },
             engine: { name throws(LeibrixError) in try TenantParts.engine(principals.tenant(name) ?? TenantRecord(name: name), nil, configuration, directory) })
+        if Environment.variables["LEIBRIX_FAULT"] == "earlier-stages" { shards.stageVersion = .first }
+        return shards
     }
 
     private static func datasets(

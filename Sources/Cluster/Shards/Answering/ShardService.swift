@@ -11,7 +11,7 @@ internal import ProcessLink
 internal import QueryExecution
 
 final class ShardService: Sendable {
-    private let configuration: ShardConfiguration
+    let configuration: ShardConfiguration
     private let datasets: DatasetEngine
     private let engines = Lock<[String: (engine: StageEngine, usedNanos: UInt64)]>([:])
     let running = Lock(0)
@@ -21,7 +21,9 @@ final class ShardService: Sendable {
     func answer(_ link: Link, _ json: JSON) async throws(LeibrixError) {
         let run = RunSlot()
         try await link.keepingAlive(abandoned: run.interrupt) { () async throws(LeibrixError) in
-            do throws(LeibrixError) { try await answer(link, try ShardRequest(json: json), run) } catch {
+            do throws(LeibrixError) {
+                try await answer(link, try ShardRequest(json: json, configuration.stageVersion), run)
+            } catch {
                 return try await link.send(Array(error.asMessage.text().utf8) + [ShardFrame.failure.rawValue])
             }
             try await link.send([ShardFrame.end.rawValue])

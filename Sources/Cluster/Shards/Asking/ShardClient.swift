@@ -106,7 +106,8 @@ final class ShardClient: @unchecked Sendable {
     private func ask(_ worker: WorkerReport, _ request: ShardRequest, _ body: [UInt8]?, _ links: Links, _ receive: (ArraySlice<UInt8>?) -> Void)
         async throws(LeibrixError)
     {
-        let link = try await Link.open(worker, request.json, secret: secret, tls: configuration.tls, on: loop)
+        let link = try await Link.open(
+            worker, request.json(configuration.stageVersion), secret: secret, tls: configuration.tls, on: loop)
         defer { link.socket.close() }
         guard !links.isEnded else { return }
         links.sockets.append(link.socket)

@@ -9,6 +9,7 @@ public struct ShardConfiguration: Sendable {
     let patienceMS: Int
     /// What one stage may send to its shards, and what they may answer.
     let exchangeBytesMax: Int
+    package var stageVersion: StageVersion = .current
     let view: @Sendable () -> ClusterView
     /// A tenant's memory, threads and folder for spilling.
     let engine: @Sendable (_ tenant: String) throws(LeibrixError) -> DatabaseConfiguration

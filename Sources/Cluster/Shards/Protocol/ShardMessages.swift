@@ -1,7 +1,7 @@
 // What workers ask each other about shards, over a link of kind "shard".
 //
 //   "do"        request                                  pieces of the answer
-//   stage       versions, index; then a frame: the plan  what StageRun gives
+//   stage N     versions, index; then a frame: the plan  what StageRun gives
 //   describe    one version, index                       JSON: columns, rows, distinct values
 //   refresh     the same, its mark not looked at         none; it ends when the shard has loaded
 //   check       the same                                 none; it fails as the shard's last load did
@@ -12,6 +12,33 @@ internal import Catalog
 
 enum ShardFrame: UInt8 {
     case piece, failure, end
+}
+
+/// A stage is a part of an optimized plan, whose calls its holder binds by name. Only a worker of the same version is
+/// sure to compute what the asking one has planned.
+package enum StageVersion: Int, Sendable {
+    /// Of releases up to 0.6. Only tests make a worker claim it.
+    case first = 1
+    /// Raise it when a stage's bytes, an aggregate's state, or the meaning or presence of a function changes.
+    case current = 2
+
+    private static let stage: String = "stage"
+
+    /// A request's "do". The version is part of it, since version 1 ignores unknown members and refuses unknown actions.
+    func encoded(_ action: String) -> String {
+        action == Self.stage && self != .first ? "\(action) \(rawValue)" : action
+    }
+
+    /// Throws `protocolViolation` for a stage of another version, after which workers of every release ask another copy.
+    func decoded(_ action: String) throws(LeibrixError) -> String {
+        guard action.hasPrefix(Self.stage) else { return action }
+        guard action == encoded(Self.stage) else {
+            throw LeibrixError(
+                .protocolViolation, "it runs another release than the worker that planned the statement",
+                hint: "Try again, and bring all workers to one release.")
+        }
+        return Self.stage
+    }
 }
 
 /// A sharded dataset at one state of its source.
@@ -52,11 +79,19 @@ struct ShardRequest: Sendable {
     init(_ action: Action, _ versions: [ShardedVersion], index: Int) { (self.action, self.versions, self.index) = (action, versions, index) }
 
     var shards: [TenantName] { versions.map { $0.dataset.shard(index) } }
-    var json: JSON { ["kind": "shard", "do": .string(action.rawValue), "versions": .array(versions.map(\.json)), "index": .integer(Int64(index))] }
 
-    init(json: JSON) throws(LeibrixError) {
+    func json(_ stages: StageVersion) -> JSON {
+        [
+            "kind": "shard", "do": .string(stages.encoded(action.rawValue)),
+            "versions": .array(versions.map(\.json)), "index": .integer(Int64(index)),
+        ]
+    }
+
+    init(json: JSON, _ stages: StageVersion) throws(LeibrixError) {
         let versions = json["versions"]?.array?.compactMap { ShardedVersion(json: $0) } ?? []
-        guard let action = json["do"]?.string.flatMap(Action.init), let index = json["index"]?.integer, Set(versions.map(\.dataset.tenant)).count == 1 else {
+        guard let action = Action(rawValue: try stages.decoded(json["do"]?.string ?? "")),
+            let index = json["index"]?.integer, Set(versions.map(\.dataset.tenant)).count == 1
+        else {
             throw LeibrixError(.protocolViolation, "a request for a shard cannot be read", hint: "Bring all workers to one release.")
         }
         self.init(action, versions, index: Int(index))

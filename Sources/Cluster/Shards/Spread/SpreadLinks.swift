@@ -111,7 +111,9 @@ final class SpreadLinks: @unchecked Sendable {
         }
         guard !call.isEnded else { throw Self.ended }
         // Beside the reading, whose patience also ends a send to a worker that froze.
-        Task(executorPreference: loop) { try? await link.send(request.frame) }
+        Task(executorPreference: loop) { [stages = configuration.stageVersion] in
+            try? await link.send(request.frame(stages))
+        }
         while true {
             let frame = try await link.receive(patienceNanos: patienceNanos, bytesMax: ShardLimits.frameBytesMax)
             guard let kind = frame.last.flatMap(SpreadFrame.init) else {

@@ -5,7 +5,7 @@
 //   answer    frames, each ending with a byte that says what it is
 //
 //   "do"        pieces of the answer
-//   stage       what StageRun gives for these periods at this mark
+//   stage N     what StageRun gives for these periods at this mark
 //   describe    a ShareSummary of the same
 //   follow      an empty one, when the worker has loaded its periods at the cluster's candidate
 //   refresh     the same, and then at the source's newest state
@@ -31,18 +31,20 @@ struct SpreadRequest: Sendable {
         (self.action, self.version, self.periods, self.body) = (action, version, Set(periods), body)
     }
 
-    var frame: [UInt8] {
+    func frame(_ stages: StageVersion) -> [UInt8] {
         var version = version
         version.workers = nil
         let head: JSON = [
-            "do": .string(action.rawValue), "version": version.json, "periods": .string(PeriodList.text(periods)),
+            "do": .string(stages.encoded(action.rawValue)), "version": version.json,
+            "periods": .string(PeriodList.text(periods)),
         ]
         return Array(head.text().utf8) + [0] + body
     }
 
-    init(frame: [UInt8]) throws(LeibrixError) {
+    init(frame: [UInt8], _ stages: StageVersion) throws(LeibrixError) {
         guard let end = frame.firstIndex(of: 0), let head = try? JSON.parse(utf8: Array(frame[..<end])),
-            let action = head["do"]?.string.flatMap(Action.init), let periods = head["periods"]?.string,
+            let action = Action(rawValue: try stages.decoded(head["do"]?.string ?? "")),
+            let periods = head["periods"]?.string,
             let version = head["version"].flatMap(ShardedVersion.init(json:))
         else {
             throw LeibrixError(

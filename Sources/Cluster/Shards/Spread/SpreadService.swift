@@ -20,7 +20,7 @@ struct SpreadService: Sendable {
             let slot = RunSlot()
             try await link.keepingAlive(abandoned: slot.interrupt) { () async throws(LeibrixError) in
                 do throws(LeibrixError) {
-                    let request = try SpreadRequest(frame: frame)
+                    let request = try SpreadRequest(frame: frame, stages.configuration.stageVersion)
                     guard request.version.dataset.tenant == tenant else {
                         throw LeibrixError(.protocolViolation, "a link serves the datasets of one tenant")
                     }

@@ -6,6 +6,7 @@
 //   rows      u8 1 and a chunk, any number of times; u8 0
 //
 // In a plan an input stands as an empty result, the one operator that is serialised with any bindings.
+// A change to any of this needs a new StageVersion (ShardMessages.swift).
 #pragma once
 #include "Query/DuckDBScan/scan.hpp"
 #include "lbx_stages.h"

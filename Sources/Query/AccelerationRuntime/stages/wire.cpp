@@ -34,16 +34,9 @@ bool ReadChunk(MemoryStream &stream, DataChunk &chunk) {
 	return true;
 }
 
-// The name of the zone's type in an untrusted statement. Workers of earlier releases would refuse a new property.
-static constexpr const char *UNTRUSTED = "untrusted";
-
 void WriteSettings(MemoryStream &stream, ClientContext &context, RequestKind kind, bool is_postgres) {
 	Value zone, rows_max;
 	context.TryGetCurrentSetting("TimeZone", zone);
-	if (auto type = zone.type(); HasAnyRowPolicy(context) && !HasTrustedSQL(context)) {
-		type.SetAlias(UNTRUSTED);
-		zone.Reinterpret(type);
-	}
 	ClientConfig::GetConfig(context).GetUserVariable(ScanBudget::VARIABLE, rows_max);
 	BinarySerializer writer(stream);
 	writer.Begin();
@@ -54,6 +47,7 @@ void WriteSettings(MemoryStream &stream, ClientContext &context, RequestKind kin
 	writer.WritePropertyWithDefault(104, "postgres", is_postgres, false);
 	writer.WritePropertyWithDefault(105, "aggregate", kind == RequestKind::AGGREGATE, false);
 	writer.WritePropertyWithDefault(106, "rerun", IsRerun(context), false);
+	writer.WriteProperty(107, "untrusted", HasAnyRowPolicy(context) && !HasTrustedSQL(context));
 	writer.End();
 }
 
@@ -66,10 +60,6 @@ RequestKind ApplySettings(MemoryStream &stream, Connection &connection) {
 		                            engine);
 	}
 	Value zone = reader.ReadProperty<Value>(101, "zone"), own_zone;
-	if (auto state = FactsState::Of(*connection.context)) {
-		state->is_untrusted_stage = zone.type().GetAlias() == UNTRUSTED;
-	}
-	zone.Reinterpret(LogicalType::VARCHAR);
 	connection.context->TryGetCurrentSetting("TimeZone", own_zone);
 	if (zone.ToString() != own_zone.ToString()) {
 		auto set = connection.Query("SET TimeZone = " + zone.ToSQLString());
@@ -85,6 +75,10 @@ RequestKind ApplySettings(MemoryStream &stream, Connection &connection) {
 	dialect->dialect = is_postgres ? LBX_DIALECT_TRANSLATED : LBX_DIALECT_DUCKDB;
 	bool is_aggregate = reader.ReadPropertyWithExplicitDefault(105, "aggregate", false);
 	SetRerunStage(*connection.context, reader.ReadPropertyWithExplicitDefault(106, "rerun", false));
+	bool is_untrusted = reader.ReadProperty<bool>(107, "untrusted");
+	if (auto state = FactsState::Of(*connection.context)) {
+		state->is_untrusted_stage = is_untrusted;
+	}
 	reader.End();
 	return is_aggregate ? RequestKind::AGGREGATE : RequestKind::PLAN;
 }
