@@ -355,3 +355,14 @@ extension DoorExecution {
         throw LeibrixError(.notSupported, "this statement takes no COPY data")
     }
 }
+
+extension SessionOpening {
+    /// A startup setting with a random value, which a gateway gives to all sessions of one client's connection.
+    package static let connectionSetting: String = "leibrix.connection"
+
+    /// Removes that setting and returns its value. A gateway's comes after any that the client has sent.
+    package mutating func removeConnectionSetting() -> String? {
+        defer { settings.removeAll { $0.name == Self.connectionSetting } }
+        return settings.last { $0.name == Self.connectionSetting }?.value
+    }
+}

@@ -6,7 +6,7 @@ internal import Columnar
 internal import Coordination
 
 struct ClusterTables: Sendable {
-    private let homes: HomeKeeper
+    let homes: HomeKeeper
     /// nil for the default tenant, whose users see all.
     private let tenant: String?
 
@@ -31,8 +31,13 @@ struct ClusterTables: Sendable {
         return .array(rows.filter { $0.array?[column].string == tenant })
     }
 
-    private func rows(of table: SystemTable, at workers: [WorkerReport]) -> [(worker: String, row: [Value])] {
-        let answers = homes.ask(workers, ["kind": "rows", "table": .string(table.name), "tenant": .optional(tenant)])
+    /// The coded rows of a table, from each worker that answers. Blocks.
+    func ask(_ workers: [WorkerReport], for table: String) -> [String: JSON] {
+        homes.ask(workers, ["kind": "rows", "table": .string(table), "tenant": .optional(tenant)])
+    }
+
+    func rows(of table: SystemTable, at workers: [WorkerReport]) -> [(worker: String, row: [Value])] {
+        let answers: [String: JSON] = ask(workers, for: table.name)
         return workers.flatMap { worker in table.rows(coded: answers[worker.name] ?? []).map { (worker.name, $0) } }
     }
 

@@ -65,6 +65,7 @@ final class WorkerLinks: Sendable {
         }
         switch kind {
         case "ping": try await link.reply()
+        case "signal": try await link.reply(.bool(ClusterSessions.apply(request, to: parts.sql)))
         case "standby": try await homes.follow(link, request)
         case "shard": try await parts.shards?.answer(link, request)
         case "task": try await parts.tasks?.serve(link, request, parts.tenants)
@@ -85,8 +86,8 @@ final class WorkerLinks: Sendable {
         let user = request["record"]?["user"]?.string.flatMap { parts.principals.user($0) ?? Visitor.user($0) }
         let named = request["tenant"] ?? request["versions"]?.array?.first?["tenant"]
         guard let processes = parts.processes, let tenant = user?.tenant ?? named?.string else { return nil }
-        // A process that does not run has neither rows to show nor views to update.
-        if ["rows", "views", "ping"].contains(request["kind"]?.string) { return processes.running(tenant) }
+        // A process that does not run has no rows to show, views to update or sessions to end.
+        if ["rows", "views", "ping", "signal"].contains(request["kind"]?.string) { return processes.running(tenant) }
         if ReplicaRequest(rawValue: request["kind"]?.string ?? "") != nil { return processes.running(tenant) }
         return try await processes.process(of: tenant)
     }

@@ -13,7 +13,7 @@ internal import Platform
 internal import TableEngine
 
 /// The catalog's sources. The SQL layer comes last, because it locks the engine that the catalog is installed into.
-final class CatalogDescription: Sendable {
+final class CatalogDescription: SessionSignals {
     private let engine: DatasetEngine?
     private let tables: TableEngine
     /// Weak: the engine's instance has this, and streams have the instance.
@@ -32,7 +32,7 @@ final class CatalogDescription: Sendable {
     /// What the default tenant's users see of all tenants.
     private static let common: Set<String> = [
         "catalogs", "datasets", "epochs", "loads", "rollups", "queries", "sessions", "file_notes", "imports",
-        "dataset_indexes", "archive", "memory",
+        "dataset_indexes", "archive", "memory", "connections",
     ]
 
     init(
@@ -73,6 +73,26 @@ final class CatalogDescription: Sendable {
             $0.name == "policies" ? policies.extending(withCurrentNames($0)) : $0
         }
         return redacted(all + [SQLServer.visibilityTable(of: all)])
+    }
+
+    /// One of `systemTables`, or the one that only other processes ask for.
+    func systemTable(_ name: String) -> SystemTable? {
+        guard name == "connections" else { return systemTables.first { $0.name == name } }
+        return sql.withLock { $0 }.map { whole($0.connectionsTable) }
+    }
+
+    private var clusterSessions: ClusterSessions? {
+        guard let clusterTables, let server = sql.withLock({ $0 }) else { return nil }
+        return ClusterSessions(tables: clusterTables, sql: server, local: whole(server.connectionsTable))
+    }
+
+    /// nil outside a cluster.
+    var signals: (any SessionSignals)? { clusterTables == nil ? nil : self }
+
+    func end(_ what: AwaySession.End, of number: Int32, authorize: (String, String?) throws(LeibrixError) -> Void)
+        throws(LeibrixError) -> Bool
+    {
+        try clusterSessions?.end(what, of: number, authorize: authorize) ?? false
     }
 
     private func redacted(_ tables: [SystemTable]) -> [SystemTable] {
@@ -205,8 +225,9 @@ final class CatalogDescription: Sendable {
         return live
     }
 
-    private func rows(of name: String) -> [[String: Value]] {
-        guard let table = redacted(ofSQL).first(where: { $0.name == name }), let rows = try? table.rows() else {
+    private func rows(of name: String, among tables: [SystemTable]? = nil) -> [[String: Value]] {
+        guard let table = redacted(tables ?? ofSQL).first(where: { $0.name == name }), let rows = try? table.rows()
+        else {
             return []
         }
         let names = table.columns.map(\.name)
@@ -236,7 +257,7 @@ final class CatalogDescription: Sendable {
     }
 
     private var activity: [LiveState.Activity] {
-        rows(of: "sessions").map { row in
+        rows(of: "sessions", among: clusterSessions.map { [$0.activity] }).map { row in
             LiveState.Activity(
                 processID: Int32(truncatingIfNeeded: row["session"].integer ?? 0), user: row["user"].text,
                 applicationName: row["application_name"].text, clientAddress: row["peer"].optionalText,

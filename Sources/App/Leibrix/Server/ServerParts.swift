@@ -12,6 +12,7 @@ internal import Catalog
 internal import ClusterStore
 internal import Columnar
 internal import ControlStore
+internal import Coordination
 internal import DatasetEngine
 internal import Platform
 internal import PostgresCatalog
@@ -67,6 +68,7 @@ final class ServerParts: Sendable {
         try Files.removeTree(directory + "/scratch")
         let context = cluster.map { ClusterContext(member: $0, feed: ClusterFeed(following: $0.client)) }
         try self.init(configuration, directory, store, nil, context, TenantRecord.defaultName)
+        if let block = cluster?.sessionBlock { sql.registry.useNumbers(SessionNumbers.range(ofBlock: block)) }
         remoteCheckpoints.withLock { $0 = remote }
         remote?.start(metrics)
         archiving?.start(self, store: store)

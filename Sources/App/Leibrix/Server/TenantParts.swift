@@ -101,11 +101,11 @@ final class TenantParts: Sendable {
         catalog = PostgresCatalog(
             version: { [weak relations] in (relations?.version ?? 0) &+ principals.version }, snapshot: { description.snapshot() }, live: description.live)
         try catalog.install(into: connection, relations: relations)
-        let catalog = catalog
         let local = LocalState(tenant.name, datasets, relations, tables, streams, principals, coordinator)
         replicas = name == nil ? cluster.map { ReplicaService(local, $0, role: storage.replicaRole) } : nil
         sql = try SQLServer(
-            Self.sql(tenant, name, configuration, coordinator, replicas), engine: engine, principals: principals,
+            Self.sql(tenant, name, configuration, coordinator, replicas, description.signals), engine: engine,
+            principals: principals,
             datasets: name == nil ? DatasetService(datasets, relations, principals, tenant: tenant.name, cluster: cluster, shards: shards) : nil, tables: tables,
             streams: streams, metrics: metrics,
             relationNumbers: RelationNumbering(catalog, relations, datasets, principals).lookup, home: home,
@@ -177,7 +177,7 @@ final class TenantParts: Sendable {
     }
 
     /// A relation of schema leibrix.
-    func systemTable(_ name: String) -> SystemTable? { description.systemTables.first { $0.name == name } }
+    func systemTable(_ name: String) -> SystemTable? { description.systemTable(name) }
 
     /// Rows of the same system tables in other processes, for those who may see everything.
     func include(_ others: @escaping @Sendable (SystemTable) -> [[Value]]) { description.include(others) }
@@ -313,14 +313,14 @@ final class TenantParts: Sendable {
 
     private static func sql(
         _ tenant: TenantRecord, _ name: String?, _ configuration: Configuration, _ cluster: DatabaseCoordinator?,
-        _ replicas: ReplicaService?
+        _ replicas: ReplicaService?, _ signals: (any SessionSignals)?
     ) -> SQLServerConfiguration {
         var sql = SQLServerConfiguration()
         if let name { sql.database = name }
         sql.gateways = configuration.gateways
         sql.auditDirectory =
             configuration.features.keepsAuditLog ? configuration.dataDirectory.map { $0 + "/audit" } : nil
-        sql.cluster = cluster
+        (sql.cluster, sql.signals) = (cluster, signals)
         (sql.replicas, sql.isReplica) = (replicas, replicas != nil && cluster == nil)
         sql.follower = configuration.integrations.archive.running?.followerControl(tenant, name)
         if let archiving = configuration.integrations.archive.running { sql.fence = { archiving.fence } }

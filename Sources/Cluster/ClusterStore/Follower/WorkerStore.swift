@@ -36,6 +36,7 @@ public final class WorkerStore: ControlStore, ClusterMember {
     /// What gateways prove. It lies beside the worker's own store, so that a restart needs nobody.
     public let secret: String
     private let state = Lock(WorkerRecords())
+    private let claimedBlock: Lock<Int?> = Lock(nil)
     private let follower = Lock<ClusterFollower?>(nil)
 
     /// Blocks until the cluster has told its definitions; a worker that knows some from before does not wait for a store that is away.
@@ -50,8 +51,24 @@ public final class WorkerStore: ControlStore, ClusterMember {
         secret = try Self.secret(client, keys, directory)
         tie = WorkerTie(name: name, secret: secret, client, keys: keys, leaseSeconds: leaseSeconds, clock: clock)
         state.withLock { $0.remember(own) }
-        try meet(isNew: own.users.isEmpty)
+        let hasStore: Bool = try meet(isNew: own.users.isEmpty)
+        claimSessionBlock(keptAt: directory + "/cluster.sessions", hasStore: hasStore)
         tie.start()
+    }
+
+    /// Its block of process ids. nil only if no start of this worker has reached the store to claim one.
+    package var sessionBlock: Int? { claimedBlock.withLock { $0 } }
+
+    /// The file serves a start without the store.
+    private func claimSessionBlock(keptAt path: String, hasStore: Bool) {
+        let kept: Int? = (try? Files.read(path)).flatMap { Int(String(decoding: $0, as: UTF8.self)) }
+        let claimed: Int? = hasStore ? try? keys.claimSessionBlock(for: name, client) : nil
+        guard let block = claimed ?? kept, SessionNumbers.blocks.contains(block) else {
+            return Log.warning("worker.process-ids", .text("reason", "the store gave it none: restart the worker"))
+        }
+        claimedBlock.withLock { $0 = block }
+        // A full disk must not stop the start.
+        if block != kept { try? Files.replace(path, with: Array(String(block).utf8)) }
     }
 
     private static func secret(_ client: EtcdClient, _ keys: ClusterKeys, _ directory: String) throws(LeibrixError) -> String {
@@ -76,16 +93,18 @@ public final class WorkerStore: ControlStore, ClusterMember {
         return try client.get(.prefix(keys.data))
     }
 
-    private func meet(isNew: Bool) throws(LeibrixError) {
+    /// False if the store is away.
+    private func meet(isNew: Bool) throws(LeibrixError) -> Bool {
         var told = false
         while true {
             switch client.attempt({ () throws(EtcdError) in try readData() }) {
             case .success(let (entries, revision)) where !entries.isEmpty:
                 _ = try absorb(entries, revision)
-                return
+                return true
             case .failure(let error) where !isNew:
                 // What it holds it serves: the definitions are those of its last day.
-                return Log.warning("worker.store-away", .text("reason", error.reason))
+                Log.warning("worker.store-away", .text("reason", error.reason))
+                return false
             default: break
             }
             if !told { Log.info("worker.waiting", .text("for", "a master that leads")) }
@@ -193,6 +212,7 @@ public final class WorkerStore: ControlStore, ClusterMember {
     public func report(_ report: WorkerReport, published: [(dataset: TenantName, mark: String?)]) {
         var report = report
         (report.serving, report.periods) = state.withLock { ($0.serving(published), $0.periods) }
+        report.sessionBlock = sessionBlock
         tie.report(report)
     }
 

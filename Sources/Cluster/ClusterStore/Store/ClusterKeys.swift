@@ -9,6 +9,7 @@
 //   secret                           what gateways prove to workers
 //   last                             who committed last: the answer to a commit whose own answer was lost
 //   workers/{worker}                 a worker's report, under its lease
+//   session-blocks/{number}          the worker that last claimed this block of process ids
 //   drained/{worker}                 a worker that is to hold nothing
 //   assignments/{tenant}             where a tenant's sessions begin, and its datasets until they are placed
 //   assignments/{tenant}/{dataset}   who is to hold a dataset
@@ -39,6 +40,7 @@ public struct ClusterKeys: Sendable, Hashable {
     var records: String { data + "records/" }
     var sets: String { data + "sets/" }
     var workers: String { prefix + "workers/" }
+    var sessionBlocks: String { prefix + "session-blocks/" }
     var drained: String { prefix + "drained/" }
     var assignments: String { prefix + "assignments/" }
     var spreads: String { prefix + "spreads/" }

@@ -33,6 +33,8 @@ public struct WorkerReport: Sendable, Hashable {
     public var readsPackedSegments: Bool = true
     /// Of each dataset that is spread by date, the periods in its memory; nil for a release without such datasets.
     public var periods: [String: Set<Int64>]? = [:]
+    /// Which `SessionNumbers` are its own; nil for a release in which every worker counts from 1.
+    public var sessionBlock: Int?
 
     public init(
         name: String, address: String, capacityBytes: Int64 = 1, usedBytes: Int64 = 0, isDraining: Bool = false, version: String = "",
@@ -75,6 +77,7 @@ public struct WorkerReport: Sendable, Hashable {
             "periods": periodsJSON, "packed_segments": .bool(readsPackedSegments),
             "marks": CopyMark.json(marks), "stalled": .array(stalled.sorted().map { .string($0) }),
             "zone": .optional(zone), "stopping": .bool(isStopping),
+            "session_block": .optional(sessionBlock.map { Int64($0) }),
             "serving": .object(serving.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .integer($0.value)) }),
         ]
     }
@@ -100,6 +103,7 @@ public struct WorkerReport: Sendable, Hashable {
         marks = CopyMark.all(in: json["marks"])
         stalled = Set(json["stalled"]?.array?.compactMap(\.string) ?? [])
         zone = json["zone"]?.string
+        sessionBlock = json["session_block"]?.integer.map { Int($0) }
         isStopping = json["stopping"]?.bool ?? false
         periods = json["periods"]?.members.map { members in
             Dictionary(members.map { ($0.name, PeriodList.periods($0.value.string ?? "")) }) { $1 }

@@ -13,6 +13,10 @@ extension GatewayConnection {
     /// the tenant's others: those would serve nobody if all stayed.
     func candidates(_ names: Set<String>) -> [WorkerReport] {
         let route = directory.route(tenant, names, database: database)
+        // Only the worker that sent the session away can show that it was terminated: see `checkDismissal`.
+        if let dismissal, !hasHome, let former = directory.view.map.workers[dismissal.worker] {
+            return [former] + route.workers(turn: spread).filter { $0.name != former.name }
+        }
         if !route.isWider, let at = route.best.firstIndex(where: { $0.name == worker?.name }) { return route.workers(turn: at) }
         return route.workers(turn: spread)
     }
@@ -62,7 +66,8 @@ extension GatewayConnection {
         } else {
             let limit = min(deadline, socket.loop.nowNanos &+ GatewayLimits.loginNanos)
             next = try await WorkerConnection(
-                candidate, startup, secret: secret, tls: configuration.workers, on: socket.loop, deadline: limit)
+                candidate, startupPacket(for: candidate), secret: secret, tls: configuration.workers, on: socket.loop,
+                deadline: limit)
         }
         if let worker { parked.append(worker) }
         if parked.count > GatewayLimits.parkedMax { parked.removeFirst() }

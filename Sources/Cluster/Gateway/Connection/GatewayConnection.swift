@@ -4,6 +4,7 @@ internal import Base
 internal import ClusterStore
 internal import Coordination
 internal import Doorway
+internal import Platform
 internal import PostgresDoor
 internal import Reactor
 
@@ -31,6 +32,7 @@ final class GatewayConnection {
     var journal = SessionJournal()
     /// What every worker is told of the session first.
     var startup: [UInt8] = []
+    private let identifier: String = String(Random.integer(UInt64.self), radix: 16)
     var user = ""
     var tenant = ""
     /// As the client named it at login.
@@ -69,6 +71,14 @@ final class GatewayConnection {
         parked = []
         replicas = ClientReplicas()
         if isCounted { ledger.release(tenant) }
+    }
+
+    /// `startup` with more settings, each as a name and a value that end with NUL. Of two values the later one counts.
+    func startupPacket(for worker: WorkerReport, adding settings: String = "") -> [UInt8] {
+        // An earlier release would take it for a setting of the client's.
+        let own: String = worker.sessionBlock == nil ? "" : "\(SessionOpening.connectionSetting)\0\(identifier)\0"
+        let body: [UInt8] = Array(startup.dropFirst(4).dropLast()) + Array((settings + own).utf8) + [0]
+        return (0..<4).map { UInt8(truncatingIfNeeded: (body.count + 4) >> (24 - $0 * 8)) } + body
     }
 
     func flush() async throws(LeibrixError) {

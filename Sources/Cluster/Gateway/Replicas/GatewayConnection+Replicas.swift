@@ -168,7 +168,8 @@ extension GatewayConnection {
             session = replicas.connections.remove(at: at)
         } else {
             let worker = try await WorkerConnection(
-                replica, ReplicaConnection.startup(startup, for: purpose), secret: secret, tls: configuration.workers,
+                replica, startupPacket(for: replica, adding: ReplicaConnection.settings(for: purpose)), secret: secret,
+                tls: configuration.workers,
                 on: socket.loop, deadline: socket.loop.nowNanos &+ GatewayLimits.loginNanos,
                 probe: probe(replica.name))
             session = ReplicaConnection(purpose, worker)

@@ -16,13 +16,12 @@ final class ReplicaConnection {
 
     init(_ purpose: Purpose, _ worker: WorkerConnection) { (self.purpose, self.worker) = (purpose, worker) }
 
-    /// The client's startup packet with the settings of a replica's session. Of two values the later one counts.
-    static func startup(_ own: [UInt8], for purpose: Purpose) -> [UInt8] {
+    /// The startup settings of a replica's session.
+    static func settings(for purpose: Purpose) -> String {
         var added = "\(ReplicaProtocol.anchorSetting)\0\(purpose.anchor)\0"
         if purpose.hasHome { added += "database\0\(ReplicaProtocol.database)\0" }
         if purpose.isInBlock { added += "\(ReplicaProtocol.blockSetting)\0on\0" }
-        let body: [UInt8] = Array(own.dropFirst(4).dropLast()) + Array(added.utf8) + [0]
-        return (0..<4).map { UInt8(truncatingIfNeeded: (body.count + 4) >> (24 - $0 * 8)) } + body
+        return added
     }
 
     /// Repeats the session's settings and removals. False if it differs from the anchor's session even so.

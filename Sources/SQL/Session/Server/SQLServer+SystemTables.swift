@@ -69,6 +69,22 @@ extension SQLServer {
         }
     }
 
+    /// `sessions` with the gateway's connection that each belongs to. Workers exchange it, and no statement reads it.
+    package var connectionsTable: SystemTable {
+        let sessions: SystemTable = sessionsTable
+        let columns: [DataType.Field] =
+            sessions.columns + [.init("connection", .varchar), .init("is_replica", .boolean)]
+        return SystemTable(schema: "leibrix", name: "connections", columns: columns) {
+            [registry] () throws(LeibrixError) in
+            try sessions.rows().compactMap { (row: [Value]) -> [Value]? in
+                guard case .integer(let number) = row[0], let session = registry.session(number: Int32(number)) else {
+                    return nil
+                }
+                return row + [.optional(session.identity.connection), .boolean(session.identity.isReplica)]
+            }
+        }
+    }
+
     /// The server's settings with their defaults, as pg_settings lists them. What a session has set, it reads by SHOW.
     private var settingsTable: SystemTable {
         let columns: [DataType.Field] = [

@@ -80,10 +80,16 @@ package final class SessionIdentity: Sendable {
     /// `TokenIdentity.subject`; nil without a token.
     package let subject: String?
     package let reader: PageReader?
+    /// See `SessionOpening.connectionSetting`.
+    package let connection: String?
+    /// It answers for a session at another worker.
+    package let isReplica: Bool
 
     package init(
-        number: Int32, user: String, tenant: String, door: String, subject: String? = nil, reader: PageReader? = nil
+        number: Int32, user: String, tenant: String, door: String, subject: String? = nil, reader: PageReader? = nil,
+        connection: String? = nil, isReplica: Bool = false
     ) {
+        (self.connection, self.isReplica) = (connection, isReplica)
         self.reader = reader
         self.subject = subject
         self.number = number

@@ -31,6 +31,8 @@ public struct SQLServerConfiguration: Sendable {
     public var gateways: ScramVerifier?
     /// nil outside a cluster.
     public var cluster: (any ClusterCoordinator)?
+    /// nil outside a cluster.
+    package var signals: (any SessionSignals)?
     /// Only in a tenant's first database on a worker.
     public var replicas: (any ReplicaCoordinator)?
     /// It serves nothing but queries for the tenant's home, which is at another worker.

@@ -142,14 +142,19 @@ final class MessageCalls: Sendable {
         for (name, more) in [("pg_cancel_backend", []), ("pg_terminate_backend", []), ("pg_terminate_backend", [DataType.bigInt])] {
             try register(name, [.integer] + more, .boolean, connection) { [find, away] (session, values) throws(LeibrixError) in
                 guard case .integer(let number) = values[1] else { return .null }
+                let what: AwaySession.End = name == "pg_cancel_backend" ? .statement : .session
+                if let signals = session.server.configuration.signals {
+                    return .boolean(
+                        try signals.end(what, of: Int32(clamping: number), authorize: session.requireMayEnd))
+                }
                 if let other = away(Int32(truncatingIfNeeded: number)) {
                     try session.requireMayEnd(other.user)
-                    other.end(name == "pg_cancel_backend" ? .statement : .session)
+                    other.end(what)
                     return true
                 }
                 guard let other = find(Int32(truncatingIfNeeded: number)) else { return false }
                 try session.requireMayEnd(other.identity.user, subject: other.identity.subject)
-                if name == "pg_cancel_backend" { other.cancelRunning() } else { other.terminate() }
+                if what == .statement { other.cancelRunning() } else { other.terminate() }
                 return true
             }
         }

@@ -98,7 +98,8 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         identity = SessionIdentity(
             number: key.processID, user: user.name, tenant: user.tenant, door: opening.door,
             subject: opening.token?.subject,
-            reader: opening.token?.page.map { PageReader(page: $0, visitor: opening.token?.visitor) })
+            reader: opening.token?.page.map { PageReader(page: $0, visitor: opening.token?.visitor) },
+            connection: opening.removeConnectionSetting(), isReplica: replica != nil)
         token = opening.token
         tracer = StatementTracer(identity)
         openedMicros = server.clock.wallMicros()

@@ -20,6 +20,7 @@ package final class SessionRegistry: Sendable {
         /// Those that other processes serve.
         var away: [Int32: AwaySession] = [:]
         var next: Int32 = 0
+        var numbers: ClosedRange<Int32> = 1...Int32.max
         /// Sessions there are and those being made, by tenant.
         var taken: [String: Int] = [:]
         var all = 0
@@ -29,6 +30,8 @@ package final class SessionRegistry: Sendable {
     private let state = Lock(State())
 
     init(sessionsMax: Int) { self.sessionsMax = sessionsMax }
+
+    package func useNumbers(_ numbers: ClosedRange<Int32>) { state.withLock { $0.numbers = numbers } }
 
     /// Of so many places in all.
     static func kept(of all: Int) -> Int { min(SessionLimits.sessionsKept, all / 4) }
@@ -84,7 +87,9 @@ package final class SessionRegistry: Sendable {
             guard place.isKept || state.taken[place.tenant, default: 0] < place.tenantMax else { return .tenantIsFull }
             state.all += 1
             state.taken[place.tenant, default: 0] += 1
-            repeat { state.next = state.next == .max ? 1 : state.next + 1 } while state.sessions[state.next] != nil || state.away[state.next] != nil
+            repeat {
+                state.next = state.numbers.contains(state.next &+ 1) ? state.next + 1 : state.numbers.lowerBound
+            } while state.sessions[state.next] != nil || state.away[state.next] != nil
             return .number(state.next)
         }
         guard case .number(let number) = answer else {
@@ -125,23 +130,5 @@ package final class SessionRegistry: Sendable {
             return session
         }
         _ = gone
-    }
-}
-
-/// A session that another process serves, as this one knows it.
-public struct AwaySession: Sendable {
-    public enum End: String, Sendable { case statement, session }
-
-    public let key: CancelKey
-    public let user: String
-    public let tenant: String
-    /// Ends what it runs, or all of it.
-    public let end: @Sendable (End) -> Void
-
-    public init(key: CancelKey, user: String, tenant: String, end: @escaping @Sendable (End) -> Void) {
-        self.key = key
-        self.user = user
-        self.tenant = tenant
-        self.end = end
     }
 }
