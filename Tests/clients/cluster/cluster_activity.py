@@ -1,5 +1,6 @@
 """Sessions and statements at all workers, as on one server. usage: cluster_activity.py LEIBRIX FOLDER"""
 
+import signal
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
@@ -85,6 +86,28 @@ with Cluster(*sys.argv[1:3]) as cluster:
         equal(interrupt(acme, "pg_cancel_backend", ENDLESS, clients), {"57014"})
         equal(interrupt(acme, "pg_terminate_backend", ENDLESS, clients), {"57P01"})
         until(lambda: not one(acme, ACTIVE, ENDLESS))
+
+    @checked
+    def totals() -> None:
+        """the totals of statements and memory cover the home and its replica, within each reader's rights"""
+        shapes = "SELECT count(DISTINCT worker) FROM leibrix.cluster_query_shapes WHERE slowest_query LIKE '%min(n)%'"
+        equal([one(user, shapes) for user in (acme, ana)], [2, 0])
+        for table in "memory", "epochs":
+            sql = f"SELECT DISTINCT tenant, worker FROM leibrix.cluster_{table} ORDER BY 2"
+            equal(acme.execute(sql).fetchall(), [("acme", "w1"), ("acme", "w2")])
+        equal(one(ana, "SELECT count(*) FROM leibrix.cluster_memory"), 0)
+        equal(one(acme, "SELECT count(*) FROM leibrix.visibility WHERE visible_to IS NULL"), 0)
+
+    @checked
+    def unreachable() -> None:
+        """a worker that does not answer is named"""
+        equal(acme.execute("TABLE leibrix.unreachable_workers").fetchall(), [])
+        _, standby = cluster.home("acme")
+        standby.process.send_signal(signal.SIGSTOP)
+        try:
+            equal(acme.execute("TABLE leibrix.unreachable_workers").fetchall(), [(standby.name,)])
+        finally:
+            standby.process.send_signal(signal.SIGCONT)
 
 
 done()

@@ -4,36 +4,68 @@ internal import Catalog
 internal import ClusterStore
 internal import Columnar
 internal import Coordination
+internal import Session
 
 struct ClusterTables: Sendable {
+    /// Tables of which each database's engine has its own rows.
+    private static let ofEngines: Set<String> = ["query_shapes", "stored_subqueries", "memory"]
+    private static let gathered: Set<String> = ofEngines.union([
+        "sessions", "queries", "audit", "archive", "rollups", "dataset_indexes", "epochs",
+    ])
+
     let homes: HomeKeeper
     /// nil for the default tenant, whose users see all.
     private let tenant: String?
+    /// nil for the tenant's first.
+    private let database: String?
 
-    init(_ homes: HomeKeeper, tenant: String) {
-        self.homes = homes
+    init(_ homes: HomeKeeper, tenant: String, database: String?) {
+        (self.homes, self.database) = (homes, database)
         self.tenant = tenant == TenantRecord.defaultName ? nil : tenant
     }
 
-    /// Adds cluster_sessions, cluster_queries, cluster_audit and cluster_archive, and completes datasets.
+    /// Adds cluster_NAME for each gathered table and unreachable_workers, and completes datasets.
     func extending(_ tables: [SystemTable]) -> [SystemTable] {
-        let gathered = tables.filter { ["sessions", "queries", "audit", "archive"].contains($0.name) }.map(ofAllWorkers)
-        return tables.map { $0.name == "datasets" ? completed($0) : $0 } + gathered
+        let gathered = tables.filter { Self.gathered.contains($0.name) }.map(ofAllWorkers)
+        return tables.map { $0.name == "datasets" ? completed($0) : $0 } + gathered + [unreachableWorkers]
     }
 
     /// The other side of `rows(of:at:)`. Blocks.
     static func answer(_ request: JSON, _ parts: ServerParts) throws(LeibrixError) -> JSON {
-        guard let table = parts.home.systemTable(request["table"]?.string ?? ""),
-            let column = table.position(of: "tenant")
-        else { return [] }
+        let name: String = request["table"]?.string ?? ""
+        let own: TenantParts? = ofEngines.contains(name) ? engines(for: request, parts) : nil
+        guard let table = (own ?? parts.home).systemTable(name) else { return [] }
+        guard let column = table.position(of: "tenant") else { return own == nil ? [] : try table.coded() }
         let rows = try table.coded().array ?? []
         guard let tenant = request["tenant"]?.string else { return .array(rows) }
         return .array(rows.filter { $0.array?[column].string == tenant })
     }
 
+    /// Those that run the asking database's queries here, if they are open.
+    private static func engines(for request: JSON, _ parts: ServerParts) -> TenantParts? {
+        let tenant: String = request["tenant"]?.string ?? TenantRecord.defaultName
+        let database: String? = request["database"]?.string
+        let isReplica: Bool = database == nil && parts.tenants.homes?.isReplica(of: tenant) == true
+        return parts.tenants.ready(TenantPlace(tenant, database: database, isReplica: isReplica))
+    }
+
+    /// Workers whose rows the gathered tables lack now: those that do not answer, and lost ones that still have datasets.
+    private var unreachableWorkers: SystemTable {
+        SystemTable(schema: "leibrix", name: "unreachable_workers", columns: [DataType.Field("worker", .varchar)]) {
+            let view: ClusterView = homes.view
+            let holders: [String] = view.datasets.keys.filter { tenant == nil || $0.tenant == tenant }.flatMap {
+                view.assigned($0)
+            }
+            let expected: Set<String> = Set(view.workers.map(\.name) + holders)
+            return expected.subtracting(ask(view.workers, for: "").keys).sorted().map { [.string($0)] }
+        }
+    }
+
     /// The coded rows of a table, from each worker that answers. Blocks.
     func ask(_ workers: [WorkerReport], for table: String) -> [String: JSON] {
-        homes.ask(workers, ["kind": "rows", "table": .string(table), "tenant": .optional(tenant)])
+        homes.ask(
+            workers,
+            ["kind": "rows", "table": .string(table), "tenant": .optional(tenant), "database": .optional(database)])
     }
 
     func rows(of table: SystemTable, at workers: [WorkerReport]) -> [(worker: String, row: [Value])] {

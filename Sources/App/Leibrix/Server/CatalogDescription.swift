@@ -42,7 +42,7 @@ final class CatalogDescription: SessionSignals {
         self.archive = archive
         self.quotas = quotas
         ofCluster = cluster.map { ClusterReport.systemTables($0, tenant: tenant) } ?? []
-        clusterTables = cluster.map { ClusterTables($0, tenant: tenant) }
+        clusterTables = cluster.map { ClusterTables($0, tenant: tenant, database: database) }
         self.database = database ?? SQLServerConfiguration.firstDatabase
         self.engine = engine
         self.tables = tables

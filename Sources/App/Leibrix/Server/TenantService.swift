@@ -132,6 +132,9 @@ final class TenantService: TenantKeeper {
     /// The parts of a place that is open; nil otherwise. Blocks while it is being opened.
     func opened(_ place: TenantPlace) -> TenantParts? { slots.withLock { $0[place] }?.parts }
 
+    /// The same without waiting: nil while they are made.
+    func ready(_ place: TenantPlace) -> TenantParts? { slots.withLock { $0[place] }?.readyParts }
+
     /// Of the databases that are open in this process.
     var damagedTableCount: Int {
         let others = slots.withLock { Array($0.values) }.compactMap(\.readyParts).filter { $0 !== home }

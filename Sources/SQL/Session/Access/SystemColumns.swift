@@ -173,6 +173,7 @@ struct SystemColumns: Sendable {
                 """,
             owner: "folders buckets hosts"),
         "unmirrored": .init(all: "tenant catalog", administrators: "source column_name reason"),
+        "unreachable_workers": .init(all: "worker"),
         "users": .init(all: "name tenant has_password is_administrator"),
         "visibility": .init(all: "relation column visible_to"),
         "workers": .init(all: "worker address draining used_bytes capacity_bytes version zone"),

@@ -5,12 +5,12 @@ import { Table } from "../../components/Table";
 import { select } from "../../lib/api";
 import { bytes, count, duration, sum } from "../../lib/format";
 import { useLoad, useSession } from "../../lib/hooks";
-import { selectVisible } from "./statements";
+import { atAllWorkers, selectVisible } from "./statements";
 
 export const REFRESH_MS = 10_000;
 
 type Amounts = Record<"bytes" | "hits" | "saved_ms", number | null>;
-type Learning = Amounts & Record<"relation" | "what" | "state" | "reason", string | null>;
+type Learning = Amounts & Record<"relation" | "what" | "state" | "reason", string | null> & { worker?: string };
 type Holding = Amounts & { kind: string; relation: string | null; budget: string; entries: number | null };
 
 const LEARNED: Record<string, string> = {
@@ -22,13 +22,19 @@ const LEARNED: Record<string, string> = {
             FROM leibrix.dataset_indexes ORDER BY hits DESC`,
 };
 
+// Workers list all epochs of a sharded or spread dataset, whichever they hold.
 const MEMORY = `
+  WITH divided AS (SELECT * FROM leibrix.datasets WHERE shard_by IS NOT NULL OR spread IS NOT NULL)
   SELECT kind, relation, budget, sum(entries)::bigint AS entries, sum(bytes)::bigint AS bytes,
          sum(hits)::bigint AS hits, sum(saved_ms) AS saved_ms
   FROM leibrix.memory WHERE bytes > 0 GROUP BY tenant, kind, relation, budget
   UNION ALL
   SELECT 'epochs', dataset, 'dataset_memory', count(*), sum(bytes)::bigint, NULL, NULL
-  FROM leibrix.epochs WHERE resident AND state = 'READY' GROUP BY tenant, dataset
+  FROM leibrix.epochs e WHERE resident AND state = 'READY'
+    AND NOT EXISTS (SELECT 1 FROM divided d WHERE d.tenant = e.tenant AND d.dataset = e.dataset)
+  GROUP BY tenant, dataset
+  UNION ALL
+  SELECT 'epochs', dataset, 'dataset_memory', epochs * replicas, bytes * replicas, NULL, NULL FROM divided
   UNION ALL
   SELECT 'table or mirror', concat_ws('.', nullif(t.schema, 'public'), t."table"), 'table_memory', row_groups, bytes,
          NULL, NULL
@@ -44,7 +50,11 @@ const AMOUNTS: Record<string, (row: Amounts) => ReactNode> = {
 export function Learned() {
   const [kind, setKind] = useState<string>();
   const kinds = Object.keys(LEARNED);
-  const load = () => Promise.all(kinds.map((one) => selectVisible<Learning>(LEARNED[one])));
+  const { systemTables } = useSession();
+  const isCluster = systemTables.has("cluster_rollups");
+  const spelled = (sql: string) =>
+    atAllWorkers(isCluster ? sql.replace("SELECT", "SELECT worker,") : sql, systemTables);
+  const load = () => Promise.all(kinds.map((one) => selectVisible<Learning>(spelled(LEARNED[one]))));
   const { data, error } = useLoad(load, [], REFRESH_MS);
   const shown = kind ?? kinds.find((_, index) => data?.[index].length) ?? kinds[0];
   const tabs = <Tabs label="Kind" options={kinds} value={shown} onChange={setKind} />;
@@ -54,6 +64,7 @@ export function Learned() {
       <ErrorNote error={error} />
       <Table rows={data?.[kinds.indexOf(shown)] ?? []} empty={empty} numeric={Object.keys(AMOUNTS)} columns={{
         Relation: (row) => row.relation ?? "–",
+        ...(isCluster ? { Worker: (row: Learning) => row.worker } : {}),
         Holds: (row) => (
           <>
             <span className="sql" title={row.what ?? undefined}>{row.what ?? "–"}</span>
@@ -68,8 +79,10 @@ export function Learned() {
 }
 
 export function Memory() {
-  const isShown = useSession().user.is_administrator;
-  const { data = [], error } = useLoad(async () => (isShown ? select<Holding>(MEMORY) : []), [], REFRESH_MS);
+  const { user, systemTables } = useSession();
+  const isShown = user.is_administrator;
+  const sql = atAllWorkers(MEMORY, systemTables);
+  const { data = [], error } = useLoad(async () => (isShown ? select<Holding>(sql) : []), [], REFRESH_MS);
   const totals = [...new Set(data.map(({ budget }) => budget))].map(
     (budget) =>
       `${budget === "process" ? "other caches" : budget}: ` +

@@ -1,12 +1,21 @@
 // Everything here is read from system tables as the user who is signed in, so they decide what each user sees.
 import { useState } from "react";
-import { Card, Page, Route, Select, Tabs } from "../../components/basics";
+import { Card, ErrorNote, Page, Route, Select, Tabs } from "../../components/basics";
 import { Table } from "../../components/Table";
 import { count, duration, sentence } from "../../lib/format";
 import { useLoad, useSession } from "../../lib/hooks";
 import { ExplainDialog } from "./ExplainDialog";
 import { Learned, Memory, REFRESH_MS } from "./Learned";
-import { diagnose, readerText, selectVisible, Statement, tileTitle } from "./statements";
+import {
+  atAllWorkers,
+  diagnose,
+  mergeShapes,
+  readerText,
+  selectVisible,
+  shapeKey,
+  Statement,
+  tileTitle,
+} from "./statements";
 
 const SHAPES = `
   SELECT tenant, s."user", page, visitor, fingerprint, slowest_query AS query, route, obstacle, NULL AS error, calls,
@@ -30,8 +39,6 @@ const isQuery = ({ query }: Statement) =>
   (/^\s*(SELECT|WITH|FROM|TABLE|\(|--|\/\*)/i.test(query) &&
     !/FROM (leibrix|pg_catalog|information_schema)\./.test(query));
 
-const shapeKey = ({ tenant, user, page, fingerprint }: Statement) => JSON.stringify([tenant, user, page, fingerprint]);
-
 /** The server keeps no totals of volatile or failed statements, so theirs are added up from the recent runs. */
 function withUncounted(shapes: Statement[], runs: Statement[]): Statement[] {
   const counted = new Set(shapes.map(shapeKey));
@@ -45,8 +52,9 @@ function withUncounted(shapes: Statement[], runs: Statement[]): Statement[] {
   return [...shapes, ...others.values()].sort((a, b) => (b.cpu_ms ?? 0) - (a.cpu_ms ?? 0));
 }
 
-async function loadLists(): Promise<Statement[][]> {
-  const [shapes, runs] = await Promise.all([SHAPES, RUNS].map((sql) => selectVisible<Statement>(sql)));
+async function loadLists(systemTables: Set<string>): Promise<Statement[][]> {
+  const load = (sql: string) => selectVisible<Statement>(atAllWorkers(sql, systemTables));
+  const [shapes, runs] = await Promise.all([load(SHAPES).then(mergeShapes), load(RUNS)]);
   const byKey = new Map(shapes.map((shape) => [shapeKey(shape), shape]));
   for (const run of runs) {
     const shape = byKey.get(shapeKey(run));
@@ -80,15 +88,23 @@ function Cause({ statement }: { statement: Statement }) {
   );
 }
 
+function UnreachableWorkers() {
+  const load = () => selectVisible<{ worker: string }>("SELECT worker FROM leibrix.unreachable_workers");
+  const { data = [], error } = useLoad(load, [], REFRESH_MS);
+  const names = data.map(({ worker }) => worker).join(", ");
+  return <ErrorNote error={names ? `These figures lack the workers that did not answer: ${names}.` : error} />;
+}
+
 export function PerformancePage() {
   const { systemTables } = useSession();
-  const state = useLoad(loadLists, [], REFRESH_MS);
+  const state = useLoad(() => loadLists(systemTables), [], REFRESH_MS);
   const [list, setList] = useState(LISTS[0]);
   const [page, setPage] = useState("");
   const [opened, setOpened] = useState<Statement>();
   const pages = [...new Set(state.data?.flat().flatMap((row) => row.page ?? []))].sort();
   const rows = state.data?.[LISTS.indexOf(list)].filter((row) => !page || row.page === page) ?? [];
-  const server = systemTables.has("assignments") ? "the worker that answers" : "the server";
+  const isCluster = systemTables.has("unreachable_workers");
+  const server = isCluster ? "each worker" : "the server";
   const actions = (
     <div className="row filters">
       {pages.length > 0 && <Select label="Published page" none="Any" options={pages} value={page} onChange={setPage} />}
@@ -100,6 +116,7 @@ export function PerformancePage() {
   return (
     <div className="performance">
       <Page title="Performance" about={about} state={state}>
+        {isCluster && <UnreachableWorkers />}
         <Card title="Statements" actions={actions}>
           <Table rows={rows} empty={empty} numeric={["CPU", "Runs", "Mean", "Slowest"]} columns={{
             "Tile or statement": (row) => <StatementCell {...row} onOpen={() => setOpened(row)} />,

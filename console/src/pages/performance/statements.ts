@@ -33,6 +33,35 @@ export async function selectVisible<Row>(sql: string): Promise<Row[]> {
   return (await select<object>(sql)).map((row) => Object.fromEntries(Object.entries(row).map(visible)));
 }
 
+/** In a cluster, the same query over the rows of all workers. */
+export const atAllWorkers = (sql: string, systemTables: Set<string>): string =>
+  sql.replace(/FROM leibrix\.(\w+)/g, (from, name) =>
+    systemTables.has(`cluster_${name}`) ? `FROM leibrix.cluster_${name}` : from,
+  );
+
+export const shapeKey = ({ tenant, user, page, fingerprint }: Statement): string =>
+  JSON.stringify([tenant, user, page, fingerprint]);
+
+/** Adds up what several workers have counted of a shape. Its text and reader are those of the slowest run. */
+export function mergeShapes(shapes: Statement[]): Statement[] {
+  const merged = new Map<string, Statement>();
+  for (const shape of shapes) {
+    const other = merged.get(shapeKey(shape));
+    if (!other) {
+      merged.set(shapeKey(shape), shape);
+      continue;
+    }
+    const calls = shape.calls + other.calls;
+    merged.set(shapeKey(shape), {
+      ...(shape.max_elapsed_ms > other.max_elapsed_ms ? shape : other),
+      calls,
+      cpu_ms: (shape.cpu_ms ?? 0) + (other.cpu_ms ?? 0),
+      mean_elapsed_ms: (shape.mean_elapsed_ms * shape.calls + other.mean_elapsed_ms * other.calls) / calls,
+    });
+  }
+  return [...merged.values()];
+}
+
 /** The tokens of an embedding site all have this user. */
 export const isSiteVisitor = ({ user }: Sender): boolean => user.startsWith("visitor\t");
 
