@@ -70,6 +70,7 @@ bool FoldClock(ClientContext &context, duckdb::LogicalOperator &plan);
 // Empty for a plan that cannot be compared.
 string PlanKey(ClientContext &context, duckdb::LogicalOperator &plan);
 // volatility.cpp
+lbx_state StateDependenciesOf(const Expression &expression);
 lbx_state StateDependenciesOf(duckdb::LogicalOperator &plan);
 // Replaces the date, and the clock truncated to an hour or more, by their values. Returns whether there were any.
 bool FoldCalendar(ClientContext &context, Bound &expression);

@@ -56,7 +56,7 @@ static bool ChangesByMinute(const Expression &expression) {
 	return name == "current_date" || name == "today";
 }
 
-static lbx_state StateDependenciesOf(const Expression &expression) {
+lbx_state StateDependenciesOf(const Expression &expression) {
 	if (RaisesFixedError(expression)) {
 		return 0;
 	}

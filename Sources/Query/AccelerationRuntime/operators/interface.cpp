@@ -15,6 +15,34 @@
 using namespace lbx;
 using namespace duckdb;
 
+static vector<AggregateFunction> PlannerAggregates() {
+	return {MergeCatalogFunction(), CollectorCatalogFunction(), ModeFunction()};
+}
+
+static vector<ScalarFunction> PlannerScalars() {
+	auto scalars = ListPathFunctions();
+	scalars.insert(scalars.end(),
+	               {FilterMarkerFunction(), FinishCatalogFunction(), SortPrefixFunction(), ClassCatalogFunction()});
+	for (auto &function : PairFunctions()) {
+		scalars.push_back(std::move(function));
+	}
+	return scalars;
+}
+
+bool lbx::IsPlannerFunction(const string &name) {
+	static const auto names = [] {
+		unordered_set<string> all;
+		for (auto &function : PlannerAggregates()) {
+			all.insert(function.name);
+		}
+		for (auto &function : PlannerScalars()) {
+			all.insert(function.name);
+		}
+		return all;
+	}();
+	return names.count(name);
+}
+
 char *lbx_acceleration_install(duckdb_connection connection) {
 	return InTransaction(connection, [](ClientContext &context, Catalog &catalog) {
 		for (auto function : {PartialSourceFunction(), OrderedSourceFunction(), EstimateFunction()}) {
@@ -22,18 +50,12 @@ char *lbx_acceleration_install(duckdb_connection connection) {
 			info.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
 			catalog.CreateTableFunction(context, info);
 		}
-		for (auto function : {MergeCatalogFunction(), CollectorCatalogFunction(), ModeFunction()}) {
+		for (auto &function : PlannerAggregates()) {
 			CreateAggregateFunctionInfo info(std::move(function));
 			info.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
 			catalog.CreateFunction(context, info);
 		}
-		auto scalars = ListPathFunctions();
-		scalars.insert(scalars.end(),
-		               {FilterMarkerFunction(), FinishCatalogFunction(), SortPrefixFunction(), ClassCatalogFunction()});
-		for (auto &function : PairFunctions()) {
-			scalars.push_back(std::move(function));
-		}
-		for (auto &function : scalars) {
+		for (auto &function : PlannerScalars()) {
 			CreateScalarFunctionInfo info(std::move(function));
 			info.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
 			catalog.CreateFunction(context, info);

@@ -68,6 +68,7 @@ Term ReadTerm(Deserializer &reader, const Snapshot &rows) {
 // Returns the dimensions that are to follow it.
 SentDimensions WriteAggregate(MemoryStream &stream, const EpochAggregate &aggregate, uint32_t top_groups) {
 	SentDimensions dimensions;
+	StageSerialization serialization;
 	SerializationOptions options;
 	options.serialization_compatibility = SerializationCompatibility::Latest();
 	BinarySerializer binary(stream, options);

@@ -49,6 +49,9 @@ Split SplitOf(const BoundAggregateExpression &call, bool has_groups) {
 	                                         "regr_avgx",
 	                                         "regr_avgy",
 	                                         "regr_r2",
+	                                         "regr_sxx",
+	                                         "regr_sxy",
+	                                         "regr_syy",
 	                                         "approx_count_distinct"};
 	static const unordered_set<string> repeated{"min", "max", "any_value", "bool_and", "bool_or", "bit_and", "bit_or", "bit_xor"};
 	auto &name = call.function.name;
@@ -58,9 +61,9 @@ Split SplitOf(const BoundAggregateExpression &call, bool has_groups) {
 	if (call.IsDistinct()) {
 		return Split::BY_VALUES;
 	}
-	// PostgreSQL's average is a numeric of any length, and its state a sum and a count.
+	// PostgreSQL's average and variance are numerics of any length, and their states are sums and a count.
 	bool is_fixed = TypeIsConstantSize(call.return_type.InternalType()) ||
-	                (name == "avg" && call.children[0]->return_type.IsNumeric());
+	                (call.children.size() == 1 && call.children[0]->return_type.IsNumeric());
 	if (plain.count(name) && !call.function.destructor && is_fixed) {
 		return Split::BY_STATE;
 	}

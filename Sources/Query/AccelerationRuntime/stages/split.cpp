@@ -135,7 +135,7 @@ private:
 		string reason;
 		LogicalOperatorVisitor::EnumerateExpressions(op, [&](unique_ptr<Expression> *expression) {
 			if (reason.empty() && !CanShip(context, **expression)) {
-				reason = (*expression)->GetName() + " is computed where the session is";
+				reason = WhyNotShipped(context, **expression);
 			}
 		});
 		return reason;
@@ -291,6 +291,7 @@ private:
 		vector<Plan> own_inputs;
 		Collect(*plan, stage, own_inputs);
 		MemoryStream stream(Allocator::Get(context));
+		StageSerialization serialization;
 		WriteObject(stream, *plan);
 		stage.plan.assign(const_char_ptr_cast(stream.GetData()), stream.GetPosition());
 		if (plan->type == LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY) {

@@ -9,6 +9,7 @@
 // A change to any of this needs a new StageVersion (ShardMessages.swift).
 #pragma once
 #include "Query/DuckDBScan/scan.hpp"
+#include "SQL/DuckDBPostgres/functions/binding.hpp"
 #include "lbx_stages.h"
 
 #include "duckdb/common/serializer/binary_deserializer.hpp"
@@ -97,6 +98,9 @@ vector<uint64_t> PeriodsOf(ClientContext &context, const Snapshot &dataset, int6
 string SplitAggregate(ClientContext &context, duckdb::Binder &binder, duckdb::LogicalAggregate &aggregate);
 void ExportStates(duckdb::LogicalAggregate &partial);
 
+// operators/interface.cpp. Whether it is one of the functions that only instances with sessions have.
+bool IsPlannerFunction(const string &name);
+
 // wire.cpp
 void WriteChunk(duckdb::MemoryStream &stream, DataChunk &chunk);
 void EndRows(duckdb::MemoryStream &stream);
@@ -108,5 +112,7 @@ void WriteSettings(duckdb::MemoryStream &stream, ClientContext &context, Request
 RequestKind ApplySettings(duckdb::MemoryStream &stream, duckdb::Connection &connection);
 // The expression as a shard will have it; null where it would not mean the same there.
 unique_ptr<duckdb::Expression> Shipped(ClientContext &context, const duckdb::Expression &expression);
+// For an expression that is not shipped: its innermost part that prevents it, and why.
+string WhyNotShipped(ClientContext &context, const duckdb::Expression &expression);
 
 } // namespace lbx

@@ -1,10 +1,11 @@
 // What crosses between workers, and what may.
 #include "SQL/DuckDBPostgres/dialect.hpp"
-#include "SQL/DuckDBPostgres/functions/numeric/open_type.hpp"
+#include "Query/AccelerationBasics/plan/plan_walks.hpp"
 #include "Query/DuckDBScan/rerun.hpp"
 #include "../reruns/reruns.hpp"
 #include "stages.hpp"
 
+#include "duckdb/common/type_visitor.hpp"
 #include "duckdb/main/client_config.hpp"
 #include "duckdb/planner/expression_iterator.hpp"
 #include "SQL/DuckDBPostgres/passes/row_policies.hpp"
@@ -83,104 +84,76 @@ RequestKind ApplySettings(MemoryStream &stream, Connection &connection) {
 	return is_aggregate ? RequestKind::AGGREGATE : RequestKind::PLAN;
 }
 
-static bool IsEngines(const Function &function) {
-	return function.schema_name != "pg_catalog" && !StringUtil::StartsWith(function.name, "lbx_");
+// A type of the dialect itself, whose casts and functions every holder has.
+static bool IsOfDialect(const LogicalType &type) {
+	return type.GetAlias() == "jsonb" ||
+	       (type.id() == LogicalTypeId::BLOB && StringUtil::StartsWith(type.GetAlias(), "open_"));
 }
 
-// PostgreSQL's functions that depend on nothing of a session but its time zone.
-static bool IsPortable(const Function &function) {
-	static const std::set<string> names = {"+",
-	                                       "-",
-	                                       "*",
-	                                       "/",
-	                                       "%",
-	                                       "mod",
-	                                       "round",
-	                                       "trunc",
-	                                       "floor",
-	                                       "ceil",
-	                                       "abs",
-	                                       "~~",
-	                                       "!~~",
-	                                       "~~*",
-	                                       "!~~*",
-	                                       "lower",
-	                                       "upper",
-	                                       "length",
-	                                       "substring",
-	                                       "extract",
-	                                       "date_trunc",
-	                                       "date_bin",
-	                                       "timezone",
-	                                       "to_char",
-	                                       "lbx_local_time",
-	                                       "lbx_instant",
-	                                       "lbx_floor_bin",
-	                                       "lbx_ceil_bin",
-	                                       "lbx_fallible"};
-	return names.count(function.name) || StringUtil::StartsWith(function.name, "lbx_whole_") ||
-	       StringUtil::StartsWith(function.name, OPEN_PREFIX) || StringUtil::StartsWith(function.name, "lbx_summand_");
+static bool IsOfEngine(const LogicalType &type) {
+	return !type.HasAlias() || type.IsJSONType();
 }
 
-static bool IsOpenOrKey(const LogicalType &type) {
-	return type.id() == LogicalTypeId::BLOB && StringUtil::StartsWith(type.GetAlias(), "open_");
+// In PostgreSQL's dialect, passes change casts of enums, and between texts and times. A holder runs no pass.
+static bool CastsAlike(const BoundCastExpression &cast) {
+	auto is_foreign = [](const LogicalType &type) {
+		return type.id() == LogicalTypeId::ENUM || !(IsOfEngine(type) || IsOfDialect(type));
+	};
+	return IsPortable(cast) && !TypeVisitor::Contains(cast.return_type, is_foreign) &&
+	       !TypeVisitor::Contains(cast.child->return_type, is_foreign);
 }
 
-// A shard binds calls and casts anew, by their names, in the statement's dialect and without the session.
+// A holder binds calls and casts anew, by their names, in the statement's dialect and without the session.
 static bool BindsAlike(ClientContext &context, const Expression &expression) {
+	auto is_at_holders = [](const auto &function) {
+		return !function.function_info && !IsPlannerFunction(function.name);
+	};
 	bool is_alike = true;
-	bool takes_open = false;
+	// Aggregates and windows over the dialect's types are put in by hand.
+	bool takes_dialect_types = true;
 	switch (expression.GetExpressionClass()) {
 	case ExpressionClass::BOUND_FUNCTION: {
-		auto &function = expression.Cast<BoundFunctionExpression>().function;
-		is_alike = (IsEngines(function) || IsPortable(function)) && !function.function_info;
-		takes_open = IsPortable(function);
+		auto body = LambdaOf(expression);
+		is_alike =
+			is_at_holders(expression.Cast<BoundFunctionExpression>().function) && (!body || BindsAlike(context, *body));
 		break;
 	}
 	case ExpressionClass::BOUND_AGGREGATE: {
-		auto &call = expression.Cast<BoundAggregateExpression>();
-		auto &name = call.function.name;
-		bool adds = name == "sum" || name == "sum_no_overflow" || name == "avg";
-		is_alike = IsEngines(call.function) ||
-		           (adds && call.children.size() == 1 && call.children[0]->return_type.IsNumeric());
-		takes_open = name == "first";
+		auto &function = expression.Cast<BoundAggregateExpression>().function;
+		is_alike = is_at_holders(function);
+		takes_dialect_types = function.name == "first" || function.name == "count";
 		break;
 	}
 	case ExpressionClass::BOUND_WINDOW: {
 		auto &aggregate = expression.Cast<BoundWindowExpression>().aggregate;
-		is_alike = !aggregate || IsEngines(*aggregate);
+		is_alike = !aggregate || is_at_holders(*aggregate);
+		takes_dialect_types = false;
 		break;
 	}
-	case ExpressionClass::BOUND_CAST: {
-		// PostgreSQL's casts from and to text are put in by passes, which a shard does not run.
-		auto is_plain = [](const LogicalType &type) {
-			return type.IsNumeric() || type.IsTemporal() || IsOpenOrKey(type);
-		};
-		takes_open =
-			is_plain(expression.return_type) && is_plain(expression.Cast<BoundCastExpression>().child->return_type);
-		is_alike = takes_open || !DialectState::Of(context)->IsPostgres(context);
-		break;
-	}
-	case ExpressionClass::BOUND_COMPARISON:
-		takes_open = true;
+	case ExpressionClass::BOUND_CAST:
+		is_alike =
+			CastsAlike(expression.Cast<BoundCastExpression>()) || !DialectState::Of(context)->IsPostgres(context);
 		break;
 	default:
 		break;
 	}
 	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) {
-		// Operators over types of ours are put in by hand.
-		auto &type = child.return_type;
-		bool is_known = !type.HasAlias() || type.IsJSONType() || (takes_open && IsOpenOrKey(type));
+		bool is_known = IsOfEngine(child.return_type) || (takes_dialect_types && IsOfDialect(child.return_type));
 		is_alike = is_alike && is_known && BindsAlike(context, child);
 	});
 	return is_alike;
 }
 
+// The time zone and the order of dates need no declaration, and travel with the stage.
+static bool ReadsState(const Expression &expression) {
+	return StateDependenciesOf(expression) || expression.IsVolatile() || expression.HasParameter();
+}
+
 unique_ptr<Expression> Shipped(ClientContext &context, const Expression &expression) {
-	if (expression.IsVolatile() || !expression.IsConsistent() || expression.HasParameter() ||
-	    !BindsAlike(context, expression)) {
+	if (ReadsState(expression) || !BindsAlike(context, expression)) {
 		return nullptr;
 	}
+	StageSerialization serialization;
 	try {
 		MemoryStream stream(Allocator::Get(context));
 		WriteObject(stream, expression);
@@ -197,6 +170,18 @@ unique_ptr<Expression> Shipped(ClientContext &context, const Expression &express
 
 bool CanShip(ClientContext &context, const Expression &expression) {
 	return expression.GetExpressionClass() == ExpressionClass::BOUND_COLUMN_REF || Shipped(context, expression);
+}
+
+string WhyNotShipped(ClientContext &context, const Expression &expression) {
+	string inner;
+	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) {
+		if (inner.empty() && !CanShip(context, child)) {
+			inner = WhyNotShipped(context, child);
+		}
+	});
+	auto cause =
+		ReadsState(expression) ? "it depends on more than its arguments" : "holders cannot bind it for these types";
+	return inner.empty() ? expression.GetName() + " is computed where the session is: " + cause : inner;
 }
 
 } // namespace lbx

@@ -1,11 +1,13 @@
 #include "binding.hpp"
 
 #include "duckdb/common/serializer/deserializer.hpp"
+#include "duckdb/common/serializer/serializer.hpp"
 #include "duckdb/execution/expression_executor.hpp"
 #include "duckdb/function/function_binder.hpp"
 #include "duckdb/planner/expression/bound_cast_expression.hpp"
 #include "duckdb/planner/expression/bound_constant_expression.hpp"
 #include "duckdb/planner/expression/bound_function_expression.hpp"
+#include "duckdb/planner/expression/bound_reference_expression.hpp"
 
 namespace lbx {
 
@@ -69,6 +71,37 @@ ScalarFunction PortableMarker(const char *name) {
 		return nullptr;
 	});
 	return marker;
+}
+
+static thread_local idx_t stage_serializations = 0;
+
+StageSerialization::StageSerialization() {
+	stage_serializations++;
+}
+
+StageSerialization::~StageSerialization() {
+	stage_serializations--;
+}
+
+ScalarFunction ReboundInStages(ScalarFunction function) {
+	function.SetSerializeCallback(
+		[](Serializer &writer, const optional_ptr<FunctionData> data, const ScalarFunction &own) {
+			if (stage_serializations == 0) {
+				throw NotImplementedException("the call is bound once");
+			}
+			auto given = dynamic_cast<const GivenTypes *>(data.get());
+			writer.WriteProperty(100, "types", given ? given->types : own.arguments);
+		});
+	function.SetDeserializeCallback([](Deserializer &reader, ScalarFunction &own) -> unique_ptr<FunctionData> {
+		vector<Bound> arguments;
+		for (auto &type : reader.ReadProperty<vector<LogicalType>>(100, "types")) {
+			arguments.push_back(make_uniq<BoundReferenceExpression>(type, arguments.size()));
+		}
+		// It has decided already, over arguments that had not been cast.
+		own.SetBindExpressionCallback(nullptr);
+		return own.GetBindCallback()(reader.Get<ClientContext &>(), own, arguments);
+	});
+	return function;
 }
 
 // Such a cast has no place in the text of its own.

@@ -23,6 +23,27 @@ ScalarFunction Planned(const string &name, idx_t count, duckdb::function_bind_ex
 ScalarFunction Marker(const char *name);
 // The same for plans that may be copied, or sent to a shard.
 ScalarFunction PortableMarker(const char *name);
+// A function with a bind callback refuses to be serialized, so that the optimizer does not copy its calls. This lets a
+// stage have them nevertheless: its holder binds each anew to arguments of the types that the call takes, or of its
+// GivenTypes. The callback must depend on those alone.
+ScalarFunction ReboundInStages(ScalarFunction function);
+// Bind data: the types that a call's arguments had before they were cast.
+struct GivenTypes final : duckdb::FunctionData {
+	explicit GivenTypes(vector<LogicalType> types) : types(std::move(types)) {}
+	unique_ptr<duckdb::FunctionData> Copy() const override { return duckdb::make_uniq<GivenTypes>(types); }
+	bool Equals(const duckdb::FunctionData &other) const override {
+		auto given = dynamic_cast<const GivenTypes *>(&other);
+		return given && given->types == types;
+	}
+
+	const vector<LogicalType> types;
+};
+// While one lives, what its thread serializes is part of a stage.
+struct StageSerialization {
+	StageSerialization();
+	StageSerialization(const StageSerialization &) = delete;
+	~StageSerialization();
+};
 // Puts another function in the place of the one that is being bound. The optimizer copies parts of plans by the names of their functions: one that had
 // lost its schema would come back as the engine's own.
 template <class FUNCTION>

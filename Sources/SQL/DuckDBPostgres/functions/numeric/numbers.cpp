@@ -47,7 +47,7 @@ void AddNumbers(Functions &functions) {
 	ScalarFunction numeric("lbx_numeric", {LogicalType::ANY}, LogicalTypeId::DECIMAL, ScalarFunction::NopFunction, BindNumeric);
 	// NULL has the type, too, which PREPARE asks for.
 	numeric.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
-	functions.Add(numeric);
+	functions.Add(ReboundInStages(numeric));
 	auto inexact = Planned("lbx_inexact", 1, [](FunctionBindExpressionInput &input) {
 		auto type = input.children[0]->return_type;
 		return CastTo(input.context, std::move(input.children[0]), type.IsNumeric() || IsOpen(type) ? LogicalType(LogicalType::DOUBLE) : type);

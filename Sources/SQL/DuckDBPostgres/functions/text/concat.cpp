@@ -136,7 +136,7 @@ void AddConcatenation(ClientContext &context, Functions &functions) {
 	own.SetBindExpressionCallback(BindLists);
 	// NULL among the arguments reaches the functions, which know what it means.
 	own.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
-	functions.Add(own);
+	functions.Add(ReboundInStages(own));
 }
 
 } // namespace lbx

@@ -210,7 +210,7 @@ void AddDates(Functions &functions) {
 			function.arguments[0] = OpenType();
 			return nullptr;
 		});
-		functions.Add(number);
+		functions.Add(ReboundInStages(number));
 	}
 	functions.Add(Each("to_date", {TEXT, TEXT}, LogicalType::DATE, ParsedDate));
 	functions.Add(Each("lbx_to_timestamp", {TEXT, TEXT}, TEXT, ParsedTimestamp));

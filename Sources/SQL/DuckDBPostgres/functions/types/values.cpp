@@ -6,6 +6,7 @@
 
 #include "Query/DuckDBScan/char_type.hpp"
 #include "hstore.hpp"
+#include "../binding.hpp"
 #include "../json/json.hpp"
 #include "../numeric/open_type.hpp"
 #include "../running_call.hpp"
@@ -381,7 +382,7 @@ static unique_ptr<FunctionData> Bind(ClientContext &, ScalarFunction &function, 
 		RunningCall call(state);
 		Run(input, result, types, BODY);
 	});
-	return nullptr;
+	return make_uniq<GivenTypes>(std::move(types));
 }
 
 // NULL arguments reach the body.
@@ -390,7 +391,7 @@ static void AddAny(Functions &functions, const string &name, const LogicalType &
 	ScalarFunction function(name, vector<LogicalType>(least, LogicalType::ANY), type, nullptr, Bind<BODY>);
 	function.varargs = is_variadic ? LogicalType::ANY : LogicalType(LogicalTypeId::INVALID);
 	function.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
-	functions.Add(function);
+	functions.Add(ReboundInStages(function));
 }
 
 static std::optional<string> Json1(const vector<LogicalType> &types, const vector<Values> &values, idx_t row) {
@@ -514,11 +515,11 @@ static unique_ptr<FunctionData> BindJoined(ClientContext &context, ScalarFunctio
 		return WrittenType(type).id() == LogicalTypeId::VARCHAR && !HasEra(type) && !LacksZero(type) &&
 		       !CharType::LengthOf(type);
 	};
-	Bind<Joined>(context, function, arguments);
+	auto given = Bind<Joined>(context, function, arguments);
 	if (std::all_of(arguments.begin(), arguments.end(), arrives_written)) {
 		function.SetFunctionCallback(JoinTexts);
 	}
-	return nullptr;
+	return given;
 }
 
 static std::optional<string> JoinedWith(const vector<LogicalType> &types, const vector<Values> &values, idx_t row) {
@@ -655,7 +656,7 @@ void AddValues(Functions &functions) {
 	ScalarFunction concat("concat", {LogicalType::ANY}, LogicalType::VARCHAR, nullptr, BindJoined);
 	concat.varargs = LogicalType::ANY;
 	concat.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
-	functions.Add(concat);
+	functions.Add(ReboundInStages(concat));
 	AddAny<JoinedWith>(functions, "concat_ws", LogicalType::VARCHAR, 1, true);
 	AddAny<JoinedArray>(functions, "lbx_joined", LogicalType::VARCHAR, 3);
 	ScalarFunction type_name("lbx_typeof", {LogicalType::ANY}, LogicalType::VARCHAR, nullptr, BindTypeName);
@@ -665,7 +666,7 @@ void AddValues(Functions &functions) {
 	ScalarFunction text("lbx_text", {LogicalType::ANY}, LogicalType::VARCHAR, nullptr, BindText);
 	text.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
 	text.SetBindExpressionCallback(WithoutTextCast);
-	functions.Add(text);
+	functions.Add(ReboundInStages(text));
 }
 
 } // namespace lbx
