@@ -56,6 +56,8 @@ QUERIES = [f"SELECT {key}, sum(cents) FROM sales GROUP BY 1 ORDER BY 1" for key 
     "SELECT sum(cents) FROM sales WHERE shop::text = '3' AND doc ->> 'plan' = 'p1' AND 't1' = ANY (tags)",
     "SELECT id, shop::text, weight::text, concat(weight) FROM sales ORDER BY id DESC LIMIT 10",
     "SELECT id, sum(price) OVER (PARTITION BY id), avg(shop) OVER (PARTITION BY id) FROM sales WHERE id < 9 ORDER BY 1",
+    "SELECT count(url), min(n), max(n) FROM (SELECT url, row_number() OVER () AS n FROM sales LIMIT 500 OFFSET 3) s",
+    "SELECT count(*) OVER (), row_number() OVER () FROM sales WHERE id < 90 LIMIT 2",
     # A holder would lose the seconds of this offset.
     "SELECT seen::text, concat(seen) FROM sales WHERE id < 3 ORDER BY id",
 ]

@@ -6,6 +6,7 @@
 // to shard.
 #include "Query/AccelerationBasics/facts/facts.hpp"
 #include "SQL/DuckDBPostgres/optimizer/optimizer.hpp"
+#include "SQL/DuckDBPostgres/passes/passes.hpp"
 #include "stages.hpp"
 
 #include "duckdb/optimizer/optimizer.hpp"
@@ -91,6 +92,9 @@ public:
 
 private:
 	Place Visit(LogicalOperator &op) {
+		if (op.type == LogicalOperatorType::LOGICAL_LIMIT) {
+			LimitNumberedRows(op);
+		}
 		vector<Place> places;
 		for (auto &child : op.children) {
 			places.push_back(Visit(*child));
@@ -111,6 +115,29 @@ private:
 			Gather(op.children[i], places[i], reason);
 		}
 		return std::nullopt;
+	}
+
+	// Rows that are numbered as they come can be limited first, which each shard then does too:
+	//
+	//   SELECT x, row_number() OVER () FROM t LIMIT 9  =>  SELECT x, row_number() OVER () FROM (FROM t LIMIT 9) LIMIT 9
+	static void LimitNumberedRows(LogicalOperator &limit) {
+		auto below = limit.children[0].get();
+		while (below->type == LogicalOperatorType::LOGICAL_PROJECTION) {
+			below = below->children[0].get();
+		}
+		auto counts_rows = [](unique_ptr<Expression> &expression) {
+			auto &call = expression->Cast<BoundWindowExpression>();
+			return call.GetExpressionType() == ExpressionType::WINDOW_ROW_NUMBER && call.partitions.empty() &&
+			       call.orders.empty() && call.arg_orders.empty();
+		};
+		if (below->type != LogicalOperatorType::LOGICAL_WINDOW || !ReadsShards(*below) ||
+		    !std::all_of(below->expressions.begin(), below->expressions.end(), counts_rows)) {
+			return;
+		}
+		if (auto first = FirstPass(limit)) {
+			first->children.push_back(std::move(below->children[0]));
+			below->children[0] = std::move(first);
+		}
 	}
 
 	static const Sharding *ShardingOf(LogicalGet &get) { return get.function.name == "lbx_scan" ? get.bind_data->Cast<ScanBindData>().entry->Shards() : nullptr; }

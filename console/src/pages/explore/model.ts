@@ -1,5 +1,5 @@
 // All that a page knows of its relation before it shows anything: fields, joins, the owner's model, and defaults.
-import { Column, query, select } from "../../lib/api";
+import { Column, Failure, query, select } from "../../lib/api";
 import { readableColumns, RelationName, relationTitle } from "../../lib/columns";
 import { attempt } from "../../lib/hooks";
 import { classify } from "./classify";
@@ -22,7 +22,7 @@ import { Model, Source } from "./pageTypes";
 import { findTable, followKeys, loadTables, Related, withSavedJoins } from "./related";
 import { makeSample } from "./sample";
 import { Measure, ROWS } from "./state";
-import { documentsSQL, mapKeysSQL, sampleSQL, scannedRowsSQL } from "./statements";
+import { documentsSQL, mapKeysSQL, SAMPLE_ROWS, sampleSQL, SCANNED_ROWS_MAX, scannedRowsSQL } from "./statements";
 import { QUERY_OPTIONS } from "./useTile";
 
 /** Of the relation itself, and again of all related ones. */
@@ -93,7 +93,16 @@ async function loadSamples(source: Source, fields: Field[], signal: AbortSignal)
     groupable.filter(({ join }) => !!join === isRelated).slice(0, SAMPLED_FIELDS_MAX),
   );
   const scanned = Number((await query(scannedRowsSQL(source.relation), {}, signal)).rows[0][0]);
-  const { rows } = await query(sampleSQL(source, sampled, scanned), QUERY_OPTIONS, signal);
+  const read = async (limit: number): Promise<unknown[][]> => {
+    try {
+      return (await query(sampleSQL(source, sampled, Math.min(scanned, limit), limit), QUERY_OPTIONS, signal)).rows;
+    } catch (error) {
+      // Every shard sends so many rows, which may exceed cluster.exchange.
+      if ((error as Failure).code !== "LBX-5005" || limit <= SAMPLE_ROWS) throw error;
+      return read(limit / 10);
+    }
+  };
+  const rows = await read(SCANNED_ROWS_MAX);
   return {
     scanned,
     samples: sampled.map((field, index) =>

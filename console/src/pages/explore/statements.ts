@@ -207,14 +207,14 @@ export const allDaysSQL = (source: Source, field: Field) =>
     return `SELECT CAST(${time} AS date), min(${time}), max(${time}), count(*)\n${from}\n${tail}`;
   });
 
-const SCANNED_ROWS_MAX = 200_000;
-const SAMPLE_ROWS = 2_000;
+export const SCANNED_ROWS_MAX = 200_000;
+export const SAMPLE_ROWS = 2_000;
 
 export const scannedRowsSQL = (relation: RelationName) =>
   `SELECT count(*) FROM (SELECT 1 FROM ${relationSQL(relation)} LIMIT ${SCANNED_ROWS_MAX}) AS "scanned"`;
 
 /** Rows spread over the first ones, since files are often sorted, and the same at each visit. Row numbers first. */
-export function sampleSQL({ relation, joins }: Source, fields: Field[], scanned: number): string {
+export function sampleSQL({ relation, joins }: Source, fields: Field[], scanned: number, limit: number): string {
   const needed = neededJoins(joins, new Set(fields.map(({ join }) => join)));
   const columns = new Set([
     ...fields.filter(({ join }) => !join).map(({ column }) => column),
@@ -227,7 +227,7 @@ export function sampleSQL({ relation, joins }: Source, fields: Field[], scanned:
   });
   // Multiplying by the golden ratio of a prime avoids falling in step with a pattern in the rows.
   const isPicked = `"#row" * 40493 % 65521 < ${Math.ceil((65_521 * SAMPLE_ROWS) / Math.max(scanned, SAMPLE_ROWS))}`;
-  const rows = `(SELECT ${numbered} FROM ${relationSQL(relation)} LIMIT ${SCANNED_ROWS_MAX})`;
+  const rows = `(SELECT ${numbered} FROM ${relationSQL(relation)} LIMIT ${limit})`;
   const from = `${rows} AS ${identifier(relation.name)}${needed.map((join) => joinSQL(join, relation.name)).join("")}`;
   const tail = `WHERE ${isPicked}\nORDER BY 1\nLIMIT ${2 * SAMPLE_ROWS}`;
   return `SELECT ${['"#row"', ...items].join(", ")}\nFROM ${from}\n${tail}`;
