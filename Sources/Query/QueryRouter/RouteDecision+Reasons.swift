@@ -36,6 +36,9 @@ extension RouteDecision {
         if let epochs = facts.fallback?.epochs {
             return "of the epochs in its range \(epochs.resident) are resident and \(epochs.evicted) at the source"
         }
+        if let refusal = facts.refusal, refusal.cause == .unavailable {
+            return "fallback = true, and " + refusal.error.message
+        }
         return "a dataset it names is not READY and has fallback = true: all it names are read from their sources"
     }
 

@@ -99,5 +99,16 @@ with cluster:
             # These would fail on the rows of other shops.
             agrees(clerk, f"SELECT count(*) FROM sales WHERE replace('x' || shop, 'x{shop}', '1')::int = 1")
 
+    @checked
+    def reasons() -> None:
+        """a refusal and a fallback say what moved the rows"""
+        sql = "SELECT max(url) FROM by_key WHERE id + random() >= 0"
+        reason = "random() is computed where the session is: it depends on more than its arguments"
+        assert reason in str(error := failure(admin.execute, sql)), error
+        admin.execute("ALTER DATASET by_key SET (fallback = true)")
+        until(lambda: not failure(admin.execute, sql))
+        logged = one(admin, "SELECT route_reason FROM leibrix.cluster_queries WHERE route = 'source'")
+        assert reason in logged and "READY" not in logged, logged
+
 
 done()

@@ -17,8 +17,11 @@ namespace lbx {
 using namespace duckdb;
 
 static string BeyondExchange(const Stage &stage) {
-	return "LBX-5005: the statement moves more than " + StringUtil::BytesToHumanReadableString(stage.dispatcher->calls.exchange_bytes_max) +
-	       " between workers\nEXPLAIN ROUTE shows its stages. Filter or aggregate earlier, join by the shard key, or raise cluster.exchange.";
+	return "LBX-5005: the statement moves more than " +
+	       StringUtil::BytesToHumanReadableString(stage.dispatcher->calls.exchange_bytes_max) + " between workers" +
+	       (stage.reason.empty() ? "" : " (" + stage.reason + ")") +
+	       "\nEXPLAIN ROUTE shows its stages. Filter or aggregate earlier, "
+	       "join by the shard key, or raise cluster.exchange.";
 }
 
 // Shared by the statement and who dispatches, which may outlive the instance: nothing is touched once it is finished.

@@ -10,6 +10,8 @@ struct SourceReads: Sendable {
     /// Everything else: relations, functions that a source may not run, and what the walk does not know.
     private(set) var others: Set<String> = []
     private(set) var scope = SourceScope()
+    /// Why the sources are asked, unless a dataset is not READY.
+    var reason: String?
     private let resolver: RelationResolver
     private let policies: [RowPolicy]
     private var views: Set<TableID> = []
@@ -42,8 +44,8 @@ struct SourceReads: Sendable {
     /// An error of the sources, with why they were asked.
     func explained(_ error: LeibrixError) -> LeibrixError {
         var error = error
-        let names = datasets.sorted().joined(separator: ", ")
-        error.detail = error.detail ?? "The source was asked because \(names) is not READY (fallback = true)."
+        let cause: String = reason ?? "\(datasets.sorted().joined(separator: ", ")) is not READY"
+        error.detail = error.detail ?? "The source was asked because \(cause) (fallback = true)."
         return error
     }
 

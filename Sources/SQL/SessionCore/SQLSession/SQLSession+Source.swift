@@ -35,6 +35,7 @@ extension SQLSession {
                 }
             case .findFallback(let refusal):
                 reads = try await findFallback(request, after: refusal, routed, control)
+                if refusal.cause != .notReady { reads?.reason = refusal.error.message }
             case .askSources(let splits):
                 guard let reads, let datasets = server.datasets else {
                     throw LeibrixError(.internal, "a query was routed to sources that it does not read")
