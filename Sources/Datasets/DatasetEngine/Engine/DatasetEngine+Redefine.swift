@@ -77,7 +77,7 @@ extension DatasetEngine {
         guard old.sharding == nil, definition.sharding == nil else {
             throw LeibrixError(
                 .notSupported, "a dataset cannot be replaced in place if it has shards, or is to get shards or spread",
-                hint: "Create another one, and point a view at it when it is READY.")
+                hint: DatasetSpec.layoutHint)
         }
         let keepsWarning: Bool = old.acceptsFilteredRows == nil && old.source == source
         if catalog(definition.catalog)?.type == .postgres, !keepsWarning {

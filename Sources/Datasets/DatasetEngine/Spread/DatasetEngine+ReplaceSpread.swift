@@ -19,7 +19,7 @@ extension DatasetEngine {
             throw LeibrixError(
                 .notSupported,
                 "a spread dataset keeps its time_column, granularity and spread, and a source with snapshots",
-                hint: "To change these, create another dataset, and point a view at it when it is READY.")
+                hint: DatasetSpec.layoutHint)
         }
         asked.selection.widensColumns = catalog.type == .files
         asked.dialect = asked.dialect ?? old.dialect

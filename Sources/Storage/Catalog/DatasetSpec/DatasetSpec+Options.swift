@@ -44,10 +44,13 @@ extension DatasetSpec {
                 hint: "Use GRANT and REVOKE with PUBLIC.", position: option.position)
         }
         if let fixed = options.first(where: { Self.optionNames.contains($0.name) && !Self.alterableNames.contains($0.name) }) {
+            let layout: [String] = ["shard_by", "shards", "spread"] + (isSpread ? ["time_column", "granularity"] : [])
+            let isReplaceable: Bool = hashSharding == nil && !options.contains { layout.contains($0.name) }
+            let advice: String =
+                isReplaceable ? "Its epochs depend on it: use CREATE OR REPLACE DATASET." : Self.layoutHint
             throw LeibrixError(
                 .invalidOption, "option \"\(fixed.name)\" of a dataset cannot be altered",
-                hint: "Its epochs depend on it: use CREATE OR REPLACE DATASET. "
-                    + "Alterable are: \(Self.alterableNames.joined(separator: ", ")).",
+                hint: "\(advice) Alterable are: \(Self.alterableNames.joined(separator: ", ")).",
                 position: fixed.position)
         }
         var spec = self
