@@ -14,11 +14,11 @@ from pathlib import Path
 
 import duckdb
 
-from . import live, map_filters, report, small, whole_cost
+from . import cluster, live, map_filters, report, small, whole_cost
 from .peers import ROOT
 from .runner import Options, PhaseResult, WorkloadRun
 from .workload import LIVE_TABLES, STORAGES, Phase, Workload
-from .workloads import GENERATED, shop
+from .workloads import FACT_KEYS, GENERATED, shop
 
 SCALE_MIN, SCALE_MAX = 0.001, 100
 TENTH = "a tenth of the rows"
@@ -41,6 +41,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--parameters", action="store_true", help="with --live: send the literals that vary as parameters")
     add("--small", choices=small.FORMS, help="only a page of small statements (100 --loads), beside PostgreSQL")
     add("--loads", type=int, metavar="N", help="the whole cost of N page loads, with the background's CPU time")
+    add("--cluster", action="store_true", help="with --loads: through a gateway in each layout, beside one server")
     add("--map-filters", action="store_true", help="only lettings: filters on a map's keys against flat columns")
     add("--plans", action="store_true", help="keep each query's EXPLAIN with its times")
     add("--rtabench", type=Path, metavar="DIR", help="a checkout of timescale/rtabench, whose queries shop runs")
@@ -57,6 +58,12 @@ def parse_arguments() -> argparse.Namespace:
         parser.error("--small takes no workload, --live, --storage or --only")
     if arguments.map_filters and (arguments.workloads != ["lettings"] or arguments.loads or arguments.live):
         parser.error("--map-filters needs the workload lettings alone, and no --loads or --live")
+    if arguments.cluster:
+        if not arguments.loads or arguments.live or arguments.small or arguments.storage:
+            parser.error("--cluster needs --loads, and takes no --live, --small or --storage")
+        arguments.workloads = arguments.workloads or [*cluster.DEFAULT_WORKLOADS]
+        if set(arguments.workloads) - set(FACT_KEYS):
+            parser.error(f"--cluster runs only {', '.join(FACT_KEYS)}")
     arguments.workloads = arguments.workloads or [*GENERATED] + ["shop"] * bool(arguments.rtabench)
     if unknown := set(arguments.workloads) - {*GENERATED, "shop"}:
         parser.error(f"there is no workload {min(unknown)}; there are {', '.join(GENERATED)} and shop")
@@ -105,6 +112,9 @@ def page_loads(
         yield f"small-{arguments.small}", small.measure(options, arguments.small, arguments.scale, loads)
         return
     for name, workload in workloads.items():
+        if arguments.cluster:
+            yield f"cluster-{name}", cluster.measure(workload, options, loads)
+            continue
         if not arguments.live:
             yield f"whole-cost-{name}", whole_cost.measure(workload, options, loads)
             continue

@@ -7,7 +7,7 @@ import signal
 import subprocess
 import tempfile
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -56,10 +56,14 @@ class Server:
                 total += sum(process_cpu_ms(int(child)) for child in children.read_text().split())
         return total
 
-    def load(self, workload: Workload, lake: Path, as_tables: bool) -> list[str]:
-        """Nothing is tuned: the import chooses the time columns. Returns notes on keys that were refused."""
+    def load(
+        self, workload: Workload, lake: Path, as_tables: bool, layouts: Mapping[str, str] | None = None
+    ) -> list[str]:
+        """Nothing is tuned, but for the options in `layouts`, by table. Returns notes on keys that were refused."""
         schema = "staging" if as_tables else "public"
         self._execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = {quoted(f'file://{lake}')})")
+        for name, layout in (layouts or {}).items():
+            self._execute(f"IMPORT DATASETS FROM lake LIMIT TO ({name}) INTO {schema} WITH ({layout})")
         self._execute(f"IMPORT DATASETS FROM lake INTO {schema}")
         notes = []
         for table in workload.tables:

@@ -9,19 +9,10 @@ from report_trees import FACT, HEADERS, VIEW, generated_tables, literal, numbere
 
 sys.path.append(f"{root}/benchmarks")
 from applications.workload import Draw, Query  # noqa: E402
-from applications.workloads import GENERATED  # noqa: E402
+from applications.workloads import FACT_KEYS, GENERATED  # noqa: E402
 
 # Each workload's large tables, with the key by which they are sharded, restricted and changed.
-FACTS = {
-    "erp": {"booking": "id", "booking_item": "booking_id", "voucher": "id", "voucher_line": "voucher_id"},
-    "usage": {"builds": "id", "jobs": "build_id", "checks": "build_id"},
-    "freight": {"consignments": "id", "parcels": "consignment_id", "remittances": "consignment_id"},
-    "desk": {"requests": "id", "entries": "request_id", "timers": "request_id"},
-    "billing": {"bills": "id", "bill_lines": "bill_id"},
-    "mart": {"orders": "order_key", "items": "order_key"},
-    "ssb": {"lineorder": "lo_orderkey"},
-    "devops": {"cpu": "tags_id"},
-}
+FACTS = {name: keys for name, keys in FACT_KEYS.items() if name != "arcade"}  # PostgreSQL has no structs.
 POSTGRES_TYPES = {"VARCHAR": "text", "VARCHAR[]": "text[]", "DOUBLE": "float8", "FLOAT": "float4", "JSON": "jsonb"}
 POSTGRES_TYPES |= {"UBIGINT": "numeric(20)", "HUGEINT": "numeric(38)"}
 IS_AUDITOR = "pg_has_role('auditors', 'member')"

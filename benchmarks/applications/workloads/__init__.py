@@ -23,3 +23,16 @@ GENERATED: dict[str, Callable[[float], Workload]] = {
     "arcade": arcade.workload,
     "lettings": lettings.workload,
 }
+
+# Workloads' large tables, with the key by which they are sharded.
+FACT_KEYS: dict[str, dict[str, str]] = {
+    "erp": {"booking": "id", "booking_item": "booking_id", "voucher": "id", "voucher_line": "voucher_id"},
+    "usage": {"builds": "id", "jobs": "build_id", "checks": "build_id"},
+    "freight": {"consignments": "id", "parcels": "consignment_id", "remittances": "consignment_id"},
+    "desk": {"requests": "id", "entries": "request_id", "timers": "request_id"},
+    "billing": {"bills": "id", "bill_lines": "bill_id"},
+    "mart": {"orders": "order_key", "items": "order_key"},
+    "ssb": {"lineorder": "lo_orderkey"},
+    "devops": {"cpu": "tags_id"},
+    "arcade": {"signals": "player"},
+}
