@@ -96,7 +96,8 @@ def learn():
 
 
 def shown(columns):
-    return admin.execute(f"SELECT {columns} FROM leibrix.stored_subqueries ORDER BY hits DESC LIMIT 1").fetchone()
+    """Of the latest that was read."""
+    return admin.execute(f"SELECT {columns} FROM leibrix.stored_subqueries WHERE hits > 0 ORDER BY id DESC").fetchone()
 
 
 def write_and_patch():
@@ -130,7 +131,9 @@ def run(count):
             stops.set()
         writer.result()
     print(dict(counts), shown("patch_key, patches, patched_keys, patch_ms, spent_ms, rebuild_reason"))
-    assert counts[True] > counts[False] and shown("patches")[0] > count // 2
+    # After a TRUNCATE the subquery has another row there.
+    patches = visits.value(admin, "SELECT sum(patches) FROM leibrix.stored_subqueries")
+    assert counts[True] > counts[False] and patches > count // 2
 
 
 server = Server(program, f"{folder}/server", "--plan-by-cost=false")
