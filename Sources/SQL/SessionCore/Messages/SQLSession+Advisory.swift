@@ -2,6 +2,7 @@
 // finds a lock taken ends its statement; the session waits for the lock, without a thread, and runs the statement again. What the first
 // run had taken is kept and counted once.
 internal import Base
+internal import Catalog
 internal import Columnar
 internal import DuckDBKit
 internal import Platform
@@ -147,12 +148,17 @@ final class MessageCalls: Sendable {
                     return .boolean(
                         try signals.end(what, of: Int32(clamping: number), authorize: session.requireMayEnd))
                 }
-                if let other = away(Int32(truncatingIfNeeded: number)) {
+                // Tenants without a process of their own share the registry.
+                let own: String = session.identity.tenant
+                func sees(_ tenant: String) -> Bool { own == tenant || own == TenantRecord.defaultName }
+                if let other = away(Int32(truncatingIfNeeded: number)), sees(other.tenant) {
                     try session.requireMayEnd(other.user)
                     other.end(what)
                     return true
                 }
-                guard let other = find(Int32(truncatingIfNeeded: number)) else { return false }
+                guard let other = find(Int32(truncatingIfNeeded: number)), sees(other.identity.tenant) else {
+                    return false
+                }
                 try session.requireMayEnd(other.identity.user, subject: other.identity.subject)
                 if what == .statement { other.cancelRunning() } else { other.terminate() }
                 return true
