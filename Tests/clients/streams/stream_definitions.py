@@ -85,6 +85,17 @@ with Server(*sys.argv[1:3]) as server:
         bills_agree()
 
     @checked
+    def hints():
+        """a hint that advises creating something again says that rows are lost"""
+        server.execute("""CREATE SOURCE ovens (device text, ts timestamp, WATERMARK FOR ts AS ts - INTERVAL '5 seconds')
+            WITH (watermark_key = 'device')""")
+        for sql, warning in [("ALTER SOURCE ovens SET (idle_timeout = '1s')", "lose what they hold"),
+                             ("ALTER TABLE bills DROP COLUMN amount", "is then lost")]:
+            hint = refusal(server, sql).diag.message_hint
+            assert warning in hint, hint
+        server.execute("DROP SOURCE ovens")
+
+    @checked
     def users():
         """a role that a stream or a type names cannot be dropped, and streams obey the privileges on public"""
         server.execute("CREATE USER kit PASSWORD 'p'")

@@ -61,7 +61,9 @@ package struct QuerySplit: Sendable, Hashable {
     }
 
     private static var changed: LeibrixError {
-        LeibrixError(.streamSchema, "the query no longer splits as when it was created", hint: "Create it again.")
+        LeibrixError(
+            .streamSchema, "the query no longer splits as when it was created",
+            hint: "Create it again. What it holds of a source's rows is then lost.")
     }
 }
 

@@ -124,7 +124,8 @@ extension StreamHost {
             guard object.eventTime?.key == nil else {
                 throw LeibrixError(
                     .streamConfiguration, "option \"idle_timeout\" of a source with watermark_key cannot be changed",
-                    hint: "Its windows keep the timeout they were made with: CREATE OR REPLACE SOURCE makes it anew.")
+                    hint: "Its windows keep the timeout they were made with: CREATE OR REPLACE SOURCE makes it anew. "
+                        + StreamHost.readersLossWarning)
             }
             object.eventTime?.idleMicros = micros
         case .rules(let rules): object.rules = rules

@@ -48,7 +48,8 @@ extension StreamHost {
             if let follower = objects.first(where: { !$0.tables.isEmpty }) {
                 throw LeibrixError(
                     .streamNotSupported, "\(follower.kind.rawValue.lowercased()) \"\(follower.name)\" follows tables, which do not go back",
-                    hint: "DROP it, and make it again from the tables as they are.", sqlState: "55000")
+                    hint: "DROP it, and make it again from the tables as they are. \(StreamHost.lossWarning)",
+                    sqlState: "55000")
             }
             try StreamMemory(self).prepareCheckpoint()
             if !isForced { try checkSinks(record) }

@@ -69,7 +69,8 @@ package struct StreamMemory: Sendable {
         _ = SinkProgress(host).lateSinks(at: host.epoch)
         throw LeibrixError(
             .streamStateFull, "checkpoints wait for \"\(paused.name)\", which is paused: \(Self.reason)",
-            hint: "Raise the setting memory of the server or the tenant, or drop it. Until then the log grows.")
+            hint: "Raise the setting memory of the server or the tenant, or drop it with its rows. "
+                + "Until then the log grows.")
     }
 
     /// REFRESH of a stopped view: tries again within the present limit, and throws if that is still too low. Blocks.

@@ -167,7 +167,7 @@ struct ShardPlanner {
         guard let source = host.objects.first(where: { $0.sharding != nil }) else { return }
         throw LeibrixError(
             .streamNotSupported, "source \"\(source.name)\" is sharded, and its tasks do not go back",
-            hint: "Create it again, with start = 'a timestamp'.", sqlState: "55000")
+            hint: "Create it again, with start = 'a timestamp'. \(StreamHost.readersLossWarning)", sqlState: "55000")
     }
 }
 

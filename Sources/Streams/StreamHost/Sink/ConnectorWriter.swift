@@ -39,7 +39,8 @@ final class ConnectorWriter: SinkWriter, @unchecked Sendable {
         guard let path, Files.exists(path) else { return }
         let json = try JSON.parse(utf8: try Files.read(path))
         guard let position = json["position"]?.integer, let token = json["token"]?.string else {
-            throw LeibrixError(.streamStateCorrupt, "how far a sink is cannot be read", detail: path, hint: "Drop the sink and make it again.")
+            throw LeibrixError(
+                .streamStateCorrupt, "how far a sink is cannot be read", detail: path, hint: StreamHost.sinkLossHint)
         }
         decided = (position, token)
     }

@@ -28,8 +28,7 @@ struct SinkLedger {
         let json = try JSON.parse(utf8: try Files.read(path))
         guard let identity = json["identity"]?.string else {
             throw LeibrixError(
-                .streamStateCorrupt, "a sink's state cannot be read", detail: path,
-                hint: "Drop the sink and create it again.")
+                .streamStateCorrupt, "a sink's state cannot be read", detail: path, hint: StreamHost.sinkLossHint)
         }
         var ledger = SinkLedger()
         (ledger.identity, ledger.tracksStarts) = (identity, json["epoch_offset"] != nil)

@@ -304,7 +304,7 @@ final class SinkRunner: Sendable {
         guard !state.withLock({ $0.isOpen }) else { return }
         let position = try access.restricting { () throws(LeibrixError) in try writer.open() } ?? createdAt
         guard let cursor = buffer.cursor(after: max(position, createdAt)) else {
-            throw LeibrixError(.streamRejected, "rows behind epoch \(position) are gone", hint: "Drop the sink and make it again.")
+            throw LeibrixError(.streamRejected, "rows behind epoch \(position) are gone", hint: StreamHost.sinkLossHint)
         }
         let notice = writer.notice
         state.withLock { state in
