@@ -1,9 +1,12 @@
 """What readers learn while a dataset's refreshes fail. stale_datasets.py LEIBRIX FOLDER"""
 
+import re
 import sys
 
 from check import checked, done, equal
+from cloud import until
 from imports import catalog, count, ids, load, refused, rows, write
+from own_cluster import get
 from own_server import Server
 
 program, folder = sys.argv[1:3]
@@ -20,6 +23,12 @@ def warnings(connection, relation):
     rows(connection, f"SELECT sum(id) FROM {relation}")
     connection.remove_notice_handler(hear)
     return found
+
+
+def alerted():
+    """The datasets for which the condition of the alert LeibrixRefreshFailing holds."""
+    metrics = get(server.http_port, "/metrics", "admin:")[1]
+    return re.findall(r'^leibrix_dataset_failed\{.*dataset="(.*)"\} 1$', metrics, re.MULTILINE)
 
 
 def break_source():
@@ -54,10 +63,17 @@ with Server(program, f"{folder}/server") as server:
 
     @checked
     def _():
+        """the alert's metric names the stale dataset, though it is READY"""
+        equal(rows(server, f"SELECT state FROM {STALE}"), [("READY",)])
+        until(lambda: alerted() == [name])
+
+    @checked
+    def _():
         """a refresh that succeeds ends the warnings, and the next outage warns again"""
         write(lake, {"t.parquet": ids(4)})
         server.execute(f"REFRESH DATASET {name}")
         equal((warnings(server.connect(), name), count(server, STALE)), ([], 0))
+        until(lambda: not alerted())
         break_source()
         equal(len(warnings(admin, name)), 1)
 
