@@ -98,10 +98,19 @@ with Server(program, f"{folder}/server") as server:
         glue.partitions[0]["StorageDescriptor"]["InputFormat"] = "TextInputFormat"
         equal(loaded(named, **DAILY, start=DAYS[723]), WEEK)
         print(f"     {len(store.requests)} requests")
-        # Five polls list seven partitions and the table's folder, and each file takes about ten requests.
-        assert len(store.requests) <= 120, len(store.requests)
+        # Five polls list the week and the table's folder, and each file takes about ten requests.
+        assert len(store.requests) <= 90, len(store.requests)
         equal(opened(), set(WEEK))
         refused(server, f"CREATE DATASET x FROM {named}", "TextInputFormat")
+
+    @checked
+    def _():
+        """neighbouring partitions have all their files, also in folders of their own and beyond one page"""
+        put({f"n/day={day}/a.parquet": ids(1, number) for number, day in enumerate(DAYS[:6])})
+        put({f"n/day={DAYS[3]}/more/b.parquet": ids(1, 10), f"n/day={DAYS[4]}x/c.parquet": ids(1, 11)})
+        glue.define("n", {"day": "date"}, DAYS[:7])
+        for store.page_keys in 2, 1000:
+            equal(loaded(named, **DAILY, start=DAYS[2]), [2, 3, 4, 5, 10])
 
     @checked
     def _():

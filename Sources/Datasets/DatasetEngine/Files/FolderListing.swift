@@ -6,6 +6,8 @@ internal import Platform
 
 struct FolderListing: Sendable {
     static let depthMax = 32
+    /// With fewer folders, a request that may be in vain does not pay.
+    private static let neighboursMin: Int = 3
 
     let folder: String
     /// Whether folders such as `_raw` are entered.
@@ -34,6 +36,31 @@ struct FolderListing: Sendable {
     init(below folder: String, _ bucket: BucketClient) throws(LeibrixError) {
         (self.folder, includesHidden) = (folder, false)
         try addLevels(of: bucket)
+        dropContentsOfTables()
+    }
+
+    /// Lists neighbouring folders, such as the newest days of a table, by one request. The result lacks those that need
+    /// a listing of their own: all if they do not fit on one page, and any that is empty or has folders in it.
+    static func neighbours(_ folders: [String], _ bucket: BucketClient) -> [FolderListing] {
+        let names: [String] = folders.map(\.fileName).sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+        guard folders.count >= neighboursMin, let first = names.first, let last = names.last else { return [] }
+        let path: String = folders[0]
+        let parent: String = String(decoding: path.utf8.dropLast(path.fileName.utf8.count + 1), as: UTF8.self)
+        let prefix: String = String(zip(first, last).prefix { $0.isASCII && $0 == $1 }.map(\.0))
+        // A store's policy may allow only the folders themselves to be listed.
+        guard folders.allSatisfy({ $0.hasSameBytes(as: "\(parent)/\($0.fileName)") }),
+            let page = try? bucket.page(in: parent, prefix: prefix, after: first, isRecursive: true), page.next == nil
+        else { return [] }
+        return folders.compactMap { (folder: String) -> FolderListing? in
+            let own: [SourceFile] = page.files.filter { $0.uri.utf8.starts(with: (folder + "/").utf8) }
+            let isFlat: Bool = own.allSatisfy { SourceFiles.steps(to: $0.uri, from: folder).count == 1 }
+            return own.isEmpty || !isFlat ? nil : FolderListing(folder, files: own)
+        }
+    }
+
+    private init(_ folder: String, files found: [SourceFile]) {
+        (self.folder, includesHidden) = (folder, false)
+        for file in SourceFiles.ordered(found) { add(file) }
         dropContentsOfTables()
     }
 

@@ -1,5 +1,5 @@
-// Lists the partitions of a Hive-style table that a dataset wants. A few of many are listed one by one. Otherwise one
-// listing of the table's folder takes fewer requests, since a page has a thousand files.
+// Lists the partitions of a Hive-style table that a dataset wants. A few of many are listed by themselves. Otherwise
+// one listing of the table's folder takes fewer requests, since a page has a thousand files.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -73,13 +73,16 @@ struct HiveListing {
             try add(FolderListing(below: root, bucket(root)), to: inside)
             folders = folders.filter { !isInside($0) }
         }
+        let inside: [String] = folders.filter { isInside($0) }
+        let neighbours: [FolderListing] = inside.isEmpty ? [] : FolderListing.neighbours(inside, try bucket(root))
+        folders.removeAll { folder in neighbours.contains { $0.folder.hasSameBytes(as: folder) } }
         let places: [(folder: String, bucket: BucketClient)] = try folders.map { (folder) throws(LeibrixError) in
             (folder, try bucket(folder))
         }
         let listings: [FolderListing] = try SideBySide.map(places) { (place) throws(LeibrixError) in
             try FolderListing(below: place.folder, place.bucket)
         }
-        for listing in listings {
+        for listing in neighbours + listings {
             try add(listing, to: [listing.folder])
             if isInside(listing.folder), !listing.files.isEmpty { try refuseTable(above: listing.folder) }
         }
