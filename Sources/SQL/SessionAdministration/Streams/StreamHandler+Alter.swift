@@ -133,12 +133,13 @@ extension StreamHandler {
             case "partition", "partition_column", "watermark_key":
                 throw LeibrixError(
                     .streamConfiguration, "option \"\(option.name.name)\" cannot be changed",
-                    hint: "Streams have been told the time by it: CREATE OR REPLACE SOURCE makes it anew.", position: option.name.position)
+                    hint: "Streams have been told the time by it: CREATE OR REPLACE SOURCE makes it anew. "
+                        + StreamHost.readersLossWarning, position: option.name.position)
             case let name where Sharding.options.contains(name):
                 throw LeibrixError(
                     .streamConfiguration, "option \"\(name)\" cannot be changed",
-                    hint: "It decides which task has a key's state: CREATE OR REPLACE SOURCE starts anew.",
-                    position: option.name.position)
+                    hint: "It decides which task has a key's state: CREATE OR REPLACE SOURCE starts anew. "
+                        + StreamHost.readersLossWarning, position: option.name.position)
             default: others.append(option.spec)
             }
         }

@@ -219,7 +219,8 @@ extension StreamHost {
     static let lossWarning: String = "What it holds of a source's rows is then lost."
     static let sinkLossHint: String =
         "Drop the sink and create it again. What it has not written of a source's rows is then lost."
-    static let readersLossWarning: String = "Its readers must be dropped first, and lose what they hold of its rows."
+    package static let readersLossWarning: String =
+        "Its readers must be dropped first, and lose what they hold of its rows."
 
     /// No commit is told after this. Blocks.
     func closeFollower() {
