@@ -67,9 +67,15 @@ with Server(program, f"{folder}/server") as server:
     @checked
     def clock():
         """the clock and chance move on, whatever else a statement depends on"""
+        run(
+            "CREATE FUNCTION plus_one(n int) RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN n + 1; END'",
+            "CREATE TABLE marks (id uuid DEFAULT gen_random_uuid(), taken_at timestamptz DEFAULT now(), n bigint)",
+        )
         for sql in (
             "SELECT now(), count(*) FROM own_sales",
             "SELECT now() FROM sales WHERE shop = current_shop()",
+            "SELECT now() FROM sales WHERE shop = plus_one(1)",
+            "SELECT now(), age(DATE '2020-01-01' + id) FROM sales",
             "SELECT now() FROM sales ORDER BY random()",
             "SELECT now() FROM sales TABLESAMPLE BERNOULLI (100)",
             "SELECT localtimestamp, pg_size_pretty(sum(id)) FROM sales",
@@ -78,6 +84,7 @@ with Server(program, f"{folder}/server") as server:
             "SELECT u FROM sales, unnest(ARRAY[gen_random_uuid()]) u",
             "SELECT u FROM wages, unnest(ARRAY[clock_timestamp()]) u",
             "INSERT INTO tallies (n) SELECT count(*) FROM sales RETURNING taken_at",
+            "INSERT INTO marks (n) SELECT count(*) FROM sales RETURNING taken_at",
         ):
             equal((sql, len({value(admin, sql) for _ in range(5)})), (sql, 5))
 
@@ -135,6 +142,23 @@ with Server(program, f"{folder}/server") as server:
             for shop, rows in (3, 1), (9, 0), (2, 2):
                 ann.execute(f"""SET app.shop = {shop}; SET app.claims = '{{"shop": {shop}}}'""")
                 equal((test, seen(), route()), (test, rows, "cache"))
+
+    @checked
+    def accelerated_wrappers():
+        """such a policy has the fast paths of the setting written out"""
+        visits.write(f"{folder}/lake/orders.parquet", ROWS.replace("1, 100", "1, 60000"))
+        run(
+            "CREATE DATASET orders FROM lake.orders",
+            "REFRESH DATASET orders",
+            "GRANT SELECT ON orders TO ann",
+            "CREATE POLICY own ON orders USING (false)",
+        )
+        paths = []
+        for test in "current_setting('app.shop')::int", "current_shop()":
+            admin.execute(f"ALTER POLICY own ON orders USING (shop = {test})")
+            paths.append(visits.explain(ann, "SELECT shop, sum(id) FROM orders GROUP BY 1").get("fast paths", ""))
+        assert "per-epoch aggregate" in paths[0], paths
+        equal(paths[1], paths[0])
 
     @checked
     def same_meaning():
