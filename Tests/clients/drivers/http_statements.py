@@ -85,10 +85,11 @@ def numbers():
 @checked
 def broken_answers():
     """an error after the first rows reaches clients of both versions of HTTP"""
-    query = "SELECT repeat('x', 20), (CASE WHEN i < {} THEN '1' ELSE 'no' END)::int FROM range({}) r(i)"
+    query = "SELECT repeat('x', 20), (CASE WHEN i < {} THEN '1' ELSE 'no' END)::int AS n FROM range({}) r(i)"
     whole, broken = (json.dumps({"sql": query.format(80000, count)}) for count in (5000, 90000))
     for accept, version, error in (
         ("text/csv", "1.0", "ConnectionReset"),
+        ("application/x-ndjson", "1.0", "ConnectionReset"),
         ("application/vnd.apache.arrow.stream", "1.0", "ConnectionReset"),
         ("application/vnd.apache.arrow.stream", "1.1", "IncompleteRead"),
     ):
