@@ -18,20 +18,27 @@ def connections(user: str, count: int = 4) -> dict[int, psycopg.Connection]:
     return opened
 
 
-def interrupt(operator: psycopg.Connection, function: str, sql: str, clients: dict[int, psycopg.Connection]) -> set:
-    """Ends a statement of each client, which both workers run. Returns the SQLSTATEs."""
+def interrupt_if_spread(operator: psycopg.Connection, function: str, sql: str, clients: dict) -> set | None:
+    """Ends a statement of each client. Returns the SQLSTATEs, or None if one worker has got them all."""
     with ThreadPoolExecutor(len(clients)) as pool:
         runs = [pool.submit(failure, client.execute, sql) for client in clients.values()]
         try:
+            busy = "SELECT worker FROM leibrix.cluster_queries WHERE state = 'running' AND query = %s"
+            until(lambda: len(operator.execute(busy, [sql]).fetchall()) == len(clients))
             until(lambda: [pid for (pid,) in operator.execute(ACTIVE, [sql])] == sorted(clients))
-            busy = "SELECT count(DISTINCT worker) FROM leibrix.cluster_queries WHERE state = 'running' AND query = %s"
-            equal(one(operator, busy, sql), 2)
+            if len(set(operator.execute(busy, [sql]))) < 2:
+                return None
             assert one(operator, f"SELECT bool_and({function}(pid)) FROM ({ACTIVE}) a", sql)
             return {run.result(60).sqlstate for run in runs}
         finally:
             for client, run in zip(clients.values(), runs):
                 if not run.done():
                     client.cancel()
+
+
+def interrupt(operator: psycopg.Connection, function: str, sql: str, clients: dict) -> set:
+    """The same once both workers run one. A replica leaves queries to the home until it has its lease."""
+    return until(lambda: interrupt_if_spread(operator, function, sql, clients))
 
 
 with Cluster(*sys.argv[1:3]) as cluster:
