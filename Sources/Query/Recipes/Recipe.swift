@@ -28,9 +28,12 @@ package struct Recipe: Sendable, Equatable {
     package internal(set) var nanos: Int = 0
     package internal(set) var runs: Int = 0
     package internal(set) var seenAtSeconds: Int = 0
-    /// Of its last run.
+    /// Of one of its last `missedRunsMax` runs.
     package internal(set) var readsStoredSubquery: Bool = false
+    /// Of its last run.
     package internal(set) var readsRollup: Bool = false
+    /// The runs since it last read stored rows. It is not saved.
+    var missedRuns: Int = 0
 
     var benefit: Int { nanos * runs }
 }
@@ -42,6 +45,8 @@ package enum RecipeLimits {
     package static let sampleBytesMax: Int = 64 << 10
     static let nanosMax: Int = 3_600_000_000_000
     static let runsMax: Int = 1_000
+    /// Stored rows are missed while they are rebuilt, under SERIALIZABLE, and for a literal that they lack.
+    static let missedRunsMax: Int = 8
     static let recipesMax: Int = 128
     static let idleSecondsMax: Int = 7 * 86_400
     /// Of the recipes in a file, and of a file that is read.

@@ -37,7 +37,10 @@ package struct RecipeBook: Sendable {
         }
         if recipe.samples.last != sample { recipe.samples = recipe.samples.suffix(1) + [sample] }
         (recipe.runs, recipe.seenAtSeconds) = (min(recipe.runs + 1, RecipeLimits.runsMax), now)
-        (recipe.readsStoredSubquery, recipe.readsRollup) = (run.readsStoredSubquery, run.readsRollup)
+        recipe.missedRuns = recipe.readsStoredSubquery && !run.readsStoredSubquery ? recipe.missedRuns + 1 : 0
+        recipe.readsStoredSubquery =
+            run.readsStoredSubquery || (recipe.readsStoredSubquery && recipe.missedRuns < RecipeLimits.missedRunsMax)
+        recipe.readsRollup = run.readsRollup
         recipes[shape] = recipe
     }
 

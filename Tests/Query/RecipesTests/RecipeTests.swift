@@ -32,6 +32,15 @@ extension RecipeBook {
         #expect(book.worthKeeping(atSeconds: RecipeLimits.idleSecondsMax).isEmpty)
     }
 
+    @Test func forgetsStoredRowsOnlyAfterSeveralMisses() {
+        var book = RecipeBook()
+        book.run(0, isStored: true)
+        for _ in 1..<RecipeLimits.missedRunsMax { book.run(0) }
+        #expect(book.worthKeeping(atSeconds: 0)[0].readsStoredSubquery)
+        book.run(0)
+        #expect(!book.worthKeeping(atSeconds: 0)[0].readsStoredSubquery)
+    }
+
     @Test func singleStatementsPushOutNoDashboard() {
         var book = RecipeBook()
         for number in [1, 1, 2, 2, 2] { book.run(number) }

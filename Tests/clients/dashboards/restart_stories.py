@@ -67,6 +67,10 @@ with server:
     ):
         admin.execute(sql)
     learn(admin, "items")
+    # Its last run misses the rows, which must come back all the same.
+    with admin.transaction():
+        admin.execute("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE")
+        admin.execute(TILE.format("items"), [next(bounds)])
     learn(server.connect("ann"), "goods")
     search = "SELECT owner, count(*) FROM items WHERE code = {} GROUP BY 1"
     wait_until(lambda: admin.execute(search.format(next(bounds))) and is_indexed(), "an index")
