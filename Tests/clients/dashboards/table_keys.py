@@ -64,6 +64,20 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false", "--stored-subqu
         other.execute("ROLLBACK")
 
     @checked
+    def restarted():
+        """a query that is planned again for its first snapshot relies on no key that has come since"""
+        admin.execute("CREATE TABLE late (a int NOT NULL, b int); INSERT INTO late VALUES (1, 1), (1, 1)")
+        admin.execute("CREATE USER reader PASSWORD 'p'")
+        wanted = visits.value(admin, UNREAD.format("late"))
+        with other.transaction(force_rollback=True):
+            other.execute(f"DECLARE c CURSOR FOR SELECT n, current_user FROM ({UNREAD.format('late')}) r(n)")
+            admin.execute("DELETE FROM late")
+            admin.execute("ALTER TABLE late ADD PRIMARY KEY (a)")
+            # A new role starts the cursor's query again.
+            other.execute("SET LOCAL ROLE reader")
+            equal(visits.value(other, "FETCH c"), wanted)
+
+    @checked
     def classes():
         """a plan that is fitted to the rows of a small table follows each change of them"""
         admin.execute("CREATE TABLE rates (machine int, since int, price int)")

@@ -134,6 +134,7 @@ final class TableRelation: AcceleratedRelation, IndexedRelation {
         return (transaction.isolation == .readCommitted || !transaction.hasWritten)
             && transaction.current.stores[store.id] === store
             && transaction.catalog.table(store.id)?.hasKey(within: columns) == true
+            && transaction.scannedVersion.catalog.table(store.id)?.hasKey(within: columns) == true
     }
 
     func snapshot(token: UInt64, keys: [Int: KeyValues]) throws(LeibrixError) -> RelationSnapshot? {
