@@ -13,25 +13,6 @@ namespace {
 // Of the rows that step 3 holds. They are outside the working memory.
 constexpr idx_t HELD_BYTES_MAX = 64 << 20;
 
-// An epoch and a place in it, or a row id. Without an identity the first is 0.
-using GroupID = std::pair<uint64_t, uint64_t>;
-
-vector<GroupID> GroupIDs(const Snapshot &rows) {
-	vector<GroupID> ids;
-	if (HasRowIDs(rows)) {
-		for (idx_t group = 0; group < rows.GroupCount(); group++) {
-			ids.emplace_back(UINT64_MAX, rows.FirstRowID(group));
-		}
-		return ids;
-	}
-	for (auto [epoch, count] : rows.dataset.epochs) {
-		for (idx_t i = 0; i < count; i++) {
-			ids.emplace_back(epoch, i);
-		}
-	}
-	return ids.size() == rows.GroupCount() ? ids : vector<GroupID>(rows.GroupCount());
-}
-
 bool HaveSameBytes(const void *a, const void *b, idx_t count) {
 	return a == b || (a && b && memcmp(a, b, count) == 0);
 }
@@ -204,28 +185,26 @@ private:
 
 	// Returns the groups that only one of the versions has.
 	std::pair<vector<idx_t>, vector<idx_t>> CompareKnownGroups() {
-		auto old_ids = GroupIDs(before), new_ids = GroupIDs(after);
-		std::multimap<GroupID, idx_t> unmatched;
-		for (idx_t group = 0; group < old_ids.size(); group++) {
-			unmatched.emplace(old_ids[group], group);
-		}
+		auto successors = SuccessorsOf(GroupIDs(before), GroupIDs(after));
 		vector<idx_t> gone, added;
-		for (idx_t group = 0; group < new_ids.size() && count <= rows_max; group++) {
-			auto found = new_ids[group].first ? unmatched.find(new_ids[group]) : unmatched.end();
-			if (found == unmatched.end()) {
-				added.push_back(group);
+		vector<bool> is_known(after.GroupCount());
+		for (idx_t group = 0; group < successors.size() && count <= rows_max; group++) {
+			if (!successors[group].IsValid()) {
+				gone.push_back(group);
 				continue;
 			}
-			auto &was = before.Group(found->second), &is = after.Group(group);
+			auto successor = successors[group].GetIndex();
+			is_known[successor] = true;
+			auto &was = before.Group(group), &is = after.Group(successor);
 			if (was.rows != is.rows || was.visible != is.visible) {
-				AddPair(found->second, group, {});
+				AddPair(group, successor, {});
 			}
-			unmatched.erase(found);
 		}
-		for (auto &[id, group] : unmatched) {
-			gone.push_back(group);
+		for (idx_t group = 0; group < is_known.size(); group++) {
+			if (!is_known[group]) {
+				added.push_back(group);
+			}
 		}
-		std::sort(gone.begin(), gone.end());
 		return {gone, added};
 	}
 

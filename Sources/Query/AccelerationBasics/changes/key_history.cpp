@@ -75,7 +75,7 @@ private:
 		std::map<int64_t, ShownRows> now;
 		for (idx_t i = 0; HasRowIDs(*rows) && i < rows->GroupCount(); i++) {
 			auto &group = rows->Group(i);
-			now[group.first_row_id] = {group.rows, group.visible ? VisibleBits(group) : std::vector<uint64_t>()};
+			now[group.first_row_id] = ShownIn(group);
 		}
 		std::tie(latest, shown) = std::tuple(rows, std::move(now));
 	}

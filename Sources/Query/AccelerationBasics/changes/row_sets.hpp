@@ -1,6 +1,6 @@
 // Some rows of a snapshot, and the keys by which they are found.
 #pragma once
-#include "../plan/expressions.hpp"
+#include "row_groups.hpp"
 
 namespace lbx {
 
@@ -20,12 +20,7 @@ inline bool HasRowIDs(const Snapshot &rows) {
 // The snapshot as a live relation's, in which only these rows are visible; with null, all of its own.
 shared_ptr<Snapshot> Restricted(const shared_ptr<Snapshot> &whole, const RowSet *rows);
 
-// What an earlier version showed of a row group. Without bits it showed all its rows.
-struct ShownRows {
-	uint32_t count;
-	std::vector<uint64_t> bits;
-};
-// That version, from its groups by their first row ids. Null if `later` no longer has the cells of all its rows.
+// An earlier version, from its groups by their first row ids. Null if `later` no longer has the cells of all its rows.
 shared_ptr<Snapshot> Rewound(const shared_ptr<Snapshot> &later, const std::map<int64_t, ShownRows> &shown);
 
 // A key is an integer's value, and the hash of a wider value. Values with one hash are simply one key: whoever selects

@@ -178,7 +178,7 @@ void JoinIndex::Reserve() {
 optional_idx JoinIndex::GetEstimatedCacheMemory() const {
 	idx_t others = 512 + 2 * name.size() + lineage.size() + (base ? base->GetEstimatedCacheMemory().GetIndex() : 0);
 	for (auto &group : groups) {
-		others += sizeof(Group) + group.visible.size() * sizeof(uint64_t);
+		others += sizeof(ShownRows) + sizeof(GroupID) + group.bits.size() * sizeof(uint64_t);
 	}
 	return others + (key_places.capacity() + slots.capacity()) * sizeof(uint32_t) +
 	       key_ends.capacity() * sizeof(uint64_t) + key_bytes.capacity() + periods.capacity() * sizeof(Period);

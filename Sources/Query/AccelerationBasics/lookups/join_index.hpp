@@ -1,6 +1,7 @@
 // From a key to the dimension's row that has it. Building it checks that no key has two rows, or with a validity range
 // that no two rows of a key overlap. It copies the keys, so it holds on to no snapshot.
 #pragma once
+#include "../changes/row_groups.hpp"
 #include "dimension.hpp"
 
 #include "duckdb/storage/object_cache.hpp"
@@ -41,15 +42,6 @@ private:
 	struct Period {
 		int64_t first, last;
 		uint32_t key, place;
-	};
-
-	struct Group {
-		// Its epoch, or 0 while it takes rows; and its place in that.
-		using Id = std::pair<uint64_t, uint32_t>;
-		Id id;
-		idx_t rows;
-		// Empty if all are.
-		std::vector<uint64_t> visible;
 	};
 
 	static string NameOf(const Dimension &dimension) { return dimension.definition + " at " + dimension.version; }
@@ -99,7 +91,8 @@ private:
 
 	// Equal for the versions of one dimension. Empty, like `groups`, if each version is indexed whole.
 	string lineage;
-	std::vector<Group> groups;
+	std::vector<ShownRows> groups;
+	vector<GroupID> group_ids;
 	// A whole index of an earlier version, and where each of its row groups is now. NO_PLACE for those that changed.
 	shared_ptr<JoinIndex> base;
 	std::vector<uint32_t> base_groups;

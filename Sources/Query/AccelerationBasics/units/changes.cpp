@@ -2,5 +2,6 @@
 #include "../changes/difference.cpp"
 #include "../changes/key_history.cpp"
 #include "../changes/key_directory.cpp"
+#include "../changes/row_groups.cpp"
 #include "../changes/row_sets.cpp"
 #include "../changes/version.cpp"
