@@ -78,24 +78,30 @@ def follow(change):
         visits.assert_agree(visits.answer(admin, sql), visits.answer(reference, sql), shape)
 
 
+def has_learned():
+    missing = [shape for shape in SHAPES if not is_served(shape)]
+    for shape in missing * 2:
+        admin.execute(tile(shape))
+    # A build waits for a pause.
+    time.sleep(3 if missing else 0)
+    return not missing
+
+
+def load(server):
+    """Returns a session, and one in the reference mode."""
+    session, plain = server.connect(), server.connect()
+    plain.execute("SET reference_mode = on")
+    session.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{folder}/lake', dialect = 'postgres')")
+    for name in ROWS:
+        session.execute(f"CREATE DATASET {name} FROM lake.{name}; REFRESH DATASET {name}")
+    return session, plain
+
+
 for name, rows in ROWS.items():
     duckdb.execute(f"CREATE TABLE {name} AS {rows}")
 write_files()
 with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
-    admin, reference = server.connect(), server.connect()
-    reference.execute("SET reference_mode = on")
-    admin.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{folder}/lake', dialect = 'postgres')")
-    for name in ROWS:
-        admin.execute(f"CREATE DATASET {name} FROM lake.{name}; REFRESH DATASET {name}")
-
-    def has_learned():
-        missing = [shape for shape in SHAPES if not is_served(shape)]
-        for shape in missing * 2:
-            admin.execute(tile(shape))
-        # A build waits for a pause.
-        time.sleep(3 if missing else 0)
-        return not missing
-
+    admin, reference = load(server)
     visits.wait_until(has_learned, "the builds")
     for name, change in CHANGES.items():
         check(name, lambda change=change: follow(change))
@@ -105,6 +111,22 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
         """patches have followed the changes, and no whole build"""
         equal(shown("min(rebuild_reason) FILTER (WHERE rebuild_reason NOT LIKE '%cost more%')"), None)
         assert shown("count(*) FILTER (WHERE patches > 0)") >= len(SHAPES)
+
+
+SHAPES = {"outer joins": SHAPES["outer joins"]}
+with Server(program, f"{folder}/tight", "--plan-by-cost=false", "--dataset-memory=64MB") as server:
+    admin, reference = load(server)
+    visits.wait_until(has_learned, "the build")
+
+    @checked
+    def tight_memory():
+        """where two versions of the datasets would not fit, stored rows are built again instead of patched"""
+        visits.write(f"{folder}/lake/ballast.parquet", "SELECT hash(i) AS h FROM range(3200000) r(i)")
+        admin.execute("CREATE DATASET ballast FROM lake.ballast; REFRESH DATASET ballast")
+        visits.wait_until(lambda: "too little memory" in (shown("min(rebuild_reason)") or ""), "the end of patches")
+        follow("UPDATE lines SET qty = 1 WHERE id = 700")
+        visits.wait_until(has_learned, "the second build")
+        equal(shown("sum(patches)"), 0)
 
 
 done()
