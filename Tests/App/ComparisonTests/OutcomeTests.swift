@@ -32,6 +32,11 @@ struct OutcomeTests {
         #expect(try outcome("TABLE t", "a 1.50", "a 1.5") == .different)
     }
 
+    @Test func onlyTextMaySortDifferently() throws {
+        #expect(try outcome("TABLE t ORDER BY 1", "a 1|B 2", "B 2|a 1", type: 23) == .reordered)
+        #expect(try outcome("TABLE t ORDER BY 2", "a 1|b 2", "b 2|a 1", type: 23) == .different)
+    }
+
     @Test func rowsAreMultisetsOfBytes() throws {
         #expect(try outcome("TABLE t", "a 1|b 2", "b 2|a 1") == .reordered)
         #expect(try outcome("TABLE t", "a 1|a 1|b 2", "a 1|b 2|b 2") == .different)

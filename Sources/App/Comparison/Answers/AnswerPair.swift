@@ -62,6 +62,11 @@ struct AnswerPair {
     private func reordering(hasSameKeys: Bool) -> Finding {
         guard outline.isOrdered else { return Finding(.reordered, "it has no ORDER BY") }
         if hasSameKeys, outline.showsAllKeys { return Finding(.reordered, "rows tie in its ORDER BY") }
+        // Booleans, integers, dates, times and numerics, which no collation sorts.
+        let uncollated: Set<UInt32> = [16, 20, 21, 23, 1_082, 1_083, 1_114, 1_184, TextAnswer.numeric]
+        if outline.showsAllKeys, outline.order.allSatisfy({ uncollated.contains(postgres.types[$0]) }) {
+            return Finding(.different, "the rows are the same, but its ORDER BY sorts them differently")
+        }
         return Finding(
             .reordered, (hasSameKeys ? "rows tie, or " : "") + "its ORDER BY sorts them differently",
             cure: "Leibrix sorts text by its bytes, as COLLATE \"C\" does.")
