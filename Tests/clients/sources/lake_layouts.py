@@ -237,17 +237,18 @@ with Server(program, f"{folder}/server") as server:
     def _():
         """a poll is one conditional request, and outlasts broken connections and Retry-After"""
         rest = Catalog(scope="PRINCIPAL_ROLE:ALL")
-        name = load(
-            server, catalog(server, type="iceberg", uri=rest.uri, client_id="a:b", client_secret="c+d") + ".ns.t"
-        )
-        equal(base64.b64decode(rest.requests[0].authorization.split()[1]), b"a%3Ab:c%2Bd")
-        rest.requests.clear()
-        server.execute(f"REFRESH DATASET {name}")
-        equal([bool(request.headers["If-None-Match"]) for request in rest.requests], [True])
-        rest.faults["tables/t"] = [None, None, (429, {"Retry-After": "1"}, {})]
-        tables.load_table("ns.t").append(ids(1))
-        server.execute(f"REFRESH DATASET {name}")
-        equal(count(server, name), 8)
+        # A loader that has served many requests may be replaced, and the next one signs in again.
+        with Server(program, f"{folder}/polls") as fresh:
+            source = catalog(fresh, type="iceberg", uri=rest.uri, client_id="a:b", client_secret="c+d")
+            name = load(fresh, f"{source}.ns.t")
+            equal(base64.b64decode(rest.requests[0].authorization.split()[1]), b"a%3Ab:c%2Bd")
+            rest.requests.clear()
+            fresh.execute(f"REFRESH DATASET {name}")
+            equal([bool(request.headers["If-None-Match"]) for request in rest.requests], [True])
+            rest.faults["tables/t"] = [None, None, (429, {"Retry-After": "1"}, {})]
+            tables.load_table("ns.t").append(ids(1))
+            fresh.execute(f"REFRESH DATASET {name}")
+            equal(count(fresh, name), 8)
         assert rest.requests[4].time - rest.requests[3].time >= 1
 
     @checked
