@@ -6,6 +6,7 @@
 #include "Query/DuckDBScan/heap.hpp"
 #include "guards.hpp"
 #include "index_keys.hpp"
+#include "open_parameters.hpp"
 
 #include "duckdb/main/client_config.hpp"
 #include "duckdb/main/client_context_state.hpp"
@@ -243,6 +244,7 @@ void RunRules(OptimizerExtensionInput &input, Plan &plan) {
 	} else {
 		AttachIndexKeys(input.context, *plan);
 		auto skipped = input.context.registered_state->Get<SkippedRules>(SkippedRules::KEY);
+		OpenParameters parameters(*plan);
 		for (auto &step : Steps()) {
 			// Before a document's cast moves into a projection of its own.
 			if (step.type == Type::COMMON_SUBEXPRESSIONS) {
@@ -258,6 +260,7 @@ void RunRules(OptimizerExtensionInput &input, Plan &plan) {
 			}
 			if (!skipped || !skipped->rules.count(step.type)) {
 				step.Run(run);
+				parameters.Relink(*plan);
 			}
 		}
 	}
