@@ -192,7 +192,9 @@ class Round(contextlib.ExitStack):
         self.moment, fact = "after REVOKE SELECT", f"{self.data.schema}.{FACT}"
         self.servers.execute(f"REVOKE SELECT ON {fact} FROM viewer")
         if self.has_datasets:
-            self.servers.await_everywhere(f"NOT has_table_privilege('viewer', '{fact}', 'SELECT')")
+            # A worker that only holds some of its shards does not know it by name.
+            may_read = f"has_table_privilege('viewer', to_regclass('{fact}')::oid, 'SELECT')"
+            self.servers.await_everywhere(f"{may_read} IS NOT TRUE")
         for statement in statements:
             if statement.way.user == "viewer" and re.search(rf" {FACT}\b", statement.sql):
                 try:
