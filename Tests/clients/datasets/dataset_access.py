@@ -57,6 +57,24 @@ def grants():
     equal(refusal(admin, "GRANT INSERT ON deals TO bob").sqlstate, "0A000")
 
 
+def memberships():
+    """a policy or view that asks for a role or a privilege gets this server's answer, or none"""
+    admin.execute("ALTER DATASET deals ENABLE ROW LEVEL SECURITY; REVOKE SELECT ON areas FROM PUBLIC")
+    admin.execute("GRANT SELECT ON areas TO staff")
+    for test in "pg_has_role('staff', 'member')", "pg_catalog.has_table_privilege('areas', 'SELECT')":
+        admin.execute(f"CREATE POLICY own ON deals USING (region = 'eu' OR {test})")
+        equal([value(ana, COUNT), value(bob, COUNT)], [60, 20])
+        admin.execute("DROP POLICY own ON deals")
+    admin.execute("GRANT SELECT ON areas TO PUBLIC; REVOKE SELECT ON areas FROM staff")
+    admin.execute("CREATE POLICY own ON deals USING (pg_has_role(seller, 'member'))")
+    admin.execute("CREATE VIEW mine AS SELECT id FROM deals WHERE pg_has_role('staff', 'member')")
+    admin.execute("GRANT SELECT ON mine TO bob")
+    for sql, wanted in (COUNT, 30), ("SELECT count(*) FROM mine", 0):
+        with contextlib.suppress(*[] if in_memory else [psycopg.OperationalError]):
+            equal(value(bob, sql), wanted)
+        admin.execute("ALTER DATASET deals DISABLE ROW LEVEL SECURITY")
+
+
 def columns():
     """a column that is not granted can be neither shown nor used"""
     admin.execute("REVOKE SELECT ON deals FROM ana; GRANT SELECT (id, region) ON deals TO ana")
@@ -241,7 +259,7 @@ for in_memory, place, options in (True, "memory", []), (False, "fallback", ["--d
             CREATE ROLE staff; CREATE USER ana PASSWORD 'p' IN ROLE staff; CREATE USER bob PASSWORD 'p'""")
         if in_memory:
             admin.execute("REFRESH DATASET areas")
-        common = [grants, columns, views, policies, claims, errors, nanoseconds, redefined]
+        common = [grants, memberships, columns, views, policies, claims, errors, nanoseconds, redefined]
         for story in common + ([blocks, rollups, other_readers] if in_memory else [queued]):
             anew()
             with admin.connect("ana") as ana, admin.connect("bob") as bob:

@@ -5,7 +5,7 @@
 //   org IN (SELECT CAST(c0 AS VARCHAR) AS org FROM (VALUES ('acme')) AS lbx_rows (c0))
 //
 // A correlated subquery cannot be planned by itself. Then the queries inside it are tried, down to the one that stands
-// for the table (see PolicyText).
+// for the table (see PolicyText). Calls such as pg_has_role('staff', 'member') are run here in the same way.
 package import Base
 internal import Catalog
 internal import Columnar
@@ -47,7 +47,31 @@ package struct PortablePolicies {
             edits.replace(range, rows)
             replacedUpTo = query.upperBound
         }
+        return try await withCatalogValues(SQLText(edits.sql))
+    }
+
+    /// A call that reads a column cannot be planned by itself. It stays, and so the source is not asked.
+    private func withCatalogValues(_ text: SQLText) async throws(LeibrixError) -> String {
+        var (edits, replacedUpTo): (TextEdits, Int) = (TextEdits(text), -1)
+        for (place, token) in text.tokens.enumerated() where place > replacedUpTo {
+            guard text.token(at: place + 1).kind == .leftParen, text.name(token).map(SourceReads.readsCatalog) == true,
+                let last = Self.closing(place + 1, text)
+            else { continue }
+            let first: Int = text.token(at: place - 1).kind == .dot ? max(place - 2, 0) : place
+            let range: Range<Int> = text.tokens[first].start..<text.tokens[last].end
+            guard let value = try await rows(of: "(SELECT \(text.string(range)))") else { continue }
+            edits.replace(range, value)
+            replacedUpTo = last
+        }
         return edits.sql
+    }
+
+    private static func closing(_ opening: Int, _ text: SQLText) -> Int? {
+        var depth: Int = 0
+        return (opening..<text.tokens.count).first { (place: Int) -> Bool in
+            depth += text.tokens[place].kind == .leftParen ? 1 : text.tokens[place].kind == .rightParen ? -1 : 0
+            return depth == 0
+        }
     }
 
     private func isLocal(_ query: String) throws(LeibrixError) -> Bool {
