@@ -107,6 +107,8 @@ class DuckDB:
 
     def spelled(self, sql):
         sql = sql.replace(IS_AUDITOR, "getvariable('auditor')").replace("current_setting('app.b')", "getvariable('b')")
+        # DuckDB takes a subquery's dates for midnight in UTC, unlike those of a comparison.
+        sql = sql.replace("IN (SELECT seen::date FROM", "IN (SELECT seen::date::timestamptz FROM")
         return with_clock(sql, "getvariable('now')::timestamptz")
 
     def revoke_role(self):
