@@ -52,26 +52,13 @@ package struct PortablePolicies {
 
     /// A call that reads a column cannot be planned by itself. It stays, and so the source is not asked.
     private func withCatalogValues(_ text: SQLText) async throws(LeibrixError) -> String {
-        var (edits, replacedUpTo): (TextEdits, Int) = (TextEdits(text), -1)
-        for (place, token) in text.tokens.enumerated() where place > replacedUpTo {
-            guard text.token(at: place + 1).kind == .leftParen, text.name(token).map(SourceReads.readsCatalog) == true,
-                let last = Self.closing(place + 1, text)
-            else { continue }
-            let first: Int = text.token(at: place - 1).kind == .dot ? max(place - 2, 0) : place
-            let range: Range<Int> = text.tokens[first].start..<text.tokens[last].end
-            guard let value = try await rows(of: "(SELECT \(text.string(range)))") else { continue }
-            edits.replace(range, value)
-            replacedUpTo = last
+        var (edits, replacedUpTo): (TextEdits, Int) = (TextEdits(text), 0)
+        for call in CatalogCalls.ranges(in: text) where call.lowerBound >= replacedUpTo {
+            guard let value = try await rows(of: "(SELECT \(text.string(call)))") else { continue }
+            edits.replace(call, value)
+            replacedUpTo = call.upperBound
         }
         return edits.sql
-    }
-
-    private static func closing(_ opening: Int, _ text: SQLText) -> Int? {
-        var depth: Int = 0
-        return (opening..<text.tokens.count).first { (place: Int) -> Bool in
-            depth += text.tokens[place].kind == .leftParen ? 1 : text.tokens[place].kind == .rightParen ? -1 : 0
-            return depth == 0
-        }
     }
 
     private func isLocal(_ query: String) throws(LeibrixError) -> Bool {

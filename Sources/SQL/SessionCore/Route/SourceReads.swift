@@ -9,6 +9,8 @@ struct SourceReads: Sendable {
     private(set) var datasets: Set<String> = []
     /// Everything else: relations, functions that a source may not run, and what the walk does not know.
     private(set) var others: Set<String> = []
+    /// The source can describe such a query, but must not answer it.
+    private(set) var callsCatalog: Bool = false
     private(set) var scope = SourceScope()
     /// Why the sources are asked, unless a dataset is not READY.
     var reason: String?
@@ -26,14 +28,6 @@ struct SourceReads: Sendable {
             + ["array_elements", "array_elements_text", "each", "each_text", "object_keys"].flatMap {
                 ["json_" + $0, "jsonb_" + $0]
             })
-
-    /// Whether a function answers from this server's roles or catalog. A source has only DuckDB's stand-ins for these,
-    /// by which everybody has every role and privilege.
-    static func readsCatalog(_ function: String) -> Bool {
-        if function.hasPrefix("pg_") { return !["pg_typeof", "pg_size_pretty", "pg_sleep"].contains(function) }
-        return function.hasPrefix("has_") && function.hasSuffix("_privilege")
-            || ["obj_description", "col_description", "shobj_description", "format_type"].contains(function)
-    }
 
     /// nil for a text that the engine's parser does not take for one query.
     init?(_ text: String, _ resolver: RelationResolver, _ profile: ExecutionProfile, _ connection: Connection) {
@@ -96,7 +90,8 @@ struct SourceReads: Sendable {
         case "FUNCTION":
             let name = node["function_name"]?.string?.lowercased() ?? ""
             if name == "lbx_called" { others.insert("the session") }
-            if Privileges.readersByText.contains(name) || Self.readsCatalog(name) { others.insert(name) }
+            if Privileges.readersByText.contains(name) { others.insert(name) }
+            callsCatalog = callsCatalog || CatalogCalls.readsCatalog(name)
         case "SHOW_REF": others.insert("a description")
         default: break
         }

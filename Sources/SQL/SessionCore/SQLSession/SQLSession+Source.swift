@@ -106,7 +106,7 @@ extension SQLSession {
         }
         expose(control)
         guard let reads = try await SourceRoute(context).reads(of: request.text.assembled.sql, control),
-            reads.others.isEmpty, reads.datasets.allSatisfy(datasets.hasFallback)
+            reads.others.isEmpty, !reads.callsCatalog, reads.datasets.allSatisfy(datasets.hasFallback)
         else { return nil }
         return reads
     }
