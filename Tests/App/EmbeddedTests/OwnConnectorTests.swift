@@ -124,26 +124,6 @@ internal import Testing
         await db.shutdown()
     }
 
-    private final class Level: Sendable {
-        let value: Mutex<Int64> = Mutex(0)
-    }
-
-    /// A program's function does not declare what it reads, so no kept plan may hold its value.
-    @Test func ownFunctionsAreNotFoldedIntoKeptPlans() async throws {
-        let level = Level()
-        let builder = Leibrix.builder().function("level_of", [.bigInt], returns: .bigInt) { _ in
-            .integer(level.value.withLock { $0 })
-        }
-        let db = try await builder.build()
-        try await db.execute("CREATE TABLE t (n bigint); INSERT INTO t VALUES (1), (2)")
-        for wanted in Int64(1)...5 {
-            level.value.withLock { $0 = wanted }
-            let rows = try await db.query("SELECT max(n * 0 + level_of(1)) FROM t").collect()
-            #expect(rows.map { $0.values[0] } == [.integer(wanted)])
-        }
-        await db.shutdown()
-    }
-
     @Test func producersTellTheTime() async throws {
         struct Reading: Codable, Sendable { var k: String; var ts: Timestamp }
         struct Count: Codable, Hashable, Sendable { var k: String; var n: Int }
@@ -167,6 +147,26 @@ internal import Testing
         struct Plain: Codable { var k: String }
         let error = await #expect(throws: LeibrixError.self) { try await db.source("plain", of: Plain.self).advance(to: 1) }
         #expect(error?.code == .streamNoEventTime)
+        await db.shutdown()
+    }
+
+    private final class Level: Sendable {
+        let value: Mutex<Int64> = Mutex(0)
+    }
+
+    /// A program's function does not declare what it reads, so no kept plan may hold its value.
+    @Test func ownFunctionsAreNotFoldedIntoKeptPlans() async throws {
+        let level = Level()
+        let builder = Leibrix.builder().function("level_of", [.bigInt], returns: .bigInt) { _ in
+            .integer(level.value.withLock { $0 })
+        }
+        let db = try await builder.build()
+        try await db.execute("CREATE TABLE t (n bigint); INSERT INTO t VALUES (1), (2)")
+        for wanted in Int64(1)...5 {
+            level.value.withLock { $0 = wanted }
+            let rows = try await db.query("SELECT max(n * 0 + level_of(1)) FROM t").collect()
+            #expect(rows.map { $0.values[0] } == [.integer(wanted)])
+        }
         await db.shutdown()
     }
 }

@@ -140,7 +140,9 @@ final class MessageCalls: Sendable {
                 }
             }
         }
-        for (name, more) in [("pg_cancel_backend", []), ("pg_terminate_backend", []), ("pg_terminate_backend", [DataType.bigInt])] {
+        for (name, more) in [
+            ("pg_cancel_backend", []), ("pg_terminate_backend", []), ("pg_terminate_backend", [DataType.bigInt]),
+        ] {
             try register(name, [.integer] + more, .boolean, connection) { [find, away] (session, values) throws(LeibrixError) in
                 guard case .integer(let number) = values[1] else { return .null }
                 let what: AwaySession.End = name == "pg_cancel_backend" ? .statement : .session
