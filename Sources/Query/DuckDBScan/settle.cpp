@@ -90,7 +90,8 @@ void lbx_connection_end_query(duckdb_connection connection) {
 
 void lbx_prepared_settle(duckdb_prepared_statement statement) {
 	auto &wrapper = *reinterpret_cast<PreparedStatementWrapper *>(statement);
-	if (!wrapper.statement || wrapper.statement->HasError() || !wrapper.statement->data || !wrapper.statement->data->physical_plan) {
+	if (!wrapper.statement || wrapper.statement->HasError() || !wrapper.statement->data ||
+	    !wrapper.statement->data->physical_plan) {
 		return;
 	}
 	if (((*wrapper.statement->context).*MemberOf(ActiveQuery())).get()) {
