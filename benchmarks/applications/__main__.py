@@ -42,6 +42,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--small", choices=small.FORMS, help="only a page of small statements (100 --loads), beside PostgreSQL")
     add("--loads", type=int, metavar="N", help="the whole cost of N page loads, with the background's CPU time")
     add("--cluster", action="store_true", help="with --loads: through a gateway in each layout, beside one server")
+    add("--layout", choices=cluster.LAYOUTS, action="append", help="with --cluster: only this one; may be repeated")
     add("--map-filters", action="store_true", help="only lettings: filters on a map's keys against flat columns")
     add("--plans", action="store_true", help="keep each query's EXPLAIN with its times")
     add("--rtabench", type=Path, metavar="DIR", help="a checkout of timescale/rtabench, whose queries shop runs")
@@ -58,6 +59,8 @@ def parse_arguments() -> argparse.Namespace:
         parser.error("--small takes no workload, --live, --storage or --only")
     if arguments.map_filters and (arguments.workloads != ["lettings"] or arguments.loads or arguments.live):
         parser.error("--map-filters needs the workload lettings alone, and no --loads or --live")
+    if arguments.layout and not arguments.cluster:
+        parser.error("--layout needs --cluster")
     if arguments.cluster:
         if not arguments.loads or arguments.live or arguments.small or arguments.storage:
             parser.error("--cluster needs --loads, and takes no --live, --small or --storage")
@@ -113,7 +116,7 @@ def page_loads(
         return
     for name, workload in workloads.items():
         if arguments.cluster:
-            yield f"cluster-{name}", cluster.measure(workload, options, loads)
+            yield f"cluster-{name}", cluster.measure(workload, options, loads, arguments.layout or cluster.LAYOUTS)
             continue
         if not arguments.live:
             yield f"whole-cost-{name}", whole_cost.measure(workload, options, loads)

@@ -30,7 +30,8 @@ from .workload import Phase, Workload
 from .workloads import FACT_KEYS
 
 DEFAULT_WORKLOADS = "erp", "usage", "freight", "arcade", "mart"
-ONE_SERVER, REPLICAS, SPREAD, SHARDS = LAYOUTS = "one server", "replicas", "spread", "shards"
+ONE_SERVER = "one server"
+REPLICAS, SPREAD, SHARDS = LAYOUTS = "replicas", "spread", "shards"
 WORKERS = 3
 
 
@@ -172,7 +173,7 @@ def await_copies(gateway: Server) -> None:
         wait_until(lambda: not session.execute(loading).rowcount, "all copies")
 
 
-def measure(workload: Workload, options: Options, loads: int) -> tuple[list[Figure], bool]:
+def measure(workload: Workload, options: Options, loads: int, layouts: Sequence[str]) -> tuple[list[Figure], bool]:
     """Prints and returns the figures, and returns whether all answers were right."""
     lake = write_lake(workload, options.cache)
     phases = [Phase(f"load {n + 1}", 0, 1) for n in range(loads)]
@@ -181,7 +182,7 @@ def measure(workload: Workload, options: Options, loads: int) -> tuple[list[Figu
     with contextlib.closing(DuckDB(workload, lake, options.threads)) as judge:
         for step in (step for page in pages for step in page):
             _, step.reference = judge.run(judge.spelling(step.query))
-        for layout in LAYOUTS:
+        for layout in (ONE_SERVER, *layouts):
             binary, threads = options.binary, options.threads
             with serving(binary, threads) if layout == ONE_SERVER else clustered(binary, threads) as server:
                 server.load(workload, lake, as_tables=False, layouts=fact_options(workload, lake, layout))
@@ -192,6 +193,6 @@ def measure(workload: Workload, options: Options, loads: int) -> tuple[list[Figu
     figures = [
         Figure(f"{layout}, {what}: CPU time", "ms", costs[layout][place], costs[ONE_SERVER][place], ONE_SERVER)
         for place, what in enumerate(["last load", "all loads"])
-        for layout in (REPLICAS, SPREAD, SHARDS)
+        for layout in layouts
     ]
     return figures, all(is_right for _, _, is_right in costs.values())
