@@ -192,6 +192,9 @@ final class Leader: Sendable {
             // It was answered before, or taken back, or its worker's lease has ended.
             guard [.internal, .cancelled].contains(error.code) else { throw error }
             Log.info("leader.unanswered", .text("request", request.key), .text("reason", error.detail ?? error.message))
+            // An earlier answer that timed out may have been written late. Without its set in memory, the other shards
+            // of a dataset would never complete it.
+            if error.code == .cancelled, !reload() { throw error }
             return
         }
         state.withLock { $0.records.done(change) }

@@ -128,8 +128,9 @@ public final class ShardKeeper: Sendable {
         if record.spec.isSpread { return try await spread.refresh(record) }
         let (key, version) = (record.spec.key, ShardedVersion(record))
         var deadline: UInt64?
-        var reason = "they read different states of a source that keeps changing"
+        var reason: String?
         repeat {
+            reason = nil
             do throws(LeibrixError) {
                 try await client.ask(.refresh, version, of: [0])
                 let wanted = try await pool.run { [store] in store.readySet(key.shard(0))?.mark }
@@ -145,7 +146,17 @@ public final class ShardKeeper: Sendable {
             await pause()
             deadline = deadline ?? client.loop.nowNanos + ShardLimits.refreshNanos
         } while client.loop.nowNanos < deadline ?? 0 && datasets.record(key)?.createdMicros == record.createdMicros
-        throw LeibrixError(.notReady, "the shards of \"\(key.name)\" are not READY together: \(reason)", hint: "They go on trying; leibrix status shows them.")
+        throw LeibrixError(
+            .notReady, "the shards of \"\(key.name)\" are not READY together: \(reason ?? obstacle(record))",
+            hint: "They go on trying; leibrix status shows them.")
+    }
+
+    /// Why a dataset is not published here although all its shards have loaded.
+    private func obstacle(_ record: DatasetRecord) -> String {
+        let (key, marks) = (record.spec.key, Set(record.spec.shards.map { store.readyMark($0.key) }))
+        guard marks.count == 1 else { return "they read different states of a source that keeps changing" }
+        guard marks.contains(store.readyMark(key)) else { return "the leader has not made their state READY" }
+        return datasets.failure(of: key)?.message ?? "worker \(store.name) has not got their READY set's description"
     }
 
     private func pause() async { await Task(executorPreference: client.loop) { [client] in await client.loop.sleep(nanos: ShardLimits.pollNanos) }.value }
