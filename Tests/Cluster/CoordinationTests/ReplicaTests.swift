@@ -62,29 +62,54 @@ import Waiting
         #expect(!early && late)
     }
 
-    @Test(arguments: [1, 3, 10])
-    func tilesOfUnequalCostAreSpreadEvenly(tiles: Int) {
+    @Test func statementsThatFollowEachOtherKeepToOneWorker() {
         var balancer = LoadBalancer()
-        let workers = ["w1", "w2", "w3"]
-        var work = [UInt64](repeating: 0, count: workers.count)
-        for number in 0..<600 {
-            let tile = number % tiles
-            let (chosen, nanos) = (
-                balancer.choose(among: workers, preferring: tile % 3), UInt64(tile == 0 ? 100 : 1) << 20
-            )
-            balancer.started(at: workers[chosen])
-            balancer.finished(at: workers[chosen], nanos: nanos)
-            work[chosen] += nanos
+        for _ in 0..<100 {
+            #expect(balancer.choose(among: ["w2", "w1", "w3"]) == "w2")
+            balancer.started(at: "w2")
+            balancer.finished(at: "w2")
         }
-        #expect(Double(work.max() ?? 0) <= 0.45 * Double(work.reduce(0, +)), "\(work)")
     }
 
-    @Test func aBusyWorkerIsPassedOver() {
+    @Test(arguments: [3, 6, 60])
+    func aBurstReachesAllWorkers(statements: Int) throws {
+        var balancer = LoadBalancer()
+        var running: [String: Int] = [:]
+        for _ in 0..<statements {
+            let chosen = try #require(balancer.choose(among: ["w2", "w1", "w3"]))
+            balancer.started(at: chosen)
+            running[chosen, default: 0] += 1
+        }
+        let least = running.values.min() ?? 0
+        #expect(running.count == 3 && running.values.allSatisfy { $0 <= least + least / 2 + 1 }, "\(running)")
+    }
+
+    @Test func aBusyWorkerIsPassedOverForTheNextInOrder() {
         var balancer = LoadBalancer()
         balancer.started(at: "w1")
-        #expect(balancer.choose(among: ["w1", "w2"], preferring: 0) == 1)
-        balancer.finished(at: "w1", nanos: nil)
-        #expect(balancer.choose(among: ["w1", "w2"], preferring: 0) == 0)
+        #expect(balancer.choose(among: ["w1", "w3", "w2"]) == "w3")
+        balancer.finished(at: "w1")
+        #expect(balancer.choose(among: ["w1", "w3", "w2"]) == "w1")
+    }
+
+    @Test func statementsOnOneLargestDatasetShareAnOrder() {
+        let fact = ReplicaAffinity(rows: ["a/sales": 900_000])
+        #expect(ReplicaAffinity(rows: ["a/sales": 1_000_000, "a/days": 365, "a/shops": 60_000]) == fact)
+        #expect(ReplicaAffinity(rows: ["a/sales": 900_000, "a/visits": 900_001]) == fact)
+        #expect(fact.isLarge && !ReplicaAffinity(rows: ["a/days": 365]).isLarge)
+    }
+
+    @Test func aWorkerThatLeavesMovesOnlyItsOwnShare() {
+        let workers = ["w1", "w2", "w3", "w4"]
+        var shares: [String: Int] = [:]
+        for number in 0..<400 {
+            let affinity = ReplicaAffinity(rows: ["a/t\(number)": 1])
+            let order = affinity.ranked(workers)
+            #expect(affinity.ranked(workers.reversed()) == order)
+            #expect(affinity.ranked(workers.dropLast()) == order.filter { $0 != "w4" })
+            shares[order[0], default: 0] += 1
+        }
+        #expect(workers.allSatisfy { (70...130).contains(shares[$0] ?? 0) }, "\(shares)")
     }
 
     @Test func replicasHaveTheAnchorsReleaseAndSets() {

@@ -201,6 +201,25 @@ extension ClusterView {
         return map.replicas(of: anchor, datasets: wanted, needsAll: !datasets.isEmpty)
     }
 
+    /// The order in which a statement over these datasets prefers workers. Without `datasets` it may read any.
+    public func affinity(of tenant: String, datasets wanted: [String]) -> ReplicaAffinity {
+        let rows: [(String, Int64)] = (wanted.isEmpty ? datasetNames(of: tenant) : wanted).map { name in
+            (name, LeaderRecords.dataset(name).flatMap { datasets[$0]?.rows } ?? 0)
+        }
+        return ReplicaAffinity(rows: Dictionary(rows) { first, _ in first })
+    }
+
+    /// As workers' reports name a dataset.
+    package static func name(_ dataset: TenantName) -> String { LeaderRecords.name(dataset) }
+
+    /// The tenant's datasets without their shards, by those names.
+    package func datasetNames(of tenant: String) -> [String] { Array((names[tenant] ?? [:]).keys) }
+
+    /// Workers that run, are not drained, and are to hold a dataset with this name in their reports.
+    package func activeWorkers(assignedTo dataset: String) -> Set<String> {
+        Set((LeaderRecords.dataset(dataset).map(assigned) ?? []).filter { map.workers[$0]?.isDraining == false })
+    }
+
     /// Tenants of which a worker is to hold anything.
     public func tenants(at worker: String) -> [String] {
         let placed = assignments.filter { $0.value.contains(worker) }.keys.map { ClusterKeys.name($0.prefix { $0 != "/" }) }

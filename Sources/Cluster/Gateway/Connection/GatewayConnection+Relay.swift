@@ -139,6 +139,7 @@ extension GatewayConnection {
             }
             turn.answered(isSynced: owed.awaitsReady && !(progress.isCopying && !exchange.isSimple), hasRun: !exchange.portals.isEmpty || !exchange.runs.isEmpty)
             journal.record(exchange, .init(completed: progress.completed, hasFailed: progress.error != nil, isIdle: turn.isIdle && turn.isSynced), &made.applied)
+            replicas.ticket?.end()
             return try await flush()
         }
     }

@@ -20,6 +20,7 @@ struct RequestRouter: RequestForwarder {
         var isSeen = false
         /// Of a replica, which is given up when it hangs.
         var probe: WorkerProbe?
+        var ticket: ReplicaRouter.Ticket?
     }
 
     func authentication(user: String, isLoopback: Bool) throws(LeibrixError) -> Authentication {
@@ -43,7 +44,7 @@ struct RequestRouter: RequestForwarder {
         let words = sql.flatMap { StatementWords.read(Array($0.utf8)).first } ?? StatementWords()
         let (deadline, turn) = (client.loop.nowNanos &+ configuration.waitNanos, directory.nextTurn())
         var ticket: ReplicaRouter.Ticket?
-        defer { if let ticket { directory.replicas.finish(ticket) } }
+        defer { ticket?.end() }
         if let isWhole = await balance(request, words, opening, tenant, client, key, &ticket) { return isWhole }
         var reason: LeibrixError?
         repeat {
@@ -52,7 +53,7 @@ struct RequestRouter: RequestForwarder {
             for worker in workers.prefix(GatewayLimits.triesMax) where client.isOpen {
                 // The login was checked against another cluster's users.
                 guard directory.view.secret == view.secret else { throw GatewayConnection.refused(opening.user) }
-                var progress = Progress()
+                var progress = Progress(ticket: ticket)
                 do throws(LeibrixError) {
                     try await relay(request, opening, client, key, worker, &progress)
                     return true
@@ -72,8 +73,8 @@ struct RequestRouter: RequestForwarder {
         throw directory.unreachable(tenant, database: opening.database, reason)
     }
 
-    /// Finds the least busy worker for a query. If that is a replica of the tenant's home and answers, returns whether
-    /// the answer was whole. Otherwise nil, and `ticket` names the worker to ask, if one was chosen.
+    /// Chooses the worker for a query. If that is a replica of the tenant's home and answers, returns whether the
+    /// answer was whole. Otherwise nil, and `ticket` names the worker to ask, if one was chosen.
     private func balance(
         _ request: [UInt8], _ words: StatementWords, _ opening: SessionOpening, _ tenant: String, _ client: Socket,
         _ key: CancelKey, _ ticket: inout ReplicaRouter.Ticket?
@@ -83,34 +84,35 @@ struct RequestRouter: RequestForwarder {
         let shape = ReplicaRouter.Shape(user: opening.user, words: words.names, isInBlock: false)
         guard let home = directory.home(of: tenant, database: opening.database) else {
             let route = directory.route(tenant, words.names, database: opening.database)
-            let best = route.best.filter { !route.shunned.contains($0.name) }
+            let best = route.affinity.ranked(route.best.map(\.name).filter { !route.shunned.contains($0) })
             guard best.count > 1 else { return nil }
-            ticket = router.start(shape, anchor: best[0].name, replicas: Array(best.dropFirst()), prefersAnchor: false)
+            ticket = router.start(shape, among: best, anchor: best[0])
             return nil
         }
         // Only the home can check a published page's relations.
         guard opening.token?.page == nil else { return nil }
-        guard let (replicas, _) = directory.replicas(tenant, words.names, anchor: home) else { return nil }
-        let chosen = router.start(shape, anchor: home, replicas: replicas, prefersAnchor: false)
-        guard let replica = replicas.first(where: { $0.name == chosen.worker }) else {
+        guard let replicas = directory.replicas(tenant, words.names, anchor: home) else { return nil }
+        let order = replicas.affinity.ranked(replicas.workers.map(\.name) + [home])
+        let chosen = router.start(shape, among: order, anchor: home)
+        guard let replica = replicas.workers.first(where: { $0.name == chosen.worker }) else {
             ticket = chosen
             return nil
         }
+        defer { chosen.end() }
         let probe = WorkerProbe(
             directory: directory, tls: configuration.workers, loop: client.loop, worker: replica.name, tenant: tenant)
-        var (opening, progress) = (opening, Progress(probe: probe))
+        var (opening, progress) = (opening, Progress(probe: probe, ticket: chosen))
         opening.database = ReplicaProtocol.database
         opening.settings.append((ReplicaProtocol.anchorSetting, home))
         var isWhole = true
         do throws(LeibrixError) { try await relay(request, opening, client, key, replica, &progress) } catch {
             if error.code == .io, client.isOpen { probe.avoidWhileSilent() }
             guard progress.isSeen else {
-                router.refused(chosen, shape, ReplicaRefusal(rawValue: error.sqlState) ?? .notCurrent)
+                router.refused(shape, at: replica.name, ReplicaRefusal(rawValue: error.sqlState) ?? .notCurrent)
                 return nil
             }
             isWhole = false
         }
-        router.finish(chosen)
         router.statements.add()
         return isWhole
     }
@@ -162,6 +164,7 @@ struct RequestRouter: RequestForwarder {
             progress.isSeen = true
             output.append(first: count, of: buffer)
             buffer.consume(count)
+            if isWhole { progress.ticket?.end() }
             try await client.flush(output)
             if isWhole { return }
         }

@@ -16,6 +16,8 @@ struct ClientReplicas {
     var avoidedUntilNanos: [String: UInt64] = [:]
     /// Queries that could have gone to a replica.
     var queries: Int = 0
+    /// Of the statement that is running.
+    var ticket: ReplicaRouter.Ticket?
     /// The query that was last described without being run, and the worker that has its plan.
     var described: (shape: ReplicaRouter.Shape, worker: String, runsLeft: Int)?
 
@@ -28,74 +30,81 @@ struct ClientReplicas {
 }
 
 extension GatewayConnection {
-    /// Has the least busy worker that can answer an exchange do so. Returns that worker's name.
+    /// Has an exchange answered by the worker that it prefers, among those that can and are not busy. Returns that
+    /// worker's name.
     func balance(_ exchange: Exchange) async throws(LeibrixError) -> String? {
         let router = directory.replicas
-        guard let anchor = worker, let (candidates, hasHome) = replicas(for: exchange, anchor) else {
-            return try await serveAtAnchor(exchange, nil)
+        defer { replicas.ticket.take()?.end() }
+        guard let anchor = worker, let (candidates, order) = replicas(for: exchange, anchor) else {
+            return try await serveAtAnchor(exchange)
         }
         try directory.checkUser(key)
         let isInBlock = turn.status == .active
         let shape = ReplicaRouter.Shape(user: user, words: exchange.names, isInBlock: isInBlock)
-        var ticket: ReplicaRouter.Ticket
+        let ticket: ReplicaRouter.Ticket
         if let planner = replicas.takePlanner(of: shape), !exchange.runs.isEmpty {
-            ticket = router.start(at: candidates.contains { $0.name == planner } ? planner : anchor.name, isWork: true)
+            ticket = router.start(at: order.contains(planner) ? planner : anchor.name)
         } else if exchange.needs.contains("") {
-            return try await serveAtAnchor(exchange, nil)
+            return try await serveAtAnchor(exchange)
         } else {
-            // Without a home sessions are spread over the workers already.
-            ticket = router.start(shape, anchor: anchor.name, replicas: candidates, prefersAnchor: !hasHome)
+            ticket = router.start(shape, among: order, anchor: anchor.name)
         }
+        replicas.ticket = ticket
         if exchange.runs.isEmpty {
             // Otherwise a client that describes every query could give one worker the descriptions and another the runs.
-            ticket.startedNanos = nil
             replicas.described = (shape, ticket.worker, GatewayLimits.runsAfterDescription)
         }
-        guard let replica = candidates.first(where: { $0.name == ticket.worker }) else {
-            return try await serveAtAnchor(exchange, ticket)
+        guard let replica = candidates.workers.first(where: { $0.name == ticket.worker }) else {
+            return try await serveAtAnchor(exchange)
         }
         let purpose = ReplicaConnection.Purpose(
-            replica: replica.name, anchor: anchor.name, hasHome: hasHome, isInBlock: isInBlock)
-        do {
-            var refusal: ReplicaRefusal?
-            defer { if let refusal { router.refused(ticket, shape, refusal) } else { router.finish(ticket) } }
-            refusal = try await serve(exchange, at: replica, purpose, anchor, &ticket)
-            if refusal == nil { return replica.name }
-        }
+            replica: replica.name, anchor: anchor.name, hasHome: candidates.hasHome, isInBlock: isInBlock)
+        guard let refusal = try await serve(exchange, at: replica, purpose, anchor) else { return replica.name }
+        router.refused(shape, at: replica.name, refusal)
+        replicas.ticket.take()?.end()
         replicas.described?.worker = anchor.name
-        return try await serveAtAnchor(exchange, nil)
+        return try await serveAtAnchor(exchange)
     }
 
-    private func serveAtAnchor(_ exchange: Exchange, _ chosen: ReplicaRouter.Ticket?) async throws(LeibrixError)
-        -> String?
-    {
-        var ticket = chosen
-        if ticket == nil, exchange.loadsWorker, let worker {
-            ticket = directory.replicas.start(at: worker.name, isWork: false)
+    private func serveAtAnchor(_ exchange: Exchange) async throws(LeibrixError) -> String? {
+        if replicas.ticket == nil, exchange.loadsWorker, let worker {
+            replicas.ticket = directory.replicas.start(at: worker.name)
         }
-        defer { if let ticket { directory.replicas.finish(ticket) } }
         try await serve(exchange)
         return worker?.name
     }
 
-    /// nil if the exchange belongs to the anchor.
-    private func replicas(for exchange: Exchange, _ anchor: WorkerConnection) -> ([WorkerReport], hasHome: Bool)? {
+    /// With the anchor and the replicas that this client uses, the most preferred first. nil if the exchange belongs to
+    /// the anchor.
+    private func replicas(for exchange: Exchange, _ anchor: WorkerConnection)
+        -> (GatewayDirectory.Replicas, order: [String])?
+    {
         guard !anchor.sessionDigest.isEmpty, exchange.loneQuery?.mayReadDatasets == true, anchor.isOpen, turn.isSynced,
             turn.status == .idle || turn.status == .active && !exchange.limitsRows, !journal.isListening,
-            let (all, hasHome) = directory.replicas(tenant, exchange.names, anchor: anchor.name)
+            let found = directory.replicas(tenant, exchange.names, anchor: anchor.name)
         else { return nil }
         replicas.queries += 1
-        guard hasHome || replicas.queries > GatewayLimits.queriesBeforeReplicas else { return nil }
+        // Without a home sessions are spread over the workers already.
+        let prefersAnchor = !found.hasHome && !found.affinity.isLarge
+        guard !prefersAnchor || replicas.queries > GatewayLimits.queriesBeforeReplicas else { return nil }
         let now = socket.loop.nowNanos
-        var usable = (0..<min(all.count, GatewayLimits.replicasMax)).map { all[(spread + $0) % all.count] }
-        usable.removeAll { replicas.avoidedUntilNanos[$0.name] ?? 0 > now }
-        return (usable.sorted { $0.name < $1.name }, hasHome)
+        var usable = found.workers.map(\.name).filter { replicas.avoidedUntilNanos[$0] ?? 0 <= now }
+        if usable.count > GatewayLimits.replicasMax {
+            // All clients use the preferred one, and each has others of its own, so that a burst reaches all.
+            let ranked = found.affinity.ranked(usable)
+            let others = usable.filter { $0 != ranked[0] }
+            usable = [ranked[0]] + (1..<GatewayLimits.replicasMax).map { others[(spread + $0) % others.count] }
+        }
+        let order =
+            prefersAnchor
+            ? [anchor.name] + found.affinity.ranked(usable) : found.affinity.ranked(usable + [anchor.name])
+        return (found, order)
     }
 
     /// nil once the client has its answer. Otherwise nothing has happened.
     private func serve(
         _ exchange: Exchange, at replica: WorkerReport, _ purpose: ReplicaConnection.Purpose,
-        _ anchor: WorkerConnection, _ ticket: inout ReplicaRouter.Ticket
+        _ anchor: WorkerConnection
     ) async throws(LeibrixError) -> ReplicaRefusal? {
         let owed = turn
         var progress = Progress(holds: true)
@@ -110,8 +119,6 @@ extension GatewayConnection {
                 return .notCurrent
             }
             if let refusal = try await session.prepare(exchange.needs, journal, anchor) { return refusal }
-            // A login says nothing about the worker's load.
-            if ticket.startedNanos != nil { ticket.startedNanos = Clock.system.monotonicNanos() }
             try await run(exchange, session.worker, &progress)
             if let refusal = progress.error.flatMap({ ReplicaRefusal(rawValue: $0.sqlState) }), !progress.isSeen {
                 session.worker.applied.forget("")
@@ -154,6 +161,7 @@ extension GatewayConnection {
         let status: TransactionStatus = !purpose.isInBlock ? .idle : hasFailed ? .failed : .active
         output.readyForQuery(status)
         turn.answeredElsewhere(Turn.Status(rawValue: output[output.count - 1]) ?? .idle)
+        replicas.ticket?.end()
         try await flush()
     }
 

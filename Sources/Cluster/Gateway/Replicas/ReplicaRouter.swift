@@ -16,11 +16,16 @@ final class ReplicaRouter: Sendable {
         }
     }
 
-    /// A statement that counts towards a worker's load until it is passed to `finish`.
-    struct Ticket {
+    /// A statement that counts towards a worker's load. It should end before its client gets the answer's last bytes,
+    /// or the client's next statement could find the worker busy.
+    final class Ticket {
         let worker: String
-        /// nil if its worker counts as busy only while it runs.
-        var startedNanos: UInt64?
+        private var router: ReplicaRouter?
+
+        fileprivate init(_ worker: String, _ router: ReplicaRouter) { (self.worker, self.router) = (worker, router) }
+
+        /// Only the first call counts.
+        func end() { router.take()?.state.withLock { [worker] in $0.balancer.finished(at: worker) } }
     }
 
     private struct Refused: Hashable {
@@ -45,31 +50,24 @@ final class ReplicaRouter: Sendable {
             "leibrix_gateway_replica_refusals_total", "Statements that a replica left to the session's own worker.")
     }
 
-    /// The least busy of the anchor and those replicas that have not refused the shape. Among workers that are about as
-    /// busy, a shape keeps to one, or to the anchor if `prefersAnchor`.
-    func start(_ shape: Shape, anchor: String, replicas: [WorkerReport], prefersAnchor: Bool) -> Ticket {
+    /// At the first of `workers` that is not busy and has not refused the shape. The anchor, one of them, refuses none.
+    func start(_ shape: Shape, among workers: [String], anchor: String) -> Ticket {
         let now = Clock.system.monotonicNanos()
-        return state.withLock { state in
-            let willing = replicas.map(\.name).filter {
-                state.refusedUntilNanos[Refused(shape: shape, worker: $0)] ?? 0 <= now
+        let chosen: String = state.withLock { state in
+            let willing = workers.filter {
+                $0 == anchor || state.refusedUntilNanos[Refused(shape: shape, worker: $0)] ?? 0 <= now
             }
-            let workers = [anchor] + willing
-            let preferred = prefersAnchor ? 0 : Int(shape.words.magnitude % UInt(workers.count))
-            let chosen = workers[state.balancer.choose(among: workers, preferring: preferred)]
+            let chosen = state.balancer.choose(among: willing) ?? anchor
             state.balancer.started(at: chosen)
-            return Ticket(worker: chosen, startedNanos: willing.isEmpty ? nil : now)
+            return chosen
         }
+        return Ticket(chosen, self)
     }
 
-    /// For a statement whose worker is given. `isWork`: its time counts when later ones are placed.
-    func start(at worker: String, isWork: Bool) -> Ticket {
+    /// For a statement whose worker is given.
+    func start(at worker: String) -> Ticket {
         state.withLock { $0.balancer.started(at: worker) }
-        return Ticket(worker: worker, startedNanos: isWork ? Clock.system.monotonicNanos() : nil)
-    }
-
-    func finish(_ ticket: Ticket) {
-        let nanos = ticket.startedNanos.map { Clock.system.monotonicNanos() &- $0 }
-        state.withLock { $0.balancer.finished(at: ticket.worker, nanos: nanos) }
+        return Ticket(worker, self)
     }
 
     /// Logs why a session at a replica failed, which its client does not notice. Once in a while, for all clients.
@@ -83,15 +81,13 @@ final class ReplicaRouter: Sendable {
         if isDue { Log.warning("gateway.replica", .text("worker", worker), .text("reason", error.message)) }
     }
 
-    /// In place of `finish`.
-    func refused(_ ticket: Ticket, _ shape: Shape, _ refusal: ReplicaRefusal) {
+    func refused(_ shape: Shape, at worker: String, _ refusal: ReplicaRefusal) {
         refusals.add()
         let now = Clock.system.monotonicNanos()
         let pause = refusal == .needsAnchor ? GatewayLimits.refusalNanos : GatewayLimits.notCurrentNanos
         state.withLock { state in
-            state.balancer.finished(at: ticket.worker, nanos: nil)
             if state.refusedUntilNanos.count >= GatewayLimits.routesMax { state.refusedUntilNanos = [:] }
-            state.refusedUntilNanos[Refused(shape: shape, worker: ticket.worker)] = now + pause
+            state.refusedUntilNanos[Refused(shape: shape, worker: worker)] = now + pause
         }
     }
 }

@@ -34,7 +34,7 @@ final class GatewayDirectory: Sendable {
         /// By tenant and datasets.
         var routes: [[String]: Route] = [:]
         /// By tenant, anchor and datasets.
-        var replicas: [[String]: [WorkerReport]] = [:]
+        var replicas: [[String]: Replicas] = [:]
         var shunnedUntilNanos: [String: UInt64] = [:]
         /// Workers that failed a probe, and have not answered one since.
         var suspects: Set<String> = []
@@ -85,6 +85,7 @@ final class GatewayDirectory: Sendable {
         var others: [WorkerReport]
         /// More workers are the best for these datasets than for all of the tenant's.
         var isWider: Bool
+        let affinity: ReplicaAffinity
         var shunned: [String] = []
 
         func workers(turn: Int) -> [WorkerReport] {
@@ -100,7 +101,8 @@ final class GatewayDirectory: Sendable {
         return state.withLock { state in
             let home = state.view.homeID(tenant: tenant, database: database)
             if home.part != nil {
-                return Route(best: state.view.rank(home, datasets: []).best, others: [], isWider: false)
+                let best = state.view.rank(home, datasets: []).best
+                return Route(best: best, others: [], isWider: false, affinity: ReplicaAffinity(rows: [:]))
             }
             let datasets = state.view.datasets(of: tenant, among: words)
             var route = state.routes[[tenant] + datasets] ?? Self.route(tenant, datasets, state.view)
@@ -112,11 +114,20 @@ final class GatewayDirectory: Sendable {
 
     private static func route(_ tenant: String, _ datasets: [String], _ view: ClusterView) -> Route {
         let (best, others) = view.rank(tenant, datasets: datasets)
-        return Route(best: best, others: Array(others.prefix(GatewayLimits.triesMax)), isWider: best.count > view.rank(tenant, datasets: []).best.count)
+        return Route(
+            best: best, others: Array(others.prefix(GatewayLimits.triesMax)),
+            isWider: best.count > view.rank(tenant, datasets: []).best.count,
+            affinity: view.affinity(of: tenant, datasets: datasets))
+    }
+
+    struct Replicas {
+        var workers: [WorkerReport]
+        let hasHome: Bool
+        let affinity: ReplicaAffinity
     }
 
     /// The workers that may answer a query with these words in the place of `anchor`; nil if there are none.
-    func replicas(_ tenant: String, _ words: Set<String>, anchor: String) -> ([WorkerReport], hasHome: Bool)? {
+    func replicas(_ tenant: String, _ words: Set<String>, anchor: String) -> Replicas? {
         let now = Clock.system.monotonicNanos()
         return state.withLock { state in
             let (home, named) = (state.view.home(of: tenant), state.view.datasets(of: tenant, among: words))
@@ -125,12 +136,16 @@ final class GatewayDirectory: Sendable {
                 !named.isEmpty || !words.contains(where: { $0 == "leibrix" || $0.hasPrefix("pg_") })
             else { return nil }
             let key = [tenant, anchor] + named
-            let all = state.replicas[key] ?? state.view.replicas(of: anchor, tenant: tenant, datasets: named)
-            if state.replicas.count < GatewayLimits.routesMax { state.replicas[key] = all }
-            let reachable = all.filter {
+            var found: Replicas =
+                state.replicas[key]
+                ?? Replicas(
+                    workers: state.view.replicas(of: anchor, tenant: tenant, datasets: named), hasHome: home != nil,
+                    affinity: state.view.affinity(of: tenant, datasets: named))
+            if state.replicas.count < GatewayLimits.routesMax { state.replicas[key] = found }
+            found.workers = found.workers.filter {
                 state.shunnedUntilNanos[$0.name] ?? 0 <= now && !state.suspects.contains($0.name)
             }
-            return reachable.isEmpty ? nil : (reachable, home != nil)
+            return found.workers.isEmpty ? nil : found
         }
     }
 

@@ -23,9 +23,9 @@ enum GatewayLimits {
     static let newsWaitsMax: Int = 10
     /// Idle sessions that one client has at other workers.
     static let parkedMax = 2
-    /// Replicas that one client's queries are spread over, beside its own worker.
+    /// Replicas that one client's queries on a dataset are spread over, beside its own worker.
     static let replicasMax: Int = 3
-    /// Without a home, a session that ends after so few queries is not worth a login at a second worker.
+    /// Without a home, a session that ends after so few queries on small datasets is not worth a second login.
     static let queriesBeforeReplicas: Int = 4
     /// Executions that follow a description to its worker. Flight SQL has two: for the schema and for the rows.
     static let runsAfterDescription: Int = 2
