@@ -260,7 +260,8 @@ let rooms: [Room] = [
     ]),
     Room(4, "Cluster/Replicas", uses: [
         "Base", "Platform", "Reactor", "DuckDBKit", "Catalog", "ControlStore", "Coordination", "Acceleration",
-        "DatasetEngine", "TableEngine", "StreamHost", "Session", "ClusterStore",
+        "DatasetEngine", "TableEngine", "StreamHost", "Session", "ClusterStore", "QueryChecks", "QueryExecution",
+        "Recipes", "SQLSyntax",
     ]),
     // Floor 5: doors.
     Room(5, "Protocols/ValueFormats", uses: [

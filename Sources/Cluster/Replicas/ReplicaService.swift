@@ -6,7 +6,7 @@ package import Session
 
 /// The kinds of link requests that this target sends.
 package enum ReplicaRequest: String, Sendable {
-    case lease, revoke, advice
+    case lease, revoke, advice, recipes
 }
 
 /// One tenant's first database on a worker, as an anchor and as a replica.

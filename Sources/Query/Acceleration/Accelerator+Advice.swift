@@ -16,6 +16,8 @@ package struct Advice: Sendable {
     package let hits: Int
     fileprivate let subject: Subject
 
+    package var isRollup: Bool { if case .rollup = subject { true } else { false } }
+
     package var json: JSON {
         switch subject {
         case .rollup(let definition): ["engine": .string(Database.version), "rollup": definition.json]

@@ -6,7 +6,7 @@ package import DuckDBKit
 internal import Platform
 internal import QueryChecks
 package import QueryRouter
-internal import Recipes
+package import Recipes
 package import Scheduling
 internal import StoredSubqueries
 internal import Synchronization
@@ -76,6 +76,15 @@ extension Engine {
         let keeper: RecipeKeeper = RecipeKeeper(file, replay, metrics)
         scheduled.recipes.withLock { $0 = keeper }
     }
+
+    /// Differs whenever `recipes` may.
+    package var recipesVersion: Int { scheduled.recipes.withLock { $0 }?.version ?? 0 }
+
+    /// For other workers, the most beneficial first.
+    package var recipes: [Recipe] { scheduled.recipes.withLock { $0 }?.trusted ?? [] }
+
+    /// Runs another worker's recipes in the background, with the rights that their roles have here.
+    package func adopt(_ recipes: [Recipe]) { scheduled.recipes.withLock { $0 }?.adopt(recipes) }
 
     /// Computes the stale result that `served` has found again, shortly before it is too old for the sessions that read
     /// it, and in no log of theirs. `withSnapshot` calls its argument with a scan token that sees what is committed.

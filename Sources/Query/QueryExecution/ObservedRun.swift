@@ -107,7 +107,8 @@ final class ObservedRun: @unchecked Sendable {
             // However quick it is, only its recipe brings back the index that it has used or asked for.
             let cost: RecipeBook.Run = RecipeBook.Run(
                 nanos: max(taskNanos, usedIndex || input != nil ? RecipeLimits.nanosMin : 0),
-                readsStoredSubquery: facts.readsStoredSubquery, readsRollup: routed.decision.route == .rollup)
+                readsStoredSubquery: facts.readsStoredSubquery, readsRollup: routed.decision.route == .rollup,
+                readsOnlyDatasets: facts.readsOnlyDatasets)
             recipes.note(cost, of: run, statement)
         }
         // The same plan twice would only use up the budget.

@@ -1,4 +1,5 @@
-// Saves the statements from which a database has learned, and has the `Learner` go through them after a restart:
+// Saves the statements from which a database has learned, and has the `Learner` go through them after a restart, or
+// when they come from another worker:
 //
 //   waiting ── planned ──> reported to the advisor of stored subqueries ── its builds have ended ──> warmed up
 //      ▲───────────────────── its datasets are not ready, or its rows were not stored yet ───────────────┘
@@ -31,6 +32,8 @@ final class RecipeKeeper: Sendable {
         var roundAt: Int = 0
         var savesAt: Int
         var hasChanged: Bool = false
+        /// Grows with each run that the book notes.
+        var version: Int = 0
         var isBusy: Bool = false
 
         mutating func nextStep(at now: Int, isBuilding: Bool) -> Step? {
@@ -52,22 +55,28 @@ final class RecipeKeeper: Sendable {
     private let replay: RecipeReplay
     private let reruns: Reruns
     private let restored: Counter
+    /// The previous process ended during a replay. Other workers still have the statement that may have caused that.
+    private let refusesOthers: Bool
     private let state: Lock<State>
 
     init(_ file: RecipeFile, _ replay: RecipeReplay, _ metrics: MetricsRegistry) {
         (self.file, self.replay, reruns) = (file, replay, replay.learner.reruns)
         restored = metrics.counter(
-            "leibrix_recipes_restored_total", "Saved statements that ran in the background after a restart.")
+            "leibrix_recipes_restored_total", "Saved or received statements that ran in the background.")
         var saved: RecipeFile.Contents = RecipeFile.Contents()
         do throws(LeibrixError) { saved = try file.read() } catch {
             Log.warning("recipes.ignored", .text("path", file.path), .text("error", error.message))
         }
         reruns.restore(distrusted: saved.distrusted)
+        refusesOthers = saved.isReplaying
         let book: RecipeBook = RecipeBook(saved.recipes)
         let trusted: [Recipe] = book.worthKeeping(atSeconds: Self.wallSeconds).filter {
             saved.distrusted[$0.name] == nil
         }
-        state = Lock(State(book: book, indexes: saved.indexes, waiting: trusted, savesAt: Self.now + Self.saveSeconds))
+        state = Lock(
+            State(
+                book: book, indexes: saved.indexes, waiting: trusted, savesAt: Self.now + Self.saveSeconds,
+                hasChanged: saved.isReplaying))
     }
 
     private static var now: Int { Int(Scheduler.now / 1_000_000_000) }
@@ -80,7 +89,29 @@ final class RecipeKeeper: Sendable {
         let now: Int = Self.wallSeconds
         state.withLock { state in
             state.book.add(cost, sample, of: shape, atSeconds: now) { (run.name, statement.savedSettings) }
-            state.hasChanged = true
+            (state.hasChanged, state.version) = (true, state.version + 1)
+        }
+    }
+
+    var version: Int { state.withLock { $0.version } }
+
+    /// The most beneficial first.
+    var trusted: [Recipe] {
+        let (distrusted, now): ([ShapeName: Distrust], Int) = (reruns.distrusted, Self.wallSeconds)
+        return state.withLock { $0.book }.worthKeeping(atSeconds: now).filter { distrusted[$0.name] == nil }
+    }
+
+    /// Learns from another worker's recipes as from saved ones.
+    func adopt(_ recipes: [Recipe]) {
+        guard !refusesOthers else { return }
+        let (distrusted, now): ([ShapeName: Distrust], Int) = (reruns.distrusted, Self.wallSeconds)
+        state.withLock { state in
+            let new: [Recipe] = recipes.filter { distrusted[$0.name] == nil && state.book.adopt($0, atSeconds: now) }
+            guard !new.isEmpty else { return }
+            let names: Set<ShapeName> = Set(new.map(\.name))
+            let all: [Recipe] = new + state.waiting.filter { !names.contains($0.name) }
+            state.waiting = Array(all.prefix(RecipeLimits.recipesMax))
+            (state.rounds, state.roundAt, state.hasChanged) = (0, 0, true)
         }
     }
 
@@ -131,7 +162,7 @@ final class RecipeKeeper: Sendable {
         let current: [String: [JSON]] = replay.learner.accelerator.tableIndexes(tenant: reruns.runner.tenant)
         let (now, wallSeconds): (Int, Int) = (Self.now, Self.wallSeconds)
         var contents: RecipeFile.Contents = RecipeFile.Contents()
-        contents.distrusted = reruns.distrusted
+        (contents.distrusted, contents.isReplaying) = (reruns.distrusted, !running.isEmpty)
         (contents.recipes, contents.indexes) = state.withLock { state in
             (state.hasChanged, state.savesAt) = (!running.isEmpty, running.isEmpty ? now + Self.saveSeconds : now)
             // The accelerator forgets a table that is idle.

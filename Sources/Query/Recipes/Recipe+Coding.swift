@@ -19,6 +19,7 @@ extension Recipe {
             "samples": .array(samples.compactMap(\.json)), "nanos": .integer(Int64(nanos)),
             "runs": .integer(Int64(runs)), "seen_at": .integer(Int64(seenAtSeconds)),
             "stored_subquery": .bool(readsStoredSubquery), "rollup": .bool(readsRollup),
+            "only_datasets": .bool(readsOnlyDatasets),
         ]
     }
 
@@ -31,7 +32,8 @@ extension Recipe {
             name: name, settings: Dictionary(settings.map { ($0.name, $0.value.string ?? "") }) { $1 },
             samples: samples, nanos: number("nanos", upTo: RecipeLimits.nanosMax),
             runs: number("runs", upTo: RecipeLimits.runsMax), seenAtSeconds: number("seen_at", upTo: .max),
-            readsStoredSubquery: json["stored_subquery"] == true, readsRollup: json["rollup"] == true)
+            readsStoredSubquery: json["stored_subquery"] == true, readsRollup: json["rollup"] == true,
+            readsOnlyDatasets: json["only_datasets"] == true)
     }
 }
 

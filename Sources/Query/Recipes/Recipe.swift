@@ -1,8 +1,8 @@
 package import Columnar
 package import QueryChecks
 
-/// A statement from which a database learns again after a restart. It names no derived data, whose keys last for one
-/// process only: planning it finds them.
+/// A statement from which a database learns again after a restart, or at another worker. It names no derived data,
+/// whose keys last for one process only: planning it finds them.
 package struct Recipe: Sendable, Equatable {
     package struct Parameter: Sendable, Hashable {
         package let value: Value
@@ -32,10 +32,29 @@ package struct Recipe: Sendable, Equatable {
     package internal(set) var readsStoredSubquery: Bool = false
     /// Of its last run.
     package internal(set) var readsRollup: Bool = false
+    /// Of its last run. Otherwise only a tenant's home can run it.
+    package internal(set) var readsOnlyDatasets: Bool = false
     /// The runs since it last read stored rows. It is not saved.
     var missedRuns: Int = 0
 
+    /// Another worker is sent a recipe again when this changes: rarely, once it has earned all that it can.
+    package struct Stamp: Sendable, Equatable {
+        fileprivate let reads: [Bool]
+        fileprivate let doublings: Int
+        fileprivate let period: Int
+    }
+
     var benefit: Int { nanos * runs }
+
+    package var stamp: Stamp {
+        Stamp(
+            reads: [readsStoredSubquery, readsRollup, readsOnlyDatasets], doublings: runs.leadingZeroBitCount,
+            period: seenAtSeconds / RecipeLimits.resendSeconds)
+    }
+
+    func isWorthKeeping(at now: Int) -> Bool {
+        (runs > 1 || readsStoredSubquery) && now - seenAtSeconds < RecipeLimits.idleSecondsMax
+    }
 }
 
 package enum RecipeLimits {
@@ -47,9 +66,10 @@ package enum RecipeLimits {
     static let runsMax: Int = 1_000
     /// Stored rows are missed while they are rebuilt, under SERIALIZABLE, and for a literal that they lack.
     static let missedRunsMax: Int = 8
-    static let recipesMax: Int = 128
+    package static let recipesMax: Int = 128
     static let idleSecondsMax: Int = 7 * 86_400
-    /// Of the recipes in a file, and of a file that is read.
+    static let resendSeconds: Int = 600
+    /// Of the recipes in a file or a message, and of a file that is read.
     static let savedBytesMax: Int = 2 << 20
     static let fileBytesMax: Int = 16 << 20
 }

@@ -6,10 +6,12 @@ package struct RecipeBook: Sendable {
         let nanos: Int
         let readsStoredSubquery: Bool
         let readsRollup: Bool
+        let readsOnlyDatasets: Bool
 
-        package init(nanos: Int, readsStoredSubquery: Bool, readsRollup: Bool) {
+        package init(nanos: Int, readsStoredSubquery: Bool, readsRollup: Bool, readsOnlyDatasets: Bool = false) {
             self.nanos = min(nanos, RecipeLimits.nanosMax / 2)
             (self.readsStoredSubquery, self.readsRollup) = (readsStoredSubquery, readsRollup)
+            self.readsOnlyDatasets = readsOnlyDatasets
         }
     }
 
@@ -40,31 +42,44 @@ package struct RecipeBook: Sendable {
         recipe.missedRuns = recipe.readsStoredSubquery && !run.readsStoredSubquery ? recipe.missedRuns + 1 : 0
         recipe.readsStoredSubquery =
             run.readsStoredSubquery || (recipe.readsStoredSubquery && recipe.missedRuns < RecipeLimits.missedRunsMax)
-        recipe.readsRollup = run.readsRollup
+        (recipe.readsRollup, recipe.readsOnlyDatasets) = (run.readsRollup, run.readsOnlyDatasets)
         recipes[shape] = recipe
+    }
+
+    /// Takes another worker's recipe. False if it is not worth keeping, or this book's own is as new and as good.
+    package mutating func adopt(_ recipe: Recipe, atSeconds now: Int) -> Bool {
+        guard recipe.isWorthKeeping(at: now) else { return false }
+        let shape: Shape = recipe.name.shape
+        if let own = recipes[shape], own.isWorthKeeping(at: now), own.seenAtSeconds >= recipe.seenAtSeconds,
+            own.readsStoredSubquery || !recipe.readsStoredSubquery
+        {
+            return false
+        }
+        if recipes[shape] == nil { makeRoom(at: now) }
+        recipes[shape] = recipe
+        return true
     }
 
     package mutating func remove(_ shape: Shape) { recipes[shape] = nil }
 
     /// The most beneficial first.
     package func worthKeeping(atSeconds now: Int) -> [Recipe] {
-        recipes.values.filter { Self.isWorthKeeping($0, at: now) }.sorted { $0.benefit > $1.benefit }
-    }
-
-    private static func isWorthKeeping(_ recipe: Recipe, at now: Int) -> Bool {
-        (recipe.runs > 1 || recipe.readsStoredSubquery) && now - recipe.seenAtSeconds < RecipeLimits.idleSecondsMax
+        recipes.values.filter { $0.isWorthKeeping(at: now) }.sorted { $0.benefit > $1.benefit }
     }
 
     /// Statements that ran once have a quarter of the places, so they neither push out a dashboard nor starve.
+    private mutating func makeRoom(at now: Int) {
+        guard recipes.count >= RecipeLimits.recipesMax else { return }
+        let unproven: [Shape: Recipe] = recipes.filter { !$1.isWorthKeeping(at: now) }
+        let victim: Shape? =
+            unproven.count >= RecipeLimits.recipesMax / 4
+            ? unproven.min { $0.value.seenAtSeconds < $1.value.seenAtSeconds }?.key
+            : recipes.filter { unproven[$0.key] == nil }.min { $0.value.benefit < $1.value.benefit }?.key
+        if let victim { remove(victim) }
+    }
+
     private mutating func makeRecipe(_ new: (name: ShapeName, settings: [String: String]), at now: Int) -> Recipe {
-        if recipes.count >= RecipeLimits.recipesMax {
-            let unproven: [Shape: Recipe] = recipes.filter { !Self.isWorthKeeping($1, at: now) }
-            let victim: Shape? =
-                unproven.count >= RecipeLimits.recipesMax / 4
-                ? unproven.min { $0.value.seenAtSeconds < $1.value.seenAtSeconds }?.key
-                : recipes.filter { unproven[$0.key] == nil }.min { $0.value.benefit < $1.value.benefit }?.key
-            if let victim { remove(victim) }
-        }
+        makeRoom(at: now)
         return Recipe(name: new.name, settings: new.settings)
     }
 }

@@ -10,18 +10,21 @@ package struct RecipeFile: Sendable {
         /// The accelerator's advice, by the name of a table.
         package var indexes: [String: [JSON]] = [:]
         package var distrusted: [ShapeName: Distrust] = [:]
+        /// Recipes are running in the background, and are left out meanwhile.
+        package var isReplaying: Bool = false
 
         package init() {}
     }
 
     private static let format: JSON = 1
 
+    private let folder: String
     package let path: String
     private let owner: JSON
     private let release: JSON
 
     package init(folder: String, tenant: String, database: String, release: String) {
-        path = folder + "/learned"
+        (self.folder, path) = (folder, folder + "/learned")
         (owner, self.release) = ([.string(tenant), .string(database)], .string(release))
     }
 
@@ -41,6 +44,7 @@ package struct RecipeFile: Sendable {
         guard json["format"] == Self.format else { throw refusal("has an unknown format") }
         guard json["owner"] == owner else { throw refusal("is that of another database") }
         contents.recipes = (json["recipes"]?.array ?? []).compactMap(Recipe.init(json:))
+        contents.isReplaying = json["replaying"] == true
         for table in json["indexes"]?.members ?? [] { contents.indexes[table.name] = table.value.array }
         // Another release may have mended those plans.
         for entry in json["distrusted"]?.array ?? [] where json["release"] == release {
@@ -52,13 +56,14 @@ package struct RecipeFile: Sendable {
 
     package func write(_ contents: Contents) throws(LeibrixError) {
         let json: JSON = [
-            "format": Self.format, "owner": owner, "release": release,
+            "format": Self.format, "owner": owner, "release": release, "replaying": .bool(contents.isReplaying),
             "recipes": Self.fitting(contents.recipes.map(\.json)),
             "indexes": .object(contents.indexes.map { JSON.Member($0, .array($1)) }),
             "distrusted": Self.fitting(
                 contents.distrusted.map { ["shape": $0.json, "plans": .integer(Int64($1.rawValue))] }),
         ]
         let body: [UInt8] = Array(json.text().utf8)
+        try Files.createDirectory(folder)
         try Files.replace(path, with: Self.header(of: body) + body)
     }
 
@@ -66,7 +71,7 @@ package struct RecipeFile: Sendable {
         Array("\(String(Checksum.xxh3(body.span), radix: 16))\n".utf8)
     }
 
-    private static func fitting(_ entries: [JSON]) -> JSON {
+    static func fitting(_ entries: [JSON]) -> JSON {
         var (kept, room): ([JSON], Int) = ([], RecipeLimits.savedBytesMax)
         for entry in entries {
             let bytes: Int = entry.text().utf8.count

@@ -56,6 +56,47 @@ extension RecipeBook {
     }
 }
 
+@Suite struct SharedRecipeTests {
+    private func recipes(_ numbers: Range<Int>, runs: Int = 2, _ value: Value = .null, at seconds: Int = 0) -> [Recipe]
+    {
+        var book = RecipeBook()
+        for number in numbers { for _ in 0..<runs { book.run(number, value, ms: 10 + number, at: seconds) } }
+        return book.worthKeeping(atSeconds: seconds)
+    }
+
+    @Test func aBookAdoptsOnlyWhatIsNewToIt() {
+        var book = RecipeBook()
+        let (first, later) = (recipes(0..<1)[0], recipes(0..<1, at: 5)[0])
+        let adopted = [first, first, later, first].map { book.adopt($0, atSeconds: 5) }
+        #expect(adopted == [true, false, true, false])
+        let adoptsIdle = book.adopt(recipes(1..<2)[0], atSeconds: RecipeLimits.idleSecondsMax)
+        #expect(!adoptsIdle)
+    }
+
+    @Test(arguments: [1, 60_000])
+    func manySendersFillOneFileAtMost(literalBytes: Int) {
+        var received = ReceivedRecipes()
+        for sender in 0..<4 {
+            let own = recipes(sender * 40..<sender * 40 + 40, .string(String(repeating: "x", count: literalBytes)))
+            received.add(ReceivedRecipes.message(own), ranAtHome: false, atSeconds: 0)
+        }
+        let kept = received.recipes { _, _ in true }
+        #expect(kept.count == min(RecipeLimits.recipesMax, RecipeLimits.savedBytesMax / (literalBytes + 300)))
+        #expect(kept.first?.name == name(159))
+    }
+
+    @Test func anOverflowDoesNotReplaceWhatTheHomeHasLearned() {
+        var received = ReceivedRecipes()
+        let learned = recipes(0..<1, runs: 9)
+        received.add(ReceivedRecipes.message(learned), ranAtHome: true, atSeconds: 0)
+        received.add(ReceivedRecipes.message(recipes(0..<1, at: 1)), ranAtHome: false, atSeconds: 1)
+        received.add([["shape": 3], "text"], ranAtHome: false, atSeconds: 1)
+        #expect(received.recipes { _, ranAtHome in ranAtHome } == learned)
+        received.add([], ranAtHome: false, atSeconds: RecipeLimits.idleSecondsMax)
+        #expect(received.recipes { _, _ in true }.isEmpty)
+    }
+}
+
 @Suite final class RecipeFileTests {
     let folder = "/tmp/leibrix-recipes-\(UInt64.random(in: 0 ... .max))"
     var contents = RecipeFile.Contents()
@@ -71,7 +112,7 @@ extension RecipeBook {
         contents.recipes = book.worthKeeping(atSeconds: 0)
         contents.indexes = ["orders": [["column": "id"]]]
         contents.distrusted = [name(1): Distrust(rawValue: 1)]
-        try Files.createDirectory(folder)
+        contents.isReplaying = true
         try file().write(contents)
     }
 

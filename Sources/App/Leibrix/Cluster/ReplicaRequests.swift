@@ -1,5 +1,6 @@
 internal import Base
 internal import ClusterStore
+internal import ControlStore
 internal import Platform
 internal import Replicas
 internal import Session
@@ -8,18 +9,25 @@ internal import Session
 final class ReplicaRequests: Sendable {
     private let tenants: TenantService
     private let advice: AdviceExchange
+    private let recipes: RecipeExchange
     /// Finding a tenant's engines waits while they open.
     private let pool = BlockingPool(name: "replica-requests", threads: 4)
 
     init(_ parts: ServerParts, _ homes: HomeKeeper) {
         tenants = parts.tenants
         advice = AdviceExchange(parts.datasets, homes)
+        recipes = RecipeExchange(
+            WorkerRecipes(tenants: parts.tenants, homes: homes, serves: parts.serves), parts.datasets, homes)
+        _ = parts.principals.follow { [weak recipes] write, _ in
+            if case .delete(.tenant(let name)) = write { recipes?.forget(name) }
+        }
     }
 
     func answer(_ kind: ReplicaRequest, _ request: JSON) async throws(LeibrixError) -> JSON {
         let tenant = request["tenant"]?.string ?? ""
         switch kind {
         case .advice: return advice.receive(request)
+        case .recipes: return try await pool.run { [recipes] in recipes.receive(request) }
         case .revoke:
             for isReplica in [true, false] { try await service(TenantPlace(tenant, isReplica: isReplica))?.revoke() }
             return true

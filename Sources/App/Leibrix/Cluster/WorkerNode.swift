@@ -45,6 +45,7 @@ public final class WorkerNode: Sendable {
         let parts = server.parts
         guard let homes = parts.tenants.homes else { throw LeibrixError(.internal, "a worker's server has no homes") }
         drainMS = configuration.drainTimeoutMS
+        WorkerRecipes.removeAll(in: parts.tenants.directory, except: parts.principals.tenants.map(\.name))
         let (engines, tenants) = (WorkerEngines(starting: parts, homes), parts.processes?.worker)
         self.engines = engines
         signsOfLife = Ticker(name: "worker-alive", milliseconds: WorkerTenants.signOfLifeMS) {

@@ -119,6 +119,11 @@ final class TenantParts: Sendable {
         try catalog.readFunctions(of: connection)
         systemRows = SystemRows(description.systemTables)
         try start(tenant, datasets, cluster, engine)
+        if cluster == nil {
+            sql.keepRecipes(in: folder)
+        } else if name == nil {
+            sql.keepRecipes(in: WorkerRecipes.folder(of: tenant.name, in: directory))
+        }
     }
 
     private func publishRelations(of tenant: TenantRecord, _ datasets: DatasetEngine) throws(LeibrixError) {
@@ -167,8 +172,6 @@ final class TenantParts: Sendable {
         mirrors?.runStatements(by: ServerStatements(sql, engine: engine, datasets, tenant: tenant.name))
         mirrors?.start()
         tails?.start()
-        // The folder of a home holds only what its standby has too.
-        if cluster == nil { sql.keepRecipes(in: folder) }
     }
 
     /// Something of this database that a role owns or has privileges for, in words.

@@ -241,6 +241,7 @@ final class TenantService: TenantKeeper {
         remove(TenantPlace(name))
         processes?.drop(name)
         homes?.forget(name, self)
+        if homes != nil { try? Files.removeTree(WorkerRecipes.folder(of: name, in: directory)) }
         datasets.accessChanged(of: name)
         do throws(LeibrixError) { try workspace.remove(tenant: name) } catch {
             Log.warning("workspace.remove", .text("tenant", name), .text("error", error.description))

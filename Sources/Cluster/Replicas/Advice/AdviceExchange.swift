@@ -1,7 +1,10 @@
+// Sends each dataset's automatic rollups and indexes to its other holders, which build them from their own epochs. An
+// index is built by the first query that can use it. A rollup is built at once, so it goes only from a home to its
+// standby, and between the copies of a shard; other replicas get it by a recipe when they get its statements.
+//
+// Each holder is sent each of them once, so that two advisors that disagree do not keep restoring each other's choices.
+// What queries still use is sent again now and then, which keeps it from cooling down at a standby that gets no queries.
 internal import Acceleration
-// Sends each dataset's automatic rollups and indexes to its other holders, which build them from their own epochs. Each
-// holder is sent each of them once, so that two advisors that disagree do not keep restoring each other's choices. What
-// queries still use is sent again now and then, which keeps it from cooling down at a standby that gets no queries.
 package import Base
 internal import Catalog
 package import ClusterStore
@@ -47,12 +50,15 @@ package final class AdviceExchange: Sendable {
             let advice = datasets.accelerator.advice(dataset: id)
             guard !advice.isEmpty else { continue }
             let holders = view.holders(of: dataset)
+            let (home, isShard) = (view.map.homes[dataset.tenant], datasets.record(dataset)?.spec.isShard == true)
+            let standby = home?.primary?.worker == homes.member.name ? home?.standby?.worker : nil
             for name in view.assigned(dataset) where name != homes.member.name {
                 guard let worker = view.map.workers[name],
                     worker.version == view.map.workers[homes.member.name]?.version
                 else { continue }
                 var known = before[id]?[name].flatMap { $0.link == worker.link ? $0 : nil } ?? Sent(link: worker.link)
-                if holders.contains(name) { send(advice, of: id, tenant: dataset.tenant, to: worker, &known) }
+                let wanted = advice.filter { !$0.isRollup || isShard || name == standby }
+                if holders.contains(name) { send(wanted, of: id, tenant: dataset.tenant, to: worker, &known) }
                 after[id, default: [:]][name] = known
             }
         }

@@ -16,8 +16,8 @@ struct ReplicaSession: Sendable {
     init?(_ opening: inout SessionOpening, _ server: SQLServer, _ user: UserRecord) throws(LeibrixError) {
         let anchor = opening.settings.last { $0.name == ReplicaProtocol.anchorSetting }?.value
         guard let anchor, let coordinator = server.configuration.replicas else {
-            if server.configuration.isReplica { throw ReplicaRefusal.needsAnchor.error("the session has no anchor") }
-            return nil
+            guard server.configuration.isReplica, opening.door != "background" else { return nil }
+            throw ReplicaRefusal.needsAnchor.error("the session has no anchor")
         }
         let version = server.principals.version
         guard server.principals.user(user.name) == user else { throw ReplicaRefusal.notCurrent.error("users changed") }
