@@ -149,7 +149,7 @@ struct DeltaAdapter: SourceAdapter {
         }
         let schema = try DeltaSchema(state)
         let scan = "delta_scan(\(sqlString(poll.location)), version := \(state.version)"
-        let reader = DeltaReader(folder: poll.location, state, schema, connection)
+        let reader = DeltaReader(folder: poll.location, state, schema, lakes, connection)
         // At Azure delta_scan ignores the catalog's endpoint.
         let isAzure = ObjectStore.Kind(uri: root) == .azure
         guard !isAzure || reader != nil && !schema.isMappedByID else {

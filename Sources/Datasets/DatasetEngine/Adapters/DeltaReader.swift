@@ -12,16 +12,17 @@ struct DeltaReader: Sendable {
     private let folder: String
     private let schema: DeltaSchema
     private let fields: [DeltaType.Field]
+    private let lakes: LakeContext
     private let connection: Connection
 
     /// nil for a table with a feature or a type that is not known here.
-    init?(folder: String, _ state: DeltaState, _ schema: DeltaSchema, _ connection: Connection) {
+    init?(folder: String, _ state: DeltaState, _ schema: DeltaSchema, _ lakes: LakeContext, _ connection: Connection) {
         guard state.unknownReaderFeatures.allSatisfy({ $0 == DeltaSchema.shredding }),
             case .structure(let fields)? = schema.type, !fields.isEmpty
         else { return nil }
         self.folder = folder
         self.fields = fields
-        self.connection = connection
+        (self.lakes, self.connection) = (lakes, connection)
         self.schema = schema
     }
 
@@ -32,7 +33,7 @@ struct DeltaReader: Sendable {
     func relation(_ files: [DeltaFile], scan: String?) throws(LeibrixError) -> String {
         guard !files.isEmpty else { return empty }
         let stored = files.map { SourceFile(uri: $0.location(in: folder), mark: "\(folder)|\($0.path)|\($0.bytes ?? 0)|\($0.modifiedMS ?? 0)") }
-        let footers = try ParquetFooters(stored, connection)
+        let footers = try ParquetFooters(stored, lakes, connection)
         if let scan, !footers.forms.values.contains(where: { $0.needsRewrite || $0.hasLegacyLists }) { return scan }
         let paths = try footers.readable(stored.map(\.uri))
         var vectors: [(data: String, place: DeletionVector.Place)] = []

@@ -6,7 +6,7 @@ internal import LakeFormats
 /// A lake's files as a loader reads them: the connection's instance is confined to its tenant's places.
 struct LoaderFiles: LakeFiles {
     private let tenant: String
-    private let lakes: LakeContext
+    let lakes: LakeContext
     private let own: Connection
     /// By a file's location: a local copy, which DuckDB reads in its place.
     var copies: [String: String] = [:]

@@ -110,7 +110,7 @@ struct ParquetAdapter: SourceAdapter {
         try refusePart(table, poll.files, connection)
         let paths = poll.files.map(\.uri)
         var files = poll.files
-        let footers = try ParquetFooters(files, connection)
+        let footers = try ParquetFooters(files, lakes, connection)
         try footers.fill(&files, timeColumn: use.timeColumn)
         let rows = files.reduce(Int64(0)) { $0 + ($1.rows ?? 0) }
         // A file of each schema and of each folder tells all columns and their types.

@@ -17,6 +17,8 @@ final class LakeContext: Sendable {
     private let clients = Lock<[CatalogSpec: (settings: [String: String], client: IcebergRESTClient)]>([:])
     let chain: AWSCredentialChain
     let manifests = ManifestCopies()
+    /// By the temporary folder of their instance, which no other has.
+    private let footers: Lock<[String: KnownFooters]> = Lock([:])
     let metadataHeads: IcebergMetadataHeads = IcebergMetadataHeads()
     private let metastores: Lock<[CatalogSpec: (settings: [String: String], client: any Metastore)]> = Lock([:])
     let bucketSession = BucketClient.Session()
@@ -47,6 +49,16 @@ final class LakeContext: Sendable {
     /// Throws for a catalog that names a place which its tenant may not use.
     func check(_ named: CatalogSpec) throws(LeibrixError) {
         if let engine { try engine.ask(["check_catalog": named.json]) } else { try configuration.check(named) }
+    }
+
+    func footers(in connection: Connection) throws(LeibrixError) -> KnownFooters {
+        let folder: String = try LoaderDatabase.folder(of: connection)
+        return footers.withLock { footers in
+            if let known = footers[folder] { return known }
+            let made: KnownFooters = KnownFooters()
+            footers[folder] = made
+            return made
+        }
     }
 
     func isAttached(_ name: String) -> Bool { attachments.withLock { $0[name] != nil } }

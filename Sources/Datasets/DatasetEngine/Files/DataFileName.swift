@@ -22,19 +22,32 @@ struct DataFileName {
     /// In lower case, like `suffix`.
     let codec: String?
     let suffix: String
-    private let isIgnored: Bool
 
+    /// Every poll does this for each file, so it looks at bytes.
     init(_ name: String) {
-        var parts = name.split(separator: ".", omittingEmptySubsequences: false).map(String.init)
-        func suffix() -> String { parts.count > 1 ? parts[parts.count - 1].lowercased() : "" }
-        codec = Self.codecs.contains(suffix()) ? parts.removeLast().lowercased() : nil
-        self.suffix = suffix()
+        var rest: Substring.UTF8View = name[...].utf8
+        var (dot, last): (String.Index?, String) = Self.suffix(of: rest)
+        if let end = dot, Self.codecs.contains(last) {
+            (codec, rest) = (last, rest[..<end])
+            (dot, last) = Self.suffix(of: rest)
+        } else {
+            codec = nil
+        }
+        suffix = last
         // Excel keeps `~$book.xlsx` beside a workbook that is open.
-        format = name.hasPrefix("~$") ? nil : Self.formats[suffix()]
-        // Writers append all kinds of things to "x.parquet" until it is complete.
-        isIgnored = Self.ignored.contains(suffix()) || parts.dropFirst().contains { $0.hasPrefix("parquet") }
-        stem = parts.dropLast(format == nil ? 0 : 1).joined(separator: ".")
+        format = name.hasPrefix("~$") ? nil : Self.formats[last]
+        if format != nil, let dot { rest = rest[..<dot] }
+        stem = String(decoding: rest, as: UTF8.self)
     }
+
+    /// The last dot, and what follows it in lower case.
+    private static func suffix(of name: Substring.UTF8View) -> (dot: String.Index?, text: String) {
+        guard let dot = name.lastIndex(of: UInt8(ascii: ".")) else { return (nil, "") }
+        return (dot, String(decoding: name[name.index(after: dot)...], as: UTF8.self).lowercased())
+    }
+
+    /// Of a name without a `format`. Writers append all kinds of things to "x.parquet" until it is complete.
+    private var isIgnored: Bool { Self.ignored.contains(suffix) || stem.contains(".parquet") }
 
     /// Whether it is named like one of a table's many files: `part-0`, `000000_0`, `2024-01`.
     var isPart: Bool {

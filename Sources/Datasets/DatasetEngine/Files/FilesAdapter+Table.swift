@@ -21,7 +21,7 @@ extension FilesAdapter {
         var (poll, notes): (SourcePoll, [FileNote]) = (poll, [])
         try keepOneFormat(&poll.files, table, use, &notes)
         dropPackedTwins(&poll.files, &notes)
-        let series = Set(poll.files.map { DataFileName($0.name).series })
+        let series: Set<String> = poll.skippedFiles.isEmpty ? [] : Set(poll.files.map { DataFileName($0.name).series })
         for path in poll.skippedFiles {
             let name = DataFileName(path.fileName)
             notes.append(FileNote(series.contains(name.series) ? .leftOut : .skipped, name.reasonToSkip, file: path))
@@ -71,6 +71,7 @@ extension FilesAdapter {
 
     /// `x.csv.gz` beside `x.csv` has the same rows, or is being made of them.
     private func dropPackedTwins(_ files: inout [SourceFile], _ notes: inout [FileNote]) {
+        guard files.contains(where: { DataFileName($0.name).codec != nil }) else { return }
         var kept = Dictionary(files.map { ($0.uri.bytewise, $0.name) }) { first, _ in first }
         files.removeAll { file in
             guard let codec = DataFileName(file.name).codec else { return false }
@@ -85,12 +86,17 @@ extension FilesAdapter {
 
     private func member(_ file: SourceFile, of table: [String]) -> TableMember {
         let name = DataFileName(file.name)
-        let isPartitioned = !ParquetAdapter.partitions(file.uri.dropFirst(root.count)).isEmpty
+        let isPartitioned: Bool =
+            file.uri.utf8.contains(UInt8(ascii: "="))
+            && !ParquetAdapter.partitions(file.uri.dropFirst(root.count)).isEmpty
+        guard !isPartitioned, !name.isPart else {
+            return TableMember(path: file.uri, series: "", isPart: true, age: file.age)
+        }
         let isNumbered = name.stem.contains(where: \.isNumber)
         // `sales/sales_2024.csv` is a part as much as `sales/2024.csv` is.
-        let isPart = isPartitioned || isNumbered && ["", DataFileName(table.last ?? "").series].contains(name.series)
-        return TableMember(
-            path: file.uri, series: isPart ? "" : name.series, isPart: isPart || name.isPart, age: file.age)
+        let series: String = name.series
+        let isPart: Bool = isNumbered && (series.isEmpty || series == DataFileName(table.last ?? "").series)
+        return TableMember(path: file.uri, series: isPart ? "" : series, isPart: isPart, age: file.age)
     }
 
     private func describeParquet(
@@ -102,7 +108,7 @@ extension FilesAdapter {
         }
         var (poll, notes): (SourcePoll, [FileNote]) = (poll, [])
         if poll.files.count > 1, !options.unitesFiles {
-            let names = try ParquetFooters(poll.files, connection).columnNames()
+            let names = try ParquetFooters(poll.files, lakes, connection).columnNames()
             let files = poll.files.compactMap { file in names[file.uri.bytewise].map { (member(file, of: table), $0) } }
             let membership = try TableMembership(files, served: served, options)
             guard !membership.isDivided else { throw Self.severalTables(table, catalog) }

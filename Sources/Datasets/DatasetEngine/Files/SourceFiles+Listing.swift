@@ -26,7 +26,8 @@ extension SourceFile {
 extension String {
     /// What follows the last slash.
     var fileName: String {
-        utf8.lastIndex(of: UInt8(ascii: "/")).map { String(unicodeScalars[$0...].dropFirst()) } ?? self
+        guard let slash = utf8.lastIndex(of: UInt8(ascii: "/")) else { return self }
+        return String(decoding: utf8[utf8.index(after: slash)...], as: UTF8.self)
     }
 }
 

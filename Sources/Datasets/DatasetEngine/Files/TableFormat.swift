@@ -70,7 +70,8 @@ enum TableFormat: Comparable, CaseIterable, Sendable {
 
     /// A compaction's base_N repeats the rows of the delta_M_N before it, and an aborted write leaves its folder.
     private static func refuseHiveTransactions(_ files: [SourceFile]) throws(LeibrixError) {
-        let folders = Set(files.map { String($0.uri.dropLast($0.name.count + 1)) })
+        let folders: Set<String> = Set(
+            files.map { String(decoding: $0.uri.utf8.dropLast($0.name.utf8.count + 1), as: UTF8.self) })
         let found = folders.filter { folder in
             let words = folder.fileName.parts(between: "_")
             let numbers = words.dropFirst().prefix { $0.count == 7 && $0.allSatisfy(\.isNumber) }.count

@@ -38,9 +38,14 @@ final class LoaderDatabase: Sendable {
     /// What DuckDB has no room for in memory; of no use after an end.
     static func scratch(in dataDirectory: String) -> String { dataDirectory + "/loader.tmp" }
 
+    /// Where an instance has its temporary files.
+    static func folder(of connection: Connection) throws(LeibrixError) -> String {
+        try connection.rows("SELECT current_setting('temp_directory')").first?.first?.text ?? ""
+    }
+
     /// A folder for what an instance reads beside its sources, which it may do whatever else it may. It is there until the request is done.
     static func notes(of connection: Connection) throws(LeibrixError) -> String {
-        let folder = try connection.rows("SELECT current_setting('temp_directory')").first?.first?.text ?? ""
+        let folder: String = try folder(of: connection)
         try Files.createDirectory(folder + "/notes")
         return folder + "/notes"
     }

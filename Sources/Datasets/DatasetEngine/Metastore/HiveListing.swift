@@ -44,7 +44,7 @@ struct HiveListing {
         try choice.applyRetention(nowMS: nowMS, connection) { (places) throws(LeibrixError) in
             let newest: SourcePoll = try poll(places.map { all[$0] })
             guard let hive = newest.hive, !newest.files.isEmpty else { return nil }
-            return try HiveReader(hive, newest.files, connection).table(newest, timeColumn: nil)
+            return try HiveReader(hive, newest.files, lake.lakes, connection).table(newest, timeColumn: nil)
         }
         return try poll(choice.wanted.map { all[$0] })
     }

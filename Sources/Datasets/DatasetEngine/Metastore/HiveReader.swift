@@ -12,15 +12,17 @@ struct HiveReader: Sendable {
     private let stored: [ColumnDefinition]
     /// The partition keys, each with its place among a partition's values.
     private let keys: [(place: Int, column: ColumnDefinition)]
-    /// The columns of the files, by `ParquetFooters.Form.schema`.
+    /// The columns of the files, by `KnownFooters.Form.schema`.
     private var written: [String: [DataType.Field]] = [:]
 
-    init(_ snapshot: HiveSnapshot, _ files: [SourceFile], _ connection: Connection) throws(LeibrixError) {
+    init(_ snapshot: HiveSnapshot, _ files: [SourceFile], _ lakes: LakeContext, _ connection: Connection)
+        throws(LeibrixError)
+    {
         self.snapshot = snapshot
         stored = snapshot.schema.columns.compactMap(\.definition)
         keys = snapshot.schema.partitionKeys.enumerated().compactMap { place, key in key.definition.map { (place, $0) }
         }
-        footers = try ParquetFooters(SourceFiles.ordered(files), connection)
+        footers = try ParquetFooters(SourceFiles.ordered(files), lakes, connection)
         var counted: [SourceFile] = files
         try footers.fill(&counted, timeColumn: nil)
         // Writers leave files without rows, whose columns do not matter.

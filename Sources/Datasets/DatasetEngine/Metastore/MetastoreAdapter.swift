@@ -83,7 +83,7 @@ struct MetastoreAdapter: VendingAdapter {
         throws(LeibrixError) -> SourceTable
     {
         if let hive = poll.hive {
-            return try HiveReader(hive, poll.files, connection).table(poll, timeColumn: use.timeColumn)
+            return try HiveReader(hive, poll.files, lakes, connection).table(poll, timeColumn: use.timeColumn)
         }
         guard poll.format == .delta else {
             return try IcebergAdapter(catalog: catalog, lakes: lakes).describe(table, poll, for: use, connection)
