@@ -6,7 +6,8 @@ internal import Residency
 /// A dataset in this process.
 struct DatasetState: Sendable {
     var record: DatasetRecord
-    var epochs: [EpochVersion: ResidentEpoch] = [:]
+    var epochs: [EpochVersion: ResidentEpoch] = [:] { didSet { keptTotals = nil } }
+    private var keptTotals: EpochTotals?
     /// What the attached instances see; nil until the first whole set is READY.
     var published: RelationSnapshot? { didSet { periods = nil } }
     /// `published` by period, once a stage has asked for it.
@@ -64,9 +65,16 @@ struct DatasetState: Sendable {
         return periods
     }
 
+    var totals: EpochTotals { keptTotals ?? EpochTotals(epochs.values) }
+    var keepsTotals: Bool { keptTotals != nil }
+
+    /// Every tick asks for `totals` several times. This keeps them until an epoch changes.
+    mutating func keepTotals() { keptTotals = totals }
+
     var needsFullRefresh: Bool { fullRefreshes.asked != fullRefreshes.done || record.awaitsReload }
     var spec: DatasetSpec { record.spec }
-    var ready: [EpochRecord] { epochs.values.filter { $0.machine.state == .ready }.map(\.record) }
+    var ready: [EpochRecord] { epochs.values.compactMap { $0.machine.state == .ready ? $0.record : nil } }
+    var readyCount: Int { totals.readyCount }
 }
 
 /// What a statement that names a dataset may expect.

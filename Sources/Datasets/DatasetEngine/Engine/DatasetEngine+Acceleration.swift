@@ -14,7 +14,10 @@ extension DatasetEngine {
 
     func updateAccelerator() {
         acceleratorUpdates.withLock { _ in
-            let (statuses, spareBytes) = state.withLock { ($0.statuses, $0.spareBytes) }
+            let (statuses, spareBytes) = state.withLock { state in
+                state.keepTotals()
+                return (state.statuses, state.spareBytes)
+            }
             accelerator.update(statuses, spareBytes: spareBytes)
         }
     }
@@ -77,9 +80,7 @@ extension EngineState {
             var status = DatasetStatus(
                 id: dataset.record.accelerationID, tenant: dataset.spec.tenant, name: "\(dataset.spec.qualifiedName)")
             status.snapshot = dataset.published
-            status.bytes = dataset.epochs.values.reduce(0) { sum, epoch in
-                epoch.segments.reduce(sum + Int(epoch.bytes)) { $0 + $1.bytesSavedByPacking }
-            }
+            status.bytes = Int(dataset.residentBytes) + dataset.totals.bytesSavedByPacking
             status.declared = dataset.spec.rollups.mapValues(\.definition)
             status.declaredIndexes = dataset.spec.indexes
             return status

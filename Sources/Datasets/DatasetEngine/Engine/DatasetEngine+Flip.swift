@@ -142,7 +142,7 @@ extension DatasetEngine {
                     if Self.retire(gone, epoch, reason, &state) { unpinned.append(gone) }
                 }
                 if let snapshot {
-                    for version in dataset.epochs.keys { dataset.epochs[version]?.pins += 1 }
+                    for version in Array(dataset.epochs.keys) { dataset.epochs[version]?.pins += 1 }
                     old = dataset.published
                     dataset.published = snapshot
                 }

@@ -21,7 +21,9 @@ extension DatasetEngine {
         throws(LeibrixError) -> RelationSnapshot
     {
         let relation = record.columns.map { RelationColumn($0.name, $0.type) }
-        let sorted = epochs.sorted(by: Self.isEarlier)
+        // Sorting the epochs themselves would copy each many times.
+        let order: [(Int64, String)] = epochs.map { ($0.record.range?.startMS ?? .min, $0.record.epochID) }
+        let sorted: [ResidentEpoch] = epochs.indices.sorted { order[$0] < order[$1] }.map { epochs[$0] }
         var groups: [RowGroup] = []
         var identity = record.identity
         for (epoch, parts) in zip(sorted, record.parts(of: sorted.map(\.record))) {
@@ -39,10 +41,6 @@ extension DatasetEngine {
         snapshot.identify(as: identity)
         if record.spec.dialect == .postgres { snapshot.setPostgresDialect() }
         return snapshot
-    }
-
-    private static func isEarlier(_ a: ResidentEpoch, _ b: ResidentEpoch) -> Bool {
-        (a.record.range?.startMS ?? .min, a.record.epochID) < (b.record.range?.startMS ?? .min, b.record.epochID)
     }
 
     /// Runs on whatever thread let go last: no DuckDB and no disk here.

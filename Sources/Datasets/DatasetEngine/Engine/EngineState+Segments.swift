@@ -6,9 +6,7 @@ internal import Catalog
 internal import ColumnStore
 
 extension EngineState {
-    var segmentCount: Int {
-        datasets.values.reduce(0) { sum, dataset in dataset.epochs.values.reduce(sum) { $0 + $1.segments.count } }
-    }
+    var segmentCount: Int { datasets.values.reduce(0) { $0 + $1.totals.segmentCount } }
 
     /// The mappings that the next version of an epoch shares with the READY one. Throws if that is gone.
     func inheritedSegments(of planned: PlannedEpoch, in plan: LoadOutline) throws(LeibrixError) -> [MappedSegment] {

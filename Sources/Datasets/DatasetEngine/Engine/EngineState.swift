@@ -32,11 +32,15 @@ struct EngineState: Sendable {
         datasets[record.spec.key] = DatasetState(record: record, generation: lastGeneration, nowMS: nowMS)
     }
 
+    mutating func keepTotals() {
+        for key in datasets.compactMap({ $1.keepsTotals ? nil : $0 }) { datasets[key]?.keepTotals() }
+    }
+
     var countedRetiring: [ResidentEpoch] { retiring.compactMap { overdraft.versions.contains($0) ? nil : $1 } }
 
     /// Bytes of all mapped segments, and of those being written, without the overdraft.
     var residentBytes: Int64 {
-        let mapped = datasets.values.reduce(Int64(0)) { sum, dataset in dataset.epochs.values.reduce(sum) { $0 + $1.bytes } }
+        let mapped = datasets.values.reduce(Int64(0)) { $0 + $1.residentBytes }
         return countedRetiring.reduce(mapped + loadingBytes) { $0 + $1.bytes }
     }
 

@@ -36,9 +36,11 @@ struct Occupancy {
 
 extension DatasetState {
     /// Whether some of its epochs are only at the source.
-    var isPartial: Bool { !spec.isSpread && epochs.values.contains { $0.record.eviction != nil } }
-    var residentBytes: Int64 { epochs.values.reduce(0) { $0 + $1.bytes } }
-    var evictedStarts: Set<Int64> { Set(ready.compactMap { $0.eviction == nil ? nil : $0.range?.startMS }) }
+    var isPartial: Bool { !spec.isSpread && totals.hasEvictions }
+    var residentBytes: Int64 { totals.residentBytes }
+    var evictedStarts: Set<Int64> {
+        totals.hasEvictions ? Set(ready.compactMap { $0.eviction == nil ? nil : $0.range?.startMS }) : []
+    }
 
     /// By the start of each period; empty for a dataset that is wholly resident.
     var scores: [Int64: Double] {
