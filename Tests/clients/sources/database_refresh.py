@@ -4,6 +4,7 @@ database_refresh.py LEIBRIX FOLDER
 """
 
 import contextlib
+import glob
 import re
 import select
 import socket
@@ -13,6 +14,7 @@ import sys
 import threading
 
 from check import check, checked, done, equal
+from cloud import until
 from imports import load, refused, rows
 from own_server import Server
 from source_servers import mariadb, postgres
@@ -130,6 +132,23 @@ with Server(program, folder) as server:
                 equal((reloaded(name), reloaded(windowed)), (epochs, 0))
             database.execute("ALTER TABLE odd ADD COLUMN more int DEFAULT 1")
             equal((reloaded(windowed), rows(server, f"SELECT sum(more) FROM {windowed}")), (3, [(3,)]))
+
+        @checked
+        def _():
+            """a changed table of one epoch is sent no more often than for FULL, and is kept if its rows are the same"""
+            database.execute("CREATE TABLE single AS SELECT n, n % 7 AS rest FROM generate_series(1, 5000) n")
+            name, relay.sent = load(server, "pg.single"), 0
+            equal(reloaded(name, "FULL"), 1)
+            everything = relay.sent
+            for change, epochs in ("rest = 3", 1), ("rest = rest", 0), ("rest = 4", 1):
+                # The statistics then show the change before the statement returns.
+                database.execute(f"UPDATE single SET {change} WHERE n = 7; SELECT pg_stat_force_next_flush()")
+                relay.sent = 0
+                equal((reloaded(name), relay.sent), (epochs, everything))
+                equal(rows(server, f"TABLE {name} ORDER BY n"), rows(database, "TABLE single ORDER BY n"))
+                states = f"SELECT state FROM leibrix.epochs WHERE dataset = '{name}'"
+                until(lambda states=states: rows(server, states) == [("READY",)])
+                equal(len(glob.glob(f"{server.folder}/data/segments/{name}.*/*")), 1)
 
         @checked
         def _():

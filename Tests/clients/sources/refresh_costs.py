@@ -1,12 +1,14 @@
 """A refresh replaces the epochs whose rows have changed, and no others. refresh_costs.py LEIBRIX FOLDER"""
 
 import contextlib
+import ctypes
 import datetime as dt
 import glob
 import json
 import os
 import random
 import runpy
+import struct
 import sys
 
 from check import checked, done, equal, sized
@@ -35,10 +37,10 @@ def versions(name):
     return set(rows(server, f"SELECT {day}, version FROM leibrix.epochs WHERE dataset = '{name}' AND state = 'READY'"))
 
 
-def written(name):
+def written(name, how=""):
     """Refreshes, and returns the days that got a new epoch."""
     before = versions(name)
-    server.execute(f"REFRESH DATASET {name}")
+    server.execute(f"REFRESH DATASET {name} {how}")
     return sorted(day for day, _ in versions(name) - before)
 
 
@@ -63,6 +65,16 @@ def unreadable(*patterns):
     yield
     for path, content in contents.items():
         overwrite(path, content)
+
+
+@contextlib.contextmanager
+def watching_opens(paths):
+    """Yields a function that counts how often any process has opened the files since its last call."""
+    libc, in_open = ctypes.CDLL(None), 0x20
+    with open(libc.inotify_init1(os.O_NONBLOCK), "rb", buffering=0) as queue:
+        for path in paths:
+            assert libc.inotify_add_watch(queue.fileno(), path.encode(), in_open) > 0
+        yield lambda: sum(bool(mask & in_open) for _, mask, _, _ in struct.iter_unpack("iIII", queue.read() or b""))
 
 
 def data_files(table, condition):
@@ -176,6 +188,25 @@ with Server(program, f"{folder}/server") as server:
                 equal((step, written(name)), (step, sorted(day for day in days if day >= first)))
                 wanted = sorted(row for row in values.items() if row[0] >= first * 100)
                 equal(rows(server, f"SELECT id, v FROM {name} ORDER BY id"), wanted)
+
+    @checked
+    def _():
+        """an append opens no earlier file or kept segment again, and leaves no segment mapped in a loader"""
+        write(lake, {f"long/part-{day}.parquet": events(day * 100) for day in range(1, 6)})
+        # FULL starts a new loader, which will not be replaced so soon.
+        written(load(server, f"{source}.long", **DAILY), "FULL")
+        name = load(server, f"{source}.long", **DAILY)
+        first = glob.glob(f"{server.folder}/data/segments/{name}.*/*") + glob.glob(f"{lake}/long/*")
+        write(lake, {"long/part-6.parquet": events(600)})
+        equal(written(name), [6])
+        with watching_opens(first) as opens:
+            write(lake, {"long/part-7.parquet": events(601)})
+            equal((written(name), opens()), ([6], 0))
+            written(name, "FULL")
+            assert opens() >= 5
+        write(lake, {"long/part-8.parquet": events(602)})
+        equal((written(name), served(name)), ([6], [100, 200, 300, 400, 500, 600, 601, 602]))
+        equal([number for number in server.loaders() if ".segment" in open(f"/proc/{number}/maps").read()], [])
 
     @checked
     def _():

@@ -58,6 +58,9 @@ public enum DatasetLimits {
     static let readersRememberedMax = 10_000
     /// Columns of row groups that a loader remembers.
     static let footerRowsMax: Int64 = 500_000
+    /// Epochs whose records a loader remembers, and columns of segments whose statistics it does.
+    static let sentEpochsMax: Int = 50_000
+    static let segmentColumnsMax: Int = 250_000
     /// Instances for sources that need one alone, kept open while nobody uses them.
     static let idleInstancesMax = 4
     /// By what factor a load's size may differ from what the source's statistics suggest, and from what a sample does.

@@ -25,6 +25,8 @@ final class EpochLoad {
     private(set) var disagreement: String?
     /// Of the primary key that the loader was told of.
     private(set) var keyViolation: LeibrixError?
+    /// What was written has the rows of the epoch that it would replace, which is the dataset's only one.
+    private(set) var isUnchanged: Bool = false
     private let memory: LoadMemory
     private let folder: String
 
@@ -79,6 +81,7 @@ final class EpochLoad {
             guard let written = message["written"]?.array else { continue }
             for item in written { try self.written(item) }
             disagreement = message["disagreement"]?.string
+            isUnchanged = message["unchanged"]?.bool == true
             keyViolation = message["violation"].flatMap { $0.isNull ? nil : LeibrixError(message: $0) }
             break
         }

@@ -134,7 +134,8 @@ struct RefreshRun: Sendable {
         if record.spec.isSpread { return try loadPlacedPeriods(dataset, loadID, reloadsAll: reloadsAll, &planned) }
         let (isPartial, evictions) = (refusal != nil || dataset.isPartial, engine.wantedEvictions(dataset))
         // An evicted epoch that the loader is not told of is planned as a new one.
-        let ready = dataset.ready.filter { $0.eviction == nil || evictions.containsStart(of: $0.range) }
+        var ready: [EpochRecord] = dataset.ready
+        ready.removeAll { $0.eviction != nil && !evictions.containsStart(of: $0.range) }
         let options: JSON = [
             "partial": .bool(isPartial), "all": .bool(reloadsAll), "wanted": .optional(wantedMark(dataset)),
             "forced": .bool(isForced), "full": .bool(dataset.needsFullRefresh),
@@ -155,14 +156,14 @@ struct RefreshRun: Sendable {
     ) throws(LeibrixError) -> Bool {
         let common: JSON = [
             "do": "load", "catalog": catalog.json, "table": Loader.table(dataset.spec), "dataset": dataset.record.json,
-            "ready": .array(ready.map(\.json)), "now_ms": .integer(engine.nowMS),
-            "packs": .bool(engine.configuration.packsSegments),
+            "now_ms": .integer(engine.nowMS), "packs": .bool(engine.configuration.packsSegments),
         ]
-        let request = JSON.object((common.members ?? []) + (options.members ?? []))
+        let members: [JSON.Member] = (common.members ?? []) + (options.members ?? [])
         try engine.configuration.check(catalog)
         return try engine.loader.use(key.tenant, dataset: key.name) { loader throws(LeibrixError) in
             try engine.setRunning(key, generation, loader)
-            let answer = try loader.ask(request)
+            let epochChanges: JSON = loader.sentEpochs.withLock { $0.send(ready, of: dataset.spec.key) }
+            let answer = try loader.ask(.object(members + [JSON.Member("ready", epochChanges)]))
             guard var plan = answer["plan"].flatMap({ LoadOutline(json: $0) }) else {
                 throw LeibrixError(.internal, "the loader told of its plan in a way that is not understood")
             }
@@ -171,7 +172,7 @@ struct RefreshRun: Sendable {
             planned = plan.loads
             try checkEpochs(plan)
             let epochs = plan.loads.count + plan.kept.count
-            if epochs > dataset.ready.count { try engine.configuration.admitEpochs?(key, epochs) }
+            if epochs > dataset.readyCount { try engine.configuration.admitEpochs?(key, epochs) }
             try cut(&plan, loader)
             return try perform(plan, loadID, loader, primaryKey: dataset.spec.primaryKey)
         }
@@ -181,7 +182,8 @@ struct RefreshRun: Sendable {
     private func checkEpochs(_ plan: LoadOutline) throws(LeibrixError) {
         guard let most = engine.configuration.epochsMax(key.tenant) else { return }
         let others = engine.state.withLock { state in
-            state.datasets.values.filter { $0.spec.tenant == key.tenant && $0.spec.key != key }.reduce(0) { $0 + $1.ready.count }
+            state.datasets.values.filter { $0.spec.tenant == key.tenant && $0.spec.key != key }
+                .reduce(0) { $0 + $1.readyCount }
         }
         let wanted = plan.loads.count + plan.kept.count
         guard Int64(others + wanted) > most else { return }
@@ -214,8 +216,7 @@ struct RefreshRun: Sendable {
     {
         if plan.isEmpty {
             _ = try loader.ask(["do": "end"])
-            try engine.revising { () throws(LeibrixError) in try engine.keep(plan) }
-            engine.endLoad(loadID, phase: nil)
+            try keep(plan, loadID)
             return true
         }
         try MappingLimit.check(plan, segments: engine.state.withLock { $0.segmentCount })
@@ -229,6 +230,13 @@ struct RefreshRun: Sendable {
             guard load.disagreement == nil else {
                 try load.forget()
                 return false
+            }
+            if load.isUnchanged {
+                try load.forget()
+                var same: LoadOutline = plan
+                (same.loads, same.kept, same.retired) = ([], plan.retired.map(\.version), [])
+                try keep(same, loadID)
+                return true
             }
             try engine.revising { () throws(LeibrixError) in
                 var plan = plan
@@ -244,6 +252,12 @@ struct RefreshRun: Sendable {
         }
         engine.endLoad(loadID, phase: .done)
         return true
+    }
+
+    /// Ends a load that changes no epoch.
+    private func keep(_ plan: LoadOutline, _ loadID: Int64) throws(LeibrixError) {
+        try engine.revising { () throws(LeibrixError) in try engine.keep(plan) }
+        engine.endLoad(loadID, phase: nil)
     }
 
     /// Keeps the reason in leibrix.epochs and leibrix.loads. The READY set is not touched.

@@ -10,7 +10,7 @@ struct EpochWriter {
     let threads: Int
     /// Unsealed rows may take as much as DuckDB.
     let memoryBytes: Int
-    let dataDirectory: String
+    let segments: SegmentReader
     let directory: String
     let isConfined: Bool
     let packs: Bool
@@ -37,7 +37,7 @@ struct EpochWriter {
         }
         let router = EpochRouter(writers: writers, columnCount: columns.count) { [engine] rows in engine.tell(rows: rows) }
         do throws(LeibrixError) {
-            try copyServedRows(columns, into: writers)
+            try copyServedRows(into: writers)
             try connection.copy(plan.query(group), into: router, isConfined: isConfined)
             for (key, writer) in writers { files[key] = try writer.finish().filter { $0.rows > 0 } }
         } catch {
@@ -47,22 +47,13 @@ struct EpochWriter {
     }
 
     /// Those that are written again with their epoch's new rows. The scan verifies their checksums.
-    private func copyServedRows(_ columns: [RelationColumn], into writers: [Int64: SegmentWriter]) throws(LeibrixError)
-    {
-        let copying: [Int64: SegmentWriter] = writers.filter { plan.bases[$0.key]?.copied.isEmpty == false }
-        guard !copying.isEmpty else { return }
-        let configuration = DatabaseConfiguration(threads: threads, settings: ["preserve_insertion_order": "false"])
-        let connection = try Database(configuration).connect()
-        let relations = try RelationCatalog(attachingTo: connection, name: "served")
-        for (key, writer) in copying {
-            var groups: [RowGroup] = []
-            for file in plan.bases[key]?.copied ?? [] {
-                groups += try SegmentFile.map(dataDirectory + "/" + file.path).rowGroups(for: columns)
+    private func copyServedRows(into writers: [Int64: SegmentWriter]) throws(LeibrixError) {
+        for (key, writer) in writers {
+            guard let copied = plan.bases[key]?.copied, !copied.isEmpty else { continue }
+            try segments.withRows(of: segments.paths(of: copied), columns: plan.columns, threads: threads) {
+                (connection) throws(LeibrixError) in
+                _ = try connection.copy("SELECT * FROM \(SegmentReader.relation)", into: writer)
             }
-            try relations.publish([
-                .put(schema: "public", name: "rows", RelationSnapshot(columns: columns, rowGroups: groups))
-            ])
-            try connection.copy("SELECT * FROM served.public.rows", into: writer)
         }
     }
 }

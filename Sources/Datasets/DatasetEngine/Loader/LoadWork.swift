@@ -19,7 +19,8 @@ struct LoadWork {
 
     func run() throws(LeibrixError) -> JSON {
         guard let record = request["dataset"].flatMap({ DatasetRecord(json: $0) }), let nowMS = request["now_ms"]?.integer,
-            let ready = request["ready"]?.all({ EpochRecord(json: $0) })
+            let changes = request["ready"],
+            let ready = service.sentEpochs.withLock({ $0.receive(changes, of: record.spec.key) })
         else { throw LoaderService.unknown(request) }
         if isFull { TextTable.forgetFiles() }
         let poll = try adapter.poll(
@@ -39,9 +40,13 @@ struct LoadWork {
         planner.usesWindow = ServerAdapter.hasSameStorage(poll.mark, as: record.polledMark)
         planner.trustsMarks = adapter.marksAreExact || request["forced"]?.bool != true
         planner.followed = request["followed"]?.string.map { SpreadMark($0) }
+        let isConfined = service.database.isConfined(record.spec.tenant)
+        let comparison: EpochComparison = EpochComparison(
+            segments: service.segments, threads: threads, isConfined: isConfined,
+            expectsChange: poll.isCertain && poll.mark != record.polledMark)
+        planner.comparison = comparison
         var plan = try planner.plan(found, connection)
         try service.link.send(["plan": plan.outline.json])
-        let isConfined = service.database.isConfined(record.spec.tenant)
         let packs = request["packs"]?.bool ?? false
         var answer = try service.link.receive()
         while answer?["do"]?.string == "estimate" {
@@ -55,7 +60,7 @@ struct LoadWork {
             (plan.loads, plan.kept, plan.isPartial) = (plan.loads.filter { only.contains($0.key) }, [], true)
         }
         let writer = EpochWriter(
-            plan: plan, threads: threads, memoryBytes: bytes, dataDirectory: service.configuration.dataDirectory,
+            plan: plan, threads: threads, memoryBytes: bytes, segments: service.segments,
             directory: folder, isConfined: isConfined, packs: packs, engine: EngineLine(service.link))
         let files = try writer.write(connection)
         let violation = try keyViolation(plan, files, record)
@@ -65,6 +70,7 @@ struct LoadWork {
         return [
             "written": .array(files.map { .array([.integer($0.key), .array($0.value.map(Self.json))]) }),
             "disagreement": .optional(reason), "violation": violation?.asMessage ?? .null,
+            "unchanged": .bool(comparison.isUnchanged(plan, written: files.values.joined().map(\.path))),
         ]
     }
 
@@ -82,7 +88,7 @@ struct LoadWork {
                 && key.columns.map(ColumnDefinition.folded).contains(ColumnDefinition.folded(sharding.column))
         }
         guard plan.isPartial || isLocal == false else {
-            let kept = plan.keptSegments.map { "\(service.configuration.dataDirectory)/\($0.path)" }
+            let kept = service.segments.paths(of: plan.keptSegments)
             defer { service.begin(connection) }
             return try check.violation(inSegments: kept + files.values.joined().map(\.path))
         }
@@ -122,9 +128,7 @@ struct LoadWork {
     /// What differs between all rows that the dataset will have and what the source says of its columns; nil when nothing does.
     private func disagreement(_ plan: LoadPlan, _ files: [Int64: [SegmentSummary]]) throws(LeibrixError) -> String? {
         var served = ServedColumns(plan.columns)
-        for segment in plan.keptSegments {
-            served.add(try SegmentFile.map(service.configuration.dataDirectory + "/" + segment.path))
-        }
+        for segment in plan.keptSegments { served.add(try service.segments.statistics(of: segment)) }
         for file in files.values.joined() { served.add(file) }
         return served.disagreement(with: plan.table)
     }

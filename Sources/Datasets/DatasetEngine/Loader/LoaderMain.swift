@@ -7,7 +7,7 @@ internal import ProcessLink
 /// A loader's process, from its first message to its last.
 public enum LoaderMain {
     /// Of the messages. A program that embeds the engine may name a `loaderProgram` of another release.
-    private static let version: Int64 = 1
+    private static let version: Int64 = 2
     private static let known = Lock<String?>(nil)
 
     /// The running program, once it has said that it knows the command.

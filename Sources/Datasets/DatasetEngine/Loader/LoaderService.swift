@@ -1,5 +1,5 @@
 // The loader's side of its link: it holds the connections to sources, DuckDB's extensions and their memory, answers one request after
-// another, and writes segment files. It knows nothing of what is served. Each request is a message with `do`; the answer, or an error,
+// another, and writes segment files. It serves nothing. Each request is a message with `do`; the answer, or an error,
 // is the last message that goes back.
 //
 //   do       with                                     answer
@@ -10,7 +10,8 @@
 //   polls    catalog, tables                          polls: the same of each, or null
 //   check    catalog, spec, suggests                  schema, protection; time_column and granularity, for a large table
 //   load     catalog, dataset, ready, now_ms, all     plan; bytes if the engine says `estimate`; then it says `write` with a folder, or ends the request;
-//                                                     rows and reserve while it writes; written, disagreement and violation
+//                                                     rows and reserve while it writes; written, disagreement,
+//                                                     violation and unchanged
 //   check_key  catalog, dataset, segments             violation: the error of its primary key, or null
 //   shapes   reads (catalog, table, dataset of each)  shapes: name and columns of each
 //   answer   reads, sql, parameters, time_zone, scope, folder  columns, and files of the rows
@@ -30,10 +31,13 @@ final class LoaderService: Sendable {
     let configuration: DatasetEngineConfiguration
     let database: LoaderDatabase
     let queries = SourceQueries()
+    let sentEpochs: Lock<SentEpochs> = Lock(SentEpochs())
+    let segments: SegmentReader
     private let running = Lock<Connection?>(nil)
 
     init(_ link: MessageLink, _ configuration: DatasetEngineConfiguration) {
         self.link = link
+        segments = SegmentReader(dataDirectory: configuration.dataDirectory)
         database = LoaderDatabase(configuration, engine: EngineLine(link))
         var configuration = configuration
         configuration.lakes = database.lakes

@@ -17,6 +17,7 @@ final class LoaderWorker: Sendable {
     let generation: Int
     /// What the tenant could reach when it began.
     private let access: SourceAccess?
+    let sentEpochs: Lock<SentEpochs> = Lock(SentEpochs())
     private let link: MessageLink
     private let place: Place
     private let configuration: DatasetEngineConfiguration

@@ -3,13 +3,16 @@
 // rollups, indexes and cached partials.
 internal import Base
 internal import Catalog
-internal import ColumnStore
 internal import Columnar
 internal import DuckDBKit
 internal import Platform
 
 struct EpochComparison {
-    let dataDirectory: String
+    let segments: SegmentReader
+    let threads: Int
+    let isConfined: Bool
+    /// The source itself says that the table has changed.
+    let expectsChange: Bool
 
     /// Moves the epochs whose rows are the same from the plan's loads to those that it keeps.
     func keepEqual(_ plan: inout LoadPlan, _ connection: Connection) throws(LeibrixError) {
@@ -21,12 +24,21 @@ struct EpochComparison {
         }
         guard !candidates.isEmpty else { return }
         var filled: [PlannedEpoch] = candidates.filter { $0.expected.rows > 0 }
+        // The change must be in the only epoch, so comparing first would read the database's table twice.
+        if expectsChange, plan.table.server != nil, plan.kept.isEmpty, plan.loads.count == 1, plan.retired.count == 1,
+            !filled.isEmpty
+        {
+            plan.comparedLater = plan.retired[0].record
+            return
+        }
         do throws(LeibrixError) {
             // A single epoch has most likely changed, which a hash shows at a fraction of the digest's cost.
             if filled.count == 1, !plan.table.files.isEmpty {
-                filled = try matching(filled, served, by: RowDigest.weakSum(columns), plan, connection)
+                let atSource: Value? = try weakSum(of: "(\(plan.query(of: filled[0])))", columns, connection)
+                let paths: [String] = segments.paths(of: served[filled[0].slot.epochID]?.segments ?? [])
+                if weakSum(of: paths, columns) != atSource { filled = [] }
             }
-            filled = try matching(filled, served, by: RowDigest().sql(columns), plan, connection)
+            filled = try matching(filled, served, plan, connection)
         } catch  where error.code != .cancelled && !plan.table.files.isEmpty {
             // Very wide rows may fit the loader's memory only for a load, which also reports a file that is damaged.
             Log.warning("dataset.compare", .text("dataset", plan.dataset.name), .text("error", error.message))
@@ -44,39 +56,48 @@ struct EpochComparison {
         plan.retired.removeAll { equal.contains($0.record.epochID) }
     }
 
-    /// Returns the epochs for which an aggregate has the same value at the source and in their segments.
+    /// Whether the files that a plan has written have the rows of the epoch that it was to compare later.
+    func isUnchanged(_ plan: LoadPlan, written: [String]) -> Bool {
+        guard let epoch = plan.comparedLater, !plan.isPartial else { return false }
+        let (paths, columns): ([String], [ColumnDefinition]) = (segments.paths(of: epoch.segments), plan.columns)
+        guard weakSum(of: paths, columns) == weakSum(of: written, columns) else { return false }
+        let digest: RowDigest = RowDigest(columns)
+        return sum(of: paths, digest).map { $0 == sum(of: written, digest) } ?? false
+    }
+
+    /// Returns the epochs that have the same digest at the source and in their segments.
     private func matching(
-        _ epochs: [PlannedEpoch], _ served: [String: EpochRecord], by aggregate: String, _ plan: LoadPlan,
-        _ connection: Connection
+        _ epochs: [PlannedEpoch], _ served: [String: EpochRecord], _ plan: LoadPlan, _ connection: Connection
     ) throws(LeibrixError) -> [PlannedEpoch] {
         guard !epochs.isEmpty else { return [] }
-        let keys: String = epochs.map { String($0.key) }.joined(separator: ", ")
-        let rows: String = "(\(try plan.query(epochs))) SEMI JOIN unnest([\(keys)]) k(__lbx_key) USING (__lbx_key)"
-        var atSource: [Int64: Value] = [:]
-        for row in try connection.rows("SELECT __lbx_key, \(aggregate) FROM \(rows) GROUP BY 1") {
-            if let key = row[0].int64 { atSource[key] = row[1] }
-        }
-        let local = try Database(DatabaseConfiguration(threads: 2)).connect()
-        try local.execute("SET TimeZone = 'UTC'")
-        let relations = try RelationCatalog(attachingTo: local, name: "served")
+        let digest: RowDigest = RowDigest(plan.columns)
+        let atSource: [Int64: RowDigest.Sum] = try digest.sums(
+            of: "(\(plan.query(epochs)))", by: "__lbx_key", among: Set(epochs.map(\.key)), connection,
+            isConfined: isConfined)
         return epochs.filter { epoch in
-            // An epoch that cannot be read is loaded again.
-            guard let record = served[epoch.slot.epochID], (try? publish(record, to: relations)) != nil,
-                let own = try? local.rows("SELECT \(aggregate) FROM served.public.rows").first?.first
-            else { return false }
-            return own == atSource[epoch.key]
+            guard let record = served[epoch.slot.epochID], let expected = atSource[epoch.key] else { return false }
+            return sum(of: segments.paths(of: record.segments), digest) == expected
         }
     }
 
-    private func publish(_ epoch: EpochRecord, to relations: RelationCatalog) throws(LeibrixError) {
-        let columns = epoch.columns.map { RelationColumn($0.name, $0.type) }
-        var groups: [RowGroup] = []
-        for segment in epoch.segments {
-            groups += try SegmentFile.map(dataDirectory + "/" + segment.path).rowGroups(for: columns)
+    /// Returns nil for segments that cannot be read. Their epoch is loaded again.
+    private func sum(of paths: [String], _ digest: RowDigest) -> RowDigest.Sum? {
+        try? segments.withRows(of: paths, columns: digest.columns, threads: threads) {
+            (connection) throws(LeibrixError) in
+            try digest.sums(of: SegmentReader.relation, by: "0::BIGINT", among: [0], connection, isConfined: false)[0]
         }
-        try relations.publish([
-            .put(schema: "public", name: "rows", RelationSnapshot(columns: columns, rowGroups: groups))
-        ])
+    }
+
+    private func weakSum(of paths: [String], _ columns: [ColumnDefinition]) -> Value? {
+        try? segments.withRows(of: paths, columns: columns, threads: threads) { (connection) throws(LeibrixError) in
+            try weakSum(of: SegmentReader.relation, columns, connection)
+        }
+    }
+
+    private func weakSum(of relation: String, _ columns: [ColumnDefinition], _ connection: Connection)
+        throws(LeibrixError) -> Value?
+    {
+        try connection.rows("SELECT \(RowDigest.weakSum(columns)) FROM \(relation)").first?.first
     }
 }
 

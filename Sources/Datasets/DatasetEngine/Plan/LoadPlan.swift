@@ -25,6 +25,8 @@ struct LoadPlan: Sendable {
     var newMarks: [String: String] = [:]
     /// By key, for the loads that only add rows.
     var bases: [Int64: EpochBase] = [:]
+    /// The dataset's only epoch, where it is compared with what has been written instead of with the source.
+    var comparedLater: EpochRecord?
 
     /// The files of earlier loads that the dataset will still have.
     var keptSegments: [SegmentRecord] { kept.flatMap(\.segments) + loads.flatMap(\.inherited) }

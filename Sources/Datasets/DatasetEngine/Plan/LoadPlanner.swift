@@ -20,6 +20,8 @@ struct LoadPlanner {
     var usesWindow: Bool = true
     /// The state of a spread dataset that another worker has loaded. At that snapshot its window is this one's too.
     var followed: SpreadMark?
+    /// Without it an epoch whose mark has changed is loaded again.
+    var comparison: EpochComparison?
 
     private var spec: DatasetSpec { record.spec }
 
@@ -44,7 +46,7 @@ struct LoadPlanner {
             dataset: spec.key, table: table, keys: keys, columns: columns, loads: [], kept: [], retired: [], append: append)
         assign(wanted, widened, cutoff, &plan)
         if append == nil, mayAppend || !table.files.isEmpty, !reloadsAll, !widened {
-            try EpochComparison(dataDirectory: dataDirectory).keepEqual(&plan, connection)
+            try comparison?.keepEqual(&plan, connection)
         }
         // Not the cutoff itself, which may move without dropping an epoch.
         if spec.isSpread, let cutoff { plan.sinceMS = wanted.first?.slot.range?.startMS ?? cutoff }

@@ -1,5 +1,5 @@
-// A digest of a multiset of rows, as SQL. Each row is encoded so that no two different rows have the same bytes, and is
-// hashed to 128 bits. The hashes are added without overflow, so order does not count and duplicates do.
+// A digest of a multiset of rows. Each row is encoded so that no two different rows have the same bytes, and is hashed
+// to 128 bits under a random key. The hashes are added, so order does not count and duplicates do.
 //
 // A row is DuckDB's sort key of its columns, which costs far less than formatting them. Values that sort as equal but
 // differ, as '1 day' and '24 hours' do, have one key. So all but the plainest types enter it as a text:
@@ -13,16 +13,32 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import DuckDBKit
 internal import Platform
 
 struct RowDigest {
-    /// MD5's known collisions are made for a given prefix, so each comparison has a random one.
-    private let salt: String = "\(Random.integer(UInt64.self))::UBIGINT"
+    struct Sum: Sendable, Equatable {
+        var rows: Int64 = 0
+        var hashes: UInt128 = 0
 
-    /// An aggregate over rows that have these columns.
-    func sql(_ columns: [ColumnDefinition]) -> String {
-        let cells: [String] = [salt] + columns.flatMap { Self.keys(sqlIdentifier($0.name), $0.type) }
-        return Self.sum(of: "create_sort_key(\(cells.map { "\($0), 'ASC NULLS LAST'" }.joined(separator: ", ")))")
+        mutating func add(_ other: Sum) { (rows, hashes) = (rows + other.rows, hashes &+ other.hashes) }
+    }
+
+    let columns: [ColumnDefinition]
+    /// Nobody can make rows collide without knowing it, so only sums of one `RowDigest` can be compared.
+    private let hash: SipHash = SipHash(key: (Random.integer(UInt64.self), Random.integer(UInt64.self)))
+
+    init(_ columns: [ColumnDefinition]) { self.columns = columns }
+
+    /// The digests of a FROM item's rows, by the values of a BIGINT expression. Rows with other values are skipped.
+    func sums(
+        of relation: String, by group: String, among groups: Set<Int64>, _ connection: Connection, isConfined: Bool
+    ) throws(LeibrixError) -> [Int64: Sum] {
+        let cells: [String] = columns.flatMap { Self.keys(sqlIdentifier($0.name), $0.type) }
+        let row: String = "create_sort_key(\(cells.map { "\($0), 'ASC NULLS LAST'" }.joined(separator: ", ")))"
+        let sink: DigestSink = DigestSink(hash, groups: groups)
+        try connection.copy("SELECT \(row) AS r, \(group) AS g FROM \(relation)", into: sink, isConfined: isConfined)
+        return sink.sums.withLock { $0 }
     }
 
     private static func keys(_ cell: String, _ type: DataType) -> [String] {
@@ -41,7 +57,7 @@ struct RowDigest {
         "sum(hash(\(columns.map { sqlIdentifier($0.name) }.joined(separator: ", "))))"
     }
 
-    /// An aggregate over an expression that gives each row as an unambiguous text or blob.
+    /// An aggregate without a key, for metadata. The expression gives each row as an unambiguous text or blob.
     static func sum(of text: String) -> String {
         let hash: String = "md5_number(\(text))"
         return "concat(sum((\(hash) >> 64)::UBIGINT), '/', sum((\(hash) & \(UInt64.max)::UHUGEINT)::UBIGINT))"
@@ -72,4 +88,45 @@ struct RowDigest {
         default: return "\(text), ';'"
         }
     }
+}
+
+/// Takes encoded rows, each with its group.
+private final class DigestSink: RowSink {
+    let hash: SipHash
+    let groups: Set<Int64>
+    let sums: Lock<[Int64: RowDigest.Sum]> = Lock([:])
+
+    init(_ hash: SipHash, groups: Set<Int64>) { (self.hash, self.groups) = (hash, groups) }
+
+    func makeLane() -> DigestLane { DigestLane(self) }
+}
+
+private final class DigestLane: RowSinkLane {
+    private let sink: DigestSink
+    private var sums: [Int64: RowDigest.Sum] = [:]
+
+    init(_ sink: DigestSink) { self.sink = sink }
+
+    func consume(_ batch: Batch) {
+        let (rows, groups, hash): (Column, Column, SipHash) = (batch.columns[0], batch.columns[1], sink.hash)
+        var start: Int = 0
+        // Neighbours are mostly of one group, which is looked up once for them.
+        while start < batch.rowCount {
+            let group: Int64 = groups.load(start, as: Int64.self)
+            var end: Int = start + 1
+            defer { start = end }
+            guard groups.isValid(start) else { continue }
+            while end < batch.rowCount, groups.isValid(end), groups.load(end, as: Int64.self) == group { end += 1 }
+            guard sink.groups.contains(group) else { continue }
+            var sum: RowDigest.Sum = RowDigest.Sum(rows: Int64(end - start))
+            for row in start..<end { sum.hashes &+= hash.of(rows.bytes(at: row)) }
+            sums[group, default: RowDigest.Sum()].add(sum)
+        }
+    }
+
+    func finish() {
+        sink.sums.withLock { all in for (group, sum) in sums { all[group, default: RowDigest.Sum()].add(sum) } }
+    }
+
+    func abandon() {}
 }

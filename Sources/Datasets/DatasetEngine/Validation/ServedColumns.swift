@@ -5,14 +5,28 @@ internal import Columnar
 internal import ColumnStore
 internal import DuckDBKit
 
+/// What a segment's footer says of its columns.
+struct SegmentStatistics: Sendable {
+    let rows: Int
+    let names: [String]
+    let columns: [ColumnStatistics]
+
+    init(_ segment: MappedSegment) {
+        (rows, names, columns) = (segment.rows, segment.columns.map(\.name), segment.statistics)
+    }
+}
+
 struct ServedColumns {
     private let columns: [ColumnDefinition]
     private var sums: [StatisticsSum]
     private var rows: Int64 = 0
+    /// The last segment's names, and the place of each column among them.
+    private var layout: (names: [String], places: [Int?])
 
     init(_ columns: [ColumnDefinition]) {
         self.columns = columns
         sums = columns.map { _ in StatisticsSum() }
+        layout = ([], columns.map { _ in nil })
     }
 
     /// Written for these very columns.
@@ -22,14 +36,19 @@ struct ServedColumns {
     }
 
     /// Written for the columns that the dataset had then.
-    mutating func add(_ segment: MappedSegment) {
+    mutating func add(_ segment: SegmentStatistics) {
         rows += Int64(segment.rows)
-        let places = Dictionary(segment.columns.enumerated().map { (ColumnDefinition.folded($1.name), $0) }, uniquingKeysWith: { first, _ in first })
-        for (place, column) in columns.enumerated() {
-            let statistics = places[column.foldedName].map { segment.statistics[$0] } ?? ColumnStatistics(nullCount: UInt64(segment.rows))
-            sums[place].add(statistics, rows: segment.rows)
+        if segment.names != layout.names {
+            let places = Dictionary(zip(segment.names.map(ColumnDefinition.folded), 0...)) { first, _ in first }
+            layout = (segment.names, columns.map { places[$0.foldedName] })
+        }
+        for (column, place) in layout.places.enumerated() {
+            let statistics = place.map { segment.columns[$0] } ?? ColumnStatistics(nullCount: UInt64(segment.rows))
+            sums[column].add(statistics, rows: segment.rows)
         }
     }
+
+    mutating func add(_ segment: MappedSegment) { add(SegmentStatistics(segment)) }
 
     var bounds: [ValueBounds] { sums.map { ValueBounds($0.statistics(distinct: 0), rows: rows) } }
 
