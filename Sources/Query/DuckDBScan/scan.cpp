@@ -116,7 +116,8 @@ shared_ptr<Snapshot> ScanBindData::Rows(ClientContext &context) const {
 static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, TableFunctionInitInput &input) {
 	auto &bind = input.bind_data->Cast<ScanBindData>();
 	auto state = make_uniq<ScanGlobalState>();
-	auto found = FindByKeys(context, bind, input.column_ids, input.filters);
+	auto keys = EvaluateKeys(context, bind);
+	auto found = FindByKeys(context, bind, keys, input.column_ids, input.filters);
 	state->snapshot = found ? found : bind.Rows(context);
 	if (state->snapshot->sharding) {
 		throw InvalidInputException("LBX-5005: the rows of \"%s\" are on other workers, and this statement has no stages", bind.name);
@@ -126,7 +127,7 @@ static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, T
 	state->filters = input.filters;
 	if (IsGeneric(bind)) {
 		state->allowance = RowAllowance::Of(context);
-		state->own_filters = FiltersWithKeys(context, bind, input.column_ids, input.filters);
+		state->own_filters = FiltersWithKeys(bind, std::move(keys), input.column_ids, input.filters);
 		if (!(state->filters = state->own_filters.get())) {
 			return std::move(state);
 		}

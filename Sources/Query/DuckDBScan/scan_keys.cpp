@@ -14,7 +14,7 @@ using namespace duckdb;
 
 namespace {
 
-// Those that a row can equal. Nothing after an error, which the condition itself reports if a row gets that far.
+// Nothing after an error.
 std::optional<vector<Value>> EvaluateKey(ClientContext &context, const ScanKeys::Column &key) {
 	vector<Value> values;
 	for (auto &expression : key.values) {
@@ -48,9 +48,9 @@ bool SuitsFilter(const LogicalType &type) {
 // The shortest list of possible values that is known for each column.
 class KeyValues {
 public:
-	void AddPlanned(ClientContext &context, uint32_t column, const ScanKeys::Column &key) {
-		if (auto values = EvaluateKey(context, key)) {
-			Add(column, key.type, *values);
+	KeyValues(const ScanKeys &keys, const EvaluatedKeys &planned) {
+		for (auto &[column, values] : planned) {
+			Add(column, keys.columns.at(column).type, values);
 		}
 	}
 
@@ -140,16 +140,25 @@ private:
 
 } // namespace
 
-shared_ptr<Snapshot> FindByKeys(ClientContext &context, const ScanBindData &scan, const vector<column_t> &columns,
-                                optional_ptr<TableFilterSet> filters) {
+EvaluatedKeys EvaluateKeys(ClientContext &context, const ScanBindData &scan) {
+	EvaluatedKeys keys;
+	if (scan.keys) {
+		for (auto &[column, key] : scan.keys->columns) {
+			if (auto values = EvaluateKey(context, key)) {
+				keys[column] = std::move(*values);
+			}
+		}
+	}
+	return keys;
+}
+
+shared_ptr<Snapshot> FindByKeys(ClientContext &context, const ScanBindData &scan, const EvaluatedKeys &planned,
+                                const vector<column_t> &columns, optional_ptr<TableFilterSet> filters) {
 	auto table = scan.keys ? scan.live.lock() : nullptr;
 	if (!table || !table->find || ScanContext::Of(context)->IsPinned()) {
 		return nullptr;
 	}
-	KeyValues values;
-	for (auto &[column, key] : scan.keys->columns) {
-		values.AddPlanned(context, column, key);
-	}
+	KeyValues values(*scan.keys, planned);
 	if (filters) {
 		for (auto &[slot, filter] : filters->filters) {
 			if (auto column = columns[slot]; column < scan.facts->ColumnCount()) {
@@ -175,7 +184,9 @@ shared_ptr<RowAllowance> RowAllowance::Of(ClientContext &context) {
 void RowAllowance::Renew() {
 	// About a millisecond. It covers the open row groups of a few tables, which have no automatic index.
 	left = 750'000;
-	deadline_nanos = CPUNanosOfThread() + 50'000'000;
+	constexpr std::chrono::nanoseconds CPU_TIME_MAX = std::chrono::milliseconds(50);
+	earliest_deadline = std::chrono::steady_clock::now() + CPU_TIME_MAX;
+	deadline_nanos = CPUNanosOfThread() + CPU_TIME_MAX.count();
 	thread = std::this_thread::get_id();
 }
 
@@ -185,7 +196,9 @@ void RowAllowance::Lift() {
 }
 
 void RowAllowance::OnTaskStart(ClientContext &context) {
-	if (thread.load() == std::this_thread::get_id() && CPUNanosOfThread() > deadline_nanos) {
+	// Reading a thread's CPU time takes a system call.
+	if (thread.load() == std::this_thread::get_id() && std::chrono::steady_clock::now() > earliest_deadline &&
+	    CPUNanosOfThread() > deadline_nanos) {
 		context.Interrupt();
 	}
 }
@@ -212,24 +225,24 @@ idx_t EstimateKeyedRows(const ScanBindData &scan) {
 	return rows;
 }
 
-unique_ptr<TableFilterSet> FiltersWithKeys(ClientContext &context, const ScanBindData &scan,
+unique_ptr<TableFilterSet> FiltersWithKeys(const ScanBindData &scan, EvaluatedKeys keys,
                                            const vector<column_t> &columns, optional_ptr<TableFilterSet> filters) {
 	auto result = filters ? filters->Copy() : make_uniq<TableFilterSet>();
 	auto known = scan.Known();
-	for (auto &[column, key] : scan.keys->columns) {
+	for (auto &[column, values] : keys) {
+		auto &key = scan.keys->columns.at(column);
 		idx_t slot = std::find(columns.begin(), columns.end(), column) - columns.begin();
 		bool suits = slot < columns.size() && column < known->ShownCount() && key.type == known->types[column];
-		auto values = suits && SuitsFilter(key.type) ? EvaluateKey(context, key) : std::nullopt;
-		auto has_type = [&type = key.type](const Value &value) { return value.type() == type; };
-		if (!values || !std::all_of(values->begin(), values->end(), has_type)) {
+		auto has_type = [&](const Value &value) { return value.type() == key.type; };
+		if (!suits || !SuitsFilter(key.type) || !std::all_of(values.begin(), values.end(), has_type)) {
 			continue;
-		} else if (values->empty()) {
+		} else if (values.empty()) {
 			return nullptr;
-		} else if (values->size() == 1) {
+		} else if (values.size() == 1) {
 			result->PushFilter(ColumnIndex(slot),
-			                   make_uniq<ConstantFilter>(ExpressionType::COMPARE_EQUAL, values->front()));
+			                   make_uniq<ConstantFilter>(ExpressionType::COMPARE_EQUAL, values.front()));
 		} else {
-			result->PushFilter(ColumnIndex(slot), make_uniq<OptionalFilter>(make_uniq<InFilter>(std::move(*values))));
+			result->PushFilter(ColumnIndex(slot), make_uniq<OptionalFilter>(make_uniq<InFilter>(std::move(values))));
 		}
 	}
 	return result;

@@ -3,6 +3,7 @@
 #pragma once
 #include "scan.hpp"
 
+#include <chrono>
 #include <thread>
 
 namespace lbx {
@@ -18,6 +19,8 @@ struct ScanKeys {
 	std::map<uint32_t, Column> columns;
 	// The scan is in a generic plan: it has no filters but those of joins, and may be of a dataset too.
 	bool is_generic = false;
+	// Of a generic plan, whose key has them: the dialect and the zone, as ExpressionSettings writes them.
+	string settings;
 };
 
 // What the scans of a generic plan may still read. Beyond it, a plan for the values pays.
@@ -36,7 +39,9 @@ public:
 
 private:
 	std::atomic<std::thread::id> thread{};
+	// By the thread's CPU time, and the earliest moment at which that can have passed.
 	int64_t deadline_nanos = 0;
+	std::chrono::steady_clock::time_point earliest_deadline;
 	std::atomic<int64_t> left{0};
 };
 
@@ -45,13 +50,18 @@ inline bool IsGeneric(const ScanBindData &scan) {
 }
 // For an average value of the most selective key of a generic scan; otherwise all rows.
 idx_t EstimateKeyedRows(const ScanBindData &scan);
+
+// By column, the values that a row can equal.
+using EvaluatedKeys = std::map<uint32_t, vector<duckdb::Value>>;
+// For a scan that is starting. A key that fails is left out: its condition reports that, if a row gets so far.
+EvaluatedKeys EvaluateKeys(ClientContext &context, const ScanBindData &scan);
 // The filters of a generic scan that is starting, and one for each key. Null if a key leaves no row.
-unique_ptr<duckdb::TableFilterSet> FiltersWithKeys(ClientContext &context, const ScanBindData &scan,
+unique_ptr<duckdb::TableFilterSet> FiltersWithKeys(const ScanBindData &scan, EvaluatedKeys keys,
                                                    const vector<column_t> &columns,
                                                    optional_ptr<duckdb::TableFilterSet> filters);
 
 // The rows for a scan that is starting; null if no index helps. `filters` add the keys of finished joins.
-shared_ptr<Snapshot> FindByKeys(ClientContext &context, const ScanBindData &scan, const vector<column_t> &columns,
-                                optional_ptr<duckdb::TableFilterSet> filters);
+shared_ptr<Snapshot> FindByKeys(ClientContext &context, const ScanBindData &scan, const EvaluatedKeys &planned,
+                                const vector<column_t> &columns, optional_ptr<duckdb::TableFilterSet> filters);
 
 } // namespace lbx

@@ -119,7 +119,12 @@ struct SignatureFormat {
 		uses_zone |= TypeVisitor::Contains(expression.return_type, DependsOnZone);
 	}
 	void Column(const BoundColumnRefExpression &column) { Word(column.GetAlias()); }
-	void Constant(const Value &value) { Word(value.ToSQLString()); }
+	void Constant(const Value &value) {
+		// DuckDB sets up all its casts for each value that it writes, and a join may send a thousand keys.
+		auto type = value.type().id();
+		bool is_key = (type == LogicalTypeId::INTEGER || type == LogicalTypeId::BIGINT) && !value.IsNull();
+		Word(is_key ? std::to_string(value.GetValue<int64_t>()) : value.ToSQLString());
+	}
 	bool Call(const BoundFunctionExpression &call) {
 		auto &function = call.function;
 		Word(function.schema_name == "pg_catalog" ? "pg_catalog." + function.name : function.name);

@@ -44,6 +44,20 @@ struct WithoutRewrites {
 	const lbx_admit admit;
 };
 
+// While a generic plan runs, the connection's metrics are kept here. Each pipeline would copy them, though nothing is
+// profiled.
+struct IdleMetrics final : ClientContextState {
+	static void Keep(ClientContext &context, bool is_kept) {
+		auto own = context.registered_state->GetOrCreate<IdleMetrics>("lbx_idle_metrics");
+		if (std::exchange(own->is_kept, is_kept) != is_kept) {
+			own->metrics.swap(ClientConfig::GetConfig(context).profiler_settings);
+		}
+	}
+
+	profiler_settings_t metrics;
+	bool is_kept = false;
+};
+
 // DuckDB copies a plan by writing and reading it, and the copy's slots would get no values.
 std::set<OptimizerType> RulesThatCopy(LogicalOperator &plan) {
 	std::set rules{OptimizerType::WINDOW_SELF_JOIN, OptimizerType::LATE_MATERIALIZATION,
@@ -86,10 +100,12 @@ LogicalPlan Optimize(Binder &binder, LogicalPlan plan) {
 	// Statistics make hash tables as large as a key's whole range.
 	skipped.insert({OptimizerType::JOIN_FILTER_PUSHDOWN, OptimizerType::STATISTICS_PROPAGATION});
 	SkipOptimizerRules(binder.context, std::move(skipped));
-	EachOperator(*plan, [](LogicalOperator &op) {
+	auto settings = ExpressionSettings::Of(binder.context).Text();
+	EachOperator(*plan, [&](LogicalOperator &op) {
 		if (ScanOf(op)) {
 			op.Cast<LogicalGet>().function.filter_pushdown = false;
-			op.Cast<LogicalGet>().bind_data->Cast<ScanBindData>().keys = make_shared_ptr<ScanKeys>(ScanKeys{{}, true});
+			op.Cast<LogicalGet>().bind_data->Cast<ScanBindData>().keys =
+				make_shared_ptr<ScanKeys>(ScanKeys{{}, true, settings});
 		}
 	});
 	Optimizer optimizer(binder, binder.context);
@@ -126,7 +142,7 @@ bool PlanGeneric(ClientContext &context, FactsState &state, PreparedStatementWra
 	if (!ReadsFewRows(*plan) || state.facts->depends_on) {
 		return false;
 	}
-	small::UseForAllAggregates(plan);
+	small::UseEverywhere(*planner.binder, plan);
 	auto data = make_shared_ptr<PreparedStatementData>(old.statement_type);
 	data->physical_plan = PhysicalPlanGenerator(context).Plan(std::move(plan));
 	// A call that has run by now has left its value in the plan.
@@ -177,6 +193,7 @@ lbx_generic_fit lbx_generic_begin(duckdb_prepared_statement statement, const lbx
 		slots.Fill(context, wrapper.values);
 		RowAllowance::Of(context)->Renew();
 		KeepTasksOnOwnThread(context);
+		IdleMetrics::Keep(context, true);
 		ClientConfig::GetConfig(context).user_settings.SetUserSetting(DynamicOrFilterThresholdSetting::SettingIndex,
 		                                                              Value::UBIGINT(SENT_KEYS_MAX));
 		return true;
@@ -192,5 +209,6 @@ void lbx_generic_end(duckdb_connection connection) {
 	auto &context = ContextOf(connection);
 	RowAllowance::Of(context)->Lift();
 	ShareTasksWithWorkers(context);
+	IdleMetrics::Keep(context, false);
 	ClientConfig::GetConfig(context).user_settings.ClearSetting(DynamicOrFilterThresholdSetting::SettingIndex);
 }

@@ -90,11 +90,16 @@ bool NamesClock(const ParsedExpression &part, const string &sql) {
 	       !StringUtil::Contains(StringUtil::Lower(sql), '"' + StringUtil::Lower(names[0]) + '"');
 }
 
-// For each run: localtimestamp keeps the time of its binding.
 Bound BindClock(ClientContext &context, const ParsedExpression &call) {
 	auto copy = call.Copy();
 	auto binder = Binder::CreateBinder(context);
 	return ConstantBinder(*binder, context, "a slot").Bind(copy);
+}
+
+// These ask the running transaction for its time, whereas localtimestamp keeps that of its binding.
+bool ReadsClockAsItRuns(const Expression &call) {
+	static const unordered_set<string> names{"now", "transaction_timestamp", "get_current_timestamp", "current_date"};
+	return names.count(FunctionName(call)) && call.Cast<BoundFunctionExpression>().children.empty();
 }
 
 void Replace(Parsed &place, Parsed replacement) {
@@ -182,7 +187,7 @@ lbx_state Slots::ReplaceClock(ClientContext &context, QueryNode &query, const st
 		if (call && call->IsFoldable() && !call->IsConsistent()) {
 			auto slot = EmptySlot(call->return_type);
 			read |= call->return_type.id() == LogicalTypeId::DATE ? LBX_STATE_MINUTE : LBX_STATE_CLOCK;
-			clocks.emplace_back(part->Copy(), slot);
+			clocks.push_back({part->Copy(), ReadsClockAsItRuns(*call) ? std::move(call) : nullptr, slot});
 			Replace(part, make_uniq<ParsedSlot>(part->ToString(), slot, part->GetQueryLocation()));
 		}
 	};
@@ -216,7 +221,7 @@ bool Slots::Fit(const bound_parameter_map_t &parameters, const ParameterValues &
 		auto &value = values.at(slot.first).GetValue();
 		return !value.IsNull() && value.type() == slot.second->return_type;
 	};
-	auto kept_type = [](auto &clock) { return clock.second->GetValue().type() == clock.second->return_type; };
+	auto kept_type = [](auto &clock) { return clock.slot->GetValue().type() == clock.slot->return_type; };
 	return std::all_of(constants.begin(), constants.end(), is_same) &&
 	       std::all_of(parameters.begin(), parameters.end(), has_type) &&
 	       std::all_of(typed.begin(), typed.end(), has_type) && std::all_of(clocks.begin(), clocks.end(), kept_type);
@@ -226,8 +231,9 @@ void Slots::Fill(ClientContext &context, const ParameterValues &values) const {
 	for (auto &[name, slot] : typed) {
 		slot->SetValue(values.at(name).GetValue());
 	}
-	for (auto &[call, slot] : clocks) {
-		slot->SetValue(ExpressionExecutor::EvaluateScalar(context, *BindClock(context, *call)));
+	for (auto &[call, bound, slot] : clocks) {
+		auto fresh = bound ? nullptr : BindClock(context, *call);
+		slot->SetValue(ExpressionExecutor::EvaluateScalar(context, bound ? *bound : *fresh));
 	}
 }
 

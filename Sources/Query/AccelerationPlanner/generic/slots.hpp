@@ -27,9 +27,16 @@ public:
 	void Fill(ClientContext &context, const ParameterValues &values) const;
 
 private:
+	struct Clock {
+		unique_ptr<duckdb::ParsedExpression> call;
+		// Null if it must be bound for each run.
+		Bound bound;
+		shared_ptr<duckdb::BoundParameterData> slot;
+	};
+
 	std::map<string, duckdb::Value> constants;
 	duckdb::bound_parameter_map_t typed;
-	vector<std::pair<unique_ptr<duckdb::ParsedExpression>, shared_ptr<duckdb::BoundParameterData>>> clocks;
+	vector<Clock> clocks;
 };
 
 } // namespace lbx

@@ -1,3 +1,4 @@
+#include "Query/DuckDBScan/scan_keys.hpp"
 #include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 #include "operators.hpp"
 
@@ -37,7 +38,8 @@ static bool MayHaveIndex(ClientContext &context, const Snapshot &rows) {
 }
 
 static FoundRows FindRows(ClientContext &context, const shared_ptr<Snapshot> &rows, const shared_ptr<Snapshot> &facts,
-                          vector<Bound> conditions, const vector<idx_t> &groups, bool counts_rows) {
+                          vector<Bound> conditions, const vector<idx_t> &groups, bool counts_rows,
+                          const string &settings = "") {
 	auto picks_values = [](const Bound &condition) {
 		auto kind = condition->GetExpressionType();
 		return kind == ExpressionType::COMPARE_EQUAL || kind == ExpressionType::COMPARE_IN;
@@ -46,7 +48,8 @@ static FoundRows FindRows(ClientContext &context, const shared_ptr<Snapshot> &ro
 		return {};
 	}
 	auto dataset = facts ? Snapshot::WithFacts(rows, facts) : rows;
-	EpochAggregate selection(dataset, ExpressionSettings::Of(context));
+	EpochAggregate selection(dataset,
+	                         settings.empty() ? ExpressionSettings::Of(context) : ExpressionSettings::Parse(settings));
 	selection.is_untrusted =
 		FactsState::Of(context)->is_untrusted_stage || (HasAnyRowPolicy(context) && !HasTrustedSQL(context));
 	for (auto &condition : conditions) {
@@ -74,7 +77,8 @@ static FoundRows FindRowsOfScan(ClientContext &context, const ScanBindData &scan
 			CollectConditions(*filter, BoundColumnRefExpression(rows->types[column], {0, column}), conditions);
 		}
 	}
-	return FindRows(context, rows, scan.facts, std::move(conditions), groups, true);
+	return FindRows(context, rows, scan.facts, std::move(conditions), groups, true,
+	                scan.keys ? scan.keys->settings : "");
 }
 
 // This runs while a statement is planned, when the count of scanned rows is still that of the one before.

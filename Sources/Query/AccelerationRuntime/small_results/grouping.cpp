@@ -105,7 +105,10 @@ public:
 
 	SourceResultType GetDataInternal(ExecutionContext &context, DataChunk &chunk,
 	                                 OperatorSourceInput &input) const override {
-		auto &table = sink_state->Cast<Groups>().table;
+		auto &groups = sink_state->Cast<Groups>();
+		// Reading changes the table's scratch memory, and a correlated join's keys have several readers.
+		std::lock_guard<std::mutex> guard(groups.adding);
+		auto &table = groups.table;
 		auto &scan = input.global_state.Cast<GroupScan>();
 		if (table && scan.keys.ColumnCount() == 0) {
 			table->InitializeScan(scan.position);
@@ -129,6 +132,57 @@ private:
 	const vector<LogicalType> key_types, value_types;
 	vector<LogicalType> argument_types;
 	vector<BoundAggregateExpression *> calls;
+};
+
+// DuckDB's correlated joins take no other class than its own aggregate. So this is one without groupings, which hands
+// all work on.
+class PhysicalDistinctKeys final : public PhysicalHashAggregate {
+public:
+	PhysicalDistinctKeys(PhysicalPlan &plan, ClientContext &context, vector<unique_ptr<Expression>> keys,
+	                     PhysicalOperator &grouping)
+		: PhysicalHashAggregate(plan, context, grouping.types, {}, std::move(keys), grouping.estimated_cardinality),
+		  grouping(grouping) {
+		groupings.clear();
+	}
+
+	vector<const_reference<PhysicalOperator>> GetChildren() const override { return {grouping}; }
+
+	unique_ptr<GlobalSinkState> GetGlobalSinkState(ClientContext &context) const override {
+		grouping.sink_state = grouping.GetGlobalSinkState(context);
+		return PhysicalHashAggregate::GetGlobalSinkState(context);
+	}
+	unique_ptr<LocalSinkState> GetLocalSinkState(ExecutionContext &context) const override {
+		return grouping.GetLocalSinkState(context);
+	}
+	SinkResultType Sink(ExecutionContext &context, DataChunk &chunk, OperatorSinkInput &input) const override {
+		OperatorSinkInput own{*grouping.sink_state, input.local_state, input.interrupt_state};
+		return grouping.Sink(context, chunk, own);
+	}
+	SinkCombineResultType Combine(ExecutionContext &, OperatorSinkCombineInput &) const override {
+		return SinkCombineResultType::FINISHED;
+	}
+	SinkFinalizeType Finalize(Pipeline &, Event &, ClientContext &, OperatorSinkFinalizeInput &) const override {
+		return SinkFinalizeType::READY;
+	}
+
+	bool ParallelSource() const override { return false; }
+	unique_ptr<GlobalSourceState> GetGlobalSourceState(ClientContext &context) const override {
+		return grouping.GetGlobalSourceState(context);
+	}
+	unique_ptr<LocalSourceState> GetLocalSourceState(ExecutionContext &context,
+	                                                 GlobalSourceState &scan) const override {
+		return grouping.GetLocalSourceState(context, scan);
+	}
+	ProgressData GetProgress(ClientContext &context, GlobalSourceState &scan) const override {
+		return grouping.GetProgress(context, scan);
+	}
+	SourceResultType GetDataInternal(ExecutionContext &context, DataChunk &chunk,
+	                                 OperatorSourceInput &input) const override {
+		return grouping.GetData(context, chunk, input);
+	}
+
+private:
+	PhysicalOperator &grouping;
 };
 
 class LogicalGrouping final : public LogicalExtensionOperator {
@@ -164,6 +218,20 @@ private:
 
 Plan MakeGrouping(LogicalAggregate &aggregate) {
 	return make_uniq<LogicalGrouping>(aggregate);
+}
+
+PhysicalOperator &MakeDistinctKeys(ClientContext &context, PhysicalPlanGenerator &planner,
+                                   const PhysicalHashAggregate &distinct) {
+	LogicalDummyScan result(0);
+	result.types = distinct.types;
+	vector<unique_ptr<Expression>> keys;
+	for (auto &key : distinct.grouped_aggregate_data.groups) {
+		result.expressions.push_back(key->Copy());
+		keys.push_back(key->Copy());
+	}
+	result.estimated_cardinality = distinct.estimated_cardinality;
+	auto &grouping = planner.Make<PhysicalGrouping>(result, keys.size());
+	return planner.Make<PhysicalDistinctKeys>(context, std::move(keys), grouping);
 }
 
 } // namespace lbx::small

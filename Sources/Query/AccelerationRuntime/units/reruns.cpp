@@ -3,5 +3,6 @@
 #include "../reruns/own_tasks.cpp"
 #include "../reruns/reruns.cpp"
 #include "../small_results/grouping.cpp"
+#include "../small_results/joining.cpp"
 #include "../small_results/planning.cpp"
 #include "../small_results/sorting.cpp"
