@@ -17,27 +17,30 @@ extension ClientStatement {
     var savedSettings: [String: String] {
         [
             "search_path": profile.searchPath, "time_zone": profile.timeZone, "dialect": profile.dialect.rawValue,
-            "day_order": profile.dayOrder.rawValue, "restrictions": Self.restrictions(profile.rowPolicies),
+            "day_order": profile.dayOrder.rawValue,
+            "restrictions": Self.restrictions(profile.rowPolicies, profile.trust),
         ]
     }
 
-    /// nil unless `policies` restrict the same relations as when it ran, and trust it as far. A session may have had
+    /// nil unless `access` restricts the same relations as when it ran, and trusts it as far. A session may have had
     /// less trust than its role, by SET ROLE or a token.
-    init?(_ sample: Recipe.Sample, _ settings: [String: String], _ policies: [RowPolicy], tenant: String) {
-        guard settings["restrictions"] == Self.restrictions(policies), let path = settings["search_path"],
+    init?(_ sample: Recipe.Sample, _ settings: [String: String], _ access: RoleAccess, tenant: String) {
+        let policies: [RowPolicy] = access.policies
+        guard settings["restrictions"] == Self.restrictions(policies, access.trust), let path = settings["search_path"],
             let zone = settings["time_zone"], let dialect = settings["dialect"].flatMap(SQLDialect.init(rawValue:)),
             let order = settings["day_order"].flatMap(DayOrder.init(rawValue:))
         else { return nil }
         var profile: ExecutionProfile = ExecutionProfile(
             searchPath: path, timeZone: zone, dialect: dialect, dayOrder: order)
-        profile.rowPolicies = policies
+        (profile.rowPolicies, profile.trust) = (policies, access.trust)
         profile.key += JSON.array(policies.map { [.string($0.schema), .string($0.name), .string($0.condition)] }).text()
+        profile.key += access.trust.key
         (sql, self.tenant, self.profile) = (sample.sql, tenant, profile)
         (parameters, caution, maxStalenessSeconds) = (sample.parameters.mapValues { ($0.value, $0.type) }, Caution(), 0)
     }
 
-    private static func restrictions(_ policies: [RowPolicy]) -> String {
-        policies.map { JSON.array([.string($0.schema), .string($0.name)]).text() }.sorted().joined()
+    private static func restrictions(_ policies: [RowPolicy], _ trust: Trust) -> String {
+        policies.map { JSON.array([.string($0.schema), .string($0.name)]).text() }.sorted().joined() + trust.key
     }
 
     /// Binds it without acceleration.

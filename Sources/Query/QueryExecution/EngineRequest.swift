@@ -26,8 +26,9 @@ package struct ExecutionProfile: Hashable, Sendable {
     package var maxStalenessMS: Int = 0
     /// Of one statement, and no part of the profile's identity: see `Staleness.oldest`.
     package var oldestAccepted: UInt64?
-    /// Those of the session's user. They are part of `key`.
+    /// Those of the session's user. Both are part of `key`.
     package var rowPolicies: [RowPolicy] = []
+    package var trust: Trust = Trust()
     /// The setting `disabled_rewrites`, and whether this is EXPLAIN (REWRITES). Both are part of `key`.
     private(set) var disabledRewrites: [String] = []
     private(set) var tracesRewrites: Bool = false
@@ -69,14 +70,15 @@ package struct ExecutionProfile: Hashable, Sendable {
         key += "\u{3}"
     }
 
-    /// A template holds no condition of a row policy, so it serves all who have policies on the same relations.
+    /// A template holds no condition of a row policy, so it serves all who have policies on the same relations,
+    /// and the same trust.
     var forTemplates: ExecutionProfile {
         guard !rowPolicies.isEmpty else { return self }
         var profile = ExecutionProfile(
             searchPath: searchPath, timeZone: timeZone, dialect: dialect, dayOrder: dayOrder, likeness: likeness)
         (profile.scanRowsMax, profile.drafts, profile.accelerates) = (scanRowsMax, drafts, accelerates)
         profile.disable(rewrites: disabledRewrites)
-        profile.key += rowPolicies.map { "\u{1}\($0.schema)\u{0}\($0.name)" }.sorted().joined()
+        profile.key += rowPolicies.map { "\u{1}\($0.schema)\u{0}\($0.name)" }.sorted().joined() + trust.key
         return profile
     }
 

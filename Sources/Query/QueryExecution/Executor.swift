@@ -83,7 +83,7 @@ package final class Executor: @unchecked Sendable {
         connection.setDialect(profile.dialect, profile.dayOrder)
         connection.setLikeness(profile.likeness)
         connection.setDrafts(profile.drafts)
-        connection.setRowPolicies(profile.rowPolicies)
+        connection.setRowPolicies(profile.rowPolicies, trust: profile.trust)
         if let admission { connection.setAdmission(profile.accelerates ? admission : nil) }
         if var options = admission?.options, profile.tracesRewrites || !profile.disabledRewrites.isEmpty {
             (options.disabledRules, options.traces) = (profile.disabledRewrites, profile.tracesRewrites)

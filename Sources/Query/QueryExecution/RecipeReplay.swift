@@ -11,10 +11,11 @@ internal import StoredSubqueries
 /// What a role may read now.
 package struct RoleAccess {
     let policies: [RowPolicy]
+    let trust: Trust
     let mayRead: (AskedNames) -> Bool
 
-    package init(policies: [RowPolicy], mayRead: @escaping (AskedNames) -> Bool) {
-        (self.policies, self.mayRead) = (policies, mayRead)
+    package init(policies: [RowPolicy], trust: Trust, mayRead: @escaping (AskedNames) -> Bool) {
+        (self.policies, self.trust, self.mayRead) = (policies, trust, mayRead)
     }
 }
 
@@ -71,8 +72,7 @@ struct RecipeReplay: Sendable {
         _ body: (ClientStatement, any QueryPlan, QueryFacts) -> Outcome
     ) -> Outcome {
         guard let access = access(recipe.name.role),
-            let statement = ClientStatement(
-                sample, recipe.settings, access.policies, tenant: learner.reruns.runner.tenant)
+            let statement = ClientStatement(sample, recipe.settings, access, tenant: learner.reruns.runner.tenant)
         else { return .refused }
         do throws(Outcome) {
             let input: RerunInput = try pin(statement, access, job)

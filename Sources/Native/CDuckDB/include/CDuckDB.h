@@ -19,4 +19,5 @@
 #include "lbx_stages.h"
 #include "lbx_state.h"
 #include "lbx_system.h"
+#include "lbx_trust.h"
 #include "lbx_user_aggregate.h"

@@ -23,10 +23,16 @@ package struct ScannedColumn: Sendable, Hashable {
 
 extension Connection {
     /// For what is planned from now on.
-    package func setRowPolicies(_ policies: [RowPolicy]) {
+    package func setRowPolicies(_ policies: [RowPolicy], trust: Trust) {
         unsafe lbx_connection_clear_policies(handle)
         for policy in policies {
             unsafe lbx_connection_add_policy(handle, policy.schema, policy.name, policy.condition)
+        }
+        unsafe (trust.views?.lines ?? "").withCString { views in
+            let coded: lbx_trust = unsafe lbx_trust(
+                has_trusted_sql: trust.hasTrustedSQL, has_published_keys: trust.hasPublishedKeys,
+                has_published_measures: trust.hasPublishedMeasures, views: views)
+            unsafe lbx_connection_set_trust(handle, coded)
         }
     }
 

@@ -12,6 +12,7 @@
 #include "../functions/types/long_lists.hpp"
 #include "../functions/binding.hpp"
 #include "lbx_system.h"
+#include "lbx_trust.h"
 #include "passes.hpp"
 
 #include "duckdb/function/cast_rules.hpp"
@@ -61,12 +62,6 @@ struct RowPolicies final : ClientContextState {
 		auto words = StringUtil::Split(entry.substr(3, end - 3), ' ');
 		if (words.at(0) == "guard") {
 			guards_all = true;
-		} else if (words[0] == "trusted") {
-			has_trusted_sql = true;
-		} else if (words[0] == "published") {
-			(words.at(1) == "keys" ? has_published_keys : has_published_measures) = true;
-		} else if (words[0] == "views") {
-			trusted_views = entry.substr(end) + "\n";
 		} else if (words[0] == "owner" || words[0] == "partition") {
 			view_scopes[key] = words[0] == "owner" ? std::stoull(words.at(1)) : INHERITED;
 		} else {
@@ -458,9 +453,16 @@ void lbx_connection_clear_policies(duckdb_connection connection) {
 	auto policies = lbx::RowPolicies::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context);
 	policies->conditions.clear();
 	policies->view_scopes.clear();
-	policies->guards_all = policies->has_trusted_sql = false;
-	policies->has_published_keys = policies->has_published_measures = false;
-	policies->trusted_views.clear();
+	policies->guards_all = false;
+	lbx_connection_set_trust(connection, {false, false, false, ""});
+}
+
+void lbx_connection_set_trust(duckdb_connection connection, lbx_trust trust) {
+	auto policies = lbx::RowPolicies::Of(*reinterpret_cast<duckdb::Connection *>(connection)->context);
+	policies->has_trusted_sql = trust.has_trusted_sql;
+	policies->has_published_keys = trust.has_published_keys;
+	policies->has_published_measures = trust.has_published_measures;
+	policies->trusted_views = *trust.views ? "\n" + std::string(trust.views) + "\n" : "";
 }
 
 void lbx_connection_add_policy(duckdb_connection connection, const char *schema, const char *name,

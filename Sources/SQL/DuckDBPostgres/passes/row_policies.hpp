@@ -6,11 +6,8 @@
 //   -- owner N     the view's query is in scope N
 //   -- partition   the view's query is in the scope of whoever names the view
 //   -- guard       for no relation: the statement's own subqueries hide rows, so every scan counts as restricted
-//   -- trusted     for no relation: an application writes the statements (TRUSTED_SQL)
-//   -- views       for no relation: the quoted names of the views that administrators have defined, one on each line
-//   -- published P for no relation: P, the keys or the measures of the statement's aggregate, are a published page's
 //
-// An empty condition refuses the statement.
+// An empty condition refuses the statement. What a restricted user is trusted with comes by lbx_connection_set_trust.
 #pragma once
 
 #include "Query/DuckDBScan/scan.hpp"
@@ -24,9 +21,9 @@ bool HasAnyRowPolicy(ClientContext &context);
 // Whether the statement's own filters hide rows as a policy would, as a published page's locked columns do.
 bool HasLockedFilters(ClientContext &context);
 bool HasTrustedSQL(ClientContext &context);
-// The table indexes inside such views, in the statement that was bound last.
+// The table indexes inside the trusted views, in the statement that was bound last.
 duckdb::unordered_set<idx_t> TakeTrustedTables(ClientContext &context);
-// Whether that is the index of the keys, or of the measures, of such an aggregate in that statement.
+// Whether that is the index of the keys, or of the measures, of a published aggregate in that statement.
 bool IsPublished(ClientContext &context, idx_t table);
 // How many different relations or views among these schemas and names have one.
 idx_t CountRestricted(ClientContext &context, const vector<std::pair<string, string>> &relations);

@@ -10,6 +10,7 @@ internal import Visitors
 /// as constants, so users who see the same rows and columns share plans and cached results.
 package struct AccessProfile: Sendable {
     package internal(set) var policies: [RowPolicy] = []
+    var trust: Trust = Trust()
     /// Empty for a user who reads everything.
     var key = ""
     /// A condition calls now() or the like.
@@ -20,7 +21,10 @@ package struct AccessProfile: Sendable {
 
     package init(_ context: StatementContext) {
         tables = TablePolicies.of(context)
-        defer { if !policies.isEmpty { addTrust(context) } }
+        defer {
+            if !policies.isEmpty { trust = Trust(context) }
+            key += trust.key
+        }
         if tables !== TablePolicies.unrestricted {
             (policies, isVolatile) = (tables.entries(context), tables.isVolatile)
             // Plans of changes also hold the policies for INSERT, UPDATE and DELETE.
@@ -110,7 +114,7 @@ package struct AccessProfile: Sendable {
 extension ExecutionProfile {
     package func restricted(by access: AccessProfile) -> ExecutionProfile {
         var profile = self
-        profile.rowPolicies = access.policies
+        (profile.rowPolicies, profile.trust) = (access.policies, access.trust)
         profile.key += access.key
         return profile
     }

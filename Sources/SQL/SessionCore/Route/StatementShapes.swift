@@ -26,6 +26,7 @@ struct StatementShapes {
         constants.combine(explainedText(plan.parsed) ?? plan.parsed.sql)
         constants.combine(parameters)
         constants.combine(profile.rowPolicies)
+        constants.combine(profile.trust)
         let name: ShapeName = shapeName(plan.parsed, profile)
         let statement = ShapedStatement(shape: name.shape, constants: constants.finalize())
         var chosen = context.server.engine.reruns.plan(of: statement.shape, constants: statement.constants)
@@ -56,10 +57,10 @@ struct StatementShapes {
         var settings: String = profile.key
         // An application's customers share its shapes, or each would be checked and measured from the beginning. Other
         // restricted users must not: a shape's plan and EXPLAIN tell what it has cost over another customer's rows.
-        if context.login.hasTrustedSQL, profile.rowPolicies.contains(.trustedRole) {
+        if context.login.hasTrustedSQL, profile.trust.hasTrustedSQL {
             let unrestricted: ExecutionProfile = ExecutionProfile(
                 searchPath: profile.searchPath, timeZone: profile.timeZone, dialect: profile.dialect)
-            settings = unrestricted.key + (context.settings.value("disabled_rewrites") ?? "")
+            settings = unrestricted.key + (context.settings.value("disabled_rewrites") ?? "") + profile.trust.key
             for policy in profile.rowPolicies {
                 settings += policy.name + ((try? SQLText(policy.condition)).map { Fingerprint($0).text } ?? "")
             }

@@ -19,7 +19,8 @@ extension SQLServer {
             let session = try? SQLSession(
                 server: self, opening: opening, user: user, key: CancelKey(processID: 0, secret: 0))
         else { return nil }
-        return RoleAccess(policies: AccessProfile(session.context).policies) { named in
+        let access: AccessProfile = AccessProfile(session.context)
+        return RoleAccess(policies: access.policies, trust: access.trust) { named in
             user.isAdministrator || (try? session.context.privileges.requireReadable(named, [])) != nil
         }
     }

@@ -232,9 +232,10 @@ struct Settings: Sendable {
         for (name, condition) in policies {
             own.append(RowPolicy(schema: "public", name: name, condition: try Instance.engineText(condition)))
         }
-        let trust = hasTrustedSQL ? "-- trusted\n" : "-- views" + views.map { "\n\"public\".\"\($0)\"" }.joined() + "\n"
-        if !own.isEmpty { own.append(RowPolicy(schema: "", name: "", condition: trust)) }
-        connection.setRowPolicies(own)
+        var trust: Trust = Trust()
+        trust.hasTrustedSQL = hasTrustedSQL
+        if !hasTrustedSQL { trust.views = Trust.Views(names: views.map { "\"public\".\"\($0)\"" }) { $0 } }
+        connection.setRowPolicies(own, trust: own.isEmpty ? Trust() : trust)
     }
 }
 

@@ -9,6 +9,7 @@ internal import Catalog
 internal import ControlStore
 internal import DuckDBKit
 internal import Platform
+internal import Reactor
 internal import SQLSyntax
 internal import StreamHost
 internal import TableEngine
@@ -33,10 +34,11 @@ final class TablePolicies: Sendable {
     /// Entries about views, such as the scope of each that reads a secured relation.
     private let views: [RowPolicy]
     private let twins: TwinNames
+    private let trusted: Trust.Views?
     private let byID: [TableID: RowRules]
 
-    private init(scopes: [[RowRules]], views: [RowPolicy], twins: TwinNames) {
-        (self.scopes, self.views, self.twins) = (scopes, views, twins)
+    private init(scopes: [[RowRules]], views: [RowPolicy], twins: TwinNames, trusted: Trust.Views? = nil) {
+        (self.scopes, self.views, self.twins, self.trusted) = (scopes, views, twins, trusted)
         byID = Dictionary(uniqueKeysWithValues: scopes[0].compactMap { rules in rules.relation.id.map { ($0, rules) } })
     }
 
@@ -49,14 +51,15 @@ final class TablePolicies: Sendable {
         return cached(key, context) { make(for: key.roles, catalog, context) }
     }
 
-    /// The entry that lists them, if there are any. It is the same for all users.
-    static func trustedViews(_ context: StatementContext) -> [RowPolicy] {
+    /// nil if there are none. They are the same for all users.
+    static func trustedViews(_ context: StatementContext) -> Trust.Views? {
         cached(CacheKey(versions: versions(context), roles: nil, isOfTrustedViews: true), context) {
             let names: [String] = Authorship(context).trustedViews()
-            let entries: [RowPolicy] =
-                names.isEmpty ? [] : [RowPolicy(entry: "-- views\n" + names.joined(separator: "\n"))]
-            return TablePolicies(scopes: [[]], views: entries, twins: TwinNames())
-        }.views
+            let views: Trust.Views = Trust.Views(names: names) { lines in
+                Digest.sha256(Array(lines.utf8)).map { String($0, radix: 16) }.joined(separator: ".")
+            }
+            return TablePolicies(scopes: [[]], views: [], twins: TwinNames(), trusted: names.isEmpty ? nil : views)
+        }.trusted
     }
 
     private static func versions(_ context: StatementContext) -> [UInt64] {
@@ -104,7 +107,7 @@ final class TablePolicies: Sendable {
     }
 
     private var bytes: Int {
-        scopes.joined().reduce(views.reduce(512) { $0 + 128 + $1.condition.utf8.count }) {
+        scopes.joined().reduce(views.reduce(512 + (trusted?.bytes ?? 0)) { $0 + 128 + $1.condition.utf8.count }) {
             $0 + KeptStatements.policies.bytes(ofText: $1.signature)
         }
     }
