@@ -6,8 +6,8 @@
 package struct LRUCache<Key: Hashable, Value> {
     @usableFromInline typealias Entry = (key: Key, value: Value, cost: Int)
 
-    /// A slot's neighbours in the order of use; -1 ends the list.
-    @usableFromInline typealias Links = (newer: Int, older: Int)
+    /// A slot's neighbours in the order of use; -1 ends the list. `idleRounds` of its `spareRounds` are used up.
+    @usableFromInline typealias Links = (newer: Int, older: Int, spareRounds: UInt8, idleRounds: UInt8)
 
     @usableFromInline package let countMax: Int
     /// The sum over all entries.
@@ -37,18 +37,20 @@ package struct LRUCache<Key: Hashable, Value> {
         return entries[slot]?.value
     }
 
-    /// Replaces any entry of this key, and counts as a use.
+    /// Replaces any entry of this key, and counts as a use. After each use it is passed over `spareRounds` times when
+    /// it would be evicted, so that what many share outlasts a flood of what is used once.
     @inlinable
-    package mutating func insert(_ value: Value, for key: Key, cost: Int = 0) {
-        if let slot = slots[key] { remove(slot) } else if count == countMax { remove(oldest) }
+    package mutating func insert(_ value: Value, for key: Key, cost: Int = 0, spareRounds: UInt8 = 0) {
+        if let slot = slots[key] { remove(slot) } else if count == countMax { removeOldest() }
         if freeSlots.isEmpty {
             freeSlots.append(entries.count)
             entries.append(nil)
-            links.append(Links(newer: -1, older: -1))
+            links.append(Links(newer: -1, older: -1, spareRounds: 0, idleRounds: 0))
         }
         let slot = freeSlots.removeLast()
         entries[slot] = Entry(key: key, value: value, cost: cost)
         slots[key] = slot
+        links[slot].spareRounds = spareRounds
         self.cost += cost
         linkAsNewest(slot)
     }
@@ -56,7 +58,12 @@ package struct LRUCache<Key: Hashable, Value> {
     /// Evicts until the total cost is at most `costMax`.
     @inlinable
     package mutating func evict(toCost costMax: Int) {
-        while cost > costMax, oldest >= 0 { remove(oldest) }
+        while cost > costMax, oldest >= 0 { removeOldest() }
+    }
+
+    /// In no order, and it counts as no use.
+    package func forEach(_ body: (_ key: Key, _ cost: Int) -> Void) {
+        for case let entry? in entries { body(entry.key, entry.cost) }
     }
 
     /// Takes time for every entry.
@@ -65,6 +72,17 @@ package struct LRUCache<Key: Hashable, Value> {
     }
 
     package mutating func removeAll() { self = LRUCache(countMax: countMax) }
+
+    @inlinable
+    mutating func removeOldest() {
+        while links[oldest].idleRounds < links[oldest].spareRounds {
+            let (slot, rounds): (Int, UInt8) = (oldest, links[oldest].idleRounds + 1)
+            unlink(slot)
+            linkAsNewest(slot)
+            links[slot].idleRounds = rounds
+        }
+        remove(oldest)
+    }
 
     @inlinable
     mutating func remove(_ slot: Int) {
@@ -77,7 +95,7 @@ package struct LRUCache<Key: Hashable, Value> {
 
     @inlinable
     mutating func linkAsNewest(_ slot: Int) {
-        links[slot] = Links(newer: -1, older: newest)
+        links[slot] = Links(newer: -1, older: newest, spareRounds: links[slot].spareRounds, idleRounds: 0)
         if newest >= 0 { links[newest].newer = slot } else { oldest = slot }
         newest = slot
     }

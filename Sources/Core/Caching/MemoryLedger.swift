@@ -50,7 +50,7 @@ package final class MemoryLedger: Sendable {
         }
     }
 
-    static let textCacheBytesMin: Int = 24 << 20
+    package static let textCacheBytesMin: Int = 24 << 20
 
     /// Those of leibrix.memory.
     package static let columns: [DataType.Field] = [

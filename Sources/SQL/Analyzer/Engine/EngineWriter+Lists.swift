@@ -7,8 +7,6 @@ internal import Base
 internal import SQLSyntax
 
 extension EngineWriter {
-    private static let longListMin: Int = 128
-
     /// The items of IN.
     func list(_ items: [ExpressionSyntax]) -> Phrase { packed(items) ?? "\(items.map(expression))" }
 
@@ -22,7 +20,7 @@ extension EngineWriter {
     /// nil unless they are many, and all whole numbers or all texts without a cast.
     private func packed(_ items: [ExpressionSyntax]) -> Phrase? {
         // Only a client's statement has labels. Other texts are stored, or read by more than the dialect.
-        guard items.count >= Self.longListMin, text.notes.labelsItems else { return nil }
+        guard items.count >= TextShape.longListMin, text.notes.labelsItems else { return nil }
         let areTexts = if case .string = items[0].kind { true } else { false }
         var array: [UInt8] = []
         for item in items {

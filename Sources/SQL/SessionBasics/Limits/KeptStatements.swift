@@ -1,37 +1,24 @@
 package import Caching
 
-/// The caches in which a database keeps what it has learned of statements' texts, and how they divide their memory.
+/// How a database divides its memory for what it has learned of statements' texts.
 package enum KeptStatements: String {
-    case parsed, analyzed, described, prepared
-    case overDatasets = "prepared over datasets"
-    case shapes = "without constants"
-    case analyzedShapes = "analyzed without constants"
+    case parsed
     case policies = "row policies"
 
-    /// They add up to 100.
-    private var percent: Int {
-        switch self {
-        case .prepared: 25
-        case .overDatasets: 20
-        case .parsed: 15
-        case .analyzed, .described, .shapes: 10
-        case .analyzedShapes, .policies: 5
-        }
-    }
+    /// Of the `StatementCache`, which has the rest.
+    static let statementsPercent: Int = 100 - parsed.percent - policies.percent
+
+    private var percent: Int { self == .parsed ? 15 : 5 }
 
     package func makeCache<Key, Value>(countMax: Int) -> VersionedCache<Key, Value> {
         VersionedCache(countMax: countMax, name: rawValue, percent: percent)
     }
 
+    package func bytes(ofText text: String) -> Int { Self.bytes(ofText: text, perByte: self == .parsed ? 8 : 16) }
+
     /// An estimate of an entry's memory. Most of it is tokens and what is noted for each, and a list of short numbers
     /// has the most of those.
-    package func bytes(ofText text: String, settings: String = "") -> Int {
-        let perByte: Int =
-            switch self {
-            case .described: 3
-            case .parsed, .analyzed: 8
-            case .prepared, .overDatasets, .shapes, .analyzedShapes, .policies: 16
-            }
-        return 2_048 + perByte * text.utf8.count + 2 * settings.utf8.count
+    static func bytes(ofText text: String, perByte: Int, settings: String = "") -> Int {
+        2_048 + perByte * text.utf8.count + 2 * settings.utf8.count
     }
 }

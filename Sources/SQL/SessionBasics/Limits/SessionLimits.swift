@@ -19,10 +19,8 @@ package enum SessionLimits {
     /// Parsed statements kept for all sessions, and the longest text kept.
     static let parsedStatementsMax = 2_048
     package static let parsedBytesMax = 64 << 10
-    /// Descriptions (parameter types and columns) kept for all sessions.
-    static let descriptionsMax = 2_048
-    /// Prepared statements, and shapes of statements, kept for all sessions.
-    package static let plansMax = 2_048
+    /// Entries of the `StatementCache`. A new text has up to three, and its shape two.
+    static let keptStatementsMax: Int = 8_192
     /// About what parsing and planning a statement take, for each byte and for each token of its text.
     static let plannedBytesPerTextByte: Int = 10
     static let plannedBytesPerToken: Int = 500

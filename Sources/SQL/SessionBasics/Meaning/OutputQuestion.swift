@@ -8,19 +8,24 @@ package struct OutputQuestion: Sendable {
     /// The client's text.
     package let text: String
     package let namespace: Namespace
-    package let cache: AnalysisCache
+    package let cache: StatementCache
     /// nil: not worth keeping.
-    package let key: AnalysisCache.Key?
+    package let key: StatementCache.Key?
+    let versions: StatementCache.Versions
     package let isPostgres: Bool
 
-    package init(text: String, namespace: Namespace, cache: AnalysisCache, key: AnalysisCache.Key?, isPostgres: Bool) {
+    package init(
+        text: String, namespace: Namespace, cache: StatementCache, key: StatementCache.Key?,
+        versions: StatementCache.Versions, isPostgres: Bool
+    ) {
+        self.versions = versions
         (self.text, self.namespace, self.cache, self.key, self.isPostgres) = (text, namespace, cache, key, isPostgres)
     }
 
     /// On a pool thread. `engineText` is what is asked when no parser reads the client's text; its casts are not the client's. nil where the engine's
     /// names are to stay.
     func ask(_ connection: Connection, engineText: String) -> [AnalyzedColumn]? {
-        cache.analysis(key) {
+        cache.analysis(key, at: versions) {
             if let own = StatementSyntax(text) ?? Self.syntax(text, connection) { return QueryAnalyzer.analyze(own, in: namespace, isPostgres: isPostgres) }
             var analysis = Self.syntax(engineText, connection).map { QueryAnalyzer.analyze($0, in: namespace, isPostgres: isPostgres) }
             let columns = analysis?.columns?.map(\.inDuckDB)

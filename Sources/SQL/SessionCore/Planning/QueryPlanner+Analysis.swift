@@ -51,7 +51,8 @@ extension QueryPlanner {
     package func analysis(_ parsed: ParsedQuery, _ range: Range<Int>?, _ types: [DataType?]) -> Analysis? {
         guard !namesTwins(parsed) else { return nil }
         let sql = range.map { parsed.text.string($0) } ?? parsed.sql
-        return context.server.analyses.analysis(sql.utf8.count <= SessionLimits.parsedBytesMax ? analysisKey(sql, types) : nil) {
+        let key = sql.utf8.count <= SessionLimits.parsedBytesMax ? cacheKey(.analyzed, sql, types) : nil
+        return context.server.statements.analysis(key, at: versions) {
             guard !mayBeDuckDB(parsed.text), let syntax = StatementSyntax(sql) else { return nil }
             let given = types.enumerated().compactMap { place, type in type.map { (place + 1, SQLType($0)) } }
             return QueryAnalyzer.analyze(syntax, in: namespace, parameters: Dictionary(uniqueKeysWithValues: given))
@@ -60,19 +61,19 @@ extension QueryPlanner {
 
     func outputQuestion(_ parsed: ParsedQuery, _ range: Range<Int>?) -> OutputQuestion? {
         guard parsed.analysis == nil, !namesTwins(parsed) else { return nil }
-        var key = range == nil && !parsed.text.namesLength ? analysisKey(parsed.fingerprint.text, []) : nil
-        key?.isShape = true
+        let key = range == nil && !parsed.text.namesLength ? cacheKey(.named, parsed.fingerprint.text, []) : nil
         return OutputQuestion(
             text: range.map { parsed.text.string($0) } ?? parsed.sql, namespace: namespace,
-            cache: context.server.analyses, key: key, isPostgres: !mayBeDuckDB(parsed.text))
+            cache: context.server.statements, key: key, versions: versions, isPostgres: !mayBeDuckDB(parsed.text))
     }
 
     /// nil in a transaction that has its own definitions.
-    private func analysisKey(_ sql: String, _ types: [DataType?]) -> AnalysisCache.Key? {
-        context.work.definitions == 0
-            ? AnalysisCache.Key(sql: sql, profile: context.derived.profile, version: context.server.relationVersion, tables: context.planVersion, clientTypes: types)
-            : nil
+    private func cacheKey(_ phase: StatementCache.Phase, _ sql: String, _ types: [DataType?]) -> StatementCache.Key? {
+        context.work.definitions == 0 ? .init(phase, sql, context.derived.profile, clientTypes: types) : nil
     }
+
+    /// The definitions that a statement is planned with. They may change meanwhile.
+    var versions: StatementCache.Versions { .init(relations: context.server.relationVersion, tables: context.planVersion) }
 
     package var namespace: Namespace { namespace(context.searchSchemas) }
 

@@ -1,8 +1,7 @@
 // A report comes back with other literals. Its analysis and its text for the engine are kept for its shape, so later
-// statements go to the engine without being parsed by PostgreSQL's grammar (docs/adr/0049).
+// statements go to the engine without being parsed by PostgreSQL's grammar (docs/adr/0053).
 internal import Analyzer
 internal import Base
-internal import Caching
 internal import Columnar
 internal import DuckDBKit
 internal import SQLSyntax
@@ -12,10 +11,7 @@ extension QueryPlanner {
     func planOfKnownShape(_ parsed: ParsedQuery, _ types: [DataType?], tag: String) async throws(LeibrixError)
         -> EnginePlan?
     {
-        guard let (key, literals) = shapeKey(parsed, types),
-            let shape = context.server.analyses.shapes.value(for: key, version: key.version)
-        else { return nil }
-        let own: (parsed: ParsedQuery, rewritten: RewrittenSQL) = shape.applied(to: parsed, literals)
+        guard let own = knownShape(parsed, types, gathersLists: true) else { return nil }
         do throws(LeibrixError) {
             return try await described(
                 own.parsed, types, composed: own.rewritten, prefix: "", suffix: "", tag: tag, isClients: true)
@@ -25,42 +21,46 @@ extension QueryPlanner {
         }
     }
 
+    private func knownShape(_ parsed: ParsedQuery, _ types: [DataType?], gathersLists: Bool) -> (
+        parsed: ParsedQuery, rewritten: RewrittenSQL
+    )? {
+        guard let (key, shape) = shapeKey(parsed, types, gathersLists: gathersLists) else { return nil }
+        guard case .analyzedShape(let known)? = context.server.statements.find(key, at: versions)?.value else {
+            return shape.hasLists ? knownShape(parsed, types, gathersLists: false) : nil
+        }
+        return known.applied(to: parsed, shape)
+    }
+
     /// Only queries over datasets and large tables are kept: for others the literals may decide on a point plan.
-    func keepShape(of plan: EnginePlan, _ types: [DataType?], asOf basis: ShapeBasis) {
+    func keepShape(of plan: EnginePlan, _ types: [DataType?], asOf basis: StatementCache.Versions) {
         let isLarge: Bool =
             plan.description.tableFacts?.relations.contains { $0.rows >= QueryFacts.tableRowsMin } == true
         // Another reading than the first was chosen after an error, perhaps that of a value.
         guard plan.description.datasetFacts != nil || isLarge, plan.prefix.isEmpty, plan.rewritten.parameters.isEmpty,
             let analysis = plan.parsed.analysis, plan.parsed.text.notes.labelsItems,
-            plan.parsed.text.notes.meanings == analysis.meanings, basis == shapeBasis,
-            let (key, literals) = shapeKey(plan.parsed, types),
-            let shape = AnalyzedShape(plan.parsed.text, literals, analysis, plan.rewritten)
+            plan.parsed.text.notes.meanings == analysis.meanings, basis == versions
         else { return }
-        let bytes: Int = KeptStatements.analyzedShapes.bytes(ofText: key.sql, settings: key.profile.key)
-        context.server.analyses.shapes.insert(shape, for: key, version: key.version, bytes: bytes)
+        // Where the items of a list were not treated alike, each length is a shape.
+        for gathersLists in [true, false] {
+            guard let (key, shape) = shapeKey(plan.parsed, types, gathersLists: gathersLists) else { return }
+            if let analyzed = AnalyzedShape(plan.parsed.text, shape, analysis, plan.rewritten) {
+                return context.server.statements.keep(.analyzedShape(analyzed), for: key, at: basis)
+            }
+            guard shape.hasLists else { return }
+        }
     }
-
-    /// The definitions that a query is analyzed with. They may change while it is described.
-    struct ShapeBasis: Equatable {
-        let relations: UInt64
-        let tables: PlanVersion
-    }
-
-    var shapeBasis: ShapeBasis { ShapeBasis(relations: context.server.relationVersion, tables: context.planVersion) }
 
     /// The analysis depends on no row policy, so all users with one search path share it.
-    private func shapeKey(_ parsed: ParsedQuery, _ types: [DataType?]) -> (AnalysisCache.Key, ComparedLiterals)? {
+    private func shapeKey(_ parsed: ParsedQuery, _ types: [DataType?], gathersLists: Bool) -> (
+        StatementCache.Key, TextShape
+    )? {
         let (own, text): (ExecutionProfile, SQLText) = (context.derived.profile, parsed.text)
         guard own.accelerates, types.isEmpty, context.work.definitions == 0, !text.notes.needsTree, text.renames == nil,
             text.bytes.count <= SessionLimits.parsedBytesMax
         else { return nil }
-        let literals: ComparedLiterals = ComparedLiterals(text)
+        let shape: TextShape = .compared(text, gathersLists: gathersLists)
         let profile: ExecutionProfile = ExecutionProfile(
             searchPath: own.searchPath, timeZone: own.timeZone, dialect: own.dialect, dayOrder: own.dayOrder)
-        let basis: ShapeBasis = shapeBasis
-        let key: AnalysisCache.Key = AnalysisCache.Key(
-            sql: literals.shape, isShape: true, profile: profile, version: basis.relations, tables: basis.tables,
-            clientTypes: [])
-        return (key, literals)
+        return (StatementCache.Key(.analyzedShape, shape.key, profile), shape)
     }
 }

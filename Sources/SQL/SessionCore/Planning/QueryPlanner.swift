@@ -52,13 +52,14 @@ package struct QueryPlanner: StatementWork {
             volatileNames: volatileNames, datasetNames: Set(names), tableNames: context.names.tableNames,
             output: isClients ? outputQuestion(parsed, range) : nil)
         let profile = context.profile(for: scope)
-        let key = DescriptionCache.Key(
-            sql: prefix + rewritten.assemble(session: session).sql + suffix, parameters: rewritten.parameters, profile: profile, version: context.server.relationVersion,
-            tables: context.planVersion, clientTypes: types, wantedTypes: describer.wantedTypes)
+        let versions: StatementCache.Versions = versions
+        var key: StatementCache.Key = StatementCache.Key(
+            .described, prefix + rewritten.assemble(session: session).sql + suffix, profile, clientTypes: types)
+        (key.numbers, key.wantedTypes) = (rewritten.parameters, describer.wantedTypes)
         var description: Description
         // A transaction that has changed definitions is described with them, for itself.
         let token = context.work.definitions == 0 ? 0 : try context.tableTransaction().scanToken
-        if let known = context.server.descriptions.lookup(key) {
+        if case .description(let known)? = context.server.statements.find(key, at: versions)?.value {
             description = known
         } else {
             do throws(LeibrixError) {
@@ -73,14 +74,16 @@ package struct QueryPlanner: StatementWork {
                         sourceNames: source.names, scope: scope)
                 }
                 // A dataset may have become READY since the engine looked for it, so that its source is not asked.
-                guard error.code == .undefinedRelation, context.server.relationVersion != key.version else {
+                guard error.code == .undefinedRelation, context.server.relationVersion != versions.relations else {
                     throw explained(error)
                 }
                 do throws(LeibrixError) {
                     description = try await engineDescription(describer, profile, token)
                 } catch { throw explained(error) }
             }
-            if context.work.definitions == 0 { context.server.descriptions.insert(key, description) }
+            if context.work.definitions == 0 {
+                context.server.statements.keep(.description(description), for: key, at: versions)
+            }
         }
         if context.derived.hasVolatilePolicy { (description.isCacheable, description.tableFacts) = (false, nil) }
         if isClients, let analysis = parsed.analysis { description.output = analysis.columns }
@@ -96,8 +99,10 @@ package struct QueryPlanner: StatementWork {
         var profile = profile
         profile.oldestAccepted = context.session.staleness(of: describer.parsed, nil)?.oldest
         let chosen = StatementShapes(context: context).describing(describer.parsed, with: profile)
-        // The engine may compute now() when it plans.
-        let moment = context.transaction.isBlock ? context.moment() : 0
+        // The engine may compute now() when it plans, and its plan serves a run at the same moment. In PostgreSQL's
+        // protocol a transaction begins with parsing; in others a statement may run long after it was prepared.
+        let hasBegun: Bool = context.transaction.isBlock || context.session.door == "postgres" && !context.isAtReplica
+        let moment = hasBegun ? context.moment() : 0
         let lane: Admission.Lane = context.lane(isMonitoring: MonitoringQuery.mayBe(describer.parsed.text))
         return try await context.session.tracked(lane: lane) { (control) async throws(LeibrixError) in
             try await context.server.engine.withExecutor(

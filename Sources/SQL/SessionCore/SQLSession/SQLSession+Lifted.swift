@@ -11,6 +11,7 @@ extension SQLSession {
     struct Sight {
         var known: PreparedStatement?
         let key: StatementCache.Key
+        let versions: StatementCache.Versions
         var shapeKey: StatementCache.Key?
         var lifted: LiftedText?
         var isSecond = false
@@ -19,38 +20,33 @@ extension SQLSession {
     /// nil in a failed block, and where the transaction's own definitions decide.
     func sight(of statement: StatementText, _ types: [DataType?]) -> Sight? {
         guard !transaction.isFailed, work.definitions == 0, statement.sql.utf8.count <= SessionLimits.parsedBytesMax else { return nil }
-        let key = StatementCache.Key(
-            sql: statement.sql, profile: derived.profile, relations: server.relationVersion, tables: planVersion, clientTypes: types)
-        var sight = Sight(key: key)
-        if let known = server.statements.statement(key) {
+        let key = StatementCache.Key(.prepared, statement.sql, derived.profile, clientTypes: types)
+        var sight = Sight(key: key, versions: .init(relations: server.relationVersion, tables: planVersion))
+        if case (.statement(var known), let isCurrent)? = server.statements.find(key, at: sight.versions) {
+            if !isCurrent {
+                known = known.made(of: PlanSource(sql: statement.sql, clientTypes: types, basis: derived.basis))
+                keep(text: known, sight)
+            }
             server.counters.knownTexts.add()
             sight.known = known.renewed(statement)
             return sight
         }
-        if let known = server.statements.survivor(key) {
-            let renewed = known.made(of: PlanSource(sql: statement.sql, clientTypes: types, basis: derived.basis))
-            server.statements.keep(renewed, for: key)
-            server.counters.knownTexts.add()
-            sight.known = renewed.renewed(statement)
-            return sight
-        }
         guard types.isEmpty, server.tables != nil, let lifted = lifted(statement) else { return sight }
         var shapeKey = key
-        shapeKey.sql = lifted.sql
-        shapeKey.classes = lifted.literals.map(\.sizeClass)
+        (shapeKey.phase, shapeKey.sql, shapeKey.numbers) = (.lifted, lifted.sql, lifted.literals.map(\.sizeClass))
         sight.shapeKey = shapeKey
         sight.lifted = lifted
-        switch server.statements.shape(shapeKey) {
-        case nil: break
+        switch server.statements.find(shapeKey, at: sight.versions)?.value {
         case .seen: sight.isSecond = true
-        case .whole: sight.shapeKey = nil
-        case .lifted(let shape):
+        case .unliftable: sight.shapeKey = nil
+        case .statement(let shape):
             sight.shapeKey = nil
             guard case .point(let point)? = shape.sessionPlan, let values = Self.values(lifted.literals, shape.parameterTypes)
             else { break }
             server.counters.knownShapes.add()
             let plan = SessionPlan(.lifted(point, values, sql: statement.sql), PlanSource(sql: statement.sql, clientTypes: [], basis: derived.basis))
             sight.known = PreparedStatement(text: statement, parameterTypes: [], outcome: shape.outcome, object: plan, declaredParameters: [:])
+        default: break
         }
         return sight
     }
@@ -64,24 +60,29 @@ extension SQLSession {
 
     /// Keeps what was planned, and at the second sight of its shape plans that too.
     func keep(_ prepared: PreparedStatement, _ sight: Sight) async {
-        guard work.definitions == 0, planVersion == sight.key.tables, let plan = prepared.sessionPlan, plan.isForAll else { return }
+        guard work.definitions == 0, planVersion == sight.versions.tables, let plan = prepared.sessionPlan, plan.isForAll else { return }
         // Constants are not worth keeping; their shape is.
         let isWritten = if case .family(let own) = plan { own.reuse == .byShape } else { false }
-        guard let shapeKey = sight.shapeKey, let lifted = sight.lifted else { return isWritten ? () : server.statements.keep(prepared, for: sight.key) }
+        guard let shapeKey = sight.shapeKey, let lifted = sight.lifted else { return isWritten ? () : keep(text: prepared, sight) }
         guard plan.isForIndex else {
-            server.statements.keep(.whole, for: shapeKey)
-            return server.statements.keep(prepared, for: sight.key)
+            server.statements.keep(.unliftable, for: shapeKey, at: sight.versions)
+            return keep(text: prepared, sight)
         }
-        guard sight.isSecond else { return server.statements.keep(.seen, for: shapeKey) }
-        server.statements.keep(await shape(lifted, like: prepared) ?? .whole, for: shapeKey)
+        let known: StatementCache.Value = sight.isSecond ? await shape(lifted, like: prepared) ?? .unliftable : .seen
+        server.statements.keep(known, for: shapeKey, at: sight.versions)
     }
 
-    private func shape(_ lifted: LiftedText, like prepared: PreparedStatement) async -> StatementCache.Shape? {
+    private func keep(text prepared: PreparedStatement, _ sight: Sight) {
+        let plan: EnginePlan? = if case .engine(let plan)? = prepared.sessionPlan { plan } else { nil }
+        server.statements.keep(.statement(prepared), for: sight.key, at: sight.versions, plan: plan)
+    }
+
+    private func shape(_ lifted: LiftedText, like prepared: PreparedStatement) async -> StatementCache.Value? {
         guard let parsed = try? server.parsed.parse(lifted.sql),
             let shape = try? await plan(parsed, StatementText(sql: lifted.sql), lifted.literals.map(\.type)),
             case .point? = shape.sessionPlan, shape.gives(prepared.outcome), Self.values(lifted.literals, shape.parameterTypes) != nil
         else { return nil }
-        return .lifted(shape)
+        return .statement(shape)
     }
 
     /// The constants as the parameters' values; nil where one is no plain value of its type.
@@ -108,10 +109,10 @@ extension LiftedText.Literal {
     }
 
     /// Constants of one class have one type wherever they stand: the engine types whole numbers by their size.
-    fileprivate var sizeClass: UInt16 {
+    fileprivate var sizeClass: Int {
         switch self {
         case .string: return 0
-        case .decimal(_, let digits, let scale): return 256 + UInt16(digits) * 32 + UInt16(scale)
+        case .decimal(_, let digits, let scale): return 256 + Int(digits) * 32 + Int(scale)
         case .integer(let number):
             switch number.magnitude {
             case 0..<128: return 1

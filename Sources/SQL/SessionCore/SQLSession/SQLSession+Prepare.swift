@@ -97,7 +97,7 @@ extension SQLSession {
             if let plan = try await context.planner.planOfKnownShape(parsed, types, tag: Self.tag(head)) {
                 return prepared(text, plan, plan.columns, .engine(plan))
             }
-            let basis: QueryPlanner.ShapeBasis = context.planner.shapeBasis
+            let basis: StatementCache.Versions = context.planner.versions
             if let gathered = await gatheredPlan(parsed, text, types) { return gathered }
             if let packed = try await packedPlan(parsed, text, types) { return packed }
             if let point = PointPlanning(context).analyzedPoint(parsed, text, types) { return point }

@@ -214,7 +214,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     }
 
     private func endImplicitPhase(committed: Bool) {
-        guard transaction.phase == .implicit else { return }
+        guard transaction.phase == .implicit else { return transaction.forgetUnusedMoment() }
         settings.endTransaction(committed: committed)
         work.deferred = DeferredKeys()
         transaction.end()

@@ -27,9 +27,7 @@ public final class SQLServer: Sendable {
     package let streams: StreamHost?
     package let mirrors = Lock<(any MirrorAdministration)?>(nil)
     package let parsed: ParsedQueries
-    let descriptions = DescriptionCache()
     let tablePolicies = TablePolicies.makeCache()
-    let analyses = AnalysisCache()
     /// Numbers of relations and columns for result columns.
     package let relationNumbers: RelationLookup
     let statements = StatementCache()
@@ -145,8 +143,8 @@ public final class SQLServer: Sendable {
     }
 
     private func registerCachesAndMetrics() {
-        let caches: [any MemoryHolder] = [descriptions.cache, analyses.cache, analyses.shapes, tablePolicies]
-        for cache in caches + statements.caches { engine.ledger.register(cache) }
+        engine.ledger.register(statements)
+        engine.ledger.register(tablePolicies)
         guard home == nil else { return }
         engine.ledger.register(parsed.cache)
         publishGauges()

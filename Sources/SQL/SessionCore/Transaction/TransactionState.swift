@@ -71,6 +71,9 @@ package struct TransactionState: Sendable {
         return startedMicros
     }
 
+    /// A statement was only described.
+    mutating func forgetUnusedMoment() { if phase == .none { startedMicros = 0 } }
+
     package mutating func begin(_ number: UInt64) {
         phase = .block
         self.number = number

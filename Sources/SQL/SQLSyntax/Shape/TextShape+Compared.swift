@@ -3,39 +3,27 @@
 //
 // The analyzer does read a number's size, the digits of a text that is compared with a numeric, and a blank at the end
 // of one that is compared with a char(n). The first two are part of the shape, and a text with the third stays whole.
-package import SQLSyntax
 
-package struct ComparedLiterals: Sendable {
-    /// The text with each literal's kind in its place.
-    package let shape: String
-    /// Their bytes, in order.
-    package let ranges: [Range<Int>]
-
+extension TextShape {
     private static let comparisons: [String] = ["=", "<>", "!=", "<", "<=", ">", ">="]
     private static let timeTypes: [String] = ["date", "timestamp", "timestamptz"]
 
-    package init(_ text: SQLText) {
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(text.bytes.count)
-        var ranges: [Range<Int>] = []
+    /// The analyzer reads a list of one item as an equality, so only longer ones are lists.
+    package static func compared(_ text: SQLText, gathersLists: Bool) -> TextShape {
         // For each open bracket.
         var isList: [Bool] = []
-        for (place, token) in text.tokens.enumerated() {
+        return TextShape(text, listLengths: gathersLists ? 2..<longListMin : nil) { place in
+            let token: Token = text.tokens[place]
             if token.kind == .leftParen || token.kind == .leftBracket {
-                isList.append(token.kind == .leftParen && Self.opensList(at: place, text))
+                isList.append(token.kind == .leftParen && opensList(at: place, text))
             } else if token.kind == .rightParen || token.kind == .rightBracket {
                 _ = isList.popLast()
             }
-            guard token.isLiteral, let kind = Self.kind(of: token, text),
-                Self.isCompared(at: place, isInList: isList.last == true, text) || Self.isTime(at: place, text)
-            else { continue }
-            // No text has a zero byte.
-            bytes += text.bytes[(ranges.last?.upperBound ?? 0)..<token.start]
-            bytes += [0] + kind + [0]
-            ranges.append(token.range)
+            guard token.isLiteral, let kind = kind(of: token, text),
+                isCompared(at: place, isInList: isList.last == true, text) || isTime(at: place, text)
+            else { return nil }
+            return .kind(kind)
         }
-        bytes += text.bytes[(ranges.last?.upperBound ?? 0)...]
-        (shape, self.ranges) = (String(decoding: bytes, as: UTF8.self), ranges)
     }
 
     private static func opensList(at place: Int, _ text: SQLText) -> Bool {
@@ -66,22 +54,21 @@ package struct ComparedLiterals: Sendable {
     }
 
     /// nil for a literal that must be the same in all statements of a shape.
-    private static func kind(of token: Token, _ text: SQLText) -> [UInt8]? {
+    private static func kind(of token: Token, _ text: SQLText) -> String? {
         let bytes: ArraySlice<UInt8> = text.bytes[token.range]
         let (point, zero): (UInt8, UInt8) = (UInt8(ascii: "."), UInt8(ascii: "0"))
-        func isDigit(_ byte: UInt8) -> Bool { byte >= zero && byte <= UInt8(ascii: "9") }
         switch token.kind {
         case .integer:
             guard bytes.allSatisfy(isDigit), let number = Int64(text.string(token)) else { return nil }
-            return [UInt8(ascii: number <= Int32.max ? "i" : "b")]
-        case .number: return bytes.allSatisfy { isDigit($0) || $0 == point } ? [UInt8(ascii: "n")] : nil
+            return number <= Int32.max ? "i" : "b"
+        case .number: return bytes.allSatisfy { isDigit($0) || $0 == point } ? "n" : nil
         case .string:
             let inner: ArraySlice<UInt8> = bytes.dropFirst().dropLast()
             // A text may go on in the next line. Patterns and arrays are respelled.
             let isPlain: Bool = inner.allSatisfy { $0 >= 0x20 && $0 != UInt8(ascii: "\\") && $0 != UInt8(ascii: "{") }
             guard isPlain, inner.last != 0x20 else { return nil }
             let isNumeric: Bool = inner.allSatisfy { isDigit($0) || $0 == point || $0 == UInt8(ascii: "-") }
-            return isNumeric ? inner.map { isDigit($0) ? zero : $0 } : [UInt8(ascii: "s")]
+            return isNumeric ? String(decoding: inner.map { isDigit($0) ? zero : $0 }, as: UTF8.self) : "s"
         default: return nil
         }
     }

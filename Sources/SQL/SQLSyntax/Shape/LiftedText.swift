@@ -17,10 +17,10 @@ public struct LiftedText: Sendable {
     /// Of the statement in these tokens of the text.
     public init?(_ text: SQLText, tokens: Range<Int>) {
         guard let first = tokens.first, Self.isKnown(text, text.tokens[first]) else { return nil }
-        var builder = LiftedTextBuilder(text: text, tokens: tokens)
-        guard builder.run(), !builder.literals.isEmpty else { return nil }
-        sql = String(decoding: builder.bytes, as: UTF8.self)
-        literals = builder.literals
+        var rule: LiftingRule = LiftingRule(text: text, tokens: tokens)
+        let shape: TextShape = TextShape(text, tokens: tokens) { rule.mark(at: $0) }
+        guard !rule.isRefused, !rule.literals.isEmpty else { return nil }
+        (sql, literals) = (shape.key, rule.literals)
     }
 
     private static func isKnown(_ text: SQLText, _ token: Token) -> Bool {
@@ -28,42 +28,36 @@ public struct LiftedText: Sendable {
     }
 }
 
-private struct LiftedTextBuilder {
+private struct LiftingRule {
     let text: SQLText
     let tokens: Range<Int>
-    var bytes: [UInt8] = []
-    var literals: [LiftedText.Literal] = []
+    private(set) var literals: [LiftedText.Literal] = []
+    /// The statement has something that is not to be lifted.
+    private(set) var isRefused: Bool = false
     /// Behind BY, where numbers are places of columns.
     private var isOrdering = false
 
-    init(text: SQLText, tokens: Range<Int>) {
-        self.text = text
-        self.tokens = tokens
-        bytes.reserveCapacity(text.token(at: tokens.upperBound - 1).end - text.tokens[tokens.lowerBound].start + 8)
-    }
+    init(text: SQLText, tokens: Range<Int>) { (self.text, self.tokens) = (text, tokens) }
 
-    /// False for what is not to be lifted.
-    mutating func run() -> Bool {
-        var copied = text.tokens[tokens.lowerBound].start
-        for index in tokens {
-            let token = text.tokens[index]
-            switch token.kind {
-            case .parameter, .namedParameter, .unterminated, .other, .escapeString, .unicodeString, .bitString, .hexString, .dollarString: return false
-            case .word: note(token)
-            case .integer, .number, .string:
-                guard !isOrdering, isOperand(index) else { continue }
-                let sign = signBefore(index)
-                guard literals.count < SyntaxLimits.liftedMax, let literal = literal(token, isNegative: sign != nil) else { return false }
-                literals.append(literal)
-                bytes.append(contentsOf: text.bytes[copied..<(sign ?? token).start])
-                bytes.append(0x24)
-                bytes.append(contentsOf: String(literals.count).utf8)
-                copied = token.end
-            default: break
+    /// For each token in turn.
+    mutating func mark(at index: Int) -> TextShape.Mark? {
+        let token: Token = text.tokens[index]
+        switch token.kind {
+        case .parameter, .namedParameter, .unterminated, .other: isRefused = true
+        case .escapeString, .unicodeString, .bitString, .hexString, .dollarString: isRefused = true
+        case .word: note(token)
+        case .integer, .number, .string:
+            guard !isRefused, !isOrdering, isOperand(index) else { return nil }
+            let isNegative: Bool = signBefore(index) != nil
+            guard literals.count < SyntaxLimits.liftedMax, let literal = literal(token, isNegative: isNegative) else {
+                isRefused = true
+                return nil
             }
+            literals.append(literal)
+            return TextShape.Mark(text: "$\(literals.count)", leadingTokens: isNegative ? 1 : 0)
+        default: break
         }
-        bytes.append(contentsOf: text.bytes[copied..<text.token(at: tokens.upperBound - 1).end])
-        return true
+        return nil
     }
 
     private mutating func note(_ token: Token) {
