@@ -29,6 +29,32 @@ package final class CachedPlan: QueryPlan, SampleQuery {
     /// Of a whole plan: the slow template in whose place it was made.
     weak var slowTemplate: CachedPlan?
 
+    /// Its text among those of its shape, with the definitions that it was translated for.
+    private var shaped: (text: ShapedText, translatedFor: Dependencies)?
+    /// The transaction's time at its last bind, if it holds that and no other state.
+    private var boundMomentMicros: Int64?
+
+    static func prepare(
+        _ sql: String, _ caution: Caution, as part: PlanPart, _ shaped: ShapedText?, on connection: Connection
+    ) throws(LeibrixError) -> CachedPlan {
+        var (names, facts): (AskedNames, QueryFacts?) = (AskedNames(), nil)
+        let plan: CachedPlan = try connection.namesAsked(into: &names) { () throws(LeibrixError) in
+            try connection.noteFacts(in: &facts) { () throws(LeibrixError) in
+                try connection.binding(part) { () throws(LeibrixError) in
+                    try connection.binding(shaped) { () throws(LeibrixError) in
+                        CachedPlan(try connection.prepare(sql, caution), part: part)
+                    }
+                }
+            }
+        }
+        (plan.named, plan.facts) = (names, facts)
+        guard let shaped, let facts else { return plan }
+        plan.shaped = (shaped, facts.dependencies)
+        plan.noteMoment(of: connection)
+        if plan.boundMomentMicros != nil { plan.query.keepMoment() }
+        return plan
+    }
+
     package init(_ query: consuming PreparedQuery, part: PlanPart = .whole) {
         self.part = part
         numbers = query.parameterNames.map { Int($0) ?? 0 }
@@ -50,6 +76,7 @@ package final class CachedPlan: QueryPlan, SampleQuery {
     package func keep(for patcher: Patcher) -> String? { query.keep(for: patcher) }
 
     var hasParameters: Bool { !numbers.isEmpty }
+    var hasKeptBinding: Bool { shaped?.text.wasCopied == true }
 
     /// It is planned for the values of its parameters, however little it reads.
     func needsValues() { isOpen = false }
@@ -59,6 +86,16 @@ package final class CachedPlan: QueryPlan, SampleQuery {
 
     /// Planning has computed something that can change, such as the time or a membership in a role.
     private var holdsState: Bool { facts?.folded.isEmpty == false }
+
+    /// After a bind.
+    private func noteMoment(of connection: Connection) {
+        boundMomentMicros = nil
+        // The start of a statement moves on within a transaction.
+        guard shaped != nil, holdsState, facts?.volatility != .volatile, connection.momentMicros != 0,
+            !connection.takeStatementStartRead()
+        else { return }
+        boundMomentMicros = connection.momentMicros
+    }
 
     package var holdsValues: Bool { holdsState || !(isOpen || numbers.isEmpty) }
 
@@ -101,6 +138,7 @@ package final class CachedPlan: QueryPlan, SampleQuery {
             query.expire()
             isOpen = false
         }
+        let hasOldState: Bool = holdsState && !(isRouted && boundMomentMicros == connection.momentMicros)
         var fresh: QueryFacts?
         let isBound = try connection.noteFacts(in: &fresh) { () throws(LeibrixError) in
             // An open plan would keep the state of its first run.
@@ -108,15 +146,20 @@ package final class CachedPlan: QueryPlan, SampleQuery {
                 isOpen && !holdsState && !hasGrown
                 && query.planOpen(rowsMax: ExecutionLimits.openPlanRowsMax, &openVersion)
             // Unless it is replaced below, a plan that holds values must not run with others.
-            if holdsState || hasGrown || !isOpen && !isSame && (isRouted || boundValues != nil) { query.expire() }
+            if hasOldState || hasGrown || !isOpen && !isSame && (isRouted || boundValues != nil) { query.expire() }
             guard let known, isRouted else { return false }
             // An open plan must not be replaced by one for these values.
             let kept = known.readsOnlyDatasets ? known.dependencies : nil
-            return try connection.binding(part) { query.rebind(keeping: kept, mayReplace: !isOpen) }
+            // Others must not get a binding of what was translated for other definitions.
+            let text: ShapedText? = isOpen || shaped?.translatedFor.keepDefinitions != true ? nil : shaped?.text
+            return try connection.binding(part) { () throws(LeibrixError) in
+                try connection.binding(text) { query.rebind(keeping: kept, mayReplace: !isOpen) }
+            }
         }
         if isBound, !isOpen { boundValues = given }
         // After a bind that failed, the plan is still the old one.
         if isBound || isOpen { facts = fresh ?? known }
+        if isBound, fresh != nil { noteMoment(of: connection) }
         return isBound ? facts : nil
     }
 

@@ -33,13 +33,14 @@ package final class Engine: Sendable {
     /// nil without an accelerator.
     let relearning: (learner: Learner, database: Database)?
     private let results: ResultCache
+    private let database: Database
 
     package init(
         database: Database, limits: (running: Int, queued: Int, executors: Int), results: ResultCache,
         accelerator: Accelerator?, storesSubqueries: Bool, reruns options: Reruns.Options,
         background: BackgroundAccount, _ metrics: MetricsRegistry
     ) {
-        self.results = results
+        (self.results, self.database) = (results, database)
         let binds = metrics.counter("leibrix_binds_total", "Statements that DuckDB has bound on executors.")
         let queueFull: LeibrixError = LeibrixError(
             .queueFull, "\(limits.queued) statements are waiting already",
@@ -216,6 +217,9 @@ package final class Engine: Sendable {
             defer { control.leave() }
             control.sampleMemory(executor.connection)
             defer { control.sampleMemory(executor.connection) }
+            let holdsForCheck: Bool = request.isTable != nil && held == nil
+            if holdsForCheck { executor.connection.holdSnapshot(true) }
+            defer { if holdsForCheck { executor.connection.holdSnapshot(false) } }
             return try execute(request, executor, control, giveBack)
         } catch {
             executor.settle()
@@ -238,10 +242,11 @@ package final class Engine: Sendable {
             if let result = try runGenericPlan(request, profile, executor, control) {
                 planHits.add()
                 genericRuns.add()
+                let check: PlanCheck? = try planCheck(executor.lastGenericPlan, isHit: true, request, executor)
                 let stream: EngineStream = EngineStream(
                     result, isPlanHit: true, callsSession: false, on: executor, damageBefore: damageBefore,
                     giveBack: giveBack)
-                stream.observed = request.observed
+                (stream.observed, stream.check) = (request.observed, check)
                 return stream
             }
             try executor.apply(request.profile)
@@ -263,11 +268,19 @@ package final class Engine: Sendable {
         if let profile = request.genericProfile, plan.holdsValues, plan.prepared.kind == .select {
             executor.noteCustomRun(request.text.sql, profile, nanos: CPUClock.threadNanos() - began)
         }
+        let check: PlanCheck? = try planCheck(plan, isHit: isHit, request, executor)
         let stream = EngineStream(
             result, isPlanHit: isHit, callsSession: plan.prepared.callsSession, on: executor,
             damageBefore: damageBefore, giveBack: giveBack)
-        stream.observed = request.observed
+        (stream.observed, stream.check) = (request.observed, check)
         return stream
+    }
+
+    private func planCheck(_ plan: (any QueryPlan)?, isHit: Bool, _ request: EngineRequest, _ executor: Executor)
+        throws(LeibrixError) -> PlanCheck?
+    {
+        guard request.isTable != nil, request.routed?.cached == nil, let plan else { return nil }
+        return try PlanCheck(plan, isHit: isHit, request, beside: executor, database)
     }
 
     private func findPlan(_ request: EngineRequest, _ executor: Executor) throws(LeibrixError) -> (

@@ -156,6 +156,8 @@ package struct EngineRequest: Sendable {
     var observed: ObservedRun?
     /// Set if a generic plan may answer: the session's profile, whichever plan its shape has chosen.
     var genericProfile: ExecutionProfile?
+    /// Set if a `PlanCheck` may follow. Other relations that are no datasets may change between two runs.
+    package var isTable: (@Sendable (QueryFacts.Relation) -> Bool)?
 
     package init(
         text: EngineText, profile: ExecutionProfile, parameters: [Int: (value: Value, type: DataType)],

@@ -18,6 +18,7 @@ package final class EngineStream: @unchecked Sendable {
     /// Batches the next hop may fetch: doubles from one, so that a first row comes early and a large result in few hops.
     private var groupSize = 1
     var observed: ObservedRun?
+    var check: PlanCheck?
 
     package init(
         _ result: consuming QueryResult?, isPlanHit: Bool, callsSession: Bool = false, on executor: Executor,
@@ -46,7 +47,9 @@ package final class EngineStream: @unchecked Sendable {
             // Before the executor is given back, or a late cancel would interrupt its next user.
             control.leave()
             observed?.fetched(group.batches)
+            check?.fetched(group.batches)
             if group.isFinished {
+                try check.take()?.finish()
                 release()
                 observed.take()?.finished()
             }

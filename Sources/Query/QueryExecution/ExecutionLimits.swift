@@ -6,11 +6,12 @@ package enum ExecutionLimits {
     static let cachedBatchesMax = 256
     /// Bytes that kept plans must have held for a statement that found no memory to be tried again.
     static let memoryWorthGivingUp = 1 << 20
-    /// Plans an executor keeps.
-    static let plansPerExecutorMax = 128
-    /// Parts of statements that an executor keeps: one template for each tile, and one filter for each recent page.
-    static let templatesPerExecutorMax: Int = 256
-    static let filtersPerExecutorMax: Int = 64
+    /// The texts that an executor keeps plans for: statements, one template for each tile, and one filter for each page.
+    static let plansPerExecutorMax: Int = 384
+    /// How often an unused template or generic plan is passed over when it would be evicted.
+    static let planSpareRounds: UInt8 = 8
+    /// Shapes whose last plan is gone, before they are forgotten.
+    static let deadShapesMax: Int = 32
     /// About what a kept plan takes for each relation or aggregate, and for each byte of its text.
     static let planPartBytes: Int = 16 << 10
     static let planBytesPerTextByte: Int = 80

@@ -12,11 +12,9 @@ package final class Executor: @unchecked Sendable {
     /// What `budget` was last told.
     private var reported: SharedBudget.Use = SharedBudget.Use()
     private var applied: ExecutionProfile?
-    private var plans = LRUCache<PlanKey, any QueryPlan>(countMax: ExecutionLimits.plansPerExecutorMax)
-    private var templates: LRUCache<PlanKey, Template> = LRUCache(countMax: ExecutionLimits.templatesPerExecutorMax)
-    private var filters: LRUCache<PlanKey, CachedPlan> = LRUCache(countMax: ExecutionLimits.filtersPerExecutorMax)
-    private var generics: LRUCache<PlanKey, GenericPlan.Entry> = LRUCache(countMax: ExecutionLimits.plansPerExecutorMax)
-    private var hasRunGenericPlan: Bool = false
+    private var kept: KeptPlans = KeptPlans()
+    /// Until the executor is settled.
+    private(set) var lastGenericPlan: GenericPlan?
 
     private var macroVersion = 0
     /// When it was last given back, by the count of its pool's sweeps.
@@ -24,31 +22,6 @@ package final class Executor: @unchecked Sendable {
 
     /// Plans that may hold the memory of their last run.
     private var ran: [CachedPlan] = []
-
-    struct PlanKey: Hashable {
-        @Bytewise var sql: String
-        let profile: ExecutionProfile
-        let caution: Caution
-
-        /// An estimate of an entry's memory: the syntax tree, the bound plan and the physical plan.
-        func bytes(with plan: CachedPlan? = nil) -> Int {
-            let own: Int = 512 + sql.utf8.count + 2 * profile.key.utf8.count
-            guard let plan else { return own }
-            let parts: Int = 1 + (plan.facts.map { $0.relations.count + $0.aggregates.count } ?? 0)
-            return own + plan.constantBytes + parts * ExecutionLimits.planPartBytes + sql.utf8.count
-                * ExecutionLimits.planBytesPerTextByte
-        }
-
-        func ofTemplate(_ sql: String) -> PlanKey { PlanKey(sql: sql, profile: profile.forTemplates, caution: caution) }
-    }
-
-    private enum Template {
-        /// One statement had it.
-        case seen
-        case planned(CachedPlan)
-        /// For as long as these hold.
-        case unsuitable(Dependencies?)
-    }
 
     package init(number: Int, connection: Connection, admission: AggregateAdmission? = nil, budget: SharedBudget? = nil)
     {
@@ -102,9 +75,9 @@ package final class Executor: @unchecked Sendable {
         // The plan that is made now stays until the next, since a description is followed by its execution.
         if budget?.isExceeded == true { trimPlans() }
         defer { report() }
-        let key = PlanKey(
+        let key: KeptPlans.Key = KeptPlans.Key(
             sql: sql, profile: applied ?? ExecutionProfile(searchPath: "", timeZone: ""), caution: caution)
-        let known = isAnew ? nil : plans.value(for: key).flatMap { Self.holds($0) ? $0 : nil }
+        let known: (any QueryPlan)? = isAnew ? nil : kept.entry(for: key)?.plan
         // A whole plan that would be bound again for each execution is worth replacing too.
         let whole = known as? CachedPlan
         if let parameters, caution == Caution(), known == nil || whole.map(Self.isWorthSplitting) == true {
@@ -112,7 +85,7 @@ package final class Executor: @unchecked Sendable {
             let began = CPUClock.threadNanos()
             if let plan = split(key, parameters, isKnown: whole != nil) {
                 plan.planningNanos = CPUClock.threadNanos() - began
-                plans.insert(plan, for: key, cost: key.bytes(with: plan.prepared))
+                kept.update(key) { $0.plan = plan }
                 note(plan.prepared)
                 return (plan, known != nil)
             }
@@ -123,16 +96,15 @@ package final class Executor: @unchecked Sendable {
             return (known, true)
         }
         let began = CPUClock.threadNanos()
-        let (plan, isKept) = try prepare(sql, caution, as: .whole)
+        let (plan, isKept) = try prepare(key)
         plan.planningNanos = CPUClock.threadNanos() - began
-        if isKept { plans.insert(plan, for: key, cost: key.bytes(with: plan)) }
-        if isKept, parameters != nil, Self.hasOneAggregate(plan), let parts = StatementParts(sql),
-            case let shape = key.ofTemplate(parts.template.sql)
-        {
-            switch templates.value(for: shape) {
-            case nil: templates.insert(.seen, for: shape, cost: shape.bytes())
-            case .planned(let template) where template.isSlow: plan.slowTemplate = template
-            default: break
+        if isKept { kept.update(key) { $0.plan = plan } }
+        if isKept, parameters != nil, Self.hasOneAggregate(plan), let parts = StatementParts(sql) {
+            let templateKey: KeptPlans.Key = key.ofPart(.template, parts.template.sql)
+            if let template = kept.entry(for: templateKey) {
+                plan.slowTemplate = template.plan?.prepared.isSlow == true ? template.plan?.prepared : nil
+            } else {
+                kept.update(templateKey) { _ in }
             }
         }
         note(plan)
@@ -148,28 +120,27 @@ package final class Executor: @unchecked Sendable {
     /// After a run with a plan for its values.
     func noteCustomRun(_ sql: String, _ profile: ExecutionProfile, nanos: Int) {
         guard sql.utf8.count <= ExecutionLimits.planTextBytesMax else { return }
-        let key: PlanKey = PlanKey(sql: sql, profile: profile, caution: Caution())
-        let known: GenericPlan.Entry? = generics.value(for: key)
+        let key: KeptPlans.Key = KeptPlans.Key(sql: sql, profile: profile)
+        let known: GenericPlan.Entry? = kept.entry(for: key)?.generic
         let entry: GenericPlan.Entry = known ?? GenericPlan.Entry()
         entry.trial.ranCustom(nanos: nanos)
-        if known == nil { generics.insert(entry, for: key, cost: key.bytes()) }
+        if known == nil { kept.update(key) { $0.generic = entry } }
     }
 
     /// nil unless its generic plan is to be tried now. That is made if need be, and the profile is applied.
     func dueGenericEntry(_ sql: String, _ profile: ExecutionProfile, _ parameters: QueryParameters)
         throws(LeibrixError) -> GenericPlan.Entry?
     {
-        guard generics.count > 0 else { return nil }
+        guard kept.hasGenerics else { return nil }
         followFunctions()
-        let key: PlanKey = PlanKey(sql: sql, profile: profile, caution: Caution())
-        guard let entry = generics.value(for: key), entry.trial.isDue else { return nil }
+        let key: KeptPlans.Key = KeptPlans.Key(sql: sql, profile: profile)
+        guard let entry = kept.entry(for: key)?.generic, entry.trial.isDue else { return nil }
         try apply(profile)
-        if entry.plan?.facts?.dependencies.hold != true {
-            entry.plan = nil
-            if let (made, isKept) = try? prepare(sql, Caution(), as: .whole), isKept, !made.callsSession {
+        if entry.plan == nil {
+            if let (made, isKept) = try? prepare(key), isKept, !made.callsSession {
                 entry.plan = GenericPlan(made, parameters, on: connection)
             }
-            generics.insert(entry, for: key, cost: key.bytes(with: entry.plan?.prepared))
+            kept.update(key) { $0.generic = entry }
             report()
         }
         guard let plan = entry.plan else {
@@ -177,13 +148,8 @@ package final class Executor: @unchecked Sendable {
             return nil
         }
         note(plan.prepared)
-        hasRunGenericPlan = true
+        lastGenericPlan = plan
         return entry
-    }
-
-    /// A text is translated for the datasets that it reads, so their change needs more than another bind.
-    private static func holds(_ plan: any QueryPlan) -> Bool {
-        plan.facts.map { !$0.readsDatasets && plan is CachedPlan || $0.dependencies.hold } ?? true
     }
 
     private static func hasOneAggregate(_ plan: CachedPlan) -> Bool {
@@ -194,65 +160,54 @@ package final class Executor: @unchecked Sendable {
         !plan.isUnsplittable && plan.holdsValues && hasOneAggregate(plan)
     }
 
-    private func prepare(_ sql: String, _ caution: Caution, as part: PlanPart) throws(LeibrixError) -> (
-        plan: CachedPlan, isKept: Bool
-    ) {
+    private func prepare(_ key: KeptPlans.Key) throws(LeibrixError) -> (plan: CachedPlan, isKept: Bool) {
         _ = (connection.takePlanConstants(), connection.takeCalls())
-        var names = AskedNames()
-        var facts: QueryFacts?
-        let plan = try connection.namesAsked(into: &names) { () throws(LeibrixError) in
-            try connection.noteFacts(in: &facts) { () throws(LeibrixError) in
-                try connection.binding(part) { () throws(LeibrixError) in
-                    CachedPlan(try connection.prepare(sql, caution), part: part)
-                }
-            }
-        }
-        (plan.named, plan.facts) = (names, facts)
+        let shaped: ShapedText? = admission == nil ? nil : kept.shaped(key)
+        let plan: CachedPlan = try CachedPlan.prepare(key.sql, key.caution, as: key.part, shaped, on: connection)
         plan.callsSession = connection.takeCalls()
         plan.constantBytes = connection.takePlanConstants()
         // Long texts are made by programs, with other constants each time; large constants that were computed would stay in the plan.
         let isKept =
             plan.constantBytes <= ExecutionLimits.planConstantBytesMax
-            && sql.utf8.count <= ExecutionLimits.planTextBytesMax
+            && key.sql.utf8.count <= ExecutionLimits.planTextBytesMax
         return (plan, isKept)
     }
 
-    /// A template is planned when a second statement has it, so that a query which comes once pays for one bind.
-    private func split(_ key: PlanKey, _ parameters: QueryParameters, isKnown: Bool) -> SplitPlan? {
-        guard isKnown || templates.count > 0, key.sql.utf8.count <= ExecutionLimits.planTextBytesMax,
-            let parts = StatementParts(key.sql), case let shape = key.ofTemplate(parts.template.sql)
+    private func split(_ key: KeptPlans.Key, _ parameters: QueryParameters, isKnown: Bool) -> SplitPlan? {
+        guard isKnown || kept.hasTemplates, key.sql.utf8.count <= ExecutionLimits.planTextBytesMax,
+            let parts = StatementParts(key.sql), case let templateKey = key.ofPart(.template, parts.template.sql),
+            let template = template(templateKey, isKnown: isKnown),
+            let filter = filter(key.ofPart(.filter, parts.filter.sql))
         else { return nil }
-        let template: CachedPlan
-        switch templates.value(for: shape) {
-        case .planned(let plan) where plan.facts?.dependencies.hold == true:
-            guard !plan.isSlow else { return nil }
-            template = plan
-        case .unsuitable(let dependencies) where dependencies?.hold ?? true: return nil
-        case nil where !isKnown: return nil
-        default:
-            let made = try? prepare(parts.template.sql, Caution(), as: .template)
-            // With parameters, that shows only once it is bound to their values.
-            let mayBeReusable = made.map { $0.plan.hasParameters || $0.plan.facts?.isReusable == true } ?? false
-            guard let (plan, isKept) = made, isKept, !plan.callsSession, mayBeReusable else {
-                templates.insert(.unsuitable(made?.plan.facts?.dependencies), for: shape, cost: shape.bytes())
-                return nil
-            }
-            templates.insert(.planned(plan), for: shape, cost: shape.bytes(with: plan))
-            template = plan
+        let plan: SplitPlan? = SplitPlan(parts, template: template, filter: filter, parameters, on: connection)
+        if template.facts?.isReusable != true { refuseTemplate(templateKey, template) }
+        return plan
+    }
+
+    /// A template is planned when a second statement has it, so that a query which comes once pays for one bind.
+    private func template(_ key: KeptPlans.Key, isKnown: Bool) -> CachedPlan? {
+        let entry: KeptPlans.Entry? = kept.entry(for: key)
+        if let plan = entry?.plan?.prepared { return plan.isSlow ? nil : plan }
+        guard isKnown || entry != nil, entry?.unsuitable == nil else { return nil }
+        let made: (plan: CachedPlan, isKept: Bool)? = try? prepare(key)
+        // With parameters, that shows only once it is bound to their values.
+        let mayBeReusable: Bool = made.map { $0.plan.hasParameters || $0.plan.facts?.isReusable == true } ?? false
+        guard let (plan, isKept) = made, isKept, !plan.callsSession, mayBeReusable else {
+            refuseTemplate(key, made?.plan)
+            return nil
         }
-        let filterKey = PlanKey(sql: parts.filter.sql, profile: key.profile, caution: key.caution)
-        var filter = filters.value(for: filterKey)
-        if filter?.facts?.dependencies.hold != true {
-            guard let (plan, isKept) = try? prepare(parts.filter.sql, Caution(), as: .filter), isKept,
-                !plan.callsSession
-            else { return nil }
-            filters.insert(plan, for: filterKey, cost: filterKey.bytes(with: plan))
-            filter = plan
-        }
-        let plan = filter.flatMap { SplitPlan(parts, template: template, filter: $0, parameters, on: connection) }
-        if template.facts?.isReusable != true {
-            templates.insert(.unsuitable(template.facts?.dependencies), for: shape, cost: shape.bytes())
-        }
+        kept.update(key) { $0.plan = plan }
+        return plan
+    }
+
+    private func refuseTemplate(_ key: KeptPlans.Key, _ plan: CachedPlan?) {
+        kept.update(key) { ($0.plan, $0.unsuitable) = (nil, .init(dependencies: plan?.facts?.dependencies)) }
+    }
+
+    private func filter(_ key: KeptPlans.Key) -> CachedPlan? {
+        if let plan = kept.entry(for: key)?.plan { return plan.prepared }
+        guard let (plan, isKept) = try? prepare(key), isKept, !plan.callsSession else { return nil }
+        kept.update(key) { $0.plan = plan }
         return plan
     }
 
@@ -266,32 +221,19 @@ package final class Executor: @unchecked Sendable {
     }
 
     package func forgetPlans() {
-        plans.removeAll()
-        templates.removeAll()
-        filters.removeAll()
-        generics.removeAll()
+        kept = KeptPlans()
         report()
     }
 
-    /// Evicts the least recently used entries of its largest cache until it is within its share of the budget.
+    /// Evicts the least recently used entries until it is within its share of the budget.
     func trimPlans() {
         guard let bytesMax = budget?.allowance(beside: reported) else { return }
-        while planBytes > bytesMax {
-            switch max(plans.cost, templates.cost, filters.cost, generics.cost) {
-            case generics.cost: generics.evict(toCost: generics.cost - 1)
-            case plans.cost: plans.evict(toCost: plans.cost - 1)
-            case filters.cost: filters.evict(toCost: filters.cost - 1)
-            default: templates.evict(toCost: templates.cost - 1)
-            }
-        }
+        kept.evict(toBytes: bytesMax)
         report()
     }
 
-    private var planBytes: Int { plans.cost + templates.cost + filters.cost + generics.cost }
-
     private func report() {
-        let use: SharedBudget.Use = SharedBudget.Use(
-            bytes: planBytes, entries: plans.count + templates.count + filters.count + generics.count)
+        let use: SharedBudget.Use = kept.use
         if use != reported { budget?.replace(exchange(&reported, with: use), with: use) }
     }
 
@@ -301,7 +243,7 @@ package final class Executor: @unchecked Sendable {
     package func settle() {
         connection.endQuery()
         for plan in ran { plan.settle() }
-        if exchange(&hasRunGenericPlan, with: false) { connection.endGenericRun() }
+        if lastGenericPlan.take() != nil { connection.endGenericRun() }
         connection.releaseStoredRows()
         ran.removeAll(keepingCapacity: true)
     }

@@ -211,6 +211,10 @@ CautiousReading CautiousReading::Of(const SQLStatement &statement) {
 	return {bool(flags & 1), bool(flags & 2), bool(flags & 4)};
 }
 
+void lbx::ObserveNextBind(ClientContext &context, PreparationObserver *observer) {
+	ObservedBind::Of(context)->observer = observer;
+}
+
 unique_ptr<PreparedStatement> lbx::PrepareTranslated(Connection &connection, unique_ptr<SQLStatement> statement,
                                                      bool is_postgres, CautiousReading reading,
                                                      PreparationObserver *observer) {

@@ -33,6 +33,9 @@ unique_ptr<duckdb::PreparedStatement> PrepareTranslated(duckdb::Connection &conn
                                                         unique_ptr<duckdb::SQLStatement> statement, bool is_postgres,
                                                         CautiousReading reading, PreparationObserver *observer);
 
+// For a caller that binds by itself. Null ends it.
+void ObserveNextBind(ClientContext &context, PreparationObserver *observer);
+
 // passes/row_policies.cpp. All that a bind with these lookups has read of the connection's policies. Only views are
 // filtered while they are bound; scans get their policies from a pass.
 string PoliciesOfViews(ClientContext &context, const Dependencies &dependencies);

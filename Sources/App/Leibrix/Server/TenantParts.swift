@@ -337,6 +337,7 @@ final class TenantParts: Sendable {
             of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.memory, database: name)
         sql.resultCacheBytesMax = min(configuration.features.resultCache, memory / resultCacheDivisor)
         let threads = tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads
+        sql.checksKeptPlans = Environment.variables["LBX_CHECK_KEPT_PLANS"] != nil
         sql.rerunNanosPerSecond = cpuRate(tenant, name, threads, percent: configuration.features.rerunCPUPercent)
         sql.backgroundNanosPerSecond = cpuRate(tenant, name, threads, percent: SchedulingLimits.busyCPUPercent)
         sql.choosesPlansByCost = configuration.features.choosesPlansByCost

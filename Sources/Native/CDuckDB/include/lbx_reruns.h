@@ -22,6 +22,9 @@ void lbx_table_rows_release(lbx_table_rows *rows);
 // From now on the connection reads tables from `rows`, and scans serially. The same thread must
 // call lbx_rerun_end.
 void lbx_rerun_begin(duckdb_connection connection, const lbx_table_rows *rows);
+// The same, but it reads the catalog that `original` holds, at that one's scan token. `dependencies` are of any plan.
+void lbx_rerun_begin_beside(duckdb_connection connection, duckdb_connection original,
+                            const lbx_dependencies *dependencies);
 void lbx_rerun_end(duckdb_connection connection);
 // The CPU time of that thread and the rerun's tasks, since lbx_rerun_begin. Any thread.
 int64_t lbx_rerun_cpu_nanos(duckdb_connection connection);

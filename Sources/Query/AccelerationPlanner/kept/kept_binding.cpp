@@ -6,6 +6,8 @@
 
 #include "duckdb/parser/expression/cast_expression.hpp"
 #include "duckdb/parser/expression/constant_expression.hpp"
+#include "duckdb/parser/expression/operator_expression.hpp"
+#include "duckdb/parser/expression/parameter_expression.hpp"
 #include "duckdb/parser/parsed_expression_iterator.hpp"
 #include "duckdb/parser/query_node/list.hpp"
 #include "duckdb/parser/tableref/subqueryref.hpp"
@@ -21,12 +23,19 @@ template struct Reveal<BinderCounters, &Binder::global_binder_state>;
 
 namespace {
 
-// A literal's index is added to this. Its own position would not tell it from a constant of a view or a function.
+// A mark's number is added to this. A value's own position would not tell it from a constant of a view or a function.
 constexpr idx_t MARKED = idx_t(1) << 50;
+// The position of an item that was made for the other text is added to this, until the walk has reached the item.
+constexpr idx_t MOVED = MARKED * 2;
 
-std::optional<idx_t> MarkedLiteral(optional_idx position) {
-	return position.IsValid() && position.GetIndex() >= MARKED ? std::optional(position.GetIndex() - MARKED)
-	                                                           : std::nullopt;
+std::optional<idx_t> MarkOf(const BaseExpression &expression) {
+	auto position = expression.GetQueryLocation();
+	bool is_marked = position.IsValid() && position.GetIndex() >= MARKED && position.GetIndex() < MOVED;
+	return is_marked ? std::optional(position.GetIndex() - MARKED) : std::nullopt;
+}
+
+bool IsMoved(const BaseExpression &expression) {
+	return expression.GetQueryLocation().IsValid() && expression.GetQueryLocation().GetIndex() >= MOVED;
 }
 
 using ParsedVisitor = std::function<void(ParsedExpression &)>;
@@ -77,13 +86,13 @@ std::set<QueryNode *> QueriesOf(QueryNode &node) {
 	return queries;
 }
 
-// The marked literals outside of conditions. The binder computes equal select items and keys once, however they were
+// The marks outside of conditions. The binder computes equal select items and keys once, however they were
 // spelled, and names a column after its item's text. A subquery's conditions count as such where neither can happen.
-std::set<idx_t> LiteralsOutsideConditions(QueryNode &node) {
-	std::set<idx_t> literals;
+std::set<idx_t> MarksOutsideConditions(QueryNode &node) {
+	std::set<idx_t> marks;
 	auto add = [&](ParsedExpression &part) {
-		if (auto index = MarkedLiteral(part.GetQueryLocation())) {
-			literals.insert(*index);
+		if (auto mark = MarkOf(part)) {
+			marks.insert(*mark);
 		}
 	};
 	std::function<void(ParsedExpression &)> add_without_subqueries = [&](ParsedExpression &part) {
@@ -120,7 +129,7 @@ std::set<idx_t> LiteralsOutsideConditions(QueryNode &node) {
 				}
 			});
 	}
-	return literals;
+	return marks;
 }
 
 bool IsComparison(const BaseExpression &expression) {
@@ -139,12 +148,13 @@ const Expression &WithoutPlainCasts(const Expression &expression) {
 // Whether an integer that fits this type gives a comparison another type than one that does not.
 bool HasNarrowType(const Expression &operand) {
 	auto &type = operand.return_type;
-	bool is_narrow = type.IsIntegral() && (type.IsUnsigned() || GetTypeIdSize(type.InternalType()) < sizeof(int32_t));
+	bool is_narrow = !ConstantOf(operand) && type.IsIntegral() &&
+	                 (type.IsUnsigned() || GetTypeIdSize(type.InternalType()) < sizeof(int32_t));
 	return is_narrow || (operand.GetExpressionClass() == ExpressionClass::BOUND_CAST &&
 	                     HasNarrowType(*operand.Cast<BoundCastExpression>().child));
 }
 
-// Calls `visit` for each constant, and says whether it is compared as a variable literal must be.
+// Calls `visit` for each constant, and says whether it is compared as a variable value must be.
 void EachConstant(const Expression &expression, const std::function<void(const Expression &, bool)> &visit) {
 	if (ConstantOf(expression)) {
 		return visit(expression, false);
@@ -175,83 +185,253 @@ optional_idx SystemVersion(ClientContext &context) {
 	return Catalog::GetSystemCatalog(context).GetCatalogVersion(context);
 }
 
+// What the parsed tree and the bound plan have in common, for the templates below.
+ParsedExpression *ChildOfCast(ParsedExpression &part) {
+	return part.GetExpressionClass() == ExpressionClass::CAST ? part.Cast<CastExpression>().child.get() : nullptr;
+}
+
+Expression *ChildOfCast(Expression &part) {
+	bool is_cast = part.GetExpressionClass() == ExpressionClass::BOUND_CAST;
+	return is_cast ? part.Cast<BoundCastExpression>().child.get() : nullptr;
+}
+
+vector<Tree> &OperandsOfList(ParsedExpression &list) {
+	return list.Cast<OperatorExpression>().children;
+}
+
+vector<Bound> &OperandsOfList(Expression &list) {
+	return list.Cast<BoundOperatorExpression>().children;
+}
+
+Tree CopyOfItem(const ParsedExpression &item) {
+	return item.Copy();
+}
+
+Bound CopyOfItem(const Expression &item) {
+	return CopyWithPositions(item);
+}
+
+void SetValue(ParsedExpression &constant, const ShapedText &text, idx_t place) {
+	constant.Cast<ConstantExpression>().value = text.ValueOf(place);
+}
+
+void SetValue(Expression &constant, const ShapedText &text, idx_t place) {
+	constant.Cast<BoundConstantExpression>().value = text.ValueOf(place);
+	if (text.IsParameter(place)) {
+		constant.SetAlias(string(text.TextOf(place)));
+	}
+}
+
+bool IsConstant(const BaseExpression &part) {
+	auto kind = part.GetExpressionClass();
+	return kind == ExpressionClass::CONSTANT || kind == ExpressionClass::BOUND_CONSTANT;
+}
+
+template <class EXPRESSION>
+EXPRESSION &UnderCasts(EXPRESSION &part) {
+	auto child = ChildOfCast(part);
+	return child ? UnderCasts(*child) : part;
+}
+
+// Whether the clock is all that the plan reads, and only by calls that ask for it when they are computed.
+// localtimestamp, for one, keeps the time of its binding.
+bool ReadsOnlyLateClock(LogicalOperator &plan) {
+	static const unordered_set<string> names{"now", "get_current_timestamp", "transaction_timestamp", "current_date",
+	                                         "today"};
+	bool is_late = true;
+	EachExpression(plan, [&](Bound &expression) {
+		EachPartOf(*expression, [&](Expression &part) {
+			if (part.GetExpressionClass() == ExpressionClass::BOUND_FUNCTION) {
+				auto &call = part.Cast<BoundFunctionExpression>();
+				is_late &= call.function.GetStability() == FunctionStability::CONSISTENT ||
+				           (names.count(call.function.name) && !call.bind_info);
+			}
+		});
+	});
+	auto state = StateDependenciesOf(plan);
+	return is_late && state && !(state & ~(LBX_STATE_MINUTE | LBX_STATE_CLOCK));
+}
+
 } // namespace
 
-bool KeptBinding::Suits(Binder &binder, LogicalOperator &plan) {
+bool KeptBinding::Suits(Binder &binder, LogicalOperator &plan, uint64_t clock_reads) {
 	auto &context = binder.context;
 	auto log = BindLog::Of(context);
 	auto catalog = log->looked_up ? log->looked_up->catalog : nullptr;
 	auto is_elsewhere = [&](LogicalOperator &op) { return ScanOf(op) && &ScanOf(op)->entry->catalog != catalog; };
 	// The binder computes LIMIT and the arguments of some functions, perhaps from the clock.
-	return catalog && !binder.GetStatementProperties().always_require_rebind && !log->state_read &&
-	       !RelationTransaction::Get(context, *catalog).CurrentOverlay(context) && !AnyOperator(plan, is_elsewhere) &&
-	       CanCopyBound(plan) && !StateDependenciesOf(plan);
+	if (!catalog || log->state_read || clock_reads != ClockReadsOfThread() ||
+	    RelationTransaction::Get(context, *catalog).CurrentOverlay(context) || AnyOperator(plan, is_elsewhere) ||
+	    !CanCopyBound(plan)) {
+		return false;
+	}
+	bool reads_state = binder.GetStatementProperties().always_require_rebind || StateDependenciesOf(plan);
+	return !reads_state || ReadsOnlyLateClock(plan);
 }
 
-void KeptBinding::MarkLiterals(QueryNode &parsed) {
+void KeptBinding::Mark(QueryNode &query, const std::function<std::optional<idx_t>(ParsedExpression &)> &place_of) {
 	// An argument is not marked: a function may compare it in one place, and compute with it in another.
 	auto mark = [&](ParsedExpression &operand) {
-		auto inner = &operand;
-		while (inner->GetExpressionClass() == ExpressionClass::CAST) {
-			inner = inner->Cast<CastExpression>().child.get();
-		}
-		if (inner->GetExpressionClass() != ExpressionClass::CONSTANT) {
+		auto &inner = UnderCasts(operand);
+		auto place = place_of(inner);
+		if (!place) {
+			if (IsConstant(inner)) {
+				constants.emplace_back(inner.Cast<ConstantExpression>().value, std::nullopt);
+			}
 			return;
 		}
-		auto &value = inner->Cast<ConstantExpression>().value;
-		auto position = inner->GetQueryLocation();
-		auto index = position.IsValid() ? text.CountBefore(position.GetIndex()) : text.literals.size();
-		if (index < text.literals.size() && text.literals[index].start == position.GetIndex() &&
-		    IsSameValue(value, text.ValueOf(index))) {
-			inner->SetQueryLocation(MARKED + index);
+		inner.SetQueryLocation(MARKED + *place);
+		constants.emplace_back(text.ValueOf(*place), place);
+		for (auto cast = &operand; text.IsParameter(*place) && cast != &inner; cast = ChildOfCast(*cast)) {
+			marked_casts.push_back({*place, cast->GetQueryLocation()});
+			cast->SetQueryLocation(MARKED + text.places.size() + marked_casts.size() - 1);
 		}
-		constants.emplace_back(value, inner->GetQueryLocation());
 	};
-	EachParsed(parsed, [&](ParsedExpression &expression) {
+	EachParsed(query, [&](ParsedExpression &expression) {
 		if (IsComparison(expression)) {
 			ParsedExpressionIterator::EnumerateChildren(expression, mark);
 		}
 	});
 }
 
-void KeptBinding::KeepTree(QueryNode &translated, bool has_postgres_meaning, CautiousReading own_reading) {
-	std::tie(tree, is_postgres, reading) = std::tuple(translated.Copy(), has_postgres_meaning, own_reading);
-	fixed_literals = LiteralsOutsideConditions(translated);
+void KeptBinding::MarkLiterals(QueryNode &parsed) {
+	Mark(parsed, [&](ParsedExpression &part) -> std::optional<idx_t> {
+		auto position = part.GetQueryLocation();
+		auto place = position.IsValid() ? text.CountBefore(position.GetIndex()) : text.places.size();
+		bool is_literal = IsConstant(part) && place < text.places.size() &&
+		                  text.places[place].start == position.GetIndex() &&
+		                  IsSameValue(part.Cast<ConstantExpression>().value, text.ValueOf(place));
+		return is_literal ? std::optional(place) : std::nullopt;
+	});
 }
 
-void KeptBinding::FindVariableLiterals() {
-	is_variable.assign(text.literals.size(), false);
-	auto fixed = std::move(fixed_literals);
+void KeptBinding::KeepTree(QueryNode &translated, bool has_postgres_meaning, CautiousReading own_reading) {
+	std::tie(tree, is_postgres, reading) = std::tuple(translated.Copy(), has_postgres_meaning, own_reading);
+	fixed_places = MarksOutsideConditions(translated);
+}
+
+void KeptBinding::MarkParameters(QueryNode &translated, ParameterValues &values) {
+	std::map<string, idx_t> places;
+	for (idx_t i = 0; i < text.places.size(); i++) {
+		if (text.IsParameter(i)) {
+			places[text.ParameterName(i)] = i;
+		}
+	}
+	auto place_of = [&](ParsedExpression &part) {
+		bool is_parameter = part.GetExpressionClass() == ExpressionClass::PARAMETER;
+		return is_parameter ? std::optional(places.at(part.Cast<ParameterExpression>().identifier)) : std::nullopt;
+	};
+	Mark(translated, place_of);
+	fixed_places = MarksOutsideConditions(translated);
+	vector<std::pair<ParameterExpression *, idx_t>> uses;
+	EachParsed(translated, [&](ParsedExpression &part) {
+		if (auto place = place_of(part)) {
+			uses.emplace_back(&part.Cast<ParameterExpression>(), *place);
+			parameter_uses[*place]++;
+			if (!MarkOf(part) || !text.HasSameKind(*place, text, *place)) {
+				fixed_places.insert(*place);
+			}
+		}
+	});
+	// The others get new names, so a use that these walks have missed has no value, and no plan is kept.
+	for (auto [parameter, place] : uses) {
+		if (auto name = text.ParameterName(place); !fixed_places.count(place)) {
+			parameter->identifier = "marked" + name;
+			if (auto value = values.extract(name)) {
+				values.emplace(parameter->identifier, std::move(value.mapped()));
+			}
+		}
+	}
+}
+
+std::optional<idx_t> KeptBinding::PlaceOf(const BaseExpression &expression) const {
+	auto mark = MarkOf(expression);
+	return mark && *mark >= text.places.size() ? marked_casts[*mark - text.places.size()].place : mark;
+}
+
+void KeptBinding::FindVariableValues() {
+	auto fixed = std::move(fixed_places);
+	vector<idx_t> uses(text.places.size());
 	EachOperator(*plan, [&](LogicalOperator &op) {
 		bool may_be_shared = op.type == LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY;
 		auto note = [&](const Expression &constant, bool is_compared) {
-			if (auto index = MarkedLiteral(constant.GetQueryLocation())) {
-				is_variable[*index] = true;
-				if (may_be_shared || !is_compared || !IsSameValue(*ConstantOf(constant), text.ValueOf(*index))) {
-					fixed.insert(*index);
+			if (auto place = PlaceOf(constant)) {
+				uses[*place]++;
+				if (may_be_shared || !is_compared || !IsSameValue(*ConstantOf(constant), text.ValueOf(*place))) {
+					fixed.insert(*place);
 				}
 			}
 		};
 		LogicalOperatorVisitor::EnumerateExpressions(op, [&](Bound *expression) { EachConstant(**expression, note); });
 	});
+	for (idx_t i = 0; i < uses.size(); i++) {
+		// The binder may have taken one use of a parameter for something equal.
+		is_variable.push_back(uses[i] && !fixed.count(i) && (!text.IsParameter(i) || uses[i] == parameter_uses[i]));
+	}
 	std::set<std::pair<LogicalTypeId, string>> fixed_values;
-	for (auto &[value, position] : constants) {
-		if (auto index = MarkedLiteral(position); !index || !is_variable[*index] || fixed.count(*index)) {
+	for (auto &[value, place] : constants) {
+		if (!place || !is_variable[*place]) {
 			fixed_values.emplace(value.type().id(), value.ToString());
 		}
 	}
-	for (auto &[value, position] : std::exchange(constants, {})) {
-		if (auto index = MarkedLiteral(position); index && fixed_values.count({value.type().id(), value.ToString()})) {
-			is_variable[*index] = false;
+	for (auto &[value, place] : std::exchange(constants, {})) {
+		if (place && fixed_values.count({value.type().id(), value.ToString()})) {
+			is_variable[*place] = false;
 		}
+	}
+}
+
+template <class EXPRESSION>
+std::optional<idx_t> KeptBinding::ListOf(EXPRESSION &expression) const {
+	auto type = expression.GetExpressionType();
+	auto kind = expression.GetExpressionClass();
+	if ((type != ExpressionType::COMPARE_IN && type != ExpressionType::COMPARE_NOT_IN) ||
+	    (kind != ExpressionClass::OPERATOR && kind != ExpressionClass::BOUND_OPERATOR)) {
+		return std::nullopt;
+	}
+	auto &operands = OperandsOfList(expression);
+	auto first = operands.size() > 1 ? PlaceOf(UnderCasts(*operands[1])) : std::nullopt;
+	if (!first) {
+		return std::nullopt;
+	}
+	auto &hole = text.holes[text.places[*first].hole];
+	bool is_whole = hole.is_list && operands.size() == 1 + hole.count;
+	for (idx_t i = 0; is_whole && i < hole.count; i++) {
+		auto &item = UnderCasts(*operands[1 + i]);
+		is_whole = IsConstant(item) && PlaceOf(item) == hole.first + i;
+	}
+	return is_whole ? std::optional(text.places[*first].hole) : std::nullopt;
+}
+
+void KeptBinding::FindResizableLists() {
+	// By hole: its values that stand anywhere else than in such an IN.
+	vector<int64_t> strays(text.holes.size());
+	auto count = [&](auto &part) {
+		if (auto hole = ListOf(part)) {
+			strays[*hole] -= text.holes[*hole].count;
+		} else if (auto place = IsConstant(part) ? PlaceOf(part) : std::nullopt) {
+			strays[text.places[*place].hole]++;
+		}
+	};
+	EachExpression(*plan, [&](Bound &expression) { EachPartOf(*expression, count); });
+	if (tree) {
+		EachParsed(*tree, count);
+	}
+	for (auto &hole : text.holes) {
+		bool is = hole.is_list && strays[is_resizable.size()] == 0;
+		for (idx_t i = hole.first; i <= hole.Last(); i++) {
+			is = is && is_variable[i] && text.HasSameKind(hole.first, text, i);
+		}
+		is_resizable.push_back(is);
 	}
 }
 
 void KeptBinding::KeepPlan(Binder &binder, BoundStatement &statement, vector<std::pair<string, string>> asked) {
 	auto &context = binder.context;
 	std::tie(plan, names, types) = std::tuple(std::move(statement.plan), statement.names, statement.types);
-	FindVariableLiterals();
-	// The result of an aggregate or a window is labelled with the call's text. No statement may see another's literals.
+	FindVariableValues();
+	FindResizableLists();
+	// The result of an aggregate or a window is labelled with the call's text. No statement may see another's values.
 	EachExpression(*plan, [](Bound &expression) {
 		EachPartOf(*expression, [](Expression &part) {
 			if (ColumnOf(part) && part.alias.find('(') != string::npos) {
@@ -269,49 +449,108 @@ void KeptBinding::KeepPlan(Binder &binder, BoundStatement &statement, vector<std
 	asked_names = std::move(asked);
 }
 
-bool KeptBinding::Fits(ClientContext &context, const string &other_settings, const TextShape &other) const {
-	if (settings != other_settings || text.key != other.key) {
+bool KeptBinding::Fits(ClientContext &context, const string &other_settings, const ShapedText &other) const {
+	if (settings != other_settings || text.holes.size() != other.holes.size()) {
 		return false;
 	}
-	for (idx_t i = 0; i < text.literals.size(); i++) {
-		if (!is_variable[i] && text.TextOf(i) != other.TextOf(i)) {
+	for (idx_t hole = 0; hole < text.holes.size(); hole++) {
+		auto &own = text.holes[hole], &theirs = other.holes[hole];
+		if (!is_resizable[hole] && own.count != theirs.count) {
 			return false;
+		}
+		for (idx_t i = 0; i < theirs.count; i++) {
+			auto place = own.first + (is_resizable[hole] ? 0 : i);
+			if (is_variable[place] ? !text.HasSameKind(place, other, theirs.first + i)
+			                       : !text.HasSameValue(place, other, theirs.first + i)) {
+				return false;
+			}
 		}
 	}
 	return view_policies == PoliciesOfViews(context, dependencies);
 }
 
-std::optional<Value> KeptBinding::MoveTo(const TextShape &other, BaseExpression &expression) const {
-	auto position = expression.GetQueryLocation();
-	if (auto index = MarkedLiteral(position)) {
-		expression.SetQueryLocation(other.literals[*index].start);
-		return text.TextOf(*index) == other.TextOf(*index) ? std::nullopt : std::optional(other.ValueOf(*index));
-	}
-	// Equal positions stay equal and others different, since that is how passes tell a cast that was written. One
-	// inside a literal is that of a view's text, and could meet another that has moved there.
-	if (auto before = position.IsValid() ? text.CountBefore(position.GetIndex()) : 0; before > 0) {
-		auto end = text.literals[before - 1].end;
-		expression.SetQueryLocation(position.GetIndex() < end
-		                                ? position.GetIndex() + MARKED / 2
-		                                : position.GetIndex() - end + other.literals[before - 1].end);
-	}
-	return std::nullopt;
+idx_t KeptBinding::Counterpart(const ShapedText &other, idx_t place) const {
+	auto hole = text.places[place].hole;
+	return other.holes[hole].first + place - text.holes[hole].first;
 }
 
-unique_ptr<QueryNode> KeptBinding::TreeOf(ClientContext &context, const TextShape &other) const {
+optional_idx KeptBinding::PositionOf(const BaseExpression &expression) const {
+	auto mark = MarkOf(expression);
+	if (!mark) {
+		return expression.GetQueryLocation();
+	}
+	auto count = text.places.size();
+	return *mark < count ? optional_idx(text.places[*mark].start) : marked_casts[*mark - count].position;
+}
+
+// Equal positions stay equal and others different, since that is how passes tell a cast that was written. One inside a
+// value or a list is that of a view's text, and could meet another that has moved there.
+idx_t KeptBinding::PositionIn(const ShapedText &other, idx_t position) const {
+	auto before = text.CountBefore(position);
+	if (before == 0) {
+		return position;
+	}
+	auto hole = text.places[before - 1].hole;
+	auto end = text.places[is_resizable[hole] ? text.holes[hole].Last() : before - 1].end;
+	auto other_end = other.places[is_resizable[hole] ? other.holes[hole].Last() : Counterpart(other, before - 1)].end;
+	return position < end ? position + MARKED / 2 : position - end + other_end;
+}
+
+// Each item is made like the first.
+template <class EXPRESSION>
+void KeptBinding::Resize(const ShapedText &other, idx_t hole, EXPRESSION &list) const {
+	auto &operands = OperandsOfList(list);
+	auto model = std::move(operands[1]);
+	auto &own = text.places[text.holes[hole].first];
+	operands.resize(1);
+	for (auto place = other.holes[hole].first; place <= other.holes[hole].Last(); place++) {
+		auto &theirs = other.places[place];
+		operands.push_back(CopyOfItem(*model));
+		SetValue(UnderCasts(*operands.back()), other, place);
+		for (auto part = operands.back().get(); part; part = ChildOfCast(*part)) {
+			auto position = PositionOf(*part);
+			if (position.IsValid()) {
+				auto at = position.GetIndex();
+				position = MOVED + (at >= own.end ? theirs.end + (at - own.end)
+				                                  : theirs.start + at - MinValue(own.start, theirs.start + at));
+			}
+			part->SetQueryLocation(position);
+		}
+	}
+}
+
+template <class EXPRESSION>
+void KeptBinding::MoveTo(const ShapedText &other, EXPRESSION &expression) const {
+	if (IsMoved(expression)) {
+		return expression.SetQueryLocation(expression.GetQueryLocation().GetIndex() - MOVED);
+	}
+	if (auto hole = ListOf(expression); hole && is_resizable[*hole]) {
+		Resize(other, *hole, expression);
+	}
+	auto place = PlaceOf(expression);
+	auto position = PositionOf(expression);
+	if (place && IsConstant(expression) && is_variable[*place]) {
+		SetValue(expression, other, Counterpart(other, *place));
+	}
+	if (place && place == MarkOf(expression) && !is_resizable[text.places[*place].hole]) {
+		position = other.places[Counterpart(other, *place)].start;
+	} else if (position.IsValid()) {
+		position = PositionIn(other, position.GetIndex());
+	}
+	expression.SetQueryLocation(position);
+}
+
+unique_ptr<QueryNode> KeptBinding::TreeOf(ClientContext &context, const ShapedText &other) const {
 	auto copy = tree->Copy();
 	vector<CastExpression *> casts;
 	EachParsed(*copy, [&](ParsedExpression &expression) {
-		if (expression.GetExpressionClass() == ExpressionClass::CAST) {
-			auto index = MarkedLiteral(expression.Cast<CastExpression>().child->GetQueryLocation());
-			if (index && text.TextOf(*index) != other.TextOf(*index)) {
+		if (auto child = ChildOfCast(expression); child && IsConstant(*child)) {
+			auto place = PlaceOf(*child);
+			if (IsMoved(*child) || (place && !text.HasSameValue(*place, other, Counterpart(other, *place)))) {
 				casts.push_back(&expression.Cast<CastExpression>());
 			}
 		}
-		auto value = MoveTo(other, expression);
-		if (value && expression.GetExpressionClass() == ExpressionClass::CONSTANT) {
-			expression.Cast<ConstantExpression>().value = std::move(*value);
-		}
+		MoveTo(other, expression);
 	});
 	// Such as 'today'::date, or '1/2/2024'::date.
 	auto is_respelled = [&](CastExpression *cast) {
@@ -323,7 +562,7 @@ unique_ptr<QueryNode> KeptBinding::TreeOf(ClientContext &context, const TextShap
 	return is_postgres && std::any_of(casts.begin(), casts.end(), is_respelled) ? nullptr : std::move(copy);
 }
 
-bool KeptBinding::Restore(Binder &binder, const TextShape &other, BoundStatement &statement) const {
+bool KeptBinding::Restore(Binder &binder, const ShapedText &other, BoundStatement &statement) const {
 	auto &context = binder.context;
 	auto &catalog = *dependencies.catalog;
 	auto &transaction = RelationTransaction::Get(context, catalog);
@@ -335,11 +574,7 @@ bool KeptBinding::Restore(Binder &binder, const TextShape &other, BoundStatement
 		return false;
 	}
 	EachExpression(*copy, [&](Bound &expression) {
-		EachPartOf(*expression, [&](Expression &part) {
-			if (auto value = MoveTo(other, part); value && ConstantOf(part)) {
-				part.Cast<BoundConstantExpression>().value = std::move(*value);
-			}
-		});
+		EachPartOf(*expression, [&](Expression &part) { MoveTo(other, part); });
 	});
 	std::tie(statement.plan, statement.names, statement.types) = std::tuple(std::move(copy), names, types);
 	(binder.*MemberOf(BinderCounters()))->bound_tables = table_count;

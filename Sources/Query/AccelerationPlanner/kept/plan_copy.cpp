@@ -265,6 +265,12 @@ bool CanCopyBound(LogicalOperator &plan) {
 	return can;
 }
 
+Bound CopyWithPositions(const Expression &expression) {
+	auto copy = expression.Copy();
+	CopyPositions(expression, *copy);
+	return copy;
+}
+
 LogicalPlan CopyBound(ClientContext &context, const CatalogState &state, LogicalOperator &plan) {
 	vector<LogicalPlan> inputs;
 	for (auto &child : plan.children) {

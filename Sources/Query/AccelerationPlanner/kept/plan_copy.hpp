@@ -12,4 +12,6 @@ bool CanCopyBound(duckdb::LogicalOperator &plan);
 // has other columns.
 LogicalPlan CopyBound(ClientContext &context, const CatalogState &state, duckdb::LogicalOperator &plan);
 
+Bound CopyWithPositions(const duckdb::Expression &expression);
+
 } // namespace lbx

@@ -1,45 +1,52 @@
-// When a connection keeps a statement's binding, and when it uses one. The second statement of a shape is kept, so one
-// that comes once pays for no copy. The prepared statements that were made from a binding own it, so it goes when the
-// caller has evicted the last of them.
+// When a shape keeps a statement's binding, and when it uses one (lbx_kept.h). Its second bind is kept, so a statement
+// that comes once pays for no copy.
+#include "reuse.hpp"
 #include "Query/AccelerationBasics/facts/facts.hpp"
+#include "SQL/DuckDBPostgres/functions/time/statement_start.hpp"
 #include "kept_binding.hpp"
 #include "lbx_system.h"
 
 #include "duckdb/catalog/catalog_search_path.hpp"
+#include "duckdb/main/capi/capi_internal.hpp"
 #include "duckdb/main/client_config.hpp"
 #include "duckdb/main/client_data.hpp"
+#include "duckdb/main/prepared_statement_data.hpp"
 #include "duckdb/parser/expression/constant_expression.hpp"
 #include "duckdb/parser/tableref/emptytableref.hpp"
+
+struct lbx_shape {
+	// The one that was kept last is first.
+	lbx::vector<lbx::weak_ptr<const lbx::KeptBinding>> bindings;
+	// Binds in a row that none has fitted.
+	idx_t misses = 0;
+	// One of its statements could have been kept.
+	bool suits = false;
+};
+
+struct lbx_shaped_text {
+	lbx_shape &shape;
+	const lbx::ShapedText text;
+	lbx::shared_ptr<const lbx::KeptBinding> binding;
+	bool was_copied = false;
+};
 
 namespace lbx {
 using namespace duckdb;
 
 namespace {
 
-constexpr idx_t TEXT_BYTES_MAX = 64 << 10, SHAPES_MAX = 1024;
-// Of one shape, for literals that are not variable, and for the policies of views.
+// Of one shape, for values that are not variable, and for the policies of views.
 constexpr idx_t BINDINGS_MAX = 8;
-// After so many that did not fit the next statement, such a literal probably never repeats, and only few more are kept.
+// After so many that did not fit the next statement, such a value probably never repeats, and only few more are kept.
 constexpr idx_t KEPT_MISSES_MAX = 4, MISSES_FOR_EACH_RETRY = 32;
 
-struct KnownShape {
-	// The one that was kept last is first.
-	vector<weak_ptr<const KeptBinding>> bindings;
-	idx_t misses = 0;
-};
-
-struct KnownShapes final : ClientContextState {
-	static shared_ptr<KnownShapes> Of(ClientContext &context) {
-		return context.registered_state->GetOrCreate<KnownShapes>("lbx_known_shapes");
+struct CurrentText final : ClientContextState {
+	static shared_ptr<CurrentText> Of(ClientContext &context) {
+		return context.registered_state->GetOrCreate<CurrentText>("lbx_shaped_text");
 	}
 
-	// By a hash. Each binding compares its own text and settings.
-	std::unordered_map<size_t, KnownShape> shapes;
-};
-
-// What DuckDB binds again after a change of the catalog.
-struct StatementOfBinding final : SelectStatement {
-	shared_ptr<const KeptBinding> binding;
+	duckdb_connection connection = nullptr;
+	lbx_shaped_text *text = nullptr;
 };
 
 string BindingSettings(ClientContext &context) {
@@ -73,9 +80,7 @@ class AskedNames {
 public:
 	using Names = vector<std::pair<string, string>>;
 
-	explicit AskedNames(Connection &own) : connection(reinterpret_cast<duckdb_connection>(&own)) {
-		lbx_connection_note_names(connection);
-	}
+	explicit AskedNames(duckdb_connection connection) : connection(connection) { lbx_connection_note_names(connection); }
 	AskedNames(const AskedNames &) = delete;
 	~AskedNames() { Take(); }
 
@@ -93,44 +98,56 @@ private:
 	duckdb_connection connection;
 };
 
+bool IsSameReading(CautiousReading a, CautiousReading b) {
+	return std::tie(a.widens, a.guards_branches, a.guards_correlations) ==
+	       std::tie(b.widens, b.guards_branches, b.guards_correlations);
+}
+
+// One bind of a text: a copy of a kept binding, or else DuckDB's, which it may keep.
 class ShapeObserver final : public PreparationObserver {
 public:
-	ShapeObserver(Connection &connection, const char *sql)
-		: connection(connection), context(*connection.context), known(KnownShapes::Of(context)),
-		  settings(BindingSettings(context)), text(sql), hash(std::hash<string>()(text.key + settings)) {}
+	// `text` is the owner's, with the values of its parameters.
+	ShapeObserver(duckdb_connection connection, lbx_shaped_text &owner, ShapedText text)
+		: connection(connection), context(ContextOf(connection)), owner(owner), shape(owner.shape),
+		  settings(BindingSettings(context)), text(std::move(text)) {
+		owner.was_copied = false;
+	}
 
 	unique_ptr<PreparedStatement> Reuse() override {
-		auto found = known->shapes.find(hash);
-		if (found == known->shapes.end()) {
-			return nullptr;
+		unique_ptr<QueryNode> tree;
+		auto binding = Find([&](const KeptBinding &own) { return own.HasTree() && (tree = own.TreeOf(context, text)); });
+		auto planned = binding ? PrepareCopy(*binding, std::move(tree)) : nullptr;
+		CountAttempt(binding, planned != nullptr);
+		return planned;
+	}
+
+	// The same for a statement that was prepared. Null if it must be bound without this observer.
+	unique_ptr<Planner> BindPrepared(const SQLStatement &translated, const ParameterValues &values) {
+		auto reading = CautiousReading::Of(translated);
+		auto binding = Find([&](const KeptBinding &own) {
+			return IsSameReading(own.reading, reading) &&
+			       (&own == owner.binding.get() || !own.HasTree() || own.TreeOf(context, text));
+		});
+		auto planner = binding ? BindCopy(*binding) : nullptr;
+		if (CountAttempt(binding, planner != nullptr); planner) {
+			return planner;
 		}
-		auto &shape = found->second;
-		for (auto &entry : shape.bindings) {
-			auto binding = entry.lock();
-			auto tree = binding && binding->Fits(context, settings, text) ? binding->TreeOf(context, text) : nullptr;
-			if (!tree) {
-				continue;
-			}
-			if (auto planned = PrepareFrom(binding, std::move(tree))) {
-				shape.misses = 0;
-				return planned;
-			}
-			entry.reset();
-			shape.misses = 0;
-			break;
+		auto statement = translated.Copy();
+		auto marked_values = values;
+		if (BeginBind(statement->type == StatementType::SELECT_STATEMENT); made) {
+			made->reading = reading;
+			made->MarkParameters(*QueryOf(*statement), marked_values);
 		}
-		shape.misses++;
-		keeps = shape.misses <= KEPT_MISSES_MAX || shape.misses % MISSES_FOR_EACH_RETRY == 0;
-		return nullptr;
+		planner = ObservedPlan(std::move(statement), std::move(marked_values));
+		if (planner && made) {
+			Keep();
+		}
+		return planner;
 	}
 
 	void Parsed(SQLStatement &statement) override {
-		is_select = statement.type == StatementType::SELECT_STATEMENT && statement.named_param_map.empty();
-		asked.reset();
-		made = keeps && is_select ? make_shared_ptr<KeptBinding>(settings, text) : nullptr;
-		if (made) {
+		if (BeginBind(statement.type == StatementType::SELECT_STATEMENT && statement.named_param_map.empty()); made) {
 			made->MarkLiterals(*QueryOf(statement));
-			asked.emplace(connection);
 		}
 	}
 
@@ -148,13 +165,10 @@ public:
 			return;
 		}
 		auto is_large = [](LogicalOperator &op) { return ScanOf(op) && ScanOf(op)->IsAccelerated(); };
-		bool suits = is_select && AnyOperator(*statement.plan, is_large) && KeptBinding::Suits(binder, *statement.plan);
-		if (suits) {
-			NoteShape();
-		} else if (made) {
-			// Or each further statement would be bound twice.
-			known->shapes.erase(hash);
-		}
+		bool suits = is_select && AnyOperator(*statement.plan, is_large) &&
+		             KeptBinding::Suits(binder, *statement.plan, clock_reads);
+		// After one that was marked in vain, or each further statement would be bound twice.
+		shape.suits = suits || (shape.suits && !made);
 		if (made && suits) {
 			made->KeepPlan(binder, statement, asked->Take());
 		}
@@ -165,31 +179,72 @@ public:
 	}
 
 	void Planned(PreparedStatement &planned) override {
-		if (!made) {
-			return;
+		if (made) {
+			SetTree(planned, made->TreeOf(context, text), made->reading);
+			Keep();
 		}
-		HandOver(made, made->TreeOf(context, text), planned);
-		auto &bindings = known->shapes[hash].bindings;
-		auto is_gone = [](auto &binding) { return binding.expired(); };
-		bindings.erase(std::remove_if(bindings.begin(), bindings.end(), is_gone), bindings.end());
-		bindings.insert(bindings.begin(), weak_ptr<const KeptBinding>(shared_ptr<const KeptBinding>(made)));
-		bindings.resize(MinValue<idx_t>(bindings.size(), BINDINGS_MAX));
 	}
 
 	bool HasMovedPositions() const override { return made != nullptr; }
 
 private:
-	// Null if the ordinary way may succeed.
-	unique_ptr<PreparedStatement> PrepareFrom(const shared_ptr<const KeptBinding> &binding,
-	                                          unique_ptr<QueryNode> tree) {
+	using Binding = shared_ptr<const KeptBinding>;
+
+	Binding Find(const std::function<bool(const KeptBinding &)> &is_usable) const {
+		for (auto &entry : shape.bindings) {
+			if (auto binding = entry.lock(); binding && binding->Fits(context, settings, text) && is_usable(*binding)) {
+				return binding;
+			}
+		}
+		return nullptr;
+	}
+
+	// `found` is null if no binding has fitted. One that has failed is forgotten.
+	void CountAttempt(const Binding &found, bool has_served) {
+		if ((owner.was_copied = has_served)) {
+			std::tie(owner.binding, shape.misses) = std::tuple(found, 0);
+			return;
+		}
+		auto is_gone = [&](auto &binding) { return binding.expired() || binding.lock() == found; };
+		shape.bindings.erase(std::remove_if(shape.bindings.begin(), shape.bindings.end(), is_gone),
+		                     shape.bindings.end());
+		shape.misses = found ? 1 : shape.misses + shape.suits;
+		keeps = shape.suits && (shape.misses <= KEPT_MISSES_MAX || shape.misses % MISSES_FOR_EACH_RETRY == 0);
+	}
+
+	void BeginBind(bool is_plain_select) {
+		std::tie(is_select, clock_reads) = std::tuple(is_plain_select, ClockReadsOfThread());
+		asked.reset();
+		if ((made = keeps && is_select ? make_shared_ptr<KeptBinding>(settings, text) : nullptr)) {
+			asked.emplace(connection);
+		}
+	}
+
+	void Keep() {
+		owner.binding = made;
+		shape.bindings.insert(shape.bindings.begin(), weak_ptr<const KeptBinding>(owner.binding));
+		shape.bindings.resize(MinValue<idx_t>(shape.bindings.size(), BINDINGS_MAX));
+	}
+
+	// Runs `bind` of an empty statement, whose plan is then replaced. That does not count as a bind.
+	template <class BIND>
+	auto WithCopyOf(const KeptBinding &binding, BIND bind) {
 		auto facts = FactsState::Of(context);
 		auto binds = facts->binds;
-		reused = binding.get();
-		auto planned =
-			PrepareTranslated(connection, EmptySelect(text.sql), binding->is_postgres, binding->reading, this);
+		reused = &binding;
+		auto result = bind(EmptySelect(text.sql));
 		std::tie(reused, facts->binds) = std::tuple(nullptr, binds);
+		return result;
+	}
+
+	// Null if the ordinary way may succeed.
+	unique_ptr<PreparedStatement> PrepareCopy(const KeptBinding &binding, unique_ptr<QueryNode> tree) {
+		auto planned = WithCopyOf(binding, [&](unique_ptr<SQLStatement> empty) {
+			auto &own = *reinterpret_cast<Connection *>(connection);
+			return PrepareTranslated(own, std::move(empty), binding.is_postgres, binding.reading, this);
+		});
 		if (!planned->HasError()) {
-			HandOver(binding, std::move(tree), *planned);
+			SetTree(*planned, std::move(tree), binding.reading);
 			return planned;
 		}
 		bool has_other_reading =
@@ -197,33 +252,40 @@ private:
 		return is_outdated || has_other_reading ? nullptr : std::move(planned);
 	}
 
-	void HandOver(shared_ptr<const KeptBinding> binding, unique_ptr<QueryNode> tree, PreparedStatement &planned) const {
-		auto statement = make_uniq<StatementOfBinding>();
+	unique_ptr<Planner> BindCopy(const KeptBinding &binding) {
+		return WithCopyOf(binding, [&](unique_ptr<SQLStatement> empty) { return ObservedPlan(std::move(empty), {}); });
+	}
+
+	// Null after an error, which a bind without marks may not have, and tells with its true position.
+	unique_ptr<Planner> ObservedPlan(unique_ptr<SQLStatement> statement, ParameterValues values) {
+		auto planner = make_uniq<Planner>(context);
+		planner->parameter_data = std::move(values);
+		ObserveNextBind(context, this);
+		try {
+			planner->CreatePlan(std::move(statement));
+		} catch (const std::exception &) {
+			planner->plan = nullptr;
+		}
+		ObserveNextBind(context, nullptr);
+		return planner->plan && planner->properties.bound_all_parameters ? std::move(planner) : nullptr;
+	}
+
+	// What DuckDB binds again after a change of the catalog.
+	void SetTree(PreparedStatement &planned, unique_ptr<QueryNode> tree, CautiousReading reading) const {
+		auto statement = make_uniq<SelectStatement>();
 		std::tie(statement->node, statement->query) = std::tuple(std::move(tree), text.sql);
-		binding->reading.StoreIn(*statement);
-		statement->binding = std::move(binding);
+		reading.StoreIn(*statement);
 		planned.data->unbound_statement = std::move(statement);
 	}
 
-	void NoteShape() {
-		if (known->shapes.size() >= SHAPES_MAX && !known->shapes.count(hash)) {
-			auto is_kept = [](auto &binding) { return !binding.expired(); };
-			for (auto own = known->shapes.begin(); own != known->shapes.end();) {
-				auto &bindings = own->second.bindings;
-				own =
-					std::any_of(bindings.begin(), bindings.end(), is_kept) ? std::next(own) : known->shapes.erase(own);
-			}
-		}
-		known->shapes.try_emplace(hash);
-	}
-
-	Connection &connection;
+	const duckdb_connection connection;
 	ClientContext &context;
-	const shared_ptr<KnownShapes> known;
+	lbx_shaped_text &owner;
+	lbx_shape &shape;
 	const string settings;
-	const TextShape text;
-	const size_t hash;
+	const ShapedText text;
 	bool keeps = false, is_select = false, is_outdated = false;
+	uint64_t clock_reads = 0;
 	// At most one of them is set: the binding that this statement uses, or the one that is made of it.
 	const KeptBinding *reused = nullptr;
 	shared_ptr<KeptBinding> made;
@@ -231,19 +293,80 @@ private:
 };
 
 // With acceleration off a statement is the reference for the others.
-unique_ptr<PreparationObserver> ObserveShape(Connection &connection, const char *sql) {
-	auto &context = *connection.context;
+unique_ptr<ShapeObserver> ObserverOfText(ClientContext &context, const ParameterValues &values) {
+	auto current = CurrentText::Of(context);
 	auto state = FactsState::Of(context);
 	auto dialect = DialectState::Of(context);
-	if (!state || !state->admit || state->declares || state->extraction || state->options.traces ||
-	    dialect->dialect == LBX_DIALECT_NONE || dialect->connection->drafts || strlen(sql) > TEXT_BYTES_MAX) {
+	if (!current->text || !state || !state->admit || state->declares || state->extraction || state->options.traces ||
+	    dialect->dialect == LBX_DIALECT_NONE || dialect->connection->drafts) {
 		return nullptr;
 	}
-	return make_uniq<ShapeObserver>(connection, sql);
+	auto text = current->text->text;
+	return text.SetParameters(values) ? make_uniq<ShapeObserver>(current->connection, *current->text, std::move(text))
+	                                  : nullptr;
+}
+
+// A text with parameters is followed only once they have values.
+unique_ptr<PreparationObserver> ObserveShape(Connection &connection, const char *sql) {
+	auto current = CurrentText::Of(*connection.context)->text;
+	return current && current->text.sql == sql ? ObserverOfText(*connection.context, {}) : nullptr;
 }
 
 const bool is_observer_linked = (observe_preparation = ObserveShape);
 
 } // namespace
 
+unique_ptr<Planner> BindWithValues(ClientContext &context, const SQLStatement &translated,
+                                   const ParameterValues &values) {
+	if (auto observer = ObserverOfText(context, values)) {
+		if (auto planner = observer->BindPrepared(translated, values)) {
+			return planner;
+		}
+	}
+	auto planner = make_uniq<Planner>(context);
+	planner->parameter_data = values;
+	planner->CreatePlan(translated.Copy());
+	return planner;
+}
+
 } // namespace lbx
+
+using namespace lbx;
+
+lbx_shape *lbx_shape_create(void) {
+	return new lbx_shape();
+}
+
+void lbx_shape_release(lbx_shape *shape) {
+	delete shape;
+}
+
+lbx_shaped_text *lbx_shaped_text_create(lbx_shape *shape, const char *sql, const lbx_value_place *places,
+                                        size_t count) {
+	return new lbx_shaped_text{*shape, ShapedText(sql, places, count)};
+}
+
+void lbx_shaped_text_release(lbx_shaped_text *text) {
+	delete text;
+}
+
+bool lbx_shaped_text_was_copied(const lbx_shaped_text *text) {
+	return text->was_copied;
+}
+
+void lbx_connection_set_shaped_text(duckdb_connection connection, lbx_shaped_text *text) {
+	auto current = CurrentText::Of(ContextOf(connection));
+	std::tie(current->connection, current->text) = std::tuple(connection, text);
+}
+
+bool lbx_connection_take_statement_start_read(duckdb_connection connection) {
+	auto &states = *ContextOf(connection).registered_state;
+	bool was_read = states.Get<duckdb::ClientContextState>(STATEMENT_START_READ_KEY) != nullptr;
+	states.Remove(STATEMENT_START_READ_KEY);
+	return was_read;
+}
+
+void lbx_prepared_keep_moment(duckdb_prepared_statement statement) {
+	auto &wrapper = *reinterpret_cast<duckdb::PreparedStatementWrapper *>(statement);
+	wrapper.statement->data->properties.always_require_rebind = false;
+}

@@ -1,4 +1,5 @@
 // The C interface of lbx_facts.h.
+#include "../kept/reuse.hpp"
 #include "Query/AccelerationBasics/terms/aggregate.hpp"
 #include "SQL/DuckDBPostgres/dialect.hpp"
 #include "rewrites.hpp"
@@ -149,9 +150,8 @@ void lbx::KeepPlan(ClientContext &context, PreparedStatementData &data, const lb
 static bool BindForValues(ClientContext &context, PreparedStatementWrapper &wrapper) {
 	auto &old = *wrapper.statement->data;
 	DialectState::Binding binding(*DialectState::Of(context), old.unbound_statement.get());
-	Planner planner(context);
-	planner.parameter_data = wrapper.values;
-	planner.CreatePlan(old.unbound_statement->Copy());
+	auto bound = BindWithValues(context, *old.unbound_statement, wrapper.values);
+	auto &planner = *bound;
 	if (!planner.plan || !planner.properties.bound_all_parameters) {
 		return false;
 	}

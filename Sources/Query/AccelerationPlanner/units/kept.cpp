@@ -2,4 +2,4 @@
 #include "../kept/kept_binding.cpp"
 #include "../kept/plan_copy.cpp"
 #include "../kept/reuse.cpp"
-#include "../kept/text_shape.cpp"
+#include "../kept/shaped_text.cpp"

@@ -237,13 +237,27 @@ void lbx_table_rows_release(lbx_table_rows *rows) {
 	delete rows;
 }
 
-void lbx_rerun_begin(duckdb_connection connection, const lbx_table_rows *rows) {
-	auto &context = ContextOf(connection);
+static void BeginRerun(ClientContext &context) {
 	KeepTasksOnOwnThread(context);
-	ScanContext::Of(context)->Pin(rows ? rows->snapshots : ScanContext::Snapshots());
 	auto state = context.registered_state->GetOrCreate<RerunState>(RerunState::KEY);
 	std::lock_guard<std::mutex> guard(AllReruns::Get().lock);
 	AllReruns::Get().running.insert(state.get());
+}
+
+void lbx_rerun_begin(duckdb_connection connection, const lbx_table_rows *rows) {
+	ScanContext::Of(ContextOf(connection))->Pin(rows ? rows->snapshots : ScanContext::Snapshots());
+	BeginRerun(ContextOf(connection));
+}
+
+void lbx_rerun_begin_beside(duckdb_connection connection, duckdb_connection original,
+                            const lbx_dependencies *dependencies) {
+	auto own = ScanContext::Of(ContextOf(connection)), theirs = ScanContext::Of(ContextOf(original));
+	own->token = theirs->token.load();
+	own->Hold(true);
+	if (auto catalog = dependencies->dependencies->catalog) {
+		own->Held(catalog, theirs->Held(catalog, catalog->State()));
+	}
+	BeginRerun(ContextOf(connection));
 }
 
 void lbx_rerun_end(duckdb_connection connection) {

@@ -56,7 +56,10 @@ extension Connection {
     public var macroVersion: Int { database.macroChanges.load(ordering: .acquiring) }
 
     /// What now() is in the engine's transactions from now on, in microseconds since 1970; 0 is when each of them begins.
-    public func setMoment(_ micros: Int64) { unsafe lbx_connection_set_moment(handle, micros) }
+    public func setMoment(_ micros: Int64) {
+        momentMicros = micros
+        unsafe lbx_connection_set_moment(handle, micros)
+    }
 
     /// The number of the session whose statement runs.
     public func setSession(_ number: Int32) { setSession(number, replay: nil) }

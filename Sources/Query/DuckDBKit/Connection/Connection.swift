@@ -14,6 +14,8 @@ public final class Connection: @unchecked Sendable {
     let watch = LockWatch()
     /// The C side calls it without a reference of its own.
     var admission: AggregateAdmission?
+    /// Of `setMoment`.
+    package internal(set) var momentMicros: Int64 = 0
 
     package init(taking handle: duckdb_connection, of database: Database) {
         unsafe self.handle = unsafe handle

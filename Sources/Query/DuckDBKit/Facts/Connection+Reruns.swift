@@ -60,6 +60,11 @@ extension Connection {
         withExtendedLifetime(tables) { unsafe lbx_rerun_begin(handle, tables.handle) }
     }
 
+    /// The same, but it reads what `original` reads, which must hold its snapshot. `facts` are of that one's statement.
+    package func beginRerun(beside original: Connection, _ facts: QueryFacts) {
+        withExtendedLifetime(facts) { unsafe lbx_rerun_begin_beside(handle, original.handle, facts.dependencies.handle) }
+    }
+
     package func endRerun() { unsafe lbx_rerun_end(handle) }
 
     /// Since `beginRerun`. Any thread.

@@ -91,6 +91,9 @@ public struct PreparedQuery: ~Copyable {
     /// The statement is bound again before it runs.
     package func expire() { unsafe lbx_prepared_expire(handle) }
 
+    /// It was just prepared, and reads the clock. It runs without another bind until it is expired.
+    package func keepMoment() { unsafe lbx_prepared_keep_moment(handle) }
+
     package enum GenericFit { case ready, otherValues, outdated }
 
     /// See `lbx_generic_plan`.

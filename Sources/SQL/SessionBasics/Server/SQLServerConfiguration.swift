@@ -46,6 +46,8 @@ public struct SQLServerConfiguration: Sendable {
     /// The CPU time for other background work while statements run.
     package var backgroundNanosPerSecond: Int = 250_000_000
     package var choosesPlansByCost: Bool = false
+    /// For tests: each read that a kept plan has served runs again from a fresh one (QueryExecution/PlanCheck.swift).
+    package var checksKeptPlans: Bool = false
     package var storesSubqueries: Bool = false
 
     public init() {}

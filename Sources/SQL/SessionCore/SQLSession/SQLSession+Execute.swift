@@ -169,7 +169,10 @@ extension SQLSession {
         return .goesOn { [self] () async throws(LeibrixError) in
             defer { if routed.caching != nil { server.results.count(isHit: routed.cached != nil) } }
             findShape(of: routed, plan, parameters)
-            let request: EngineRequest = self.request(plan, text, parameters, token, routed)
+            var request: EngineRequest = self.request(plan, text, parameters, token, routed)
+            if server.configuration.checksKeptPlans {
+                request.isTable = { [tables] in tables?.hasTable(schema: $0.schema, engineName: $0.name) == true }
+            }
             return try await runUncached(plan, request, routed, record, tag: tag, isCursor: isCursor)
         }
     }

@@ -1,0 +1,110 @@
+// All that one executor keeps of statements (docs/adr/0053). Plans and bindings point into their connection, so no
+// other executor can use them.
+//
+// An entry is found by its text, which needs no lexer. The plans of all texts of a shape own that shape's bindings
+// together, so those go with the last of them.
+internal import Base
+internal import Caching
+internal import DuckDBKit
+internal import SQLSyntax
+
+struct KeptPlans {
+    struct Key: Hashable {
+        @Bytewise var sql: String
+        let profile: ExecutionProfile
+        var caution: Caution = Caution()
+        var part: PlanPart = .whole
+
+        func ofPart(_ part: PlanPart, _ sql: String) -> Key {
+            Key(sql: sql, profile: part == .template ? profile.forTemplates : profile, caution: caution, part: part)
+        }
+
+        /// An estimate of a plan's memory: the syntax tree, the bound plan and the physical plan.
+        fileprivate func bytes(of plan: CachedPlan?) -> Int {
+            guard let plan else { return 0 }
+            let parts: Int = 1 + (plan.facts.map { $0.relations.count + $0.aggregates.count } ?? 0)
+            return plan.constantBytes + parts * ExecutionLimits.planPartBytes + sql.utf8.count
+                * ExecutionLimits.planBytesPerTextByte
+        }
+    }
+
+    /// A template's entry is empty while only one statement has had it.
+    final class Entry {
+        var plan: (any QueryPlan)?
+        /// Of a statement that is planned for each run.
+        var generic: GenericPlan.Entry?
+        /// The text cannot serve as a template, for as long as those dependencies hold.
+        var unsuitable: Unsuitable?
+
+        /// The one place that decides what still holds. A plan is also asked before each run, since the catalog may
+        /// change in between.
+        fileprivate func dropOutdated(of part: PlanPart) {
+            // DuckDB binds a whole plan again by itself. But a text is translated for the datasets that it reads.
+            let isBoundAgain: Bool = part == .whole && plan is CachedPlan && plan?.facts?.readsDatasets != true
+            if !isBoundAgain, plan?.facts?.dependencies.hold != true { plan = nil }
+            if generic?.plan?.facts?.dependencies.hold != true { generic?.plan = nil }
+            if unsuitable?.dependencies?.hold == false { unsuitable = nil }
+        }
+    }
+
+    struct Unsuitable { let dependencies: Dependencies? }
+
+    /// With the settings in it, customers who each have a schema do not displace each other's bindings.
+    private struct ShapeKey: Hashable {
+        @Bytewise var text: String
+        let searchPath: String
+        let timeZone: String
+    }
+
+    private struct Shape { weak var bindings: KeptBindings? }
+
+    private var entries: LRUCache<Key, Entry> = LRUCache(countMax: ExecutionLimits.plansPerExecutorMax)
+    private var shapes: [ShapeKey: Shape] = [:]
+    /// Until there is one, statements are spared the search.
+    private(set) var hasTemplates: Bool = false
+    private(set) var hasGenerics: Bool = false
+
+    var use: SharedBudget.Use { SharedBudget.Use(bytes: entries.cost, entries: entries.count) }
+
+    /// With only what still holds.
+    mutating func entry(for key: Key) -> Entry? {
+        let entry: Entry? = entries.value(for: key)
+        entry?.dropOutdated(of: key.part)
+        return entry
+    }
+
+    /// Changes the entry, which is made if need be.
+    mutating func update(_ key: Key, _ change: (Entry) -> Void) {
+        let entry: Entry = entries.value(for: key) ?? Entry()
+        change(entry)
+        let bytes: Int =
+            512 + key.sql.utf8.count + 2 * key.profile.key.utf8.count + key.bytes(of: entry.plan?.prepared)
+            + key.bytes(of: entry.generic?.plan?.prepared)
+        // Each new literal makes an entry, and those must not displace what serves all values.
+        let servesMany: Bool = key.part == .template || entry.generic != nil
+        entries.insert(entry, for: key, cost: bytes, spareRounds: servesMany ? ExecutionLimits.planSpareRounds : 0)
+        hasTemplates = hasTemplates || key.part == .template
+        hasGenerics = hasGenerics || entry.generic != nil
+    }
+
+    /// The text as one of its shape; nil if it is to be bound by itself.
+    mutating func shaped(_ key: Key) -> ShapedText? {
+        guard key.profile.accelerates, key.caution == Caution(), key.sql.utf8.count <= ExecutionLimits.planTextBytesMax,
+            let text = try? SQLText(key.sql)
+        else { return nil }
+        let shape: TextShape = .bound(text)
+        let own: ShapeKey = ShapeKey(text: shape.key, searchPath: key.profile.searchPath, timeZone: key.profile.timeZone)
+        let known: KeptBindings? = shapes[own]?.bindings
+        let bindings: KeptBindings = known ?? KeptBindings()
+        if known == nil {
+            if shapes.count > entries.count + ExecutionLimits.deadShapesMax {
+                shapes = shapes.filter { $0.value.bindings != nil }
+            }
+            shapes[own] = Shape(bindings: bindings)
+        }
+        let places: [ShapedText.Place] = shape.values.map { ($0.token.range, $0.role != .alone, $0.role == .nextItem) }
+        return ShapedText(key.sql, values: places, of: bindings)
+    }
+
+    mutating func evict(toBytes bytesMax: Int) { entries.evict(toCost: bytesMax) }
+}
