@@ -256,7 +256,7 @@ let rooms: [Room] = [
     Room(4, "Cluster/ClusterStore", uses: ["Backoff", "Base", "Platform", "Reactor", "Catalog", "EtcdClient", "Coordination", "ControlStore"]),
     Room(4, "Cluster/Shards", uses: [
         "Acceleration", "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "DuckDBKit", "Catalog",
-        "Coordination", "DatasetEngine", "ClusterStore", "QueryExecution",
+        "Coordination", "DatasetEngine", "ClusterStore", "QueryExecution", "Caching", "Scheduling", "StoredSubqueries",
     ]),
     Room(4, "Cluster/Replicas", uses: [
         "Base", "Platform", "Reactor", "DuckDBKit", "Catalog", "ControlStore", "Coordination", "Acceleration",

@@ -9,6 +9,8 @@ package protocol SampleStatement: Sendable {
     var tenant: String { get }
     /// How old an answer it accepted.
     var maxStalenessSeconds: Double { get }
+    /// The size of what it is planned from.
+    var textBytes: Int { get }
 
     /// Applies the statement's settings and row policies, and binds it with its parameters.
     func prepare(on connection: Connection, admission: AggregateAdmission) throws(LeibrixError) -> (
@@ -24,8 +26,10 @@ package protocol SampleQuery: AnyObject {
 }
 
 extension SampleStatement {
+    package var textBytes: Int { sql.utf8.count }
+
     /// About what the record of a subquery takes with this statement in it.
-    var keptBytes: Int { 2_048 + sql.utf8.count }
+    var keptBytes: Int { 2_048 + textBytes }
 }
 
 struct BuiltRows {

@@ -81,6 +81,8 @@ package final class SubqueryStore: StoredRelations {
         return state.withLock { $0.advisor.isHarmed(shape, at: now) }
     }
 
+    package var isEmpty: Bool { state.withLock { $0.held.isEmpty } }
+
     /// Whether one is running, or waits only for a pause.
     package var hasBuilds: Bool {
         let now: Double = Self.now
@@ -88,7 +90,7 @@ package final class SubqueryStore: StoredRelations {
     }
 
     package func observe(_ use: SubqueryUse, of statement: any SampleStatement) {
-        guard statement.sql.utf8.count <= StoredLimits.statementBytesMax else { return }
+        guard statement.textBytes <= StoredLimits.statementBytesMax else { return }
         let now = Self.now
         var use = use
         use.maxStalenessSeconds = statement.maxStalenessSeconds

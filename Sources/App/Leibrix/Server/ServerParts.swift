@@ -134,8 +134,8 @@ final class ServerParts: Sendable {
         let homes = try Self.homes(configuration.cluster, directory, cluster) {
             principals.tenant($0) != nil && serves($0)
         }
-        let shards = try homes.map { (homes) throws(LeibrixError) in
-            try ShardKeeper(Self.shards(configuration, directory, principals, homes), homes.member, datasets)
+        let shards = try homes.map { [metrics] (homes) throws(LeibrixError) in
+            try ShardKeeper(Self.shards(configuration, directory, principals, homes, metrics), homes.member, datasets)
         }
         self.shards = shards
         tasks = homes.map { TaskHosts($0, configuration, principals, rules) }
@@ -184,12 +184,14 @@ final class ServerParts: Sendable {
     }
 
     private static func shards(
-        _ configuration: Configuration, _ directory: String, _ principals: PrincipalDirectory, _ homes: HomeKeeper
+        _ configuration: Configuration, _ directory: String, _ principals: PrincipalDirectory, _ homes: HomeKeeper,
+        _ metrics: MetricsRegistry
     ) throws(LeibrixError) -> ShardConfiguration {
         let cluster = configuration.cluster
         var shards: ShardConfiguration = ShardConfiguration(
             tls: try cluster.tls(), patienceMS: cluster.leaseMS, exchangeBytesMax: cluster.exchangeBytes, view: { homes.view },
             engine: { name throws(LeibrixError) in try TenantParts.engine(principals.tenant(name) ?? TenantRecord(name: name), nil, configuration, directory) })
+        (shards.storesSubqueries, shards.parts) = (configuration.features.storesSubqueries, PartCounters(metrics))
         if Environment.variables["LEIBRIX_FAULT"] == "earlier-stages" { shards.stageVersion = .first }
         return shards
     }

@@ -1,5 +1,4 @@
 // Answers for the shards that this worker holds.
-internal import Acceleration
 internal import Base
 internal import Catalog
 internal import ClusterStore
@@ -9,11 +8,15 @@ internal import DuckDBKit
 internal import Platform
 internal import ProcessLink
 internal import QueryExecution
+internal import Synchronization
 
 final class ShardService: Sendable {
     let configuration: ShardConfiguration
     private let datasets: DatasetEngine
     private let engines = Lock<[String: (engine: StageEngine, usedNanos: UInt64)]>([:])
+    /// Those of tenants whose bounds have changed, until they are closed.
+    private let replaced: Lock<[StageEngine]> = Lock([])
+    private let isTidying: Atomic<Bool> = Atomic(false)
     let running = Lock(0)
 
     init(_ configuration: ShardConfiguration, _ datasets: DatasetEngine) { (self.configuration, self.datasets) = (configuration, datasets) }
@@ -50,11 +53,26 @@ final class ShardService: Sendable {
         try datasets.shard(version.dataset.shard(index), createdMicros: version.createdMicros, mark: version.mark)
     }
 
+    /// Throws `stalePlan` unless each is served here at the version that the statement reads.
+    func replicas(of version: ShardedVersion) throws(LeibrixError) -> [String: StageRun.Relation] {
+        var relations: [String: StageRun.Relation] = [:]
+        for replica in version.replicas {
+            guard let served = datasets.servedRows(TenantName(version.dataset.tenant, replica.name)),
+                served.version == replica.version
+            else { throw .stalePlan }
+            relations[replica.name] = StageRun.Relation(listedName: replica.name, rows: served.rows)
+        }
+        return relations
+    }
+
     private func stage(_ link: Link, _ request: ShardRequest, _ slot: RunSlot) async throws(LeibrixError) {
         let plan = try await link.receive(patienceNanos: UInt64(configuration.patienceMS) * 1_000_000, bytesMax: ShardLimits.frameBytesMax)
-        var shards: [String: RelationSnapshot] = [:]
-        for version in request.versions { shards[version.dataset.name] = try snapshot(version, request.index) }
-        let rows = { @Sendable [shards] in shards }
+        var found: StageRows = StageRows(relations: try replicas(of: request.versions[0]))
+        for (version, shard) in zip(request.versions, request.shards) {
+            found.relations[version.dataset.name] = StageRun.Relation(
+                listedName: shard.name, rows: try snapshot(version, request.index))
+        }
+        let rows = { @Sendable [found] in found }
         try await run(plan, of: request.shards[0].tenant, slot, over: rows) {
             (piece, _) async throws(LeibrixError) in
             try await link.send(piece + [ShardFrame.piece.rawValue])
@@ -64,7 +82,7 @@ final class ShardService: Sendable {
     /// Runs a stage on the tenant's threads, where it also calls `rows`, and hands out the pieces of its answer.
     func run(
         _ plan: [UInt8], of tenant: String, _ slot: RunSlot,
-        over rows: @escaping @Sendable () throws(LeibrixError) -> [String: RelationSnapshot],
+        over rows: @escaping @Sendable () throws(LeibrixError) -> StageRows,
         emit: (_ piece: [UInt8], _ isLast: Bool) async throws(LeibrixError) -> Void
     ) async throws(LeibrixError) {
         running.withLock { $0 += 1 }
@@ -74,17 +92,13 @@ final class ShardService: Sendable {
         defer {
             if slot.run.withLock({ $0 != nil }) { engine.admission.startEnding { _ = slot.run.withLock { $0.take() } } }
         }
-        let next = { @Sendable [accelerator = datasets.accelerator] () throws(LeibrixError) -> ([UInt8], Bool) in
-            let run = if let run = slot.run.withLock({ $0 }) { run } else { try engine.makeRun(plan, over: rows()) }
-            slot.run.withLock { $0 = run }
+        let next = { @Sendable () throws(LeibrixError) -> (piece: [UInt8], isLast: Bool) in
+            let stage = if let known = slot.run.withLock({ $0 }) { known } else { try engine.start(plan, over: rows()) }
+            slot.run.withLock { $0 = stage }
             try slot.control.check()
-            // An aggregate has read all its input before it gives its first piece.
-            let plans = try run.plan(admitting: accelerator.makeAdmission()).map(accelerator.plan)
-            for plan in plans { accelerator.start(plan) }
-            defer { for plan in plans { accelerator.finish(plan) } }
-            let piece = try run.next() ?? []
-            if run.isFinished { slot.run.withLock { $0 = nil } }
-            return (piece, run.isFinished)
+            let answer: (piece: [UInt8], isLast: Bool) = try stage.next()
+            if answer.isLast { slot.run.withLock { $0 = nil } }
+            return answer
         }
         var isUnderWay: Bool = false
         while true {
@@ -103,30 +117,50 @@ final class ShardService: Sendable {
         let (engine, old) = engines.withLock { engines in
             let old = engines[tenant]?.engine
             let fits = old?.configuration.threads == wanted.threads && old?.configuration.memoryLimit == wanted.memoryLimit
-            let engine = (fits ? old : nil) ?? StageEngine(wanted)
+            let engine: StageEngine =
+                (fits ? old : nil)
+                ?? StageEngine(
+                    wanted, tenant: tenant, datasets, storesSubqueries: configuration.storesSubqueries,
+                    configuration.parts)
             engines[tenant] = (engine, Clock.system.monotonicNanos())
             return (engine, old)
         }
-        withExtendedLifetime(old) {}
+        if let old, old !== engine { replaced.withLock { $0.append(old) } }
         return engine
     }
 
-    func closeIdleEngines() {
-        let now = Clock.system.monotonicNanos()
-        _ = engines.withLock { engines in
-            defer { engines = engines.filter { $0.value.usedNanos + ShardLimits.idleEngineNanos > now } }
-            return engines
+    /// Closes the engines that were replaced or are idle, and has the others follow refreshes. It does not wait.
+    func tidy(on pool: BlockingPool) {
+        guard !engines.withLock({ $0.isEmpty }), !isTidying.exchange(true, ordering: .acquiring) else { return }
+        Task { [self] in
+            try? await pool.run { [self] in tidyNow() }
+            isTidying.store(false, ordering: .releasing)
         }
+    }
+
+    private func tidyNow() {
+        let now: UInt64 = Clock.system.monotonicNanos()
+        var ended: [StageEngine] = replaced.withLock { exchange(&$0, with: []) }
+        for (tenant, (engine, usedNanos)) in engines.withLock({ $0 }) {
+            engine.followRefreshes()
+            let kept: UInt64 = engine.hasStoredRows ? ShardLimits.idleStoringEngineNanos : ShardLimits.idleEngineNanos
+            guard usedNanos + kept <= now else { continue }
+            let idle: StageEngine? = engines.withLock {
+                $0[tenant]?.usedNanos == usedNanos ? $0.removeValue(forKey: tenant)?.engine : nil
+            }
+            if let idle { ended.append(idle) }
+        }
+        for engine in ended { engine.close() }
     }
 }
 
 final class RunSlot: Sendable {
-    let run = Lock<StageRun?>(nil)
+    let run = Lock<RunningStage?>(nil)
     let control: StatementControl = StatementControl()
 
     /// Stops the stage, whether it runs or waits for its turn.
     @Sendable func interrupt() {
         control.stop(.closed)
-        run.withLock { $0?.interrupt() }
+        run.withLock { $0?.run.interrupt() }
     }
 }

@@ -33,7 +33,7 @@ final class ShardClient: @unchecked Sendable {
     }
 
     /// Runs a stage at every shard. Any thread; does not wait.
-    func dispatch(_ stage: StageGather, _ versions: [ShardedVersion]) {
+    func dispatch(_ stage: StageGather, _ versions: [ShardedVersion], fail: @escaping @Sendable (LeibrixError) -> Void) {
         let links = Links()
         let wanted = Set(stage.keys.map { ShardKey.index(of: $0, count: stage.shards) })
         Task(executorPreference: loop) { [self] in
@@ -45,7 +45,7 @@ final class ShardClient: @unchecked Sendable {
                             try await ask(ShardRequest(.stage, versions, index: index), stage.request, links, turn: turn) { piece in
                                 if let piece { _ = stage.add(piece, shard: index) } else { stage.reset(shard: index) }
                             }
-                        } catch { stage.finish(error) }
+                        } catch { fail(error) }
                     }
                 }
             }

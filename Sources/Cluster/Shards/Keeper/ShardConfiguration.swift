@@ -10,6 +10,8 @@ public struct ShardConfiguration: Sendable {
     /// What one stage may send to its shards, and what they may answer.
     let exchangeBytesMax: Int
     package var stageVersion: StageVersion = .current
+    package var storesSubqueries: Bool = true
+    package var parts: PartCounters = PartCounters(MetricsRegistry())
     let view: @Sendable () -> ClusterView
     /// A tenant's memory, threads and folder for spilling.
     let engine: @Sendable (_ tenant: String) throws(LeibrixError) -> DatabaseConfiguration

@@ -16,6 +16,7 @@ public final class ShardKeeper: Sendable {
     private let client: ShardClient
     private let service: ShardService
     private let spread: SpreadKeeper
+    private let replicas: ReplicaFinder
     private let pool = BlockingPool(name: "shards", threads: 2)
     /// Datasets that are being looked at. One look at a time keeps an older state from being published after a newer one.
     private let busy = Lock<Set<TenantName>>([])
@@ -29,6 +30,7 @@ public final class ShardKeeper: Sendable {
         self.datasets = datasets
         client = try ShardClient(configuration, secret: store.secret)
         service = ShardService(configuration, datasets)
+        replicas = ReplicaFinder(configuration, datasets, worker: store.name)
         spread = SpreadKeeper(configuration, store, datasets, service, on: client.loop, pool)
     }
 
@@ -39,14 +41,24 @@ public final class ShardKeeper: Sendable {
         @Sendable func version(_ text: String) -> ShardedVersion? {
             (try? JSON.parse(text)).flatMap(ShardedVersion.init(json:))
         }
-        let (shards, periods) = (client, spread.client)
+        let (shards, periods, replicas) = (client, spread.client, replicas)
         connection.installStages(
             exchangeBytesMax: configuration.exchangeBytesMax,
             workers: { text, needed in version(text).map { periods.workers(for: needed, of: $0) } ?? "" },
+            replica: { text, name, loadedMicros in
+                version(text).flatMap { replicas.version(of: name, loadedMicros: loadedMicros, beside: $0) }
+            },
             dispatch: { stage in
-                let versions = stage.versions.sorted().compactMap(version)
-                guard let first = versions.first, first.workers != nil else { return shards.dispatch(stage, versions) }
-                periods.dispatch(stage, first)
+                let read: [JSON] = stage.versions.sorted().compactMap { try? JSON.parse($0) }
+                var versions: [ShardedVersion] = read.compactMap(ShardedVersion.init(json:))
+                versions[0].replicas = read.compactMap(ReplicaVersion.init(json:))
+                let first: ShardedVersion = versions[0]
+                let fail: @Sendable (LeibrixError) -> Void = { error in
+                    replicas.note(error, of: first)
+                    stage.finish(error)
+                }
+                guard first.workers != nil else { return shards.dispatch(stage, versions, fail: fail) }
+                periods.dispatch(stage, first, fail: fail)
             })
     }
 
@@ -65,7 +77,7 @@ public final class ShardKeeper: Sendable {
             defer { if due <= now { due = now + ShardLimits.catchUpNanos } }
             return due <= now
         }
-        if isDue { service.closeIdleEngines() }
+        if isDue { service.tidy(on: pool) }
         spread.tick()
         for (record, published) in datasets.shardedDatasets where !record.spec.isSpread {
             let key = record.spec.key

@@ -9,6 +9,12 @@ enum ShardLimits {
     static let refreshNanos: UInt64 = 60_000_000_000
     /// How long a tenant's engine for stages is kept unused.
     static let idleEngineNanos: UInt64 = 300_000_000_000
+    /// The same if it has stored subqueries, which cost far more to make again.
+    static let idleStoringEngineNanos: UInt64 = 3_600_000_000_000
+    /// The plans of parts that one connection keeps.
+    static let partPlansMax: Int = 64
+    /// How long statements do without a replica that a holder has lacked.
+    static let avoidedReplicaNanos: UInt64 = 2_000_000_000
     /// A tenant's stages that may wait for a thread at one worker.
     static let queuedStagesMax = 1_024
     /// How long a statement asks again for a period that is just moving.

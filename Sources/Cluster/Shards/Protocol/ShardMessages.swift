@@ -14,7 +14,7 @@ enum ShardFrame: UInt8 {
     case piece, failure, end
 }
 
-/// A stage is a part of an optimized plan, whose calls its holder binds by name. Only a worker of the same version is
+/// A stage is a piece of a plan, whose calls its holder binds by name. Only a worker of the same version is
 /// sure to compute what the asking one has planned.
 package enum StageVersion: Int, Sendable {
     /// Of releases up to 0.6. Only tests make a worker claim it.
@@ -41,6 +41,22 @@ package enum StageVersion: Int, Sendable {
     }
 }
 
+/// A dataset that a stage reads from its holders' own replicas.
+struct ReplicaVersion: Sendable {
+    let name: String
+    /// As `DatasetEngine.servedRows` gives it.
+    let version: String
+
+    var json: JSON { ["replica": .string(name), "version": .string(version)] }
+}
+
+extension ReplicaVersion {
+    init?(json: JSON) {
+        guard let name = json["replica"]?.string, let version = json["version"]?.string else { return nil }
+        self.init(name: name, version: version)
+    }
+}
+
 /// A sharded dataset at one state of its source.
 struct ShardedVersion: Sendable {
     let dataset: TenantName
@@ -49,6 +65,8 @@ struct ShardedVersion: Sendable {
     let mark: String
     /// Of a dataset that is spread by date: who held its periods when this state was published.
     var workers: [String]?
+    /// In a request: those that the stage joins to it.
+    var replicas: [ReplicaVersion] = []
 
     init(_ record: DatasetRecord, mark: String = "") { (dataset, createdMicros, self.mark) = (record.spec.key, record.createdMicros, mark) }
 
@@ -56,6 +74,7 @@ struct ShardedVersion: Sendable {
         [
             "tenant": .string(dataset.tenant), "dataset": .string(dataset.name), "created": .integer(createdMicros),
             "mark": .string(mark), "workers": workers.map { .array($0.map { .string($0) }) } ?? .null,
+            "replicas": .array(replicas.map(\.json)),
         ]
     }
 
@@ -65,6 +84,7 @@ struct ShardedVersion: Sendable {
         }
         (dataset, createdMicros, self.mark) = (TenantName(tenant, name), created, mark)
         workers = json["workers"]?.array?.compactMap(\.string)
+        replicas = json["replicas"]?.array?.compactMap { ReplicaVersion(json: $0) } ?? []
     }
 }
 

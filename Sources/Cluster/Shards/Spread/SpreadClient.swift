@@ -28,7 +28,7 @@ final class SpreadClient: @unchecked Sendable {
     }
 
     /// Any thread; does not wait.
-    func dispatch(_ stage: StageGather, _ version: ShardedVersion) {
+    func dispatch(_ stage: StageGather, _ version: ShardedVersion, fail: @escaping @Sendable (LeibrixError) -> Void) {
         Task(executorPreference: loop) { [self] in
             let call = SpreadLinks.Call()
             watch(stage, call)
@@ -39,7 +39,7 @@ final class SpreadClient: @unchecked Sendable {
                     if let piece { _ = stage.add(piece, shard: answer) } else { stage.reset(shard: answer) }
                 }
                 stage.finish()
-            } catch { stage.finish(error) }
+            } catch { fail(error) }
         }
     }
 

@@ -63,7 +63,10 @@ struct SpreadService: Sendable {
             let summary = try await pool.run { () throws(LeibrixError) in try share.summary().json.text() }
             return try await emit(Array(summary.utf8), .lastPiece)
         }
-        let rows = { @Sendable () throws(LeibrixError) -> [String: RelationSnapshot] in [dataset.name: try share.rows()]
+        let rows = { @Sendable [stages] () throws(LeibrixError) -> StageRows in
+            var rows: StageRows = StageRows(relations: try stages.replicas(of: version), isShare: true)
+            rows.relations[dataset.name] = StageRun.Relation(listedName: dataset.shard(0).name, rows: try share.rows())
+            return rows
         }
         try await stages.run(request.body, of: dataset.tenant, slot, over: rows) {
             (piece, isLast) async throws(LeibrixError) in

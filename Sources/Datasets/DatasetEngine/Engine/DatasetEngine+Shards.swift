@@ -23,6 +23,18 @@ extension DatasetEngine {
         return found
     }
 
+    /// The rows that are served here of a dataset or shard. Copies with the same `version` are of one READY set; the
+    /// mark in it changes with each REFRESH … FULL. It is nil if the source has no marks.
+    package func servedRows(_ key: TenantName) -> (rows: RelationSnapshot, version: String?, loadedMicros: Int64)? {
+        state.withLock { state in
+            guard let dataset = state.datasets[key], let rows = dataset.published else { return nil }
+            let record: DatasetRecord = dataset.record
+            // Retention removes rows without a change of the mark.
+            let version: String? = record.sourceMark.map { "\(record.createdMicros) \(rows.rowCount) \($0)" }
+            return (rows, version, record.flippedMicros ?? 0)
+        }
+    }
+
     /// Why a dataset's last refresh failed.
     public func failure(of key: TenantName) -> LeibrixError? { state.withLock { $0.datasets[key]?.failure } }
 

@@ -42,6 +42,9 @@ typedef struct lbx_dispatcher {
 	void (*dispatch)(void *context, const lbx_stage_request *request, lbx_gather *gather);
 	// For EXPLAIN: who would be asked for these periods of a spread relation, as a malloc'ed text.
 	char *(*workers)(void *context, const char *version, const uint64_t *periods, size_t count);
+	// The version of a dataset that every holder of a sharded relation has as this worker loaded it then, as a malloc'ed
+	// text. It is empty while they do not agree, and NULL if a holder is not to have the dataset.
+	char *(*replica)(void *context, const char *version, const char *name, int64_t loaded_micros);
 	void (*release)(void *context);
 	uint64_t exchange_bytes_max; // of a stage's request, and of its answers together
 } lbx_dispatcher;
@@ -64,12 +67,21 @@ void lbx_gather_release(lbx_gather *gather);
 typedef struct lbx_stage lbx_stage;
 
 lbx_stage *lbx_stage_make(duckdb_connection connection, lbx_catalog *catalog);
-// The rows that a relation's name stands for.
-void lbx_stage_bind(lbx_stage *stage, const char *name, const lbx_snapshot *snapshot);
+// The rows that a relation's name stands for, and their name in the catalog. For the build of a stored subquery no
+// `snapshot` is given, and it reads what the catalog has.
+void lbx_stage_bind(lbx_stage *stage, const char *name, const char *listed_name, const lbx_snapshot *snapshot);
 // Both return NULL, or a malloc'ed error. The bytes of `next` are valid until the next call; there are none at the end.
 char *lbx_stage_start(lbx_stage *stage, const uint8_t *request, size_t size);
 // After the start, which leaves the facts of a partial aggregate on the connection.
 char *lbx_stage_execute(lbx_stage *stage);
+// After the start. NULL unless the stage has a part to plan; then a text that is equal only for the same request over
+// the same rows. Preparing LBX_PART_SQL gives its plan, which takes the place of lbx_stage_execute.
+const char *lbx_stage_part(const lbx_stage *stage, uint64_t *shape);
+char *lbx_stage_execute_part(lbx_stage *stage, duckdb_prepared_statement plan);
+#define LBX_PART_COLUMN "lbx_part"
+#define LBX_PART_SQL "SELECT true AS lbx_part"
+// The CPU time of the pieces so far.
+int64_t lbx_stage_nanos(const lbx_stage *stage);
 char *lbx_stage_next(lbx_stage *stage, const uint8_t **bytes, size_t *size);
 // Whether the last piece has been given.
 bool lbx_stage_is_finished(const lbx_stage *stage);

@@ -2,6 +2,7 @@
 // runs the phases that the statement qualifies for.
 #include "Query/AccelerationRuntime/operators/operators.hpp"
 #include "Query/AccelerationRuntime/reruns/reruns.hpp"
+#include "Query/AccelerationRuntime/stages/parts.hpp"
 #include "../stored/stored.hpp"
 #include "SQL/DuckDBPostgres/dialect.hpp"
 #include "SQL/DuckDBPostgres/optimizer/optimizer.hpp"
@@ -35,9 +36,12 @@ static bool IsWhole(LogicalOperator &plan) {
 
 static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement) {
 	auto state = FactsState::Of(input.context);
-	if (!state || !statement.plan) {
+	// DuckDB also hands over the plan of a stage, which is optimized already.
+	if (!state || !statement.plan || input.context.registered_state->Get<StageShards>(StageShards::KEY)) {
 		return;
 	}
+	ForgetParts(input.context);
+	auto part = BindReceivedPart(input.binder, statement);
 	state->binds++;
 	state->facts = make_uniq<QueryFacts>();
 	auto &facts = *state->facts;
@@ -48,7 +52,8 @@ static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement
 	facts.depends_on = StateDependenciesOf(*plan) | (state->state_read & ~LBX_STATE_CLOCK);
 	facts.is_restricted = HasAnyRowPolicy(input.context) && state->RestrictedCount(input.context) > 0;
 	if ((facts.is_untrusted = facts.is_restricted && !HasTrustedSQL(input.context))) {
-		facts.trusted_tables = TakeTrustedTables(input.context);
+		facts.trusted_tables = part ? TableSet(part->trusted_tables.begin(), part->trusted_tables.end())
+		                            : TakeTrustedTables(input.context);
 	}
 	if (input.binder.GetStatementProperties().always_require_rebind &&
 	    (!(facts.depends_on & LBX_STATE_MINUTE) || AnyOperator(*plan, HasFoldedArguments))) {
@@ -139,6 +144,7 @@ static void AfterOptimizer(OptimizerExtensionInput &input, LogicalPlan &plan) {
 	if (!facts.aggregates.empty() && !has_stages) {
 		RunPhase(context, Phase::FINAL);
 	}
+	FinishReceivedPart(input.context, plan);
 }
 
 static void MatchStage(Optimizer &optimizer, LogicalPlan &plan, FactsState &state) {

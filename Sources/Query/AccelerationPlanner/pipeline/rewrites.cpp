@@ -1,6 +1,7 @@
 #include "rewrites.hpp"
 #include "../joins/index_joins.hpp"
 #include "../normal_form/list_calls.hpp"
+#include "../parts/placement.hpp"
 #include "../rows/rows.hpp"
 #include "../stored/stored.hpp"
 #include "Query/AccelerationRuntime/small_results/small_results.hpp"
@@ -82,6 +83,9 @@ constexpr Rewrite REWRITES[] = {
 	{Phase::WRITTEN, RULE, "WITH item in place", InlineSingleItems, KEEPS,
      "An item takes the place of its only reader. A filtered scan is copied for several readers, unless that repeats a "
      "costly expression."},
+	{Phase::WRITTEN, FAST_PATH, "planned by the holders", CutParts, MOVES,
+     "Joins, subqueries, windows and groups that need no row of another shard are sent as they were bound. Each holder "
+     "applies all of this table to them."},
 	{Phase::WRITTEN, RULE, "list subquery as an expression", InlineListSubqueries, KEEPS,
      "A subquery over `unnest` of the row's own list is computed from that list, without a join."},
 	{Phase::WRITTEN, RULE, "UNNEST without a join", UnnestWithoutJoins, MOVES,

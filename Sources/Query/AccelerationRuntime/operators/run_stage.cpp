@@ -1,13 +1,15 @@
 // A stage at a shard: the plan is read, its scans find the shard's rows, its inputs those that came with it. It is not
 // optimised again, but for the filters that joins and a top-N give to scans, which a plan does not carry. A per-epoch
-// aggregate needs no plan.
+// aggregate needs no plan, and the caller prepares that of a part.
 #include "operators.hpp"
 #include "../reruns/reruns.hpp"
 #include "SQL/DuckDBPostgres/optimizer/optimizer.hpp"
-#include "../stages/stages.hpp"
+#include "../stages/parts.hpp"
+#include "Query/AccelerationBasics/plan/digest.hpp"
 
 #include "duckdb/execution/operator/scan/physical_column_data_scan.hpp"
 #include "duckdb/execution/physical_plan_generator.hpp"
+#include "duckdb/main/capi/capi_internal.hpp"
 #include "duckdb/main/client_config.hpp"
 #include "duckdb/optimizer/optimizer.hpp"
 #include "duckdb/parser/statement/logical_plan_statement.hpp"
@@ -24,6 +26,11 @@ struct lbx_stage {
 	lbx::vector<lbx::shared_ptr<lbx::Partial>> partials;
 	lbx::idx_t position = 0;
 	bool is_finished = false, lacks_dimensions = false;
+	std::map<lbx::string, lbx::PartRelation> relations;
+	// See lbx_stage_part and lbx_stage_nanos.
+	lbx::string part;
+	uint64_t shape = 0;
+	int64_t nanos = 0;
 };
 
 namespace lbx {
@@ -119,6 +126,24 @@ Plan ReadPlan(ClientContext &context, MemoryStream &stream) {
 	return plan;
 }
 
+void StartPart(lbx_stage &stage, MemoryStream &stream) {
+	DigestWriter digest;
+	digest.Add(string(const_char_ptr_cast(stream.GetData()), stream.GetCapacity()));
+	for (auto &[name, relation] : stage.relations) {
+		digest.Add(relation.rows ? relation.rows->serial : 0);
+	}
+	stage.part = digest.Finish()->Text();
+	stage.connection.context->RunFunctionInTransaction(
+		[&] { stage.shape = ReceivePart(stage.connection, stage.catalog, stream, stage.relations); });
+}
+
+void BindShards(lbx_stage &stage) {
+	auto shards = stage.connection.context->registered_state->GetOrCreate<StageShards>(StageShards::KEY);
+	for (auto &[name, relation] : stage.relations) {
+		shards->entries[name] = stage.catalog.Unpublished(name, relation.rows);
+	}
+}
+
 // Adds the next chunk of the answer to the piece. False at the end, and after an error.
 bool AddChunk(lbx_stage &stage) {
 	if (stage.result) {
@@ -167,17 +192,21 @@ lbx_stage *lbx_stage_make(duckdb_connection connection, lbx_catalog *catalog) {
 	                     MemoryStream(Allocator::DefaultAllocator())};
 }
 
-void lbx_stage_bind(lbx_stage *stage, const char *name, const lbx_snapshot *snapshot) {
-	auto shards = stage->connection.context->registered_state->GetOrCreate<StageShards>(StageShards::KEY);
-	shards->entries[name] = stage->catalog.Unpublished(name, snapshot->snapshot);
+void lbx_stage_bind(lbx_stage *stage, const char *name, const char *listed_name, const lbx_snapshot *snapshot) {
+	stage->relations[name] = {listed_name, snapshot ? snapshot->snapshot : nullptr};
 }
 
 char *lbx_stage_start(lbx_stage *stage, const uint8_t *request, size_t size) {
 	return Guarded(*stage, [&] {
 		auto &context = *stage->connection.context;
 		MemoryStream stream(const_cast<uint8_t *>(request), size);
-		auto kind = ApplySettings(stream, stage->connection);
-		ClientConfig::GetConfig(context).enable_optimizer = false;
+		bool is_build = !stage->relations.empty() && !stage->relations.begin()->second.rows;
+		auto kind = ApplySettings(stream, stage->connection, is_build);
+		ClientConfig::GetConfig(context).enable_optimizer = kind == RequestKind::PART;
+		if (kind == RequestKind::PART) {
+			return StartPart(*stage, stream);
+		}
+		BindShards(*stage);
 		context.RunFunctionInTransaction([&] {
 			if (kind == RequestKind::PLAN) {
 				stage->plan = ReadPlan(context, stream);
@@ -203,14 +232,24 @@ char *lbx_stage_execute(lbx_stage *stage) {
 			return;
 		}
 		auto statement = make_uniq<LogicalPlanStatement>(std::move(stage->plan));
-		// DuckDB hands the plan to the hooks that follow binding, whose rules are not made for an optimized one.
-		auto state = FactsState::Of(*stage->connection.context);
-		auto admit = state ? std::exchange(state->admit, nullptr) : nullptr;
 		stage->result = stage->connection.context->Query(std::move(statement), QueryResultOutputType::ALLOW_STREAMING);
-		if (state) {
-			state->admit = admit;
-		}
 	});
+}
+
+const char *lbx_stage_part(const lbx_stage *stage, uint64_t *shape) {
+	*shape = stage->shape;
+	return stage->part.empty() ? nullptr : stage->part.c_str();
+}
+
+char *lbx_stage_execute_part(lbx_stage *stage, duckdb_prepared_statement plan) {
+	return Guarded(*stage, [&] {
+		vector<Value> parameters;
+		stage->result = reinterpret_cast<PreparedStatementWrapper *>(plan)->statement->Execute(parameters, true);
+	});
+}
+
+int64_t lbx_stage_nanos(const lbx_stage *stage) {
+	return stage->nanos;
 }
 
 char *lbx_stage_next(lbx_stage *stage, const uint8_t **bytes, size_t *size) {
@@ -232,7 +271,9 @@ char *lbx_stage_next(lbx_stage *stage, const uint8_t **bytes, size_t *size) {
 		auto budget = has_more ? nullptr : ScanBudget::Of(*stage->connection.context);
 		stage->piece.Write<uint64_t>(budget ? budget->Spent() : 0);
 		auto flags = IS_REPORT | (stage->lacks_dimensions ? LACKS_DIMENSIONS : 0);
-		stage->piece.Write<uint64_t>(flags | TakeTaskNanos(*stage->connection.context));
+		auto nanos = TakeTaskNanos(*stage->connection.context);
+		stage->nanos += nanos;
+		stage->piece.Write<uint64_t>(flags | nanos);
 		*bytes = stage->piece.GetData();
 		*size = stage->piece.GetPosition();
 	});
@@ -247,5 +288,6 @@ void lbx_stage_release(lbx_stage *stage) {
 	// The connection may be kept, and must not keep the rows. They go after what reads them.
 	auto shards = states.Get<StageShards>(StageShards::KEY);
 	states.Remove(StageShards::KEY);
+	DropPart(stage->connection);
 	delete stage;
 }

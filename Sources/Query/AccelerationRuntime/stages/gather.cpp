@@ -218,7 +218,7 @@ public:
 private:
 	void Dispatch(ClientContext &context, const shared_ptr<Answers> &answers) const {
 		MemoryStream stream(BufferAllocator::Get(context));
-		WriteSettings(stream, context, RequestKind::PLAN, DialectState::Of(context)->IsPostgres(context));
+		WriteSettings(stream, context, stage.kind, DialectState::Of(context)->IsPostgres(context));
 		stream.WriteData(const_data_ptr_cast(stage.plan.data()), stage.plan.size());
 		for (auto &input : children) {
 			auto &rows = input.get().sink_state->Cast<PhysicalBroadcast::State>().rows;

@@ -177,15 +177,18 @@ string SplitAggregate(ClientContext &context, Binder &binder, LogicalAggregate &
 	return "";
 }
 
-void ExportStates(LogicalAggregate &partial) {
+bool ExportStates(LogicalAggregate &partial) {
+	bool has_states = false;
 	for (auto &expression : partial.expressions) {
 		if (expression->GetAlias() == STATE_ALIAS) {
 			auto &call = expression->Cast<BoundAggregateExpression>();
 			call.bind_info = make_uniq<StateData>(call.function, nullptr);
 			call.function.finalize = GiveStates;
 			call.return_type = call.function.return_type = LogicalType::BLOB;
+			has_states = true;
 		}
 	}
+	return has_states;
 }
 
 } // namespace lbx

@@ -42,19 +42,6 @@ vector<Value> ListedKeys(const TableFilter &filter) {
 	}
 }
 
-// Must agree with ShardKey.swift, by which the rows were placed.
-uint64_t ShardKeyNumber(const Value &key) {
-	if (key.type().IsIntegral()) {
-		auto number = key.GetValue<int64_t>();
-		return number < 0 ? 0 - uint64_t(number) : uint64_t(number);
-	}
-	MD5Context md5;
-	md5.Add(key.type().id() == LogicalTypeId::VARCHAR ? StringValue::Get(key) : key.ToString());
-	data_t digest[MD5Context::MD5_HASH_LENGTH_BINARY];
-	md5.Finish(digest);
-	return duckdb::Load<uint64_t>(digest + 8);
-}
-
 // False if a scan may read any key. Every scan of a stage is of a sharded relation.
 bool CollectShardKeys(LogicalOperator &op, vector<uint64_t> &keys) {
 	if (op.type != LogicalOperatorType::LOGICAL_GET) {
@@ -75,6 +62,19 @@ bool CollectShardKeys(LogicalOperator &op, vector<uint64_t> &keys) {
 }
 
 } // namespace
+
+// Must agree with ShardKey.swift, by which the rows were placed.
+uint64_t ShardKeyNumber(const Value &key) {
+	if (key.type().IsIntegral()) {
+		auto number = key.GetValue<int64_t>();
+		return number < 0 ? 0 - uint64_t(number) : uint64_t(number);
+	}
+	MD5Context md5;
+	md5.Add(key.type().id() == LogicalTypeId::VARCHAR ? StringValue::Get(key) : key.ToString());
+	data_t digest[MD5Context::MD5_HASH_LENGTH_BINARY];
+	md5.Finish(digest);
+	return duckdb::Load<uint64_t>(digest + 8);
+}
 
 vector<uint64_t> ShardKeys(LogicalOperator &fragment) {
 	vector<uint64_t> keys;

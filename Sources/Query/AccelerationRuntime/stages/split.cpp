@@ -3,11 +3,11 @@
 // one: partial aggregates, each shard's best rows.
 //
 // The other side of a join is computed here and sent to every shard, so tables and streams are read at the statement's one snapshot. Rows never go from shard
-// to shard.
+// to shard. A part that holders plan themselves (parts.hpp) is a scan here, and is joined to nothing at the shards.
 #include "Query/AccelerationBasics/facts/facts.hpp"
 #include "SQL/DuckDBPostgres/optimizer/optimizer.hpp"
 #include "SQL/DuckDBPostgres/passes/passes.hpp"
-#include "stages.hpp"
+#include "parts.hpp"
 
 #include "duckdb/optimizer/optimizer.hpp"
 #include "duckdb/planner/column_binding_map.hpp"
@@ -49,26 +49,6 @@ struct Spread {
 };
 // None: it runs here.
 using Place = std::optional<Spread>;
-
-// Whether a join gives the same when this side comes in parts and the other one whole: nothing is said of the other's rows that found no partner.
-bool Distributes(JoinType type, idx_t side) {
-	switch (type) {
-	case JoinType::INNER:
-		return true;
-	case JoinType::LEFT:
-	case JoinType::SEMI:
-	case JoinType::ANTI:
-	case JoinType::MARK:
-	case JoinType::SINGLE:
-		return side == 0;
-	case JoinType::RIGHT:
-	case JoinType::RIGHT_SEMI:
-	case JoinType::RIGHT_ANTI:
-		return side == 1;
-	default:
-		return false;
-	}
-}
 
 bool IsEquality(const JoinCondition &condition) {
 	return condition.comparison == ExpressionType::COMPARE_EQUAL || condition.comparison == ExpressionType::COMPARE_NOT_DISTINCT_FROM;
@@ -249,6 +229,10 @@ private:
 		if (!compares && op.type != LogicalOperatorType::LOGICAL_ANY_JOIN && op.type != LogicalOperatorType::LOGICAL_CROSS_PRODUCT) {
 			return std::nullopt;
 		}
+		if ((sides[0] && HasPart(*op.children[0])) || (sides[1] && HasPart(*op.children[1]))) {
+			reason = "the other side of its join is not at the shards";
+			return std::nullopt;
+		}
 		auto type = op.type == LogicalOperatorType::LOGICAL_CROSS_PRODUCT ? JoinType::INNER : op.Cast<LogicalJoin>().join_type;
 		if (auto place = op.type != LogicalOperatorType::LOGICAL_CROSS_PRODUCT && sides[0] && sides[1]
 		                     ? Colocated(op.Cast<LogicalJoin>(), *sides[0], *sides[1])
@@ -276,6 +260,10 @@ private:
 			}
 		}
 		return sides[stays];
+	}
+
+	bool HasPart(LogicalOperator &fragment) const {
+		return AnyOperator(fragment, [&](LogicalOperator &op) { return PartOf(context, op); });
 	}
 
 	// Partners are at the same shard. Not for IN as a value, which is NULL when any shard has a NULL.
@@ -315,17 +303,22 @@ private:
 		Stage stage{&dispatcher, place->shards};
 		stage.reason = reason;
 		stage.keys = ShardKeys(*plan);
+		auto rows = plan->EstimateCardinality(context);
 		vector<Plan> own_inputs;
 		Collect(*plan, stage, own_inputs);
-		MemoryStream stream(Allocator::Get(context));
 		StageSerialization serialization;
-		WriteObject(stream, *plan);
-		stage.plan.assign(const_char_ptr_cast(stream.GetData()), stream.GetPosition());
+		if (HasPart(*plan)) {
+			WritePartStage(binder, plan, stage);
+		} else {
+			MemoryStream stream(Allocator::Get(context));
+			WriteObject(stream, *plan);
+			stage.plan.assign(const_char_ptr_cast(stream.GetData()), stream.GetPosition());
+		}
 		if (plan->type == LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY) {
 			ExportStates(plan->Cast<LogicalAggregate>());
 		}
 		auto gather = MakeGather(*plan, std::move(stage));
-		gather->SetEstimatedCardinality(plan->EstimateCardinality(context));
+		gather->SetEstimatedCardinality(rows);
 		gather->children = std::move(own_inputs);
 		plan = std::move(gather);
 	}
@@ -340,7 +333,9 @@ private:
 				Collect(*child, stage, found);
 			}
 		}
-		if (op.type == LogicalOperatorType::LOGICAL_GET) {
+		if (auto part = PartOf(context, op)) {
+			stage.steps = part->steps;
+		} else if (op.type == LogicalOperatorType::LOGICAL_GET) {
 			auto &get = op.Cast<LogicalGet>();
 			NoteScan(context, get, true);
 			stage.versions.push_back(ShardingOf(get)->version);
@@ -370,6 +365,25 @@ void CutStages(OptimizerExtensionInput &input, Plan &plan) {
 }
 
 } // namespace
+
+bool Distributes(JoinType type, idx_t side) {
+	switch (type) {
+	case JoinType::INNER:
+		return true;
+	case JoinType::LEFT:
+	case JoinType::SEMI:
+	case JoinType::ANTI:
+	case JoinType::MARK:
+	case JoinType::SINGLE:
+		return side == 0;
+	case JoinType::RIGHT:
+	case JoinType::RIGHT_SEMI:
+	case JoinType::RIGHT_ANTI:
+		return side == 1;
+	default:
+		return false;
+	}
+}
 
 const Dispatcher &DispatcherOf(ClientContext &context) {
 	for (auto &extension : OptimizerExtension::Iterate(context)) {

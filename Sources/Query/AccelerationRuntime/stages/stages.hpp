@@ -1,7 +1,8 @@
 // What the parts of stages share. Every item below is one object of DuckDB's binary serialisation.
 //
 //   request   settings; plan; for each input of the plan, in the order of a walk from its root: rows
-//             or, for a spread dataset: settings; a per-epoch aggregate (aggregates/remote.cpp); its dimensions
+//             or a part that the holder plans (parts.hpp)
+//             or, for a spread dataset: settings; a per-epoch aggregate (operators/remote.cpp); its dimensions
 //   answer    pieces, each: rows, then u64 rows that were scanned for them, then a u64 report
 //   rows      u8 1 and a chunk, any number of times; u8 0
 //
@@ -42,6 +43,8 @@ struct Dispatcher final : public duckdb::OptimizerExtensionInfo {
 	const lbx_dispatcher calls;
 };
 
+enum class RequestKind : uint8_t { PLAN, AGGREGATE, PART };
+
 // What every shard is asked, but for the inputs' rows.
 struct Stage {
 	const Dispatcher *dispatcher;
@@ -56,6 +59,7 @@ struct Stage {
 	bool is_spread = false;
 	// Of a spread dataset, all that there are.
 	idx_t periods = 0;
+	RequestKind kind = RequestKind::PLAN;
 };
 
 // An operator of ours in the place of another, with that one's columns.
@@ -83,11 +87,16 @@ bool AwaitStage(ClientContext &context, const Stage &stage, duckdb::MemoryStream
                 const std::function<void(idx_t answer, DataChunk &)> &receive);
 // For EXPLAIN.
 string DescribeStage(const Stage &stage);
-// split.cpp. Throws in an instance without stages.
+// split.cpp. Whether a join gives the same when this side comes in parts and the other one whole: nothing is said of
+// the other's rows that found no partner.
+bool Distributes(duckdb::JoinType type, idx_t side);
+// Throws in an instance without stages.
 const Dispatcher &DispatcherOf(ClientContext &context);
 
 // pruning.cpp: the shard keys that the filters of all its scans leave. Empty if one of them may read any.
 vector<uint64_t> ShardKeys(duckdb::LogicalOperator &fragment);
+// The number by which a row with this key is placed.
+uint64_t ShardKeyNumber(const duckdb::Value &key);
 // The periods of a spread dataset in which a row may pass the filters of the scan.
 vector<uint64_t> PeriodsOf(ClientContext &context, duckdb::LogicalGet &scan);
 // The same for a range of the time column, and conditions whose columns are numbered as the dataset's.
@@ -96,7 +105,8 @@ vector<uint64_t> PeriodsOf(ClientContext &context, const Snapshot &dataset, int6
 
 // partials.cpp. The first puts an aggregate for each shard below this one, which then merges. Where that cannot be, it changes nothing and names the function.
 string SplitAggregate(ClientContext &context, duckdb::Binder &binder, duckdb::LogicalAggregate &aggregate);
-void ExportStates(duckdb::LogicalAggregate &partial);
+// Returns whether it has a call that sends its state.
+bool ExportStates(duckdb::LogicalAggregate &partial);
 
 // operators/interface.cpp. Whether it is one of the functions that only instances with sessions have.
 bool IsPlannerFunction(const string &name);
@@ -106,13 +116,17 @@ void WriteChunk(duckdb::MemoryStream &stream, DataChunk &chunk);
 void EndRows(duckdb::MemoryStream &stream);
 // False at the end of the rows.
 bool ReadChunk(duckdb::MemoryStream &stream, DataChunk &chunk);
-enum class RequestKind : uint8_t { PLAN, AGGREGATE };
 void WriteSettings(duckdb::MemoryStream &stream, ClientContext &context, RequestKind kind, bool is_postgres);
-// Returns what follows them.
-RequestKind ApplySettings(duckdb::MemoryStream &stream, duckdb::Connection &connection);
+// Returns what follows them. A build in the background has no limit of rows, and is no rerun.
+RequestKind ApplySettings(duckdb::MemoryStream &stream, duckdb::Connection &connection, bool is_build);
 // The expression as a shard will have it; null where it would not mean the same there.
 unique_ptr<duckdb::Expression> Shipped(ClientContext &context, const duckdb::Expression &expression);
+// now() or its like, which a part has as a value.
+bool IsClockCall(const duckdb::Expression &expression);
+// Whether an expression that has not had the dialect's passes can be one of a part.
+bool CanShipBound(ClientContext &context, const duckdb::Expression &expression);
 // For an expression that is not shipped: its innermost part that prevents it, and why.
-string WhyNotShipped(ClientContext &context, const duckdb::Expression &expression);
+string WhyNotShipped(ClientContext &context, const duckdb::Expression &expression,
+                     bool (*can_ship)(ClientContext &, const duckdb::Expression &) = CanShip);
 
 } // namespace lbx

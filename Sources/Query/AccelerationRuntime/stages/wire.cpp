@@ -1,5 +1,6 @@
 // What crosses between workers, and what may.
 #include "SQL/DuckDBPostgres/dialect.hpp"
+#include "Query/AccelerationBasics/plan/fixed_errors.hpp"
 #include "Query/AccelerationBasics/plan/plan_walks.hpp"
 #include "Query/DuckDBScan/rerun.hpp"
 #include "../reruns/reruns.hpp"
@@ -46,13 +47,13 @@ void WriteSettings(MemoryStream &stream, ClientContext &context, RequestKind kin
 	writer.WriteProperty(102, "rows_max", rows_max);
 	writer.WriteProperty(103, "day_order", uint8_t(DialectState::Of(context)->order));
 	writer.WritePropertyWithDefault(104, "postgres", is_postgres, false);
-	writer.WritePropertyWithDefault(105, "aggregate", kind == RequestKind::AGGREGATE, false);
+	writer.WriteProperty(105, "kind", uint8_t(kind));
 	writer.WritePropertyWithDefault(106, "rerun", IsRerun(context), false);
 	writer.WriteProperty(107, "untrusted", HasAnyRowPolicy(context) && !HasTrustedSQL(context));
 	writer.End();
 }
 
-RequestKind ApplySettings(MemoryStream &stream, Connection &connection) {
+RequestKind ApplySettings(MemoryStream &stream, Connection &connection, bool is_build) {
 	BinaryDeserializer reader(stream);
 	reader.Begin();
 	auto engine = reader.ReadProperty<string>(100, "engine");
@@ -68,20 +69,23 @@ RequestKind ApplySettings(MemoryStream &stream, Connection &connection) {
 			set->ThrowError();
 		}
 	}
-	ClientConfig::GetConfig(*connection.context)
-		.SetUserVariable(ScanBudget::VARIABLE, reader.ReadProperty<Value>(102, "rows_max"));
+	auto rows_max = reader.ReadProperty<Value>(102, "rows_max");
+	ClientConfig::GetConfig(*connection.context).SetUserVariable(ScanBudget::VARIABLE, is_build ? Value() : rows_max);
 	auto dialect = DialectState::Of(*connection.context);
 	dialect->order = lbx_day_order(reader.ReadProperty<uint8_t>(103, "day_order"));
 	bool is_postgres = reader.ReadPropertyWithExplicitDefault(104, "postgres", false);
 	dialect->dialect = is_postgres ? LBX_DIALECT_TRANSLATED : LBX_DIALECT_DUCKDB;
-	bool is_aggregate = reader.ReadPropertyWithExplicitDefault(105, "aggregate", false);
-	SetRerunStage(*connection.context, reader.ReadPropertyWithExplicitDefault(106, "rerun", false));
+	auto kind = RequestKind(reader.ReadProperty<uint8_t>(105, "kind"));
+	if (bool is_rerun = reader.ReadPropertyWithExplicitDefault(106, "rerun", false); !is_build) {
+		SetRerunStage(*connection.context, is_rerun);
+	}
 	bool is_untrusted = reader.ReadProperty<bool>(107, "untrusted");
 	if (auto state = FactsState::Of(*connection.context)) {
-		state->is_untrusted_stage = is_untrusted;
+		// A part says which of its relations are restricted.
+		state->is_untrusted_stage = is_untrusted && kind != RequestKind::PART;
 	}
 	reader.End();
-	return is_aggregate ? RequestKind::AGGREGATE : RequestKind::PLAN;
+	return kind;
 }
 
 // A type of the dialect itself, whose casts and functions every holder has.
@@ -104,30 +108,30 @@ static bool CastsAlike(const BoundCastExpression &cast) {
 }
 
 // A holder binds calls and casts anew, by their names, in the statement's dialect and without the session.
-static bool BindsAlike(ClientContext &context, const Expression &expression) {
+static bool BindsAlike(ClientContext &context, const Expression &expression, bool is_translated) {
 	auto is_at_holders = [](const auto &function) {
 		return !function.function_info && !IsPlannerFunction(function.name);
 	};
 	bool is_alike = true;
-	// Aggregates and windows over the dialect's types are put in by hand.
+	// The passes put aggregates and windows over the dialect's types in by hand.
 	bool takes_dialect_types = true;
 	switch (expression.GetExpressionClass()) {
 	case ExpressionClass::BOUND_FUNCTION: {
 		auto body = LambdaOf(expression);
-		is_alike =
-			is_at_holders(expression.Cast<BoundFunctionExpression>().function) && (!body || BindsAlike(context, *body));
+		is_alike = is_at_holders(expression.Cast<BoundFunctionExpression>().function) &&
+		           (!body || BindsAlike(context, *body, is_translated));
 		break;
 	}
 	case ExpressionClass::BOUND_AGGREGATE: {
 		auto &function = expression.Cast<BoundAggregateExpression>().function;
 		is_alike = is_at_holders(function);
-		takes_dialect_types = function.name == "first" || function.name == "count";
+		takes_dialect_types = !is_translated || function.name == "first" || function.name == "count";
 		break;
 	}
 	case ExpressionClass::BOUND_WINDOW: {
 		auto &aggregate = expression.Cast<BoundWindowExpression>().aggregate;
 		is_alike = !aggregate || is_at_holders(*aggregate);
-		takes_dialect_types = false;
+		takes_dialect_types = !is_translated;
 		break;
 	}
 	case ExpressionClass::BOUND_CAST:
@@ -139,7 +143,7 @@ static bool BindsAlike(ClientContext &context, const Expression &expression) {
 	}
 	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) {
 		bool is_known = IsOfEngine(child.return_type) || (takes_dialect_types && IsOfDialect(child.return_type));
-		is_alike = is_alike && is_known && BindsAlike(context, child);
+		is_alike = is_alike && is_known && BindsAlike(context, child, is_translated);
 	});
 	return is_alike;
 }
@@ -149,10 +153,7 @@ static bool ReadsState(const Expression &expression) {
 	return StateDependenciesOf(expression) || expression.IsVolatile() || expression.HasParameter();
 }
 
-unique_ptr<Expression> Shipped(ClientContext &context, const Expression &expression) {
-	if (ReadsState(expression) || !BindsAlike(context, expression)) {
-		return nullptr;
-	}
+static unique_ptr<Expression> WrittenAndRead(ClientContext &context, const Expression &expression) {
 	StageSerialization serialization;
 	try {
 		MemoryStream stream(Allocator::Get(context));
@@ -168,15 +169,63 @@ unique_ptr<Expression> Shipped(ClientContext &context, const Expression &express
 	}
 }
 
+unique_ptr<Expression> Shipped(ClientContext &context, const Expression &expression) {
+	bool is_alike = !ReadsState(expression) && BindsAlike(context, expression, true);
+	return is_alike ? WrittenAndRead(context, expression) : nullptr;
+}
+
+// A holder's passes read such a text as this worker's would, unless it names the clock.
+static bool IsTimeLiteral(const Expression &expression) {
+	if (expression.GetExpressionClass() != ExpressionClass::BOUND_CAST || !TicksPerDay(expression.return_type)) {
+		return false;
+	}
+	auto &operand = *expression.Cast<BoundCastExpression>().child;
+	if (!ConstantOf(operand)) {
+		return false;
+	}
+	auto text = StringUtil::Lower(ConstantOf(operand)->ToString());
+	auto words = {"now", "today", "tomorrow", "yesterday"};
+	return std::none_of(words.begin(), words.end(), [&](auto word) { return StringUtil::Contains(text, word); });
+}
+
+// Replaces by constants what means the same at a holder, although the tests for a translated plan refuse it.
+static void HideKnownCalls(Bound &expression) {
+	if (IsTimeLiteral(*expression) || RaisesFixedError(*expression) || IsClockCall(*expression)) {
+		expression = make_uniq<BoundConstantExpression>(Value(expression->return_type));
+	}
+	ExpressionIterator::EnumerateChildren(*expression, HideKnownCalls);
+}
+
+bool IsClockCall(const Expression &expression) {
+	return expression.GetExpressionClass() == ExpressionClass::BOUND_FUNCTION &&
+	       expression.Cast<BoundFunctionExpression>().children.empty() && expression.IsFoldable() &&
+	       !expression.IsConsistent();
+}
+
+bool CanShipBound(ClientContext &context, const Expression &expression) {
+	if (ColumnOf(expression)) {
+		return !StateDependenciesOf(expression);
+	}
+	auto own = expression.Copy();
+	HideKnownCalls(own);
+	if (ReadsState(*own) || !BindsAlike(context, *own, false)) {
+		return false;
+	}
+	auto copy = WrittenAndRead(context, *own);
+	return copy && (own->GetExpressionClass() != ExpressionClass::BOUND_AGGREGATE ||
+	                copy->Cast<BoundAggregateExpression>().function == own->Cast<BoundAggregateExpression>().function);
+}
+
 bool CanShip(ClientContext &context, const Expression &expression) {
 	return expression.GetExpressionClass() == ExpressionClass::BOUND_COLUMN_REF || Shipped(context, expression);
 }
 
-string WhyNotShipped(ClientContext &context, const Expression &expression) {
+string WhyNotShipped(ClientContext &context, const Expression &expression,
+                     bool (*can_ship)(ClientContext &, const Expression &)) {
 	string inner;
 	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) {
-		if (inner.empty() && !CanShip(context, child)) {
-			inner = WhyNotShipped(context, child);
+		if (inner.empty() && !can_ship(context, child)) {
+			inner = WhyNotShipped(context, child, can_ship);
 		}
 	});
 	auto cause =

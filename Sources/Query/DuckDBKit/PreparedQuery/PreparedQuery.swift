@@ -6,7 +6,7 @@ internal import Platform
 /// A planned statement of one connection. DuckDB plans it again by itself when what it names has changed.
 @safe
 public struct PreparedQuery: ~Copyable {
-    private let handle: duckdb_prepared_statement
+    let handle: duckdb_prepared_statement
     public let sql: String
     private let watch: LockWatch
 

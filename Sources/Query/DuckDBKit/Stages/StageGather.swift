@@ -12,7 +12,7 @@ public final class StageGather: @unchecked Sendable {
     /// The only shard keys that it reads, as `lbx_stage_request` has them; empty if it may read any. Of a spread
     /// relation, the periods that it reads.
     public let keys: [UInt64]
-    /// The `RelationShards.version` of each relation that it reads.
+    /// The `RelationShards.version` of each relation that it reads, and what `ReplicaLookup` gave for its replicas.
     public let versions: Set<String>
     private let handle: OpaquePointer?
 
@@ -47,15 +47,20 @@ public final class StageGather: @unchecked Sendable {
     }
 }
 
+/// The version of a dataset that every holder of a sharded relation has, as this worker loaded it at that time. It is
+/// empty while they do not agree, and nil if a holder is not to have the dataset.
+public typealias ReplicaLookup = @Sendable (_ sharded: String, _ dataset: String, _ loadedMicros: Int64) -> String?
+
 private final class StageDispatcher: Sendable {
     let dispatch: @Sendable (StageGather) -> Void
     let workers: @Sendable (String, [Int64]) -> String
+    let replica: ReplicaLookup
 
     init(
         _ dispatch: @escaping @Sendable (StageGather) -> Void,
-        _ workers: @escaping @Sendable (String, [Int64]) -> String
+        _ workers: @escaping @Sendable (String, [Int64]) -> String, _ replica: @escaping ReplicaLookup
     ) {
-        (self.dispatch, self.workers) = (dispatch, workers)
+        (self.dispatch, self.workers, self.replica) = (dispatch, workers, replica)
     }
 }
 
@@ -66,10 +71,11 @@ extension Connection {
     public func installStages(
         exchangeBytesMax: Int,
         workers: @escaping @Sendable (_ version: String, _ periods: [Int64]) -> String = { _, _ in "its workers" },
+        replica: @escaping ReplicaLookup = { _, _, _ in nil },
         dispatch: @escaping @Sendable (StageGather) -> Void
     ) {
         var calls = unsafe lbx_dispatcher()
-        unsafe calls.context = unsafe Unmanaged.passRetained(StageDispatcher(dispatch, workers)).toOpaque()
+        unsafe calls.context = unsafe Unmanaged.passRetained(StageDispatcher(dispatch, workers, replica)).toOpaque()
         unsafe calls.dispatch = { context, request, gather in
             unsafe Unmanaged<StageDispatcher>.fromOpaque(context!).takeUnretainedValue().dispatch(StageGather(request!.pointee, taking: gather))
         }
@@ -77,6 +83,12 @@ extension Connection {
             let dispatcher = unsafe Unmanaged<StageDispatcher>.fromOpaque(context!).takeUnretainedValue()
             let periods = unsafe UnsafeBufferPointer(start: keys, count: count).map { Int64(bitPattern: $0) }
             return unsafe strdup(dispatcher.workers(String(cString: version!), periods))
+        }
+        unsafe calls.replica = { context, version, name, loadedMicros in
+            let dispatcher = unsafe Unmanaged<StageDispatcher>.fromOpaque(context!).takeUnretainedValue()
+            let found: String? = unsafe dispatcher.replica(
+                String(cString: version!), String(cString: name!), loadedMicros)
+            return unsafe found.flatMap { unsafe strdup($0) }
         }
         unsafe calls.release = { context in unsafe Unmanaged<StageDispatcher>.fromOpaque(context!).release() }
         unsafe calls.exchange_bytes_max = UInt64(exchangeBytesMax)

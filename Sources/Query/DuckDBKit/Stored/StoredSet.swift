@@ -111,6 +111,9 @@ extension Connection {
     /// Lets go of the stored rows that its plans have chosen, once no statement reads them.
     package func releaseStoredRows() { unsafe lbx_connection_release_stored(handle) }
 
+    /// Until the next `setAdmission`, its plans read none.
+    package func skipStoredSubqueries() { unsafe lbx_connection_set_stored_set(handle, nil) }
+
     /// Whether a bind would now read the same stored subqueries as the one with these facts, at the scan token, and
     /// conclude the same from the keys and rows of tables. Its plan must not run otherwise.
     package func storedChoicesHold(of facts: QueryFacts) -> Bool {

@@ -1,5 +1,6 @@
 // Every plan pass, in the order in which it runs. A pass is named after the file that defines it.
 #include "passes.hpp"
+#include "pending_operators.hpp"
 #include "range_bounds.hpp"
 #include "../optimizer/optimizer.hpp"
 #include "Query/DuckDBScan/scan.hpp"
@@ -26,6 +27,12 @@ void GuardRewriter(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &
 	GuardTruncations(input.optimizer);
 }
 
+void AttachPendingOperators(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
+	if (auto pending = input.context.registered_state->Get<PendingOperators>(PendingOperators::KEY)) {
+		pending->Attach(input.optimizer.binder, plan);
+	}
+}
+
 const Pass PASSES[] = {
 	// First: no other pass may see a scan without its policy.
 	{"row_policies", ApplyRowPolicies, nullptr, nullptr},
@@ -45,6 +52,8 @@ const Pass PASSES[] = {
 	{"wide_decimals", nullptr, UseNativeWideDecimals, nullptr, FOR_SPEED},
 	{"packed_sums", nullptr, nullptr, PackSummedNumerics, FOR_SPEED},
 	{"labels", nullptr, CompareEnumLabels, nullptr},
+	// The passes from here on only guard the plan against the optimizer.
+	{"pending_operators", nullptr, AttachPendingOperators, nullptr},
 	{"equal_constants", nullptr, DistinguishEqualConstants, nullptr},
 	{"guards", nullptr, KeepGuardOrder, nullptr},
 	{"numbered_rows", nullptr, KeepRowOrder, nullptr},
