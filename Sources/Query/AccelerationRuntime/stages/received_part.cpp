@@ -7,6 +7,7 @@
 #include "SQL/DuckDBPostgres/passes/pending_operators.hpp"
 #include "SQL/DuckDBPostgres/passes/row_policies.hpp"
 #include "lbx_system.h"
+#include "lbx_trust.h"
 #include "parts.hpp"
 
 namespace lbx {
@@ -179,9 +180,7 @@ uint64_t ReceivePart(Connection &connection, RelationCatalog &catalog, MemoryStr
 			lbx_connection_add_policy(handle, "public", found->second.listed_name.c_str(), "true");
 		}
 	}
-	if (header->is_trusted) {
-		lbx_connection_add_policy(handle, "", "", "-- trusted");
-	}
+	lbx_connection_set_trust(handle, {header->is_trusted, false, false, ""});
 	auto &disabled = header->disabled_rewrites;
 	FactsState::Of(context)->disabled_rewrites.insert(disabled.begin(), disabled.end());
 	string rest(const_char_ptr_cast(stream.GetData()) + stream.GetPosition(),
