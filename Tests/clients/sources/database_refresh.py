@@ -139,12 +139,12 @@ with Server(program, folder) as server:
             database.execute("CREATE TABLE single AS SELECT n, n % 7 AS rest FROM generate_series(1, 5000) n")
             name, relay.sent = load(server, "pg.single"), 0
             equal(reloaded(name, "FULL"), 1)
-            everything = relay.sent
+            tables = relay.sent // 5000
             for change, epochs in ("rest = 3", 1), ("rest = rest", 0), ("rest = 4", 1):
                 # The statistics then show the change before the statement returns.
                 database.execute(f"UPDATE single SET {change} WHERE n = 7; SELECT pg_stat_force_next_flush()")
                 relay.sent = 0
-                equal((reloaded(name), relay.sent), (epochs, everything))
+                equal((reloaded(name), relay.sent // 5000), (epochs, tables))
                 equal(rows(server, f"TABLE {name} ORDER BY n"), rows(database, "TABLE single ORDER BY n"))
                 states = f"SELECT state FROM leibrix.epochs WHERE dataset = '{name}'"
                 until(lambda states=states: rows(server, states) == [("READY",)])

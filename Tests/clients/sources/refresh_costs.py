@@ -191,19 +191,20 @@ with Server(program, f"{folder}/server") as server:
 
     @checked
     def _():
-        """an append opens no earlier file or kept segment again, and leaves no segment mapped in a loader"""
+        """an append reads no known footer or kept segment again, and leaves no segment mapped in a loader"""
         write(lake, {f"long/part-{day}.parquet": events(day * 100) for day in range(1, 6)})
         # FULL starts a new loader, which will not be replaced so soon.
         written(load(server, f"{source}.long", **DAILY), "FULL")
         name = load(server, f"{source}.long", **DAILY)
-        first = glob.glob(f"{server.folder}/data/segments/{name}.*/*") + glob.glob(f"{lake}/long/*")
+        # The first file is opened for the table's columns.
+        earlier = glob.glob(f"{server.folder}/data/segments/{name}.*/*") + glob.glob(f"{lake}/long/part-[2-5]*")
         write(lake, {"long/part-6.parquet": events(600)})
         equal(written(name), [6])
-        with watching_opens(first) as opens:
+        with watching_opens(earlier) as opens:
             write(lake, {"long/part-7.parquet": events(601)})
             equal((written(name), opens()), ([6], 0))
             written(name, "FULL")
-            assert opens() >= 5
+            assert opens() >= 4
         write(lake, {"long/part-8.parquet": events(602)})
         equal((written(name), served(name)), ([6], [100, 200, 300, 400, 500, 600, 601, 602]))
         equal([number for number in server.loaders() if ".segment" in open(f"/proc/{number}/maps").read()], [])
