@@ -70,11 +70,21 @@ def unreadable(*patterns):
 @contextlib.contextmanager
 def watching_opens(paths):
     """Yields a function that counts how often any process has opened the files since its last call."""
-    libc, in_open = ctypes.CDLL(None), 0x20
+    libc, in_open, in_close, header = ctypes.CDLL(None), 0x20, 0x10, struct.Struct("iIII")
+
+    def opens():
+        data, place, count = queue.read() or b"", 0, 0
+        while place < len(data):
+            _, mask, _, name_bytes = header.unpack_from(data, place)
+            # An event with a name is of a file inside a watched folder.
+            place, count = place + header.size + name_bytes, count + bool(mask & in_open and not name_bytes)
+        return count
+
     with open(libc.inotify_init1(os.O_NONBLOCK), "rb", buffering=0) as queue:
         for path in paths:
-            assert libc.inotify_add_watch(queue.fileno(), path.encode(), in_open) > 0
-        yield lambda: sum(bool(mask & in_open) for _, mask, _, _ in struct.iter_unpack("iIII", queue.read() or b""))
+            # Equal events in a row would be merged, so closing is watched too.
+            assert libc.inotify_add_watch(queue.fileno(), path.encode(), in_open | in_close) > 0
+        yield opens
 
 
 def data_files(table, condition):
@@ -200,9 +210,10 @@ with Server(program, f"{folder}/server") as server:
         earlier = glob.glob(f"{server.folder}/data/segments/{name}.*/*") + glob.glob(f"{lake}/long/part-[2-5]*")
         write(lake, {"long/part-6.parquet": events(600)})
         equal(written(name), [6])
-        with watching_opens(earlier) as opens:
+        with watching_opens(earlier) as opens, watching_opens([f"{lake}/long"]) as listings:
             write(lake, {"long/part-7.parquet": events(601)})
-            equal((written(name), opens()), ([6], 0))
+            # The folder is listed by the poll, and again after reading.
+            equal((written(name), opens(), listings()), ([6], 0, 2))
             written(name, "FULL")
             assert opens() >= 4
         write(lake, {"long/part-8.parquet": events(602)})

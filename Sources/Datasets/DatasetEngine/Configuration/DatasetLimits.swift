@@ -58,6 +58,8 @@ public enum DatasetLimits {
     static let readersRememberedMax = 10_000
     /// Columns of row groups that a loader remembers.
     static let footerRowsMax: Int64 = 500_000
+    /// A load that has waited longer since its poll lists the files again, since some may be gone.
+    static let listingAgeMSMax: Int64 = 5_000
     /// Epochs whose records a loader remembers, and columns of segments whose statistics it does.
     static let sentEpochsMax: Int = 50_000
     static let segmentColumnsMax: Int = 250_000

@@ -107,13 +107,15 @@ extension DatasetEngine {
         do throws(LeibrixError) { catalog = try requireCatalog(source) } catch {
             return ended(key, generation, .failure(error))
         }
-        let run = RefreshRun(
+        var run = RefreshRun(
             engine: self, key: key, generation: generation, catalog: catalog, isForced: isForced,
             replacement: replacement)
         switch Self.caught({ () throws(LeibrixError) in try run.needsLoad(poll) }) {
         case .success(false): ended(key, generation, .success(()))
         case .success(true):
-            loadPool.start { [self] in ended(key, generation, Self.caught { () throws(LeibrixError) in try run.load() }) }
+            loadPool.start { [self, run] in
+                ended(key, generation, Self.caught { () throws(LeibrixError) in try run.load() })
+            }
         case .failure(let error):
             run.recordFailure(error, planned: [])
             ended(key, generation, .failure(error))

@@ -16,9 +16,11 @@ struct RefreshRun: Sendable {
     let isForced: Bool
     /// The definition to load in place of the dataset's.
     var replacement: DatasetSpec?
+    /// What the source has said during this refresh.
+    var polledMark: String?
 
     /// Whether there is something to load. `known`: what the source has said since this refresh began.
-    func needsLoad(_ known: Loader.Poll?) throws(LeibrixError) -> Bool {
+    mutating func needsLoad(_ known: Loader.Poll?) throws(LeibrixError) -> Bool {
         // Kept epochs are sound, and damaged ones are loaded again.
         _ = engine.verifyRecovered(key)
         let dataset = try engine.requireDataset(key, generation: generation)
@@ -30,6 +32,7 @@ struct RefreshRun: Sendable {
                 try engine.loader.poll(
                     dataset.spec, catalog, wanted: wantedMark(dataset), last: dataset.record.polledMark)
             }
+        polledMark = poll.mark
         engine.state.withLock { $0.datasets[key]?.isReread = !poll.isCertain }
         func decisive(_ mark: String) -> String { ServerAdapter.decisivePart(of: mark, for: dataset.spec) }
         let isSame: Bool =
@@ -138,7 +141,7 @@ struct RefreshRun: Sendable {
         ready.removeAll { $0.eviction != nil && !evictions.containsStart(of: $0.range) }
         let options: JSON = [
             "partial": .bool(isPartial), "all": .bool(reloadsAll), "wanted": .optional(wantedMark(dataset)),
-            "forced": .bool(isForced), "full": .bool(dataset.needsFullRefresh),
+            "forced": .bool(isForced), "full": .bool(dataset.needsFullRefresh), "polled": .optional(polledMark),
         ]
         return try load(dataset, loadID, ready: ready, options: options, &planned) {
             (plan, loader) throws(LeibrixError) in

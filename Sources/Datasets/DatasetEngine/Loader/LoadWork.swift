@@ -23,9 +23,7 @@ struct LoadWork {
             let ready = service.sentEpochs.withLock({ $0.receive(changes, of: record.spec.key) })
         else { throw LoaderService.unknown(request) }
         if isFull { TextTable.forgetFiles() }
-        let poll = try adapter.poll(
-            table, pinned: record.spec.snapshot, wanted: request["wanted"]?.string,
-            last: isFull ? nil : record.polledMark, connection)
+        let poll: SourcePoll = try poll(record)
         let renewal = CredentialRenewal(adapter, table, poll, service.database)
         defer { renewal?.stop() }
         if adapter.readsInTransaction { try connection.execute("BEGIN TRANSACTION READ ONLY") }
@@ -72,6 +70,16 @@ struct LoadWork {
             "disagreement": .optional(reason), "violation": violation?.asMessage ?? .null,
             "unchanged": .bool(comparison.isUnchanged(plan, written: files.values.joined().map(\.path))),
         ]
+    }
+
+    private func poll(_ record: DatasetRecord) throws(LeibrixError) -> SourcePoll {
+        let wanted: String? = request["wanted"]?.string
+        let polled: String? = isFull || wanted != nil ? nil : request["polled"]?.string
+        if let listed = service.listing.take(mark: polled, of: table, adapter.catalog, nowMS: service.steadyMS) {
+            return listed
+        }
+        return try adapter.poll(
+            table, pinned: record.spec.snapshot, wanted: wanted, last: isFull ? nil : record.polledMark, connection)
     }
 
     /// Of the primary key, among all rows that the dataset will have.

@@ -33,6 +33,7 @@ final class LoaderService: Sendable {
     let queries = SourceQueries()
     let sentEpochs: Lock<SentEpochs> = Lock(SentEpochs())
     let segments: SegmentReader
+    let listing: RecentListing = RecentListing()
     private let running = Lock<Connection?>(nil)
 
     init(_ link: MessageLink, _ configuration: DatasetEngineConfiguration) {
@@ -43,6 +44,8 @@ final class LoaderService: Sendable {
         configuration.lakes = database.lakes
         self.configuration = configuration
     }
+
+    var steadyMS: Int64 { Int64(configuration.clock.monotonicNanos() / 1_000_000) }
 
     /// Answers until the link ends.
     func run() {
@@ -112,10 +115,11 @@ final class LoaderService: Sendable {
                     }
                 return ["tables": .array(tables.map { .array($0.map { .string($0) }) })]
             case "poll":
-                return Self.json(
-                    try adapter.poll(
-                        table, pinned: request["snapshot"]?.string, wanted: request["wanted"]?.string,
-                        last: request["last"]?.string, connection))
+                let poll: SourcePoll = try adapter.poll(
+                    table, pinned: request["snapshot"]?.string, wanted: request["wanted"]?.string,
+                    last: request["last"]?.string, connection)
+                if request["wanted"]?.string == nil { listing.keep(poll, of: table, catalog, nowMS: steadyMS) }
+                return Self.json(poll)
             case "polls": return ["polls": .array(try adapter.poll(all: request["tables"]?.all { $0.all(\.string) } ?? [], connection).map(Self.json))]
             case "enums": return ["enums": .array(try (adapter as? ServerAdapter)?.enums(connection) ?? [])]
             case "check": return try check(request, adapter, table, connection)
