@@ -89,7 +89,13 @@ with Cluster(*sys.argv[1:3]) as cluster:
         clients = connections("bob", 2)
         workers = "SELECT count(DISTINCT worker) FROM leibrix.cluster_queries WHERE query = %s AND state = 'finished'"
         short = "SELECT min(n) + 1 FROM t"
-        until(lambda: all(one(client, short) for client in clients.values()) and one(acme, workers, short) == 2)
+
+        def reaches_both() -> bool:
+            for _ in cluster.one_free_replica("acme", "t"):
+                assert all(one(client, short) for client in clients.values())
+            return one(acme, workers, short) == 2
+
+        until(reaches_both)
         equal(interrupt(acme, "pg_cancel_backend", ENDLESS, clients), {"57014"})
         equal(interrupt(acme, "pg_terminate_backend", ENDLESS, clients), {"57P01"})
         until(lambda: not one(acme, ACTIVE, ENDLESS))

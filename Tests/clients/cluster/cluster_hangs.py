@@ -35,7 +35,8 @@ def metric(node, name):
 
 
 def queries(session):
-    equal({one(session, f"SELECT count(*) AS c{next(labels)} FROM t") for _ in range(12)}, {1})
+    for _ in cluster.one_free_replica("a", "t"):
+        equal(one(session, f"SELECT count(*) AS c{next(labels)} FROM t"), 1)
 
 
 cluster = Cluster(program, folder, workers=3)

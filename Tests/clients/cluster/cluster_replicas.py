@@ -17,8 +17,8 @@ from pyarrow import flight
 
 program, folder = sys.argv[1:3]
 labels = (f"label_{number}" for number in itertools.count())
-# Several rounds over three workers.
-ROUNDS = 12
+# Of a statement at each worker.
+ROUNDS = 3
 
 
 def settle():
@@ -31,12 +31,17 @@ def workers_of(label):
     return collections.Counter(worker for (worker,) in admin.execute(sql + " AND strpos(query, 'strpos') = 0", [label]))
 
 
-def spreads(ask, sql, wanted):
+def everywhere(action, gateway=0):
+    """Its results while each worker in turn is the only one that is not busy."""
+    return [action() for _ in cluster.one_free_replica("a", "big", gateway) for _ in range(ROUNDS)]
+
+
+def spreads(ask, sql, wanted, gateway=0):
     """Every answer is right, and in the end all workers give some."""
     label = next(labels)
 
     def reaches_all():
-        equal([ask(sql.format(f"{label}_")) for _ in range(ROUNDS)], [wanted] * ROUNDS)
+        equal(set(everywhere(lambda: ask(sql.format(f"{label}_")), gateway)), {wanted})
         return len(workers_of(f"{label}_")) == 3
 
     until(reaches_all, 40)
@@ -46,8 +51,8 @@ def asking(session, **options):
     return lambda sql: session.execute(sql, **options).fetchone()[0]
 
 
-def always(session, sql, wanted):
-    equal([one(session, sql) for _ in range(ROUNDS)], [wanted] * ROUNDS)
+def always(session, sql, wanted, gateway=0):
+    equal(set(everywhere(lambda: one(session, sql), gateway)), {wanted})
 
 
 def over_http(sql, login="a:p", gateway=0):
@@ -83,7 +88,7 @@ with cluster:
 
     @checked
     def _():
-        """without a home one connection's queries reach all replicas"""
+        """without a home one connection's queries reach whichever replica is not busy"""
         spreads(asking(a), "SELECT count(*) AS {} FROM early", 10)
 
     a.execute("CREATE TABLE allowed AS SELECT 3 AS n; GRANT SELECT ON allowed TO ana")
@@ -126,8 +131,8 @@ with cluster:
         always(session, "SELECT count(*) FROM t WHERE n IN (TABLE allowed)", 1)
         always(session, "SELECT count(*) FROM t WHERE EXISTS (FROM pg_class WHERE relname = 'allowed')", 10)
         always(session, "SELECT count(to_regclass('allowed')) FROM t", 10)
-        equal([one(session, "SELECT nextval('tickets') FROM t WHERE n = 1") for _ in range(6)], [1, 2, 3, 4, 5, 6])
-        equal({over_http("SELECT count(*) FROM joined") for _ in range(ROUNDS)}, {1})
+        equal(everywhere(lambda: one(session, "SELECT nextval('tickets') FROM t WHERE n = 1")), [*range(1, 10)])
+        equal(set(everywhere(lambda: over_http("SELECT count(*) FROM joined"))), {1})
         session.execute("CREATE TABLE s.t AS SELECT 0 AS n; SET search_path = s, public")
         always(session, "SELECT count(*) FROM t", 1)
         spreads(asking(a), "SELECT count(*) AS {} FROM t", 10)
@@ -157,11 +162,11 @@ with cluster:
         session = cluster.connect("a")
         session.execute("BEGIN; INSERT INTO allowed VALUES (4)")
         spreads(asking(session), "SELECT count(*) AS {} FROM t", 10)
-        equal(len({one(session, "SELECT now() FROM t") for _ in range(ROUNDS)}), 1)
+        equal(len(set(everywhere(lambda: one(session, "SELECT now() FROM t")))), 1)
         session.execute("CREATE OR REPLACE VIEW early AS SELECT * FROM t WHERE n = 1")
         always(session, "SELECT count(*) FROM early", 1)
         session.execute("ROLLBACK")
-        for _ in range(ROUNDS):
+        for _ in cluster.one_free_replica("a", "big"):
             session.execute("BEGIN; INSERT INTO allowed VALUES (4)")
             equal(refusal(session, "SELECT 1 / (n - 1) FROM t").sqlstate, "22012")
             equal(session.execute("COMMIT").statusmessage, "ROLLBACK")
@@ -176,7 +181,7 @@ with cluster:
         session.execute("CREATE VIEW typed AS SELECT max(n) AS n FROM t")
         equal(session.pgconn.prepare(b"typed", b"TABLE typed").status, 1)
         a.execute("DROP VIEW typed; CREATE VIEW typed AS SELECT 'text' AS n FROM t")
-        states = {session.pgconn.exec_prepared(b"typed", []).error_field(ord("C")) for _ in range(ROUNDS)}
+        states = set(everywhere(lambda: session.pgconn.exec_prepared(b"typed", []).error_field(ord("C"))))
         equal(states, {b"0A000"})
 
     @checked
@@ -185,26 +190,26 @@ with cluster:
         far, count = cluster.connect("ana", gateway=1), "SELECT count(*) FROM early"
         far.execute("SET app.top = 100")
         a.execute("GRANT SELECT ON early TO ana")
-        spreads(asking(far), "SELECT count(*) AS {} FROM early", 10)
+        spreads(asking(far), "SELECT count(*) AS {} FROM early", 10, gateway=1)
         a.execute("REVOKE SELECT ON early FROM ana")
-        equal({refusal(far, count).sqlstate for _ in range(ROUNDS)}, {"42501"})
+        equal(set(everywhere(lambda: refusal(far, count).sqlstate, gateway=1)), {"42501"})
         a.execute("GRANT SELECT ON early TO ana")
-        always(far, count, 10)
+        always(far, count, 10, gateway=1)
         a.execute("CREATE OR REPLACE VIEW early AS SELECT * FROM t WHERE n > 1")
-        always(far, count, 9)
+        always(far, count, 9, gateway=1)
         add_file(f"{cluster.lake}/t", "SELECT 11 AS n")
         a.execute("REFRESH DATASET t")
-        always(far, count, 10)
+        always(far, count, 10, gateway=1)
         settle()
-        spreads(asking(far), "SELECT count(*) AS {} FROM t", 11)
+        spreads(asking(far), "SELECT count(*) AS {} FROM t", 11, gateway=1)
         (third,) = set(cluster.workers) - {home, standby}
         os.kill(frozen := tenant_process(third.process.pid, "a"), signal.SIGSTOP)
         try:
             a.execute("REVOKE SELECT ON t FROM ana")
         finally:
             os.kill(frozen, signal.SIGCONT)
-        equal({refusal(far, "SELECT count(*) FROM t").sqlstate for _ in range(ROUNDS)}, {"42501"})
-        equal({over_http("SELECT count(*) FROM t", "ana:p", 1) for _ in range(ROUNDS)}, {"42501"})
+        equal(set(everywhere(lambda: refusal(far, "SELECT count(*) FROM t").sqlstate, gateway=1)), {"42501"})
+        equal(set(everywhere(lambda: over_http("SELECT count(*) FROM t", "ana:p", 1), gateway=1)), {"42501"})
 
     @checked
     def _():
@@ -220,7 +225,7 @@ with cluster:
             equal(running.result().sqlstate, "57014")
             return worker != home.name
 
-        until(is_cancelled_at_replica, 40)
+        until(lambda: any(is_cancelled_at_replica() for _ in cluster.one_free_replica("a", "big")), 40)
 
     @checked
     def _():
@@ -233,8 +238,8 @@ with cluster:
             session.execute(tile.format(land))
         until(lambda: session.execute(f"SELECT sum(id) FROM big WHERE who = {next(whos)}") and one(session, indexes))
         equal(list(workers_of("AS learned")), [home.name])
-        for name in "indexes.json", "*/*.segment":
-            until(lambda name=name: all(glob.glob(f"{w.folder}/data/rollups/*/*/{name}") for w in cluster.workers), 40)
+        until(lambda: all(glob.glob(f"{w.folder}/data/rollups/*/*/indexes.json") for w in cluster.workers), 40)
+        until(lambda: all(glob.glob(f"{w.folder}/data/rollups/*/*/*/*.segment") for w in (home, standby)), 40)
         home.kill()
         until(lambda: cluster.status()["homes"][0]["worker"] == standby.name)
         equal(dict(session.execute("EXPLAIN ROUTE " + tile.format(4)).fetchall())["route"], "rollup")

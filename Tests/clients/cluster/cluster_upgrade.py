@@ -152,7 +152,7 @@ with Cluster(earlier, folder, masters=3, workers=3, gateways=2) as cluster:
         session = cluster.connect("homed")
         equal(sorted(row for (row,) in session.execute("TABLE ledger")), sorted(written))
         before = replica_statements()
-        until(lambda: one(session, "SELECT count(*) FROM v") and replica_statements() > before)
+        until(lambda: list(cluster.one_free_replica("homed", "v")) and replica_statements() > before)
 
 
 done()

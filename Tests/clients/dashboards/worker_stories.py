@@ -32,6 +32,8 @@ def declare(name):
 with Cluster(program, folder) as cluster:
     visits.write_days(f"{cluster.lake}/visits", range(10))
     shop = cluster.tenant("shop")
+    # EXPLAIN and leibrix.queries tell of the session's own worker.
+    shop.execute("SET replica_reads = off")
 
     @checked
     def replica():

@@ -1,12 +1,15 @@
 """A cluster of a script's own on loopback, and what tests of tenants ask of one process."""
 import base64
+import contextlib
 import glob
 import json
 import os
+import select
 import subprocess
 import time
 import urllib.error
 import urllib.request
+from collections.abc import Iterator
 
 import lakes  # finds psycopg
 import psycopg
@@ -181,6 +184,29 @@ class Cluster:
         connection = self.user(name, f"SUPERUSER TENANT {name}")
         connection.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{self.lake}')")
         return connection
+
+    def one_free_replica(self, user: str, dataset: str, gateway: int = 0) -> Iterator[None]:
+        """Yields once for each running worker, while the gateway takes the others for busy. Unread answers that exceed
+        the sockets' buffers keep them so without using a processor. A replica may refuse one, so callers try again."""
+        rows = ", ".join(["(1)"] * 16)
+        sql = f"SELECT repeat('x', 1000000) FROM {dataset}, (VALUES {rows}) copies LIMIT 16".encode()
+
+        def occupy(session: psycopg.Connection) -> None:
+            session.pgconn.send_query(sql)
+            assert select.select([session], [], [], 120)[0], "no worker answers"
+
+        with contextlib.ExitStack() as opened:
+            count = len(self.status()["workers"])
+            sessions = [self.connect(user, gateway=gateway) for _ in range(count)]
+            for session in sessions:
+                opened.callback(session.close)
+                occupy(session)
+            for session in sessions:
+                while session.pgconn.get_result():
+                    pass
+                yield
+                if session is not sessions[-1]:
+                    occupy(session)
 
     def home(self, tenant, database=None):
         """Its primary and its standby, once it has both."""
