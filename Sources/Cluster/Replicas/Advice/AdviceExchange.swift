@@ -3,7 +3,7 @@
 // standby, and between the copies of a shard; other replicas get it by a recipe when they get its statements.
 //
 // Each holder is sent each of them once, so that two advisors that disagree do not keep restoring each other's choices.
-// What queries still use is sent again now and then, which keeps it from cooling down at a standby that gets no queries.
+// What queries still use is sent again now and then, which keeps it from cooling down at an idle standby.
 internal import Acceleration
 package import Base
 internal import Catalog
