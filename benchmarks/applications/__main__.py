@@ -42,7 +42,8 @@ def parse_arguments() -> argparse.Namespace:
     add("--small", choices=small.FORMS, help="only a page of small statements (100 --loads), beside PostgreSQL")
     add("--loads", type=int, metavar="N", help="the whole cost of N page loads, with the background's CPU time")
     add("--cluster", action="store_true", help="with --loads: through a gateway in each layout, beside one server")
-    add("--layout", choices=cluster.LAYOUTS, action="append", help="with --cluster: only this one; may be repeated")
+    layouts = *cluster.LAYOUTS, cluster.OUTGROWN
+    add("--layout", choices=layouts, action="append", help="with --cluster: only this one; may be repeated")
     add("--map-filters", action="store_true", help="only lettings: filters on a map's keys against flat columns")
     add("--plans", action="store_true", help="keep each query's EXPLAIN with its times")
     add("--rtabench", type=Path, metavar="DIR", help="a checkout of timescale/rtabench, whose queries shop runs")

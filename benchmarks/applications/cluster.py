@@ -33,6 +33,10 @@ DEFAULT_WORKLOADS = "erp", "usage", "freight", "arcade", "mart"
 ONE_SERVER = "one server"
 REPLICAS, SPREAD, SHARDS = LAYOUTS = "replicas", "spread", "shards"
 WORKERS = 3
+# Shards of a fact that has twice a worker's dataset_memory, without fallback. It runs only if it is asked for.
+OUTGROWN, OUTGROWN_WORKERS = "outgrown", 8
+# A stage that ends for another reason sends the rows of its input.
+REDUCED = "are merged", "is merged", "the statement's rows", "pruned by the shard key"
 
 
 def family(process_id: int) -> Iterator[int]:
@@ -91,7 +95,7 @@ def kill(process: subprocess.Popen[bytes]) -> None:
 
 
 @contextlib.contextmanager
-def clustered(binary: Path, threads: int) -> Iterator[Server]:
+def clustered(binary: Path, threads: int, workers: int = WORKERS, *worker_flags: str) -> Iterator[Server]:
     """The gateway of a master and its workers, on loopback."""
     with socket.create_server(("127.0.0.1", 0)) as first, socket.create_server(("127.0.0.1", 0)) as second:
         store, peer = (f"127.0.0.1:{each.getsockname()[1]}" for each in (first, second))
@@ -110,13 +114,14 @@ def clustered(binary: Path, threads: int) -> Iterator[Server]:
                 raise SystemExit(f"a {role} ended with status {process.returncode}:\n{log.read_text()[-20_000:]}")
             return process.pid
 
-        start("master", "m", "--etcd-peers", f"m={peer}", "--cluster-replicas", str(WORKERS))
-        for number in range(WORKERS):
-            start("worker", f"w{number}", "--pg", "127.0.0.1:0", "--threads", str(threads), "--result-cache", "0")
+        start("master", "m", "--etcd-peers", f"m={peer}", "--cluster-replicas", str(workers))
+        flags = "--pg", "127.0.0.1:0", "--threads", str(threads), "--result-cache", "0", *worker_flags
+        for number in range(workers):
+            start("worker", f"w{number}", *flags)
         process_id = start("gateway", "g", "--pg", "127.0.0.1:0")
         gateway = Server(process_id, int(json.loads(Path(folder, "g.ready").read_text())["pg"].rpartition(":")[2]))
         with gateway.connect() as session:
-            wait_until(lambda: session.execute("TABLE leibrix.workers").rowcount == WORKERS, "all workers")
+            wait_until(lambda: session.execute("TABLE leibrix.workers").rowcount == workers, "all workers")
         yield gateway
 
 
@@ -128,6 +133,8 @@ def fact_options(workload: Workload, lake: Path, layout: str) -> dict[str, str]:
         times = [name for name, kind in zip(rows.columns, rows.types) if str(kind).startswith(("DATE", "TIMESTAMP"))]
         if layout == SHARDS:
             options[table] = f"shard_by = '{key}', shards = {WORKERS}, replicas = 1"
+        elif layout == OUTGROWN:
+            options[table] = f"shard_by = '{key}', shards = {OUTGROWN_WORKERS}, replicas = 1, fallback = false"
         elif layout == SPREAD and times:
             days = rows.aggregate(f'max("{times[0]}")::date - min("{times[0]}")::date').fetchall()[0][0]
             periods = f"time_column = '{times[0]}', granularity = '{'day' if days < 120 else 'month'}'"
@@ -173,24 +180,50 @@ def await_copies(gateway: Server) -> None:
         wait_until(lambda: not session.execute(loading).rowcount, "all copies")
 
 
+def count_gathering(gateway: Server, page: Sequence[Step]) -> int:
+    """Prints the statements that gather the rows of a fact, with their reasons."""
+    count = 0
+    with gateway.connect() as session:
+        for step in page:
+            rows = session.execute("EXPLAIN ROUTE " + step.query.sql, prepare=False).fetchall()
+            stages = [text for name, text in rows if name.startswith("stage ") and not text.endswith(REDUCED)]
+            count += bool(stages)
+            for text in stages:
+                print(f"  {step.name} gathers: {text}")
+    return count
+
+
+def largest_dataset_bytes(server: Server) -> int:
+    with server.connect() as session:
+        return int(session.execute("SELECT max(bytes) FROM leibrix.datasets").fetchall()[0][0])
+
+
 def measure(workload: Workload, options: Options, loads: int, layouts: Sequence[str]) -> tuple[list[Figure], bool]:
     """Prints and returns the figures, and returns whether all answers were right."""
     lake = write_lake(workload, options.cache)
     phases = [Phase(f"load {n + 1}", 0, 1) for n in range(loads)]
     pages = [page.measured for page in draw_steps(dataclasses.replace(workload, phases=phases))]
-    costs = {}
+    costs, figures, fact_bytes = {}, [], 0
     with contextlib.closing(DuckDB(workload, lake, options.threads)) as judge:
         for step in (step for page in pages for step in page):
             _, step.reference = judge.run(judge.spelling(step.query))
         for layout in (ONE_SERVER, *layouts):
             binary, threads = options.binary, options.threads
-            with serving(binary, threads) if layout == ONE_SERVER else clustered(binary, threads) as server:
+            if layout == OUTGROWN:
+                servers = clustered(binary, threads, OUTGROWN_WORKERS, "--dataset-memory", str(fact_bytes // 2))
+            else:
+                servers = serving(binary, threads) if layout == ONE_SERVER else clustered(binary, threads)
+            with servers as server:
                 server.load(workload, lake, as_tables=False, layouts=fact_options(workload, lake, layout))
-                if layout != ONE_SERVER:
+                if layout == ONE_SERVER:
+                    fact_bytes = largest_dataset_bytes(server)
+                else:
                     await_copies(server)
                 last_ms, whole_ms, _ = costs[layout] = run_pages(server, pages, judge)
+                if layout == SHARDS:
+                    figures.append(Figure("shards: statements that gather rows", "", count_gathering(server, pages[0])))
             print(f"{workload.name}, {layout}: last load {last_ms:.0f} ms of CPU time, all {whole_ms:.0f}", flush=True)
-    figures = [
+    figures += [
         Figure(f"{layout}, {what}: CPU time", "ms", costs[layout][place], costs[ONE_SERVER][place], ONE_SERVER)
         for place, what in enumerate(["last load", "all loads"])
         for layout in layouts

@@ -17,7 +17,7 @@ def layouts() -> None:
     command = [ROOT / "scripts/bench-applications", "freight", "--cluster", "--loads", "1", "--scale", "0.005"]
     subprocess.run([*command, "--binary", program, "--cache", f"{folder}/cache", "--results", folder], check=True)
     figures = json.loads(Path(folder, "cluster-freight.json").read_text())["figures"]
-    equal([figure["peer_name"] for figure in figures], ["one server"] * 6)
+    equal([figure["peer_name"] for figure in figures], [""] + ["one server"] * 6)
 
 
 done()

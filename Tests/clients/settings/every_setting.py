@@ -10,12 +10,13 @@ import contextlib
 import datetime
 import re
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 
 import judges
 from check import done, equal
 from lakes import psycopg
-from layouts import LAYOUTS, Servers
+from layouts import LAYOUTS, Servers, connect
 from own_cluster import failure, until
 from report_trees import FACT, ZONES, Reports
 from rounds import Decks, command_line, run_rounds
@@ -188,6 +189,23 @@ class Round(contextlib.ExitStack):
         self.servers.restart(is_killed=self.draw.random() < 0.5)
         self.connect()
 
+    def compare_beside_reloads(self, statements):
+        """Holders join their own replicas, which are replaced one after the other."""
+        self.moment = "beside reloads"
+        dimensions = [own for own in self.data.relations.values() if not own.key and own.name != "t3"]
+        chosen = self.draw.sample(dimensions, 4)
+
+        def reload():
+            with connect(self.servers.ports["pg"]) as session:
+                for relation in chosen:
+                    session.execute(f"REFRESH DATASET {relation} FULL")
+
+        with ThreadPoolExecutor(1) as pool:
+            reloads = pool.submit(reload)
+            for statement in statements:
+                self.compare(statement)
+            reloads.result()
+
     def revoke_select(self, statements):
         self.moment, fact = "after REVOKE SELECT", f"{self.data.schema}.{FACT}"
         self.servers.execute(f"REVOKE SELECT ON {fact} FROM viewer")
@@ -226,6 +244,8 @@ class Round(contextlib.ExitStack):
             for statement in self.draw.sample(statements, 4):
                 schema = self.draw.choice(self.data.schemas) if statement in generated else self.data.schema
                 self.compare(replace(statement, way=replace(self.way(), schema=schema)))
+        if self.setting.layout in ("spread", "shards"):
+            self.compare_beside_reloads(statements)
         self.note_routes()
         for number in range(options.trees):
             tree = self.generated(own.tree)

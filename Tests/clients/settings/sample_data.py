@@ -12,7 +12,8 @@ from applications.workload import Draw, Query  # noqa: E402
 from applications.workloads import FACT_KEYS, GENERATED  # noqa: E402
 
 # Each workload's large tables, with the key by which they are sharded, restricted and changed.
-FACTS = {name: keys for name, keys in FACT_KEYS.items() if name != "arcade"}  # PostgreSQL has no structs.
+# PostgreSQL has no structs, and Explore writes SQL for Leibrix.
+FACTS = {name: keys for name, keys in FACT_KEYS.items() if name not in ("arcade", "explore")}
 POSTGRES_TYPES = {"VARCHAR": "text", "VARCHAR[]": "text[]", "DOUBLE": "float8", "FLOAT": "float4", "JSON": "jsonb"}
 POSTGRES_TYPES |= {"UBIGINT": "numeric(20)", "HUGEINT": "numeric(38)"}
 IS_AUDITOR = "pg_has_role('auditors', 'member')"

@@ -32,6 +32,7 @@ FACT_KEYS: dict[str, dict[str, str]] = {
     "desk": {"requests": "id", "entries": "request_id", "timers": "request_id"},
     "billing": {"bills": "id", "bill_lines": "bill_id"},
     "mart": {"orders": "order_key", "items": "order_key"},
+    "explore": {"items": "order_key"},
     "ssb": {"lineorder": "lo_orderkey"},
     "devops": {"cpu": "tags_id"},
     "arcade": {"signals": "player"},
