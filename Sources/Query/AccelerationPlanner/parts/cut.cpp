@@ -266,7 +266,7 @@ private:
 			return uint32_t(number);
 		});
 		part.plan.assign(const_char_ptr_cast(stream.GetData()), stream.GetPosition());
-		header.shape = ShapeOf(plan);
+		header.shape = ShapeHash(plan);
 	}
 
 	RuleContext &context;

@@ -103,7 +103,7 @@ string RelationKey(const ScanBindData &scan) {
 	return scan.schema == "public" || scan.schema == DEFAULT_SCHEMA ? scan.name : scan.schema + "\".\"" + scan.name;
 }
 
-uint64_t ShapeOf(LogicalOperator &plan) {
+uint64_t ShapeHash(LogicalOperator &plan) {
 	hash_t shape = 0;
 	auto add = [&](uint64_t value) { shape = Hash(shape + value); };
 	EachOperator(plan, [&](LogicalOperator &op) { add(uint64_t(op.type)); });
@@ -129,7 +129,7 @@ void WritePartStage(Binder &binder, Plan &chain, Stage &stage) {
 	auto own = OperatorsOfScan((*place)->Cast<LogicalGet>());
 	*place = make_uniq<LogicalEmptyResult>(std::move(*place));
 	auto header = part.header;
-	std::tie(header.last_table, header.shape) = std::tuple(binder.GenerateTableIndex(), header.shape + ShapeOf(*chain));
+	std::tie(header.last_table, header.shape) = std::tuple(binder.GenerateTableIndex(), header.shape + ShapeHash(*chain));
 	MemoryStream stream(Allocator::Get(binder.context));
 	WriteObject(stream, header);
 	stream.WriteData(const_data_ptr_cast(part.plan.data()), part.plan.size());

@@ -47,7 +47,7 @@ void WritePartStage(duckdb::Binder &binder, Plan &chain, Stage &stage);
 // As DatasetName.key.
 string RelationKey(const ScanBindData &scan);
 // A hash of the operators and calls, without the constants.
-uint64_t ShapeOf(duckdb::LogicalOperator &plan);
+uint64_t ShapeHash(duckdb::LogicalOperator &plan);
 
 // bound_plans.cpp. DuckDB cannot serialize a correlated subquery that is still whole.
 using ScanWriter = std::function<uint32_t(duckdb::LogicalGet &)>;
