@@ -14,8 +14,8 @@ import Testing
         ]
         for (length, expected) in vectors {
             let message: [UInt8] = Array(0..<length)
-            let found: UInt128 = hash.of(message.span)
-            #expect(found.byteSwapped == expected)
+            let found: SipHash.Result = hash.of(message.span)
+            #expect(UInt128(found.x.byteSwapped) << 64 | UInt128(found.y.byteSwapped) == expected)
         }
     }
 

@@ -152,6 +152,20 @@ with Server(program, folder) as server:
 
         @checked
         def _():
+            """after an update the table is sent once, to count and compare, and the changed epoch once more"""
+            database.execute("""CREATE TABLE daily AS
+                SELECT n, 0 AS v, timestamp '2024-01-01' + n * interval '864 s' AS t FROM generate_series(0, 4999) n""")
+            name = load(server, "pg.daily", time_column="t", granularity="day")
+            # The row is the first of its day, so its time is a bound of the epoch.
+            for change, epochs in ("v = 1", 1), ("t = t + interval '1 s'", 1), ("t = NULL", 2):
+                database.execute(f"UPDATE daily SET {change} WHERE n = 100")
+                relay.sent = 0
+                equal(reloaded(name), epochs)
+                assert "NULL" in change or 5100 <= relay.sent < 5200, relay.sent
+                equal(rows(server, f"TABLE {name} ORDER BY n"), rows(database, "TABLE daily ORDER BY n"))
+
+        @checked
+        def _():
             """refresh_window is refused where it would do nothing"""
             refused(server, "CREATE DATASET x FROM pg.odd WITH (refresh_window = '1 day')", "time column")
             server.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = '{folder}')")

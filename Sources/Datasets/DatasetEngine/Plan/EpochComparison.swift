@@ -13,6 +13,29 @@ struct EpochComparison {
     let isConfined: Bool
     /// The source itself says that the table has changed.
     let expectsChange: Bool
+    /// Of all the source's epochs, where `survey` has read them.
+    var surveyed: (digest: RowDigest, sums: [Int64: RowDigest.Sum])?
+
+    /// Counts and hashes a database's table in one pass. Returns nil unless it has as many rows as the dataset: only
+    /// then are all epochs likely to be compared, which would read it again.
+    mutating func survey(
+        _ table: SourceTable, _ keys: EpochKeys, _ columns: [ColumnDefinition], ready: [EpochRecord],
+        _ connection: Connection
+    ) throws(LeibrixError) -> Survey? {
+        guard table.server != nil, keys.keepsAllRows, ready.count > (expectsChange ? 1 : 0),
+            table.rowsTotal == ready.reduce(0, { $0 + $1.rows }),
+            ready.allSatisfy({ $0.eviction == nil && $0.has(columns) })
+        else { return nil }
+        let rows: String = """
+            (SELECT \(LoadPlan.selection(columns, of: table)), \(keys.expression) AS __lbx_key,
+              epoch_us(\(keys.time ?? "NULL::TIMESTAMP")) AS __lbx_micros FROM \(try table.whole()))
+            """
+        let digest: RowDigest = RowDigest(columns)
+        let sums: [Int64: RowDigest.Sum] = try digest.sums(
+            of: rows, by: "__lbx_key", micros: "__lbx_micros", connection, isConfined: isConfined)
+        surveyed = (digest, sums)
+        return Survey(epochs: sums.mapValues(\.counted), rowsOutside: 0)
+    }
 
     /// Moves the epochs whose rows are the same from the plan's loads to those that it keeps.
     func keepEqual(_ plan: inout LoadPlan, _ connection: Connection) throws(LeibrixError) {
@@ -62,7 +85,7 @@ struct EpochComparison {
         let (paths, columns): ([String], [ColumnDefinition]) = (segments.paths(of: epoch.segments), plan.columns)
         guard weakSum(of: paths, columns) == weakSum(of: written, columns) else { return false }
         let digest: RowDigest = RowDigest(columns)
-        return sum(of: paths, digest).map { $0 == sum(of: written, digest) } ?? false
+        return sum(of: paths, digest)?.hasSameRows(as: sum(of: written, digest)) ?? false
     }
 
     /// Returns the epochs that have the same digest at the source and in their segments.
@@ -70,13 +93,16 @@ struct EpochComparison {
         _ epochs: [PlannedEpoch], _ served: [String: EpochRecord], _ plan: LoadPlan, _ connection: Connection
     ) throws(LeibrixError) -> [PlannedEpoch] {
         guard !epochs.isEmpty else { return [] }
-        let digest: RowDigest = RowDigest(plan.columns)
-        let atSource: [Int64: RowDigest.Sum] = try digest.sums(
-            of: "(\(plan.query(epochs)))", by: "__lbx_key", among: Set(epochs.map(\.key)), connection,
-            isConfined: isConfined)
+        let digest: RowDigest = surveyed?.digest ?? RowDigest(plan.columns)
+        let atSource: [Int64: RowDigest.Sum] =
+            if let surveyed { surveyed.sums } else {
+                try digest.sums(
+                    of: "(\(plan.query(epochs)))", by: "__lbx_key", among: Set(epochs.map(\.key)), connection,
+                    isConfined: isConfined)
+            }
         return epochs.filter { epoch in
             guard let record = served[epoch.slot.epochID], let expected = atSource[epoch.key] else { return false }
-            return sum(of: segments.paths(of: record.segments), digest) == expected
+            return expected.hasSameRows(as: sum(of: segments.paths(of: record.segments), digest))
         }
     }
 
@@ -84,7 +110,7 @@ struct EpochComparison {
     private func sum(of paths: [String], _ digest: RowDigest) -> RowDigest.Sum? {
         try? segments.withRows(of: paths, columns: digest.columns, threads: threads) {
             (connection) throws(LeibrixError) in
-            try digest.sums(of: SegmentReader.relation, by: "0::BIGINT", among: [0], connection, isConfined: false)[0]
+            try digest.sums(of: SegmentReader.relation, by: "0::BIGINT", connection, isConfined: false)[0]
         }
     }
 

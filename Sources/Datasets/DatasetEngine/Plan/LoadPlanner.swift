@@ -31,8 +31,12 @@ struct LoadPlanner {
         let table = keys.encodedTime == nil ? source : source.withoutTimeBounds
         let append =
             reloadsAll || widened || !mayAppend ? nil : Append(table, keys, ready: ready, dataDirectory: dataDirectory)
+        let isCompared: Bool = append == nil && (mayAppend || !table.files.isEmpty) && !reloadsAll && !widened
+        var comparison: EpochComparison? = isCompared ? self.comparison : nil
+        let compared: Survey? =
+            recentMS == nil ? try comparison?.survey(table, keys, columns, ready: ready, connection) : nil
         let survey =
-            if let append { try append.survey(keys, connection) } else {
+            if let compared { compared } else if let append { try append.survey(keys, connection) } else {
                 try self.survey(table, keys, widened: widened, connection)
             }
         try survey.check(against: table)
@@ -45,9 +49,7 @@ struct LoadPlanner {
         var plan = LoadPlan(
             dataset: spec.key, table: table, keys: keys, columns: columns, loads: [], kept: [], retired: [], append: append)
         assign(wanted, widened, cutoff, &plan)
-        if append == nil, mayAppend || !table.files.isEmpty, !reloadsAll, !widened {
-            try comparison?.keepEqual(&plan, connection)
-        }
+        try comparison?.keepEqual(&plan, connection)
         // Not the cutoff itself, which may move without dropping an epoch.
         if spec.isSpread, let cutoff { plan.sinceMS = wanted.first?.slot.range?.startMS ?? cutoff }
         return plan

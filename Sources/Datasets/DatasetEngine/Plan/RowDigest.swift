@@ -17,11 +17,17 @@ internal import DuckDBKit
 internal import Platform
 
 struct RowDigest {
-    struct Sum: Sendable, Equatable {
-        var rows: Int64 = 0
-        var hashes: UInt128 = 0
+    struct Sum: Sendable {
+        /// The rows, and the bounds of their times.
+        var counted: Survey.Epoch = Survey.Epoch(rows: 0)
+        var hashes: SipHash.Result = .zero
 
-        mutating func add(_ other: Sum) { (rows, hashes) = (rows + other.rows, hashes &+ other.hashes) }
+        mutating func add(_ other: Sum) {
+            counted.add(other.counted)
+            hashes &+= other.hashes
+        }
+
+        func hasSameRows(as other: Sum?) -> Bool { counted.rows == other?.counted.rows && hashes == other?.hashes }
     }
 
     let columns: [ColumnDefinition]
@@ -30,14 +36,17 @@ struct RowDigest {
 
     init(_ columns: [ColumnDefinition]) { self.columns = columns }
 
-    /// The digests of a FROM item's rows, by the values of a BIGINT expression. Rows with other values are skipped.
+    /// The digests of a FROM item's rows, by the values of `group`. With `groups`, rows of other values are skipped.
+    /// `group` and `micros`, a row's time, are BIGINT expressions.
     func sums(
-        of relation: String, by group: String, among groups: Set<Int64>, _ connection: Connection, isConfined: Bool
+        of relation: String, by group: String, among groups: Set<Int64>? = nil, micros: String = "NULL::BIGINT",
+        _ connection: Connection, isConfined: Bool
     ) throws(LeibrixError) -> [Int64: Sum] {
         let cells: [String] = columns.flatMap { Self.keys(sqlIdentifier($0.name), $0.type) }
         let row: String = "create_sort_key(\(cells.map { "\($0), 'ASC NULLS LAST'" }.joined(separator: ", ")))"
         let sink: DigestSink = DigestSink(hash, groups: groups)
-        try connection.copy("SELECT \(row) AS r, \(group) AS g FROM \(relation)", into: sink, isConfined: isConfined)
+        let query: String = "SELECT \(row) AS r, \(group) AS g, \(micros) AS t FROM \(relation)"
+        try connection.copy(query, into: sink, isConfined: isConfined)
         return sink.sums.withLock { $0 }
     }
 
@@ -90,13 +99,13 @@ struct RowDigest {
     }
 }
 
-/// Takes encoded rows, each with its group.
+/// Takes encoded rows, each with its group and time.
 private final class DigestSink: RowSink {
     let hash: SipHash
-    let groups: Set<Int64>
+    let groups: Set<Int64>?
     let sums: Lock<[Int64: RowDigest.Sum]> = Lock([:])
 
-    init(_ hash: SipHash, groups: Set<Int64>) { (self.hash, self.groups) = (hash, groups) }
+    init(_ hash: SipHash, groups: Set<Int64>?) { (self.hash, self.groups) = (hash, groups) }
 
     func makeLane() -> DigestLane { DigestLane(self) }
 }
@@ -108,7 +117,7 @@ private final class DigestLane: RowSinkLane {
     init(_ sink: DigestSink) { self.sink = sink }
 
     func consume(_ batch: Batch) {
-        let (rows, groups, hash): (Column, Column, SipHash) = (batch.columns[0], batch.columns[1], sink.hash)
+        let groups: Column = batch.columns[1]
         var start: Int = 0
         // Neighbours are mostly of one group, which is looked up once for them.
         while start < batch.rowCount {
@@ -117,11 +126,23 @@ private final class DigestLane: RowSinkLane {
             defer { start = end }
             guard groups.isValid(start) else { continue }
             while end < batch.rowCount, groups.isValid(end), groups.load(end, as: Int64.self) == group { end += 1 }
-            guard sink.groups.contains(group) else { continue }
-            var sum: RowDigest.Sum = RowDigest.Sum(rows: Int64(end - start))
-            for row in start..<end { sum.hashes &+= hash.of(rows.bytes(at: row)) }
-            sums[group, default: RowDigest.Sum()].add(sum)
+            guard sink.groups?.contains(group) ?? true else { continue }
+            sums[group, default: RowDigest.Sum()].add(sum(of: start..<end, in: batch))
         }
+    }
+
+    private func sum(of range: Range<Int>, in batch: Batch) -> RowDigest.Sum {
+        let (rows, times, hash): (Column, Column, SipHash) = (batch.columns[0], batch.columns[2], sink.hash)
+        var (hashes, low, high): (SipHash.Result, Int64, Int64) = (.zero, .max, .min)
+        for row in range {
+            hashes &+= hash.of(rows.bytes(at: row))
+            guard times.isValid(row) else { continue }
+            let time: Int64 = times.load(row, as: Int64.self)
+            (low, high) = (min(low, time), max(high, time))
+        }
+        var counted: Survey.Epoch = Survey.Epoch(rows: Int64(range.count))
+        if low <= high { (counted.minMicros, counted.maxMicros) = (low, high) }
+        return RowDigest.Sum(counted: counted, hashes: hashes)
     }
 
     func finish() {

@@ -15,8 +15,8 @@ struct Survey: Sendable {
 
         mutating func add(_ other: Epoch) {
             rows += other.rows
-            minMicros = [minMicros, other.minMicros].compactMap { $0 }.min()
-            maxMicros = [maxMicros, other.maxMicros].compactMap { $0 }.max()
+            if let low = other.minMicros { minMicros = min(minMicros ?? low, low) }
+            if let high = other.maxMicros { maxMicros = max(maxMicros ?? high, high) }
         }
     }
 

@@ -1,15 +1,17 @@
 /// SipHash-2-4 with a result of 128 bits: a keyed pseudorandom function that is fast for short inputs (Aumasson and
 /// Bernstein, "SipHash: a fast short-input PRF", 2012).
 struct SipHash: Sendable {
+    typealias Result = SIMD2<UInt64>
+
     private var v0, v1, v2, v3: UInt64
 
-    /// The key's halves are little-endian, as is the result.
+    /// The halves of the key and of the result are little-endian.
     init(key: (low: UInt64, high: UInt64)) {
         (v0, v1) = (key.low ^ 0x736F_6D65_7073_6575, key.high ^ 0x646F_7261_6E64_6F6D ^ 0xEE)
         (v2, v3) = (key.low ^ 0x6C79_6765_6E65_7261, key.high ^ 0x7465_6462_7974_6573)
     }
 
-    func of(_ bytes: Span<UInt8>) -> UInt128 {
+    func of(_ bytes: Span<UInt8>) -> Result {
         var (state, offset): (SipHash, Int) = (self, 0)
         while offset + 8 <= bytes.count {
             state.absorb(unsafe bytes.bytes.unsafeLoadUnaligned(fromByteOffset: offset, as: UInt64.self).littleEndian)
@@ -21,7 +23,7 @@ struct SipHash: Sendable {
         state.v2 ^= 0xEE
         let low: UInt64 = state.squeeze()
         state.v1 ^= 0xDD
-        return UInt128(state.squeeze()) << 64 | UInt128(low)
+        return Result(low, state.squeeze())
     }
 
     @inline(__always)
