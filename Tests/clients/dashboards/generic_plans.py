@@ -24,13 +24,14 @@ SALES = """SELECT id, (CASE WHEN id % 3 = 0 THEN 0 ELSE nullif(id % 2000, 7) END
     FROM range(260000) r(id)"""
 ITEMS = "SELECT i::int AS id, (i % 2000)::int AS seller, 'item ' || i AS title FROM range(30000) r(i)"
 TAKINGS = "SELECT count(*), sum(price) FROM sales WHERE seller = %(seller)s AND sold >= %(since)s"
+BEST_ITEMS = "SELECT title, sum(price) FROM sales s JOIN items i ON i.id = item WHERE s.seller = %(seller)s GROUP BY 1"
 STATEMENTS = [
     TAKINGS,
     "SELECT sold::date, count(*) FROM sales WHERE buyer = %(buyer)s AND sold > now() - interval '999 days' GROUP BY 1",
     "SELECT id, price * %(top)s FROM sales WHERE card = %(card)s ORDER BY sold DESC LIMIT %(top)s",
     "SELECT count(DISTINCT buyer) FROM sales WHERE item = ANY (%(items)s::int[])",
     "SELECT item, max(sold) FROM sales WHERE item IN (%(seller)s, %(top)s, 17) GROUP BY 1",
-    "SELECT title, sum(price) FROM sales s JOIN items i ON i.id = item WHERE s.seller = %(seller)s GROUP BY 1",
+    BEST_ITEMS,
     "SELECT title, (SELECT max(sold) FROM sales WHERE item = i.id) FROM items i WHERE seller = %(seller)s",
     "SELECT title, s.id FROM items i LEFT JOIN sales s ON item = i.id AND sold >= %(since)s "
     "WHERE i.seller = %(seller)s",
@@ -40,6 +41,31 @@ STATEMENTS = [
     "WITH own AS (SELECT item FROM sales WHERE seller = %(seller)s) "
     "SELECT min(item) FROM own UNION SELECT max(item) FROM own",
 ]
+# Each side has NULL keys, repeated keys and keys that the other lacks.
+OWN = "(SELECT id, nullif(id % 11, 3) AS n, nullif('key of a row ' || id % 7, 'key of a row 0') AS t "
+OWN += "FROM sales WHERE seller = %(seller)s) a"
+OTHER = "(SELECT id, nullif(id % 9 + 4, 6) AS n, nullif('key of a row ' || id % 9, 'key of a row 1') AS t, price "
+OTHER += "FROM sales WHERE buyer = %(buyer)s) b"
+JOINS = [
+    *(f"SELECT * FROM {OWN} {kind} JOIN {OTHER} ON a.n = b.n" for kind in ("INNER", "LEFT", "RIGHT", "FULL")),
+    f"SELECT * FROM {OWN} LEFT JOIN {OTHER} ON a.n = b.n AND a.t IS NOT DISTINCT FROM b.t",
+    # More pairs than one vector holds, and then more rows in the table.
+    f"SELECT a.id, b.id FROM {OWN} JOIN {OTHER} ON a.id % 2 = b.id % 2",
+    f"SELECT count(*), count(a.id), max(k) FROM {OWN} FULL JOIN "
+    "(SELECT g, 'a long text of ' || g AS k FROM generate_series(1, 5000) g) s ON g = a.id % 6000",
+    *(
+        f"SELECT id FROM {outer} WHERE {test} (SELECT 1 FROM {inner} WHERE a.n = b.n AND a.t = b.t)"
+        for outer, inner in ((OWN, OTHER), (OTHER, OWN))
+        for test in ("EXISTS", "NOT EXISTS")
+    ),
+    f"SELECT id FROM {OWN} WHERE t IN (SELECT t FROM {OTHER})",
+    f"SELECT id, n NOT IN (SELECT n FROM {OTHER}) FROM {OWN}",
+    f"SELECT id, (SELECT count(*) FROM {OTHER} WHERE b.n < a.n) FROM {OWN}",
+    f"SELECT id, (SELECT max(price) FROM {OTHER} WHERE b.t = a.t) FROM {OWN}",
+    f"SELECT t, count(DISTINCT n), sum(DISTINCT n) FROM {OWN} GROUP BY 1",
+    f"SELECT count(DISTINCT n), count(DISTINCT t), count(*) FROM {OWN}",
+]
+JOINS = [sql.replace(" % ", " %% ") for sql in JOINS]
 EXTREMES = [{"seller": 0}, {"seller": None}, {"seller": 2**40}, {"items": []}, {"items": [None, 5]}, {"top": 3}]
 EXTREMES += [{"buyer": ""}, {"buyer": None}, {"since": datetime.datetime(1, 1, 1)}]
 
@@ -102,10 +128,11 @@ with Server(program, f"{folder}/server") as server:
 
         @checked
         def largest_seller():
-            """a value that selects far more rows is planned for itself"""
-            learn(TAKINGS)
-            assert not judge(TAKINGS, seller=0)
-            learn(TAKINGS)
+            """after a value that selects no row, one that selects a third of all is planned for itself"""
+            for sql in TAKINGS, BEST_ITEMS:
+                learn(sql, seller=2001)
+                assert not judge(sql, seller=0)
+                learn(sql)
 
         @checked
         def clock():
@@ -120,6 +147,14 @@ with Server(program, f"{folder}/server") as server:
                     equal(session.execute(counted, [seller]).fetchone()[:3], (now, now, now))
                     equal(len(session.execute(cut, [seller]).fetchall()), now.microsecond % 50)
             assert generic_runs() > before
+
+    @checked
+    def joins():
+        """each kind of join treats NULLs, repeated keys and an empty side as DuckDB's own does"""
+        for sql in JOINS:
+            learn(sql)
+            for own in {"seller": 2001}, {"buyer": "nobody"}, {}:
+                judge(sql, **own)
 
     @checked
     def long_series():

@@ -176,7 +176,7 @@ class PhysicalSmallJoin final : public PhysicalComparisonJoin {
 public:
 	PhysicalSmallJoin(PhysicalPlan &plan, LogicalOperator &result, PhysicalHashJoin &join)
 		: PhysicalComparisonJoin(plan, result, PhysicalOperatorType::EXTENSION, std::move(join.conditions),
-		                         join.join_type, join.estimated_cardinality),
+	                             join.join_type, join.estimated_cardinality),
 		  stored_columns(join.payload_columns.col_idxs), right_columns(join.rhs_output_columns.col_idxs) {
 		if (join_type != JoinType::RIGHT_SEMI && join_type != JoinType::RIGHT_ANTI) {
 			left_columns = join.lhs_output_columns.col_idxs;
