@@ -1,6 +1,6 @@
 """Runs applications' SQL over related tables in Leibrix and its peers, and compares the answers by value.
 
-The exit status is 1 if a query fails or an answer is wrong. No time is judged.
+The exit status is 1 if a query fails or an answer is wrong, or a count of --instructions has risen. No time is judged.
 """
 
 import argparse
@@ -14,7 +14,7 @@ from pathlib import Path
 
 import duckdb
 
-from . import cluster, live, map_filters, report, small, whole_cost
+from . import cluster, instructions, live, map_filters, report, small, whole_cost
 from .peers import ROOT
 from .runner import Options, PhaseResult, WorkloadRun
 from .workload import LIVE_TABLES, STORAGES, Phase, Workload
@@ -40,6 +40,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--live", action="store_true", help="page loads (10, or --loads) over rows that keep changing")
     add("--parameters", action="store_true", help="with --live: send the literals that vary as parameters")
     add("--small", choices=small.FORMS, help="only a page of small statements (100 --loads), beside PostgreSQL")
+    add("--instructions", action="store_true", help="only count instructions of six requests; fails if one rose by 5%%")
     add("--loads", type=int, metavar="N", help="the whole cost of N page loads, with the background's CPU time")
     add("--cluster", action="store_true", help="with --loads: through a gateway in each layout, beside one server")
     layouts = *cluster.LAYOUTS, cluster.OUTGROWN
@@ -58,6 +59,8 @@ def parse_arguments() -> argparse.Namespace:
         parser.error("--parameters needs --live")
     if arguments.small and (arguments.workloads or arguments.live or arguments.storage or arguments.only.pattern):
         parser.error("--small takes no workload, --live, --storage or --only")
+    if arguments.instructions and (arguments.workloads or arguments.small or arguments.live or arguments.loads):
+        parser.error("--instructions takes no workload, --small, --live or --loads")
     if arguments.map_filters and (arguments.workloads != ["lettings"] or arguments.loads or arguments.live):
         parser.error("--map-filters needs the workload lettings alone, and no --loads or --live")
     if arguments.layout and not arguments.cluster:
@@ -141,6 +144,12 @@ def main() -> int:
         is_check=arguments.check,
         keeps_plans=arguments.plans,
     )
+    if arguments.instructions:
+        counts = instructions.measure(options)
+        holds = instructions.hold(counts)
+        settings = {"threads": str(instructions.THREADS), "DuckDB": duckdb.__version__}
+        report.save_figures(counts, options.binary, settings, arguments.results / "instructions.json")
+        return 0 if holds else 1
     settings = {"scale": str(arguments.scale), "threads": str(options.threads), "DuckDB": duckdb.__version__}
     if arguments.only.pattern:
         settings["only"] = arguments.only.pattern

@@ -106,10 +106,12 @@ class Server:
         names = "^leibrix_(rollup|[a-z_]*(cache|index|ids?))_bytes$"
         return int(self._execute(f"SELECT sum(value) FROM leibrix.metrics WHERE name ~ '{names}'")[0][0])
 
+    def metric(self, name: str) -> float:
+        return float(self._execute(f"SELECT sum(value) FROM leibrix.metrics WHERE name = '{name}'")[0][0])
+
     def background_ms(self) -> float:
         """Of the background jobs that have ended."""
-        name = "leibrix_background_cpu_microseconds_total"
-        return float(self._execute(f"SELECT sum(value) FROM leibrix.metrics WHERE name = '{name}'")[0][0]) / 1e3
+        return self.metric("leibrix_background_cpu_microseconds_total") / 1e3
 
     def unread_builds(self) -> dict[tuple[str, str], float]:
         """By kind and name, the CPU milliseconds of builds that nothing has read. An evicted rollup is not listed."""
@@ -170,14 +172,20 @@ class Server:
 
 
 @contextlib.contextmanager
-def serving(binary: Path, threads: int, kept_data: Path | None = None) -> Iterator[Server]:
+def serving(
+    binary: Path,
+    threads: int,
+    kept_data: Path | None = None,
+    launcher: Sequence[str] = (),
+    flags: Sequence[str] = ("--result-cache", "0"),
+) -> Iterator[Server]:
     """With `kept_data` as its directory it stops cleanly, so that another server can go on there."""
     with tempfile.TemporaryDirectory(prefix="leibrix-bench-") as folder:
         ready, log = Path(folder, "ready"), Path(folder, "log")
         command = [str(binary), "serve", "--data", str(kept_data or f"{folder}/data"), "--ready-file", str(ready)]
-        command += ["--pg", "127.0.0.1:0", "--http", "127.0.0.1:0", "--threads", str(threads), "--result-cache", "0"]
+        command += ["--pg", "127.0.0.1:0", "--http", "127.0.0.1:0", "--threads", str(threads), *flags]
         with log.open("w") as output:
-            process = subprocess.Popen(command, stdout=output, stderr=subprocess.STDOUT)
+            process = subprocess.Popen([*launcher, *command], stdout=output, stderr=subprocess.STDOUT)
         try:
             while not ready.exists() and process.poll() is None:
                 time.sleep(0.02)

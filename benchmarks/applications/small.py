@@ -96,6 +96,14 @@ def postgres() -> Iterator[str]:
             control("stop", "-m", "immediate")
 
 
+def load(session: psycopg.Connection[Any], address: str, form: str) -> None:
+    session.execute("SET TimeZone = 'UTC'; SET statement_timeout = 0")
+    session.execute(f"CREATE CATALOG shop WITH (type = 'postgres', uri = '{address}')")
+    session.execute(f"IMPORT {form} FROM shop.public")
+    for table in ("listings", "looks", "sales") if form == "datasets" else ():
+        session.execute(f"REFRESH DATASET {table}")
+
+
 def pages(source: psycopg.Connection[Any], loads: int) -> Iterator[dict[str, Any]]:
     """The parameters of each load."""
     draw, today = random.Random(1), source.execute("SELECT current_date::timestamp").fetchall()[0][0]
@@ -119,11 +127,7 @@ def measure(options: Options, form: str, scale: float, loads: int) -> tuple[list
     ):
         source.execute(schema(scale))
         source.execute("VACUUM ANALYZE")
-        session.execute("SET TimeZone = 'UTC'; SET statement_timeout = 0")
-        session.execute(f"CREATE CATALOG shop WITH (type = 'postgres', uri = '{address}')")
-        session.execute(f"IMPORT {form} FROM shop.public")
-        for table in ("listings", "looks", "sales") if form == "datasets" else ():
-            session.execute(f"REFRESH DATASET {table}")
+        load(session, address, form)
         systems = (session, server.process_id), (source, source.info.backend_pid)
         for number, values in enumerate(pages(source, loads)):
             if number in (0, learning // 4, learning):

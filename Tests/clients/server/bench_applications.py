@@ -28,7 +28,9 @@ def passes(*words):
 
 
 sys.path.append(str(ROOT / "benchmarks"))
+from applications import instructions  # noqa: E402
 from applications.answers import Answer, difference, differs_only_in_ties  # noqa: E402
+from applications.report import Figure  # noqa: E402
 
 
 def answer(*rows):
@@ -119,6 +121,16 @@ def small_statements():
     passes("--small", "mirrors", "--loads", "2", "--scale", "0.002")
     figures = json.loads(Path(FOLDER, "results/small-mirrors.json").read_text())["figures"]
     equal([figure["ratio"] > 0 for figure in figures], [True] * 11)
+
+
+@checked
+def risen_instructions():
+    """a count of instructions fails when it is 5% above the recorded one, or has none"""
+    recorded = Path(FOLDER, "instructions.json")
+    recorded.write_text(json.dumps({"figures": [{"name": "row", "ours": 100}, {"name": "tile", "ours": 1000}]}))
+    for name, count, holds in ("row", 50, True), ("row", 104, True), ("row", 106, False), ("other", 1, False):
+        counts = [Figure(name, "instructions", count), Figure("tile", "instructions", 1000)]
+        equal(instructions.hold(counts, recorded), holds)
 
 
 @checked
