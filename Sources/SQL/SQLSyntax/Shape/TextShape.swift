@@ -39,8 +39,8 @@ package struct TextShape: Sendable {
         _ text: SQLText, tokens: Range<Int>? = nil, isNormalized: Bool = false, listLengths: Range<Int>? = nil,
         rule: (_ place: Int) -> Mark?
     ) {
-        let (places, whole): (Range<Int>, Range<Int>) =
-            tokens.map { ($0, text.span($0.lowerBound, $0.upperBound)) } ?? (0..<text.tokens.count - 1, text.bytes.indices)
+        let places: Range<Int> = tokens ?? 0..<text.tokens.count - 1
+        let whole: Range<Int> = tokens.map { text.span($0.lowerBound, $0.upperBound) } ?? text.bytes.indices
         var (bytes, values): ([UInt8], [Value]) = ([], [])
         bytes.reserveCapacity(whole.count + 8)
         var (place, copied): (Int, Int) = (places.lowerBound, whole.lowerBound)
@@ -71,9 +71,9 @@ package struct TextShape: Sendable {
     }
 
     /// The places of all values of `IN (v, …)` or `IN (CAST(v AS type), …)`, if the first is at `first`.
-    private static func list(from first: Int, _ mark: Mark, _ lengths: Range<Int>, _ text: SQLText, _ rule: (Int) -> Mark?)
-        -> [Int]?
-    {
+    private static func list(
+        from first: Int, _ mark: Mark, _ lengths: Range<Int>, _ text: SQLText, _ rule: (Int) -> Mark?
+    ) -> [Int]? {
         let before: Int = text.isWord(text.token(at: first - 2), "cast") ? 2 : 0
         guard text.token(at: first - 1).kind == .leftParen, text.token(at: first - before - 1).kind == .leftParen,
             text.isWord(text.token(at: first - before - 2), "in")

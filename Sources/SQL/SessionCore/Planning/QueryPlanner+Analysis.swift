@@ -73,7 +73,9 @@ extension QueryPlanner {
     }
 
     /// The definitions that a statement is planned with. They may change meanwhile.
-    var versions: StatementCache.Versions { .init(relations: context.server.relationVersion, tables: context.planVersion) }
+    var versions: StatementCache.Versions {
+        StatementCache.Versions(relations: context.server.relationVersion, tables: context.planVersion)
+    }
 
     package var namespace: Namespace { namespace(context.searchSchemas) }
 

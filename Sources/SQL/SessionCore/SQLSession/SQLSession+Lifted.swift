@@ -60,10 +60,14 @@ extension SQLSession {
 
     /// Keeps what was planned, and at the second sight of its shape plans that too.
     func keep(_ prepared: PreparedStatement, _ sight: Sight) async {
-        guard work.definitions == 0, planVersion == sight.versions.tables, let plan = prepared.sessionPlan, plan.isForAll else { return }
+        guard work.definitions == 0, planVersion == sight.versions.tables, let plan = prepared.sessionPlan,
+            plan.isForAll
+        else { return }
         // Constants are not worth keeping; their shape is.
         let isWritten = if case .family(let own) = plan { own.reuse == .byShape } else { false }
-        guard let shapeKey = sight.shapeKey, let lifted = sight.lifted else { return isWritten ? () : keep(text: prepared, sight) }
+        guard let shapeKey = sight.shapeKey, let lifted = sight.lifted else {
+            return isWritten ? () : keep(text: prepared, sight)
+        }
         guard plan.isForIndex else {
             server.statements.keep(.unliftable, for: shapeKey, at: sight.versions)
             return keep(text: prepared, sight)
