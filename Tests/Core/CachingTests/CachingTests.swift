@@ -27,6 +27,17 @@ import Testing
         #expect(cache.value(for: "late", version: 19) == nil && cache.value(for: "late", version: 20) == nil)
     }
 
+    @Test func aSparedEntryOutlastsAFloodUntilItsRoundsAreUsedUp() {
+        var cache: LRUCache<Int, Int> = LRUCache(countMax: 4)
+        cache.insert(0, for: 0, spareRounds: 2)
+        for flood in [1...9, 10...18] {
+            for key in flood { cache.insert(key, for: key) }
+            #expect(cache.value(for: 0) == 0)
+        }
+        for key in 20...40 { cache.insert(key, for: key) }
+        #expect(cache.value(for: 0) == nil && cache.count == 4)
+    }
+
     /// The model is a list in the order of use.
     @Test func anLRUCacheAgreesWithItsModel() {
         var dice = SeededGenerator(seed: 7)

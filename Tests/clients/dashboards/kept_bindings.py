@@ -171,7 +171,7 @@ with Server(program, f"{folder}/server", "--result-cache", "0") as server:
             admin.execute("SET " + setting)
             equal(spared(shape, "2025-10-23", "2025-10-24", "2025-10-25", "11/10/25")[2], "s")
         admin.execute("RESET ALL")
-        equal(spared(BY_DEVICE.format("ts < now() AND qty > {}"), 2, 3, 4), "bbb")
+        equal(spared(BY_DEVICE.format("ts < now() AND qty > {}"), 2, 3, 4), "bbs")
 
     @checked
     def access():

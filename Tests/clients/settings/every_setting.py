@@ -3,11 +3,13 @@
 For each round the seed picks a layout, a storage, a schema and a workload of the benchmarks. For each statement it
 picks a protocol, an administrator or a user under policies, and literals or parameters. The same texts are sent again
 after a write, a REVOKE, a later clock and a restart. PostgreSQL judges, or plain DuckDB for its dialect.
+The servers also compare each answer of a kept plan with that of a fresh one.
 With LBX_UNGUARDED_RULES=RULE and many --trees, this finds the faults of that rule of DuckDB's optimizer.
 """
 
 import contextlib
 import datetime
+import json
 import re
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -72,7 +74,8 @@ class Round(contextlib.ExitStack):
         is_duckdb = self.dialect == "duckdb"
         self.judge = judges.DuckDB(data) if is_duckdb else judges.Postgres(postgres, data, self.has_datasets)
         self.callback(self.judge.close)
-        self.servers = servers = self.enter_context(Servers(options.program, folder, self.setting.layout))
+        servers = Servers(options.program, folder, self.setting.layout, ["LBX_CHECK_KEPT_PLANS=1"])
+        self.servers = self.enter_context(servers)
         servers.start()
         servers.execute("CREATE ROLE auditors")
         servers.execute(f"CREATE USER viewer PASSWORD 'p' {self.draw.choice(['', 'TRUSTED_SQL'])}")
@@ -260,6 +263,9 @@ class Round(contextlib.ExitStack):
         counts["accelerated"] = sum("per-epoch aggregate" in (paths or "") for _, paths in self.routes.values())
         assert not counts["wrong"], f"{counts['wrong']} of {counts['compared']} answers are wrong"
         equal(self.servers.mismatches(), [])
+        checks = [json.loads(line) for line in self.servers.logged("plan.checked")]
+        counts.update(f"checked {check['kept']}" for check in checks if check["verdict"] != "open")
+        assert counts["checked plan"] and counts["checked binding"] + counts["checked template"], counts
         assert counts["accelerated"], "nothing was accelerated"
         assert counts["route stages"] or self.setting.layout not in ("spread", "shards"), "nothing ran at the holders"
         assert counts["not judged"] + counts["not supported"] < counts["compared"] / 8, counts

@@ -30,7 +30,7 @@ def connect(port, password=None):
 
 
 class Servers(contextlib.ExitStack):
-    def __init__(self, program, folder, layout):
+    def __init__(self, program, folder, layout, variables=()):
         super().__init__()
         self.folder, self.layout, self.cluster = folder, layout, None
         self.write_clock(FIRST_CLOCK)
@@ -45,7 +45,7 @@ class Servers(contextlib.ExitStack):
         clock = [word.replace("PRELOAD=", f"PRELOAD={timers}:") for word in with_clock("") if word != "FAKETIME="]
         clock += f"FAKETIME_TIMESTAMP_FILE={folder}/clock", f"FAKETIME_CACHE_DURATION={CLOCK_CACHE_SECONDS}"
         for node in self.nodes:
-            node.command = clock + node.command
+            node.command = [*clock, *variables, *node.command]
 
     def start(self):
         self.enter_context(self.cluster or self.nodes[0])
@@ -141,6 +141,9 @@ class Servers(contextlib.ExitStack):
         postgres.execute(f"INSERT INTO marks VALUES ({mark})")
         until(lambda: one(self.admin, f"SELECT n FROM public.marks WHERE n = {mark}"))
 
+    def logged(self, event: str) -> list[str]:
+        return [line for node in self.nodes for line in read(f"{node.folder}/log").split("\n") if event in line]
+
     def mismatches(self):
         """What the servers' own checks of answers have found."""
-        return [line for node in self.nodes for line in read(f"{node.folder}/log").split("\n") if ".mismatch" in line]
+        return self.logged(".mismatch")
