@@ -14,7 +14,7 @@ from pathlib import Path
 
 import duckdb
 
-from . import cluster, instructions, live, map_filters, report, small, whole_cost
+from . import cluster, instructions, live, map_filters, report, small, spellings, whole_cost
 from .peers import ROOT
 from .runner import Options, PhaseResult, WorkloadRun
 from .workload import LIVE_TABLES, STORAGES, Phase, Workload
@@ -41,6 +41,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--parameters", action="store_true", help="with --live: send the literals that vary as parameters")
     add("--small", choices=small.FORMS, help="only a page of small statements (100 --loads), beside PostgreSQL")
     add("--instructions", action="store_true", help="only count instructions of six requests; fails if one rose by 5%%")
+    add("--spellings", action="store_true", help="only tiles with now() or parameters, beside their literals")
     add("--loads", type=int, metavar="N", help="the whole cost of N page loads, with the background's CPU time")
     add("--cluster", action="store_true", help="with --loads: through a gateway in each layout, beside one server")
     layouts = *cluster.LAYOUTS, cluster.OUTGROWN
@@ -61,6 +62,8 @@ def parse_arguments() -> argparse.Namespace:
         parser.error("--small takes no workload, --live, --storage or --only")
     if arguments.instructions and (arguments.workloads or arguments.small or arguments.live or arguments.loads):
         parser.error("--instructions takes no workload, --small, --live or --loads")
+    if arguments.spellings and (arguments.workloads or arguments.live or arguments.storage or arguments.small):
+        parser.error("--spellings takes no workload, --live, --storage or --small")
     if arguments.map_filters and (arguments.workloads != ["lettings"] or arguments.loads or arguments.live):
         parser.error("--map-filters needs the workload lettings alone, and no --loads or --live")
     if arguments.layout and not arguments.cluster:
@@ -115,6 +118,9 @@ def page_loads(
     workloads: Mapping[str, Workload], options: Options, arguments: argparse.Namespace, loads: int
 ) -> Iterator[tuple[str, tuple[list[report.Figure], bool]]]:
     """The name of each result file, with its figures and whether all answers were right."""
+    if arguments.spellings:
+        yield "spellings", spellings.measure(options, arguments.scale, loads)
+        return
     if arguments.small:
         yield f"small-{arguments.small}", small.measure(options, arguments.small, arguments.scale, loads)
         return
@@ -164,6 +170,8 @@ def main() -> int:
         sys.exit(f"only web gets new rows, which {LIVE_TABLES} need")
     if not workloads:
         sys.exit("mart-numeric runs on tables only, and arcade and lettings on datasets only")
+    if arguments.spellings and not arguments.loads:
+        arguments.loads = spellings.DEFAULT_LOADS
     if loads := arguments.loads or (small.DEFAULT_LOADS if arguments.small else arguments.live * live.DEFAULT_LOADS):
         settings["loads"] = str(loads)
         status = 0

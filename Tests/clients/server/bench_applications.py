@@ -152,6 +152,12 @@ def live_and_growing():
 
 
 @checked
+def spellings():
+    """tiles have the same answers with the clock, with parameters and with literals"""
+    passes("--spellings", "--loads", "2", "--scale", "0.06")
+
+
+@checked
 def refusals():
     """an unknown workload, shop without a checkout, and a scale out of range are refused"""
     for words, message in (["sbb"], "there is no workload"), (["shop"], "--rtabench"), (["--scale", "0"], "is from"):
