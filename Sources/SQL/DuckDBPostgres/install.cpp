@@ -211,6 +211,14 @@ CautiousReading CautiousReading::Of(const SQLStatement &statement) {
 	return {bool(flags & 1), bool(flags & 2), bool(flags & 4)};
 }
 
+unique_ptr<FunctionData> lbx::BindLateClock(ClientContext &context, ScalarFunction &function,
+                                            vector<unique_ptr<Expression>> &) {
+	if (auto observer = ObservedBind::Of(context)->observer; observer && observer->HasMovedPositions()) {
+		function.SetStability(FunctionStability::VOLATILE);
+	}
+	return nullptr;
+}
+
 void lbx::ObserveNextBind(ClientContext &context, PreparationObserver *observer) {
 	ObservedBind::Of(context)->observer = observer;
 }

@@ -36,6 +36,12 @@ unique_ptr<duckdb::PreparedStatement> PrepareTranslated(duckdb::Connection &conn
 // For a caller that binds by itself. Null ends it.
 void ObserveNextBind(ClientContext &context, PreparationObserver *observer);
 
+// The binder of a call that asks for the transaction's time only when it is computed; localtimestamp, for one, does not.
+// While an observer has marked the statement, it hides the clock: the call is volatile, so DuckDB's binder does not
+// compute it. That observer must undo this.
+unique_ptr<duckdb::FunctionData> BindLateClock(ClientContext &context, duckdb::ScalarFunction &function,
+                                               vector<unique_ptr<duckdb::Expression>> &arguments);
+
 // passes/row_policies.cpp. All that a bind with these lookups has read of the connection's policies. Only views are
 // filtered while they are bound; scans get their policies from a pass.
 string PoliciesOfViews(ClientContext &context, const Dependencies &dependencies);

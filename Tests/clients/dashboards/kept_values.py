@@ -21,6 +21,7 @@ program, folder = sys.argv[1:3]
 os.environ["LBX_CHECK_KEPT_PLANS"] = "1"
 # No template can serve a WHERE clause with a subquery.
 REPORT = "SELECT device, count(*) AS n FROM visits WHERE product IN (SELECT product FROM products) AND {} GROUP BY 1"
+OPTIONS = "--plan-by-cost=false", "--stored-subqueries=false"
 TILE = "SELECT device, count(*) FROM visits WHERE {} GROUP BY 1"
 
 
@@ -46,23 +47,24 @@ def logged(event: str) -> list[dict[str, str]]:
 
 
 def analyses_spared() -> int:
-    return visits.value(admin, "SELECT sum(hits) FROM leibrix.memory WHERE name = 'analyzed without constants'")
+    hits = "FROM leibrix.memory WHERE name = 'analyzed without constants'"
+    return visits.value(admin, "SELECT coalesce(sum(hits), 0) " + hits)
 
 
 # Without plans by cost there are no generic ones, which would answer some of these.
-with Server(program, f"{folder}/server", "--result-cache", "0", "--plan-by-cost=false") as server:
+with Server(program, f"{folder}/server", "--result-cache", "0", *OPTIONS) as server:
     admin = server.connect()
     visits.create_lake(admin, f"{folder}/lake", 4)
     visits.create(admin, "visits", options="time_column = 'ts', granularity = 'day', dialect = 'postgres'")
 
     @checked
     def parameters() -> None:
-        """new values are not bound, unless their type, their size or a NULL could change the binding"""
+        """new values are not bound, unless their type or a NULL could change the binding"""
         day = dt.datetime(2025, 10, 23)
         for condition, runs, wanted in [
             ("qty > %s", [[2], [3], [4], [None], [5], [70000], [2.5]], "sbs"),
-            ("qty < %s", [[Int8(n)] for n in (2, 3, 4, 2**40, 5, -(2**40))], "sbs"),
-            ("qty::smallint < %s", [[Int4(n)] for n in (2, 3, 4, 40000)], "bb"),
+            ("qty < %s", [[Int8(n)] for n in (2, 3, 4, 2**40, 5, -(2**40))], "ssss"),
+            ("qty::smallint < %s", [[Int4(n)] for n in (2, 3, 4, 40000)], "ss"),
             ("country = %s", [["DE"], ["ab"], ["it's"], [""], [None], ["a"]], "ssbs"),
             ("ts BETWEEN %s AND %s", [[day, day + dt.timedelta(hours=n)] for n in (1, 9, 0, -1)], "ss"),
             ("amount > %s", [[Decimal(n)] for n in ("1.5", "2.5", "3.5", "100.255", "NaN")], ""),
@@ -141,6 +143,8 @@ with Server(program, f"{folder}/server", "--result-cache", "0", "--plan-by-cost=
         with admin.transaction():
             for call, count in ("now()", 1), ("statement_timestamp()", 4):
                 equal(len({visits.value(admin, f"SELECT {call}, count(*) {listed}") for _ in range(4)}), count)
+        for call in "nullif(now()::date, current_date + 1)", "date_trunc('day', now()) - interval '1 day'":
+            equal([judge(REPORT.format(f"ts < {call} AND qty > {n}")) for n in (1, 2, 3)][2], "s")
         for _ in range(4):
             cut = f"SELECT now() {listed} LIMIT 1 + extract(microseconds FROM now())::int % 50"
             rows = admin.execute(cut).fetchall()

@@ -148,16 +148,16 @@ const Expression &WithoutPlainCasts(const Expression &expression) {
 // Whether an integer that fits this type gives a comparison another type than one that does not.
 bool HasNarrowType(const Expression &operand) {
 	auto &type = operand.return_type;
-	bool is_narrow = !ConstantOf(operand) && type.IsIntegral() &&
-	                 (type.IsUnsigned() || GetTypeIdSize(type.InternalType()) < sizeof(int32_t));
+	bool is_narrow = type.IsIntegral() && (type.IsUnsigned() || GetTypeIdSize(type.InternalType()) < sizeof(int32_t));
 	return is_narrow || (operand.GetExpressionClass() == ExpressionClass::BOUND_CAST &&
 	                     HasNarrowType(*operand.Cast<BoundCastExpression>().child));
 }
 
-// Calls `visit` for each constant, and says whether it is compared as a variable value must be.
-void EachConstant(const Expression &expression, const std::function<void(const Expression &, bool)> &visit) {
+enum class Use { OTHER, COMPARED, COMPARED_WITH_NARROW };
+
+void EachConstant(const Expression &expression, const std::function<void(const Expression &, Use)> &visit) {
 	if (ConstantOf(expression)) {
-		return visit(expression, false);
+		return visit(expression, Use::OTHER);
 	}
 	bool compares = IsComparison(expression) && !expression.IsFoldable(), has_narrow_type = false;
 	ExpressionIterator::EnumerateChildren(
@@ -165,7 +165,7 @@ void EachConstant(const Expression &expression, const std::function<void(const E
 	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &operand) {
 		auto &inner = WithoutPlainCasts(operand);
 		if (compares && ConstantOf(inner)) {
-			visit(inner, !(has_narrow_type && inner.return_type.IsIntegral()));
+			visit(inner, has_narrow_type ? Use::COMPARED_WITH_NARROW : Use::COMPARED);
 		} else {
 			EachConstant(operand, visit);
 		}
@@ -233,18 +233,19 @@ EXPRESSION &UnderCasts(EXPRESSION &part) {
 	return child ? UnderCasts(*child) : part;
 }
 
-// Whether the clock is all that the plan reads, and only by calls that ask for it when they are computed.
-// localtimestamp, for one, keeps the time of its binding.
+bool IsLateClock(const Expression &part) {
+	return part.GetExpressionClass() == ExpressionClass::BOUND_FUNCTION &&
+	       part.Cast<BoundFunctionExpression>().function.GetBindCallback() == BindLateClock;
+}
+
+// Whether such calls are all the state that the plan reads.
 bool ReadsOnlyLateClock(LogicalOperator &plan) {
-	static const unordered_set<string> names{"now", "get_current_timestamp", "transaction_timestamp", "current_date",
-	                                         "today"};
 	bool is_late = true;
 	EachExpression(plan, [&](Bound &expression) {
 		EachPartOf(*expression, [&](Expression &part) {
 			if (part.GetExpressionClass() == ExpressionClass::BOUND_FUNCTION) {
 				auto &call = part.Cast<BoundFunctionExpression>();
-				is_late &= call.function.GetStability() == FunctionStability::CONSISTENT ||
-				           (names.count(call.function.name) && !call.bind_info);
+				is_late &= call.function.GetStability() == FunctionStability::CONSISTENT || IsLateClock(call);
 			}
 		});
 	});
@@ -254,19 +255,49 @@ bool ReadsOnlyLateClock(LogicalOperator &plan) {
 
 } // namespace
 
-bool KeptBinding::Suits(Binder &binder, LogicalOperator &plan, uint64_t clock_reads) {
+bool KeptBinding::Suits(Binder &binder, LogicalOperator &plan) {
 	auto &context = binder.context;
 	auto log = BindLog::Of(context);
 	auto catalog = log->looked_up ? log->looked_up->catalog : nullptr;
 	auto is_elsewhere = [&](LogicalOperator &op) { return ScanOf(op) && &ScanOf(op)->entry->catalog != catalog; };
-	// The binder computes LIMIT and the arguments of some functions, perhaps from the clock.
-	if (!catalog || log->state_read || clock_reads != ClockReadsOfThread() ||
-	    RelationTransaction::Get(context, *catalog).CurrentOverlay(context) || AnyOperator(plan, is_elsewhere) ||
-	    !CanCopyBound(plan)) {
+	if (!catalog || log->state_read || RelationTransaction::Get(context, *catalog).CurrentOverlay(context) ||
+	    AnyOperator(plan, is_elsewhere) || !CanCopyBound(plan)) {
 		return false;
 	}
 	bool reads_state = binder.GetStatementProperties().always_require_rebind || StateDependenciesOf(plan);
 	return !reads_state || ReadsOnlyLateClock(plan);
+}
+
+bool KeptBinding::RevealClock(Binder &binder, LogicalOperator &plan) {
+	EachExpression(plan, [&](Bound &expression) {
+		EachPartOf(*expression, [&](Expression &part) {
+			if (IsLateClock(part)) {
+				part.Cast<BoundFunctionExpression>().function.SetStability(FunctionStability::CONSISTENT_WITHIN_QUERY);
+				binder.SetAlwaysRequireRebind();
+			}
+		});
+	});
+	// A call may get another type or meaning by a constant text or number, but not by a time.
+	bool is_same = true;
+	auto check_argument = [&](const Expression &argument) {
+		auto &type = argument.return_type;
+		is_same &= type.IsTemporal() || !argument.IsFoldable() || !AnyPart(argument, IsLateClock);
+	};
+	EachExpression(plan, [&](Bound &expression) {
+		EachPartOf(*expression, [&](Expression &part) {
+			auto kind = part.GetExpressionClass();
+			if (kind == ExpressionClass::BOUND_FUNCTION || kind == ExpressionClass::BOUND_AGGREGATE ||
+			    kind == ExpressionClass::BOUND_WINDOW) {
+				ExpressionIterator::EnumerateChildren(std::as_const(part), check_argument);
+			}
+		});
+	});
+	return is_same;
+}
+
+void KeptBinding::MarkParameterPart(BaseExpression &part, idx_t place) {
+	parameter_marks.push_back({place, part.GetQueryLocation()});
+	part.SetQueryLocation(MARKED + text.places.size() + parameter_marks.size() - 1);
 }
 
 void KeptBinding::Mark(QueryNode &query, const std::function<std::optional<idx_t>(ParsedExpression &)> &place_of) {
@@ -280,11 +311,12 @@ void KeptBinding::Mark(QueryNode &query, const std::function<std::optional<idx_t
 			}
 			return;
 		}
-		inner.SetQueryLocation(MARKED + *place);
 		constants.emplace_back(text.ValueOf(*place), place);
-		for (auto cast = &operand; text.IsParameter(*place) && cast != &inner; cast = ChildOfCast(*cast)) {
-			marked_casts.push_back({*place, cast->GetQueryLocation()});
-			cast->SetQueryLocation(MARKED + text.places.size() + marked_casts.size() - 1);
+		if (!text.IsParameter(*place)) {
+			return inner.SetQueryLocation(MARKED + *place);
+		}
+		for (auto part = &operand; part; part = ChildOfCast(*part)) {
+			MarkParameterPart(*part, *place);
 		}
 	};
 	EachParsed(query, [&](ParsedExpression &expression) {
@@ -322,7 +354,9 @@ void KeptBinding::MarkParameters(QueryNode &translated, ParameterValues &values)
 		return is_parameter ? std::optional(places.at(part.Cast<ParameterExpression>().identifier)) : std::nullopt;
 	};
 	Mark(translated, place_of);
-	fixed_places = MarksOutsideConditions(translated);
+	for (auto mark : MarksOutsideConditions(translated)) {
+		fixed_places.insert(PlaceOfMark(mark));
+	}
 	vector<std::pair<ParameterExpression *, idx_t>> uses;
 	EachParsed(translated, [&](ParsedExpression &part) {
 		if (auto place = place_of(part)) {
@@ -344,20 +378,43 @@ void KeptBinding::MarkParameters(QueryNode &translated, ParameterValues &values)
 	}
 }
 
+idx_t KeptBinding::PlaceOfMark(idx_t mark) const {
+	return mark < text.places.size() ? mark : parameter_marks[mark - text.places.size()].place;
+}
+
 std::optional<idx_t> KeptBinding::PlaceOf(const BaseExpression &expression) const {
 	auto mark = MarkOf(expression);
-	return mark && *mark >= text.places.size() ? marked_casts[*mark - text.places.size()].place : mark;
+	return mark ? std::optional(PlaceOfMark(*mark)) : std::nullopt;
+}
+
+// The binder puts a cast around a whole parameter, so that its size chooses no type. That cast has got the mark.
+std::set<idx_t> KeptBinding::MarkTypedConstants() {
+	std::set<idx_t> places;
+	EachExpression(*plan, [&](Bound &expression) {
+		EachPartOf(*expression, [&](Expression &part) {
+			auto child = ChildOfCast(part);
+			auto place = child && IsConstant(*child) && !MarkOf(*child) ? PlaceOf(part) : std::nullopt;
+			if (place && text.IsParameter(*place) && child->return_type == part.return_type) {
+				MarkParameterPart(*child, *places.insert(*place).first);
+			}
+		});
+	});
+	return places;
 }
 
 void KeptBinding::FindVariableValues() {
 	auto fixed = std::move(fixed_places);
+	auto typed = MarkTypedConstants();
 	vector<idx_t> uses(text.places.size());
 	EachOperator(*plan, [&](LogicalOperator &op) {
 		bool may_be_shared = op.type == LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY;
-		auto note = [&](const Expression &constant, bool is_compared) {
+		auto note = [&](const Expression &constant, Use use) {
 			if (auto place = PlaceOf(constant)) {
 				uses[*place]++;
-				if (may_be_shared || !is_compared || !IsSameValue(*ConstantOf(constant), text.ValueOf(*place))) {
+				bool may_choose_type = constant.return_type.IsIntegral() &&
+				                       (text.IsParameter(*place) ? !typed.count(*place) : use != Use::COMPARED);
+				if (may_be_shared || use == Use::OTHER || may_choose_type ||
+				    !IsSameValue(*ConstantOf(constant), text.ValueOf(*place))) {
 					fixed.insert(*place);
 				}
 			}
@@ -480,7 +537,7 @@ optional_idx KeptBinding::PositionOf(const BaseExpression &expression) const {
 		return expression.GetQueryLocation();
 	}
 	auto count = text.places.size();
-	return *mark < count ? optional_idx(text.places[*mark].start) : marked_casts[*mark - count].position;
+	return *mark < count ? optional_idx(text.places[*mark].start) : parameter_marks[*mark - count].position;
 }
 
 // Equal positions stay equal and others different, since that is how passes tell a cast that was written. One inside a

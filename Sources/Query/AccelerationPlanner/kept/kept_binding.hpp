@@ -29,9 +29,11 @@ public:
 	// `settings` are those that binding reads.
 	KeptBinding(string settings, ShapedText text) : settings(std::move(settings)), text(std::move(text)) {}
 
-	// Whether a plan, just bound, depends on nothing that is not checked before its reuse. `clock_reads` were those of
-	// the thread before the bind.
-	static bool Suits(duckdb::Binder &binder, duckdb::LogicalOperator &plan, uint64_t clock_reads);
+	// Whether a plan, just bound, depends on nothing that is not checked before its reuse.
+	static bool Suits(duckdb::Binder &binder, duckdb::LogicalOperator &plan);
+	// Makes the calls of the clock what they are unless BindLateClock hides them. False if hiding may
+	// have changed the binding.
+	static bool RevealClock(duckdb::Binder &binder, duckdb::LogicalOperator &plan);
 
 	// These follow the first statement. Marks are positions that identify its values.
 	void MarkLiterals(duckdb::QueryNode &parsed);
@@ -54,15 +56,20 @@ public:
 	CautiousReading reading;
 
 private:
-	// A cast around a parameter. The binder leaves out one that changes nothing, and gives the constant its position.
-	struct MarkedCast {
+	// A parameter, or a cast around one. The binder leaves out a cast that changes nothing, and gives its operand that
+	// position.
+	struct ParameterMark {
 		idx_t place;
 		duckdb::optional_idx position;
 	};
 
 	void Mark(duckdb::QueryNode &query, const std::function<std::optional<idx_t>(duckdb::ParsedExpression &)> &place_of);
+	void MarkParameterPart(duckdb::BaseExpression &part, idx_t place);
+	idx_t PlaceOfMark(idx_t mark) const;
 	// The place of the value that it stands for, by its mark.
 	std::optional<idx_t> PlaceOf(const duckdb::BaseExpression &expression) const;
+	// Returns their places.
+	std::set<idx_t> MarkTypedConstants();
 	void FindVariableValues();
 	void FindResizableLists();
 	// The hole of the list, if this is an IN with exactly its items.
@@ -85,7 +92,7 @@ private:
 	// By place, and by hole.
 	vector<bool> is_variable, is_resizable;
 	// Their marks follow those of the places.
-	vector<MarkedCast> marked_casts;
+	vector<ParameterMark> parameter_marks;
 	// Until the plan is kept: the compared constants of the parsed tree, each with its place if it is marked; the
 	// places that cannot vary; and how often the tree has each parameter.
 	vector<std::pair<duckdb::Value, std::optional<idx_t>>> constants;

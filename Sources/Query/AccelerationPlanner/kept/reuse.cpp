@@ -165,8 +165,11 @@ public:
 			return;
 		}
 		auto is_large = [](LogicalOperator &op) { return ScanOf(op) && ScanOf(op)->IsAccelerated(); };
-		bool suits = is_select && AnyOperator(*statement.plan, is_large) &&
-		             KeptBinding::Suits(binder, *statement.plan, clock_reads);
+		// The binder computes LIMIT and the arguments of functions, and must not have found the clock in any.
+		bool is_timeless =
+			!made || (clock_reads == ClockReadsOfThread() && KeptBinding::RevealClock(binder, *statement.plan));
+		bool suits = is_select && is_timeless && AnyOperator(*statement.plan, is_large) &&
+		             KeptBinding::Suits(binder, *statement.plan);
 		// After one that was marked in vain, or each further statement would be bound twice.
 		shape.suits = suits || (shape.suits && !made);
 		if (made && suits) {

@@ -16,20 +16,6 @@ Value NumberOf(std::string_view word) {
 	return digits <= INT32_MAX ? Value::INTEGER(int32_t(digits)) : Value::BIGINT(digits);
 }
 
-// The binder types a whole constant by its size. Empty for a value that must not vary.
-std::optional<bool> IsLarge(const Value &value) {
-	auto &type = value.type();
-	if (value.IsNull() || type.IsNested()) {
-		return std::nullopt;
-	} else if (!type.IsIntegral()) {
-		return false;
-	} else if (type.IsUnsigned() || GetTypeIdSize(type.InternalType()) > sizeof(int64_t) || type.HasAlias()) {
-		return std::nullopt;
-	}
-	auto number = value.GetValue<int64_t>();
-	return number != int32_t(number);
-}
-
 bool HaveSameTypes(const BoundParameterData &a, const BoundParameterData &b) {
 	return a.return_type == b.return_type && a.GetValue().type() == b.GetValue().type() &&
 	       StringType::GetCollation(a.return_type) == StringType::GetCollation(b.return_type);
@@ -83,8 +69,8 @@ bool ShapedText::HasSameKind(idx_t place, const ShapedText &other, idx_t other_p
 		return true;
 	}
 	auto &own = parameters.at(place), &theirs = other.parameters.at(other_place);
-	auto is_large = IsLarge(own.GetValue());
-	return is_large && HaveSameTypes(own, theirs) && is_large == IsLarge(theirs.GetValue());
+	return HaveSameTypes(own, theirs) && !own.return_type.IsNested() && !own.GetValue().IsNull() &&
+	       !theirs.GetValue().IsNull();
 }
 
 bool ShapedText::HasSameValue(idx_t place, const ShapedText &other, idx_t other_place) const {

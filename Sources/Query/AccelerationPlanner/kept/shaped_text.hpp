@@ -35,7 +35,7 @@ public:
 	string ParameterName(idx_t place) const { return string(TextOf(place).substr(1)); }
 	// A literal as DuckDB's parser reads it.
 	duckdb::Value ValueOf(idx_t place) const;
-	// Whether the binder gives both the same type beside any column that is no narrower than an integer.
+	// Whether one may take the place of the other. For literals the shape says so.
 	bool HasSameKind(idx_t place, const ShapedText &other, idx_t other_place) const;
 	bool HasSameValue(idx_t place, const ShapedText &other, idx_t other_place) const;
 
