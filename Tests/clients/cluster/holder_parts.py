@@ -52,8 +52,8 @@ AT_SHARDS = [
     f"SELECT count(DISTINCT buyer), sum(qty) FROM {JOINED} WHERE qty <> 1 AND 10 / (qty - 1) > 1",
     """SELECT day, sum((SELECT (e).amount FROM unnest(extras) u(e) WHERE (e).label = 'fee')) FROM @.orders
         WHERE day BETWEEN '2026-03-02' AND '2026-03-03' GROUP BY 1 ORDER BY 1""",
-    """SELECT d::date, count(o.id) FROM generate_series(DATE '2026-02-28', '2026-03-02', '1 day') d
-        LEFT JOIN (@.orders o JOIN shops s ON s.id = o.shop) ON o.day = d::date GROUP BY 1 ORDER BY 1""",
+    """SELECT d, count(o.id) FROM generate_series(TIMESTAMP '2026-02-28', '2026-03-02', '1 day') d
+        LEFT JOIN (@.orders o JOIN shops s ON s.id = o.shop) ON o.day::timestamp = d GROUP BY 1 ORDER BY 1""",
 ]
 # Each would be wrong if the holders ran all of it. They read few rows.
 ACROSS_SHARDS = [
@@ -106,7 +106,7 @@ with cluster:
     for name in DATASETS:
         admin.execute(f"REFRESH DATASET {name}")
     until(lambda: one(admin, "SELECT bool_and(serving) FROM leibrix.assignments"))
-    until(lambda: "replica of shops" in route(admin, BY_TOWN) and "replica of rates" in route(admin, AT_SHARDS[11]))
+    until(lambda: "no current replica" not in route(admin, BY_TOWN) + route(admin, AT_SHARDS[11]))
     admin.execute("SET TimeZone = 'Asia/Tokyo'")
     for query in AT_SHARDS:
         check(" ".join(query.split()), partial(runs_at_shards, query))

@@ -6,6 +6,7 @@
 #include "plain_partials.hpp"
 #include "Query/AccelerationBasics/plan/term_paths.hpp"
 #include "Query/AccelerationBasics/terms/splitter.hpp"
+#include "Query/AccelerationRuntime/stages/parts.hpp"
 #include "Query/DuckDBScan/named.hpp"
 
 namespace lbx {
@@ -413,7 +414,8 @@ private:
 	}
 
 	Obstacle Admit(GroupEstimate groups) {
-		if (derived) {
+		// Little is known of a part's columns, and its holders decide by their own rows how to aggregate them.
+		if (derived || (!aggregate->has_joins && PartOf(context, **path[0]))) {
 			return {};
 		}
 		auto estimate = EstimateOf(*aggregate, *dataset, groups);

@@ -15,6 +15,8 @@
 #include "duckdb/parser/statement/logical_plan_statement.hpp"
 #include "duckdb/planner/binder.hpp"
 
+#include <thread>
+
 struct lbx_stage {
 	duckdb::Connection &connection;
 	lbx::RelationCatalog &catalog;
@@ -137,6 +139,12 @@ void StartPart(lbx_stage &stage, MemoryStream &stream) {
 		[&] { stage.shape = ReceivePart(stage.connection, stage.catalog, stream, stage.relations); });
 }
 
+// DuckDB would spin while its workers have the last tasks.
+void WaitForWorkers(int64_t idle_micros) {
+	constexpr int64_t PAUSE_MICROS_MAX = 1000;
+	std::this_thread::sleep_for(std::chrono::microseconds(MinValue(1 + idle_micros / 8, PAUSE_MICROS_MAX)));
+}
+
 void BindShards(lbx_stage &stage) {
 	auto shards = stage.connection.context->registered_state->GetOrCreate<StageShards>(StageShards::KEY);
 	for (auto &[name, relation] : stage.relations) {
@@ -243,8 +251,13 @@ const char *lbx_stage_part(const lbx_stage *stage, uint64_t *shape) {
 
 char *lbx_stage_execute_part(lbx_stage *stage, duckdb_prepared_statement plan) {
 	return Guarded(*stage, [&] {
-		vector<Value> parameters;
-		stage->result = reinterpret_cast<PreparedStatementWrapper *>(plan)->statement->Execute(parameters, true);
+		duckdb_result result{};
+		lbx_prepared_execute(plan, true, WaitForWorkers, &result);
+		std::unique_ptr<DuckDBResultData> data(static_cast<DuckDBResultData *>(result.internal_data));
+		if (!data) {
+			throw InternalException("a part has no result");
+		}
+		stage->result = std::move(data->result);
 	});
 }
 

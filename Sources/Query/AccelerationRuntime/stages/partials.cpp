@@ -1,8 +1,9 @@
 // An aggregate as two: one at each shard, and one over their answers. A function is split in one of three ways:
 //
 //   by state    its state is plain bytes. Shards send it, and it is combined as those of threads are: the result is the one of a single worker
-//   repeated    the minimum of minimums
+//   repeated    the minimum of minimums, or the sum of sums of numerics without a precision
 //   by values   DISTINCT: shards group by its arguments too, and it runs over those
+#include "SQL/DuckDBPostgres/functions/numeric/open_type.hpp"
 #include "stages.hpp"
 
 #include "duckdb/planner/binder.hpp"
@@ -68,7 +69,8 @@ Split SplitOf(const BoundAggregateExpression &call, bool has_groups) {
 		return Split::BY_STATE;
 	}
 	// first() would take the NULL of a shard without rows for a value.
-	bool repeats = repeated.count(name) || (name == "first" && has_groups && !call.filter);
+	bool repeats = repeated.count(name) || (name == "first" && has_groups && !call.filter) ||
+	               (name == "sum" && IsOpen(call.return_type));
 	return repeats && call.children.size() == 1 && call.children[0]->return_type == call.return_type ? Split::REPEATED : Split::NONE;
 }
 

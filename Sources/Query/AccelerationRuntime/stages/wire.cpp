@@ -113,7 +113,7 @@ static bool BindsAlike(ClientContext &context, const Expression &expression, boo
 		return !function.function_info && !IsPlannerFunction(function.name);
 	};
 	bool is_alike = true;
-	// The passes put aggregates and windows over the dialect's types in by hand.
+	// The passes put most aggregates and windows over the dialect's types in by hand.
 	bool takes_dialect_types = true;
 	switch (expression.GetExpressionClass()) {
 	case ExpressionClass::BOUND_FUNCTION: {
@@ -125,7 +125,8 @@ static bool BindsAlike(ClientContext &context, const Expression &expression, boo
 	case ExpressionClass::BOUND_AGGREGATE: {
 		auto &function = expression.Cast<BoundAggregateExpression>().function;
 		is_alike = is_at_holders(function);
-		takes_dialect_types = !is_translated || function.name == "first" || function.name == "count";
+		static const unordered_set<string> of_catalog{"first", "count", "sum", "min", "max"};
+		takes_dialect_types = !is_translated || of_catalog.count(function.name);
 		break;
 	}
 	case ExpressionClass::BOUND_WINDOW: {
@@ -171,7 +172,16 @@ static unique_ptr<Expression> WrittenAndRead(ClientContext &context, const Expre
 
 unique_ptr<Expression> Shipped(ClientContext &context, const Expression &expression) {
 	bool is_alike = !ReadsState(expression) && BindsAlike(context, expression, true);
-	return is_alike ? WrittenAndRead(context, expression) : nullptr;
+	auto copy = is_alike ? WrittenAndRead(context, expression) : nullptr;
+	auto is_of_dialect = [](const Bound &argument) { return IsOfDialect(argument->return_type); };
+	if (copy && expression.GetExpressionClass() == ExpressionClass::BOUND_AGGREGATE) {
+		auto &call = expression.Cast<BoundAggregateExpression>();
+		bool is_own = std::any_of(call.children.begin(), call.children.end(), is_of_dialect) &&
+		              call.function.name != "first" && call.function.name != "count";
+		// The engine's functions of these names would take the bytes of such a value for the value.
+		return is_own && copy->Cast<BoundAggregateExpression>().function != call.function ? nullptr : std::move(copy);
+	}
+	return copy;
 }
 
 // A holder's passes read such a text as this worker's would, unless it names the clock.
