@@ -206,16 +206,21 @@ with Server(program, f"{folder}/server") as server:
         # FULL starts a new loader, which will not be replaced so soon.
         written(load(server, f"{source}.long", **DAILY), "FULL")
         name = load(server, f"{source}.long", **DAILY)
-        # The first file is opened for the table's columns.
-        earlier = glob.glob(f"{server.folder}/data/segments/{name}.*/*") + glob.glob(f"{lake}/long/part-[2-5]*")
+        segments, files = glob.glob(f"{server.folder}/data/segments/{name}.*/*"), glob.glob(f"{lake}/long/*")
         write(lake, {"long/part-6.parquet": events(600)})
         equal(written(name), [6])
-        with watching_opens(earlier) as opens, watching_opens([f"{lake}/long"]) as listings:
+        with (
+            watching_opens(segments) as segment_opens,
+            watching_opens(files) as file_opens,
+            watching_opens([f"{lake}/long"]) as listings,
+        ):
             write(lake, {"long/part-7.parquet": events(601)})
             # The folder is listed by the poll, and again after reading.
-            equal((written(name), opens(), listings()), ([6], 0, 2))
+            equal((written(name), len(segments), segment_opens(), listings()), ([6], 5, 0, 2))
+            # One file of the schema gives the names of the columns, and one their types.
+            assert file_opens() <= 2
             written(name, "FULL")
-            assert opens() >= 4
+            assert file_opens() >= 5
         write(lake, {"long/part-8.parquet": events(602)})
         equal((written(name), served(name)), ([6], [100, 200, 300, 400, 500, 600, 601, 602]))
         equal([number for number in server.loaders() if ".segment" in open(f"/proc/{number}/maps").read()], [])
