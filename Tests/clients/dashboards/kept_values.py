@@ -54,7 +54,8 @@ def analyses_spared() -> int:
 # Without plans by cost there are no generic ones, which would answer some of these.
 with Server(program, f"{folder}/server", "--result-cache", "0", *OPTIONS) as server:
     admin = server.connect()
-    visits.create_lake(admin, f"{folder}/lake", 4)
+    # Fewer rows would get one plan for all values.
+    visits.create_lake(admin, f"{folder}/lake", 9)
     visits.create(admin, "visits", options="time_column = 'ts', granularity = 'day', dialect = 'postgres'")
 
     @checked
@@ -97,10 +98,10 @@ with Server(program, f"{folder}/server", "--result-cache", "0", *OPTIONS) as ser
         """a list of another length is neither analyzed nor bound"""
         before = analyses_spared()
         for condition, item in [("qty IN ({}) AND weight > 9", "{}"), ("page NOT IN ({})", "'/page/number/{}'")]:
-            lengths = [2, 3, 5, 2, 1, 127, 128]
+            lengths = [2, 3, 5, 4, 1, 127, 128]
             texts = [", ".join(item.format(n + length) for n in range(length)) for length in lengths]
             equal(("".join(judge(REPORT.format(condition.format(text))) for text in texts), item), ("bbssssb", item))
-        assert analyses_spared() >= before + 8
+        equal(analyses_spared() - before, 8)
         for condition, texts in {
             "qty IN ({})": ["1, 2", "2, 3", "1, NULL", "1, 2.5, 3", "1, 3000000000", "1,4 ,  5", "1, 2 + 3"],
             "qty::smallint IN ({})": ["1, 2", "2, 3", "1, 2, 40000"],

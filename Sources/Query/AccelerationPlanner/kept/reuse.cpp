@@ -26,7 +26,8 @@ struct lbx_shape {
 struct lbx_shaped_text {
 	lbx_shape &shape;
 	const lbx::ShapedText text;
-	lbx::shared_ptr<const lbx::KeptBinding> binding;
+	// Those that it has used, the last one first. An optional filter needs one for NULL, and one for other values.
+	lbx::vector<lbx::shared_ptr<const lbx::KeptBinding>> bindings;
 	bool was_copied = false;
 };
 
@@ -36,7 +37,7 @@ using namespace duckdb;
 namespace {
 
 // Of one shape, for values that are not variable, and for the policies of views.
-constexpr idx_t BINDINGS_MAX = 8;
+constexpr idx_t BINDINGS_MAX = 8, BINDINGS_OF_TEXT_MAX = 4;
 // After so many that did not fit the next statement, such a value probably never repeats, and only few more are kept.
 constexpr idx_t KEPT_MISSES_MAX = 4, MISSES_FOR_EACH_RETRY = 32;
 
@@ -125,8 +126,8 @@ public:
 	unique_ptr<Planner> BindPrepared(const SQLStatement &translated, const ParameterValues &values) {
 		auto reading = CautiousReading::Of(translated);
 		auto binding = Find([&](const KeptBinding &own) {
-			return IsSameReading(own.reading, reading) &&
-			       (&own == owner.binding.get() || !own.HasTree() || own.TreeOf(context, text));
+			bool was_last = !owner.bindings.empty() && &own == owner.bindings[0].get();
+			return IsSameReading(own.reading, reading) && (was_last || !own.HasTree() || own.TreeOf(context, text));
 		});
 		auto planner = binding ? BindCopy(*binding) : nullptr;
 		if (CountAttempt(binding, planner != nullptr); planner) {
@@ -205,8 +206,8 @@ private:
 	// `found` is null if no binding has fitted. One that has failed is forgotten.
 	void CountAttempt(const Binding &found, bool has_served) {
 		if ((owner.was_copied = has_served)) {
-			std::tie(owner.binding, shape.misses) = std::tuple(found, 0);
-			return;
+			shape.misses = 0;
+			return NoteUse(found);
 		}
 		auto is_gone = [&](auto &binding) { return binding.expired() || binding.lock() == found; };
 		shape.bindings.erase(std::remove_if(shape.bindings.begin(), shape.bindings.end(), is_gone),
@@ -223,9 +224,16 @@ private:
 		}
 	}
 
+	void NoteUse(const Binding &binding) {
+		auto &used = owner.bindings;
+		used.erase(std::remove(used.begin(), used.end(), binding), used.end());
+		used.insert(used.begin(), binding);
+		used.resize(MinValue<idx_t>(used.size(), BINDINGS_OF_TEXT_MAX));
+	}
+
 	void Keep() {
-		owner.binding = made;
-		shape.bindings.insert(shape.bindings.begin(), weak_ptr<const KeptBinding>(owner.binding));
+		NoteUse(made);
+		shape.bindings.insert(shape.bindings.begin(), weak_ptr<const KeptBinding>(owner.bindings[0]));
 		shape.bindings.resize(MinValue<idx_t>(shape.bindings.size(), BINDINGS_MAX));
 	}
 
