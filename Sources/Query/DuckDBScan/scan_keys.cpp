@@ -190,15 +190,17 @@ void RowAllowance::Renew() {
 	thread = std::this_thread::get_id();
 }
 
-void RowAllowance::Lift() {
+bool RowAllowance::Lift() {
 	left = INT64_MAX;
 	thread = std::thread::id();
+	return has_interrupted.exchange(false);
 }
 
 void RowAllowance::OnTaskStart(ClientContext &context) {
 	// Reading a thread's CPU time takes a system call.
 	if (thread.load() == std::this_thread::get_id() && std::chrono::steady_clock::now() > earliest_deadline &&
 	    CPUNanosOfThread() > deadline_nanos) {
+		has_interrupted = true;
 		context.Interrupt();
 	}
 }

@@ -31,7 +31,8 @@ public:
 
 	static shared_ptr<RowAllowance> Of(ClientContext &context);
 	void Renew();
-	void Lift();
+	// Returns whether it has interrupted the run.
+	bool Lift();
 	// Throws when it is used up.
 	void Spend(idx_t filtered_rows);
 	// Series and joins make rows that no scan counts, so the run's CPU time is limited too.
@@ -43,6 +44,7 @@ private:
 	int64_t deadline_nanos = 0;
 	std::chrono::steady_clock::time_point earliest_deadline;
 	std::atomic<int64_t> left{0};
+	std::atomic<bool> has_interrupted{false};
 };
 
 inline bool IsGeneric(const ScanBindData &scan) {

@@ -167,6 +167,13 @@ with Server(program, f"{folder}/server") as server:
         assert not judge(sql, top="99999")
 
     @checked
+    def slow_last_task():
+        """a run that passes its time in its last task still answers"""
+        sql = "SELECT id, md5(repeat('x', %(size)s::int) || id) FROM sales WHERE seller = %(seller)s"
+        learn(sql, size="1", seller=20)
+        judge(sql, size="1000000", seller=20)
+
+    @checked
     def wider_bounds():
         """rows beyond the earlier bounds are found, after a write and after a refresh"""
         global session, plain

@@ -61,7 +61,7 @@ struct IdleMetrics final : ClientContextState {
 // DuckDB copies a plan by writing and reading it, and the copy's slots would get no values.
 std::set<OptimizerType> RulesThatCopy(LogicalOperator &plan) {
 	std::set rules{OptimizerType::WINDOW_SELF_JOIN, OptimizerType::LATE_MATERIALIZATION,
-	               OptimizerType::TOP_N_WINDOW_ELIMINATION};
+	               OptimizerType::TOP_N_WINDOW_ELIMINATION, OptimizerType::COMMON_SUBPLAN};
 	std::set<idx_t> items;
 	EachOperator(plan, [&](LogicalOperator &op) {
 		if (op.type == LogicalOperatorType::LOGICAL_CTE_REF &&
@@ -202,7 +202,10 @@ lbx_generic_fit lbx_generic_begin(duckdb_prepared_statement statement, const lbx
 }
 
 void lbx_generic_lift_row_limit(duckdb_connection connection) {
-	RowAllowance::Of(ContextOf(connection))->Lift();
+	// A run's last tasks do not look at an interrupt, so its first fetch would. A client's cancel is repeated.
+	if (auto &context = ContextOf(connection); RowAllowance::Of(context)->Lift()) {
+		context.ClearInterrupt();
+	}
 }
 
 void lbx_generic_end(duckdb_connection connection) {
