@@ -123,6 +123,13 @@ with cluster:
             assert "planned by the holders" in plan and f"over {periods} of 4 periods" in plan, plan
 
     @checked
+    def choices() -> None:
+        """a replica's row gets one choice among equal rows, and not one at each holder"""
+        chosen = "(SELECT s.id, since FROM shops s, LATERAL (SELECT since FROM rates WHERE item = s.id LIMIT 1) r) c"
+        sql = f"SELECT since, count(*) FROM @.orders o JOIN {chosen} ON c.id = o.shop GROUP BY 1"
+        assert "replica of rates" not in route(admin, sql), route(admin, sql)
+
+    @checked
     def kept() -> None:
         """a holder keeps the plan of a part that comes again"""
         before = counted("part_plan_hits")

@@ -247,8 +247,9 @@ PlacementSearch::Result PlacementSearch::VisitFilter(LogicalOperator &filter, co
 }
 
 PlacementSearch::Result PlacementSearch::VisitUnary(LogicalOperator &op, const Placement &input) const {
-	// Which of equal rows comes first differs between holders. That is right only where each outer row may have its own.
-	bool may_choose = !input.sharding && !outer_rows.empty();
+	// Which of equal rows comes first differs between holders. That is right only for an outer row that one holder has.
+	auto is_at_one_holder = [](const Placement &outer) { return outer.sharding != nullptr; };
+	bool may_choose = !input.sharding && std::any_of(outer_rows.begin(), outer_rows.end(), is_at_one_holder);
 	auto same = input;
 	same.awaits_filter = false;
 	switch (op.type) {
