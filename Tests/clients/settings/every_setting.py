@@ -265,7 +265,8 @@ class Round(contextlib.ExitStack):
         equal(self.servers.mismatches(), [])
         checks = [json.loads(line) for line in self.servers.logged("plan.checked")]
         counts.update(f"checked {check['kept']}" for check in checks if check["verdict"] != "open")
-        assert counts["checked plan"] and counts["checked binding"] + counts["checked template"], counts
+        assert counts["checked plan"], "no kept plan was compared with a fresh one"
+        assert any(counts[f"checked {kept}"] for kept in ("binding", "template", "generic")), counts
         assert counts["accelerated"], "nothing was accelerated"
         assert counts["route stages"] or self.setting.layout not in ("spread", "shards"), "nothing ran at the holders"
         assert counts["not judged"] + counts["not supported"] < counts["compared"] / 8, counts
