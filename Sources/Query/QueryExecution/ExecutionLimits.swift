@@ -6,7 +6,7 @@ package enum ExecutionLimits {
     static let cachedBatchesMax = 256
     /// Bytes that kept plans must have held for a statement that found no memory to be tried again.
     static let memoryWorthGivingUp = 1 << 20
-    /// The texts that an executor keeps plans for: statements, one template for each tile, and one filter for each page.
+    /// The texts that an executor keeps plans for: statements, a template for each tile, and a filter for each page.
     static let plansPerExecutorMax: Int = 384
     /// How often an unused template or generic plan is passed over when it would be evicted.
     static let planSpareRounds: UInt8 = 8

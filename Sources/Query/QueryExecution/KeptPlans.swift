@@ -93,7 +93,8 @@ struct KeptPlans {
             let text = try? SQLText(key.sql)
         else { return nil }
         let shape: TextShape = .bound(text)
-        let own: ShapeKey = ShapeKey(text: shape.key, searchPath: key.profile.searchPath, timeZone: key.profile.timeZone)
+        let own: ShapeKey = ShapeKey(
+            text: shape.key, searchPath: key.profile.searchPath, timeZone: key.profile.timeZone)
         let known: KeptBindings? = shapes[own]?.bindings
         let bindings: KeptBindings = known ?? KeptBindings()
         if known == nil {

@@ -36,7 +36,7 @@ unique_ptr<duckdb::PreparedStatement> PrepareTranslated(duckdb::Connection &conn
 // For a caller that binds by itself. Null ends it.
 void ObserveNextBind(ClientContext &context, PreparationObserver *observer);
 
-// The binder of a call that asks for the transaction's time only when it is computed; localtimestamp, for one, does not.
+// The binder of a call that asks for the transaction's time only when it is computed, unlike localtimestamp.
 // While an observer has marked the statement, it hides the clock: the call is volatile, so DuckDB's binder does not
 // compute it. That observer must undo this.
 unique_ptr<duckdb::FunctionData> BindLateClock(ClientContext &context, duckdb::ScalarFunction &function,

@@ -63,7 +63,8 @@ private:
 		duckdb::optional_idx position;
 	};
 
-	void Mark(duckdb::QueryNode &query, const std::function<std::optional<idx_t>(duckdb::ParsedExpression &)> &place_of);
+	void Mark(duckdb::QueryNode &query,
+	          const std::function<std::optional<idx_t>(duckdb::ParsedExpression &)> &place_of);
 	void MarkParameterPart(duckdb::BaseExpression &part, idx_t place);
 	idx_t PlaceOfMark(idx_t mark) const;
 	// The place of the value that it stands for, by its mark.

@@ -81,7 +81,9 @@ class AskedNames {
 public:
 	using Names = vector<std::pair<string, string>>;
 
-	explicit AskedNames(duckdb_connection connection) : connection(connection) { lbx_connection_note_names(connection); }
+	explicit AskedNames(duckdb_connection connection) : connection(connection) {
+		lbx_connection_note_names(connection);
+	}
 	AskedNames(const AskedNames &) = delete;
 	~AskedNames() { Take(); }
 
@@ -116,7 +118,8 @@ public:
 
 	unique_ptr<PreparedStatement> Reuse() override {
 		unique_ptr<QueryNode> tree;
-		auto binding = Find([&](const KeptBinding &own) { return own.HasTree() && (tree = own.TreeOf(context, text)); });
+		auto binding =
+			Find([&](const KeptBinding &own) { return own.HasTree() && (tree = own.TreeOf(context, text)); });
 		auto planned = binding ? PrepareCopy(*binding, std::move(tree)) : nullptr;
 		CountAttempt(binding, planned != nullptr);
 		return planned;

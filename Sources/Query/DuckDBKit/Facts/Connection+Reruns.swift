@@ -62,7 +62,8 @@ extension Connection {
 
     /// The same, but it reads what `original` reads, which must hold its snapshot. `facts` are of that one's statement.
     package func beginRerun(beside original: Connection, _ facts: QueryFacts) {
-        withExtendedLifetime(facts) { unsafe lbx_rerun_begin_beside(handle, original.handle, facts.dependencies.handle) }
+        defer { extendLifetime(facts) }
+        unsafe lbx_rerun_begin_beside(handle, original.handle, facts.dependencies.handle)
     }
 
     package func endRerun() { unsafe lbx_rerun_end(handle) }
