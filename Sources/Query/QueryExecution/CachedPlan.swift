@@ -32,7 +32,7 @@ package final class CachedPlan: QueryPlan, SampleQuery {
     /// Its text among those of its shape, with the definitions that it was translated for.
     private var shaped: (text: ShapedText, translatedFor: Dependencies)?
     /// The transaction's time at its last bind, if it holds that and no other state.
-    private var boundMomentMicros: Int64?
+    private(set) var boundMomentMicros: Int64?
 
     static func prepare(
         _ sql: String, _ caution: Caution, as part: PlanPart, _ shaped: ShapedText?, on connection: Connection

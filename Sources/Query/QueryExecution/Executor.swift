@@ -80,7 +80,7 @@ package final class Executor: @unchecked Sendable {
         let known: (any QueryPlan)? = isAnew ? nil : kept.entry(for: key)?.plan
         // A whole plan that would be bound again for each execution is worth replacing too.
         let whole = known as? CachedPlan
-        if let parameters, caution == Caution(), known == nil || whole.map(Self.isWorthSplitting) == true {
+        if let parameters, caution == Caution(), known == nil || whole.map(isWorthSplitting) == true {
             whole?.isUnsplittable = true
             let began = CPUClock.threadNanos()
             if let plan = split(key, parameters, isKnown: whole != nil) {
@@ -156,8 +156,10 @@ package final class Executor: @unchecked Sendable {
         plan.facts.map { ($0.aggregates.count == 1 || $0.hasTemplates) && !$0.readsStoredSubquery } ?? false
     }
 
-    private static func isWorthSplitting(_ plan: CachedPlan) -> Bool {
-        !plan.isUnsplittable && plan.holdsValues && hasOneAggregate(plan)
+    private func isWorthSplitting(_ plan: CachedPlan) -> Bool {
+        // One that was just described at this moment runs as it is, and its text may never come again.
+        let isReady: Bool = !plan.hasParameters && plan.boundMomentMicros == connection.momentMicros
+        return !plan.isUnsplittable && plan.holdsValues && !isReady && Self.hasOneAggregate(plan)
     }
 
     private func prepare(_ key: KeptPlans.Key) throws(LeibrixError) -> (plan: CachedPlan, isKept: Bool) {
