@@ -13,8 +13,8 @@ from own_cluster import Cluster, add_file, failure, get, one, psycopg, until
 FILES = {
     "orders": """SELECT i AS id, (i % 7)::INT AS shop, DATE '2026-03-01' + (i % 4)::INT AS day, 'c' || i % 900 AS buyer,
         [{'label': 'gift', 'amount': i % 3}, {'label': 'fee', 'amount': i % 5}] AS extras FROM range(60000) r(i)""",
-    "lines": """SELECT i AS id, nullif(100 + i // 4, 777)::INT AS order_id, (i % 11)::INT AS item, (1 + i % 3)::INT AS qty,
-        (i % 97 * 0.25)::DECIMAL(8, 2) AS price FROM range(240000) r(i)""",
+    "lines": """SELECT i AS id, nullif(100 + i // 4, 777)::INT AS order_id, (i % 11)::INT AS item,
+        (1 + i % 3)::INT AS qty, (i % 97 * 0.25)::DECIMAL(8, 2) AS price FROM range(240000) r(i)""",
     "shops": "SELECT i::INT AS id, 'town ' || i % 3 AS town FROM range(6) r(i)",
     "rates": "SELECT (i % 11)::INT AS item, DATE '2026-03-01' + (i // 11)::INT AS since, i AS rate FROM range(33) r(i)",
 }
@@ -43,10 +43,11 @@ AT_SHARDS = [
     f"SELECT count(*) FROM @.orders o WHERE shop > ALL (SELECT item {OF_ORDER})",
     "SELECT n, count(*) FROM (SELECT order_id, count(*) AS n FROM @.lines GROUP BY 1) t GROUP BY 1 ORDER BY 1",
     "SELECT sum(n) FROM (SELECT rank() OVER (PARTITION BY order_id ORDER BY qty) AS n FROM @.lines) t",
-    f"""SELECT shop, sum(share), stddev(n) FROM (SELECT o.id, shop, sum(price / 3.0) AS share, count(*) AS n
+    """SELECT shop, sum(share), stddev(n) FROM (SELECT o.id, shop, sum(price / 3.0) AS share, count(*) AS n
         FROM @.lines l LEFT JOIN @.orders o ON o.id = l.order_id JOIN shops s ON s.id = o.shop GROUP BY 1, 2) t
         GROUP BY 1 ORDER BY 1""",
-    f"""SELECT day, sum(qty * (SELECT rate FROM rates r WHERE r.item = l.item AND since <= day ORDER BY since DESC LIMIT 1))
+    f"""SELECT day,
+        sum(qty * (SELECT rate FROM rates r WHERE r.item = l.item AND since <= day ORDER BY since DESC LIMIT 1))
         FROM {JOINED} WHERE day >= '2026-03-02' AND day < now() GROUP BY 1 ORDER BY 1""",
     f"SELECT l.id, buyer FROM {JOINED} WHERE shop = 2 ORDER BY price DESC, l.id LIMIT 5 OFFSET 2",
     f"SELECT count(DISTINCT buyer), sum(qty) FROM {JOINED} WHERE qty <> 1 AND 10 / (qty - 1) > 1",
@@ -60,7 +61,8 @@ ACROSS_SHARDS = [
     """SELECT n, count(*) FROM (SELECT o.id, count(*) AS n FROM @.lines l LEFT JOIN @.orders o ON o.id = l.order_id
         WHERE order_id > 59990 GROUP BY 1) t GROUP BY 1 ORDER BY 1""",
     "SELECT s.id, count(o.id) FROM shops s LEFT JOIN @.orders o ON o.shop = s.id AND o.id < 3 GROUP BY 1 ORDER BY 1",
-    "SELECT id, id IN (SELECT order_id FROM @.lines WHERE id BETWEEN 2700 AND 2720) FROM @.orders WHERE id < 9 ORDER BY 1",
+    """SELECT id, id IN (SELECT order_id FROM @.lines WHERE id BETWEEN 2700 AND 2720)
+        FROM @.orders WHERE id < 9 ORDER BY 1""",
     "SELECT id, (SELECT count(*) FROM @.lines l WHERE item = shop AND l.id < 99) FROM @.orders WHERE id < 9 ORDER BY 1",
     "SELECT count(*) FROM @.orders o JOIN @.lines l ON l.order_id = o.id + 101 WHERE o.id < 50 AND l.id < 999",
     "SELECT count(DISTINCT s.id) FROM @.orders o, (SELECT id FROM shops LIMIT 1) s WHERE o.id < 50",
@@ -153,7 +155,8 @@ with cluster:
     def stored() -> None:
         """holders store a costly subquery of their own rows, and it follows a refresh"""
         read_stored_rows(admin)
-        add_file(f"{cluster.lake}/lines", FILES["lines"].replace("range(240000)", "range(240000, 240040)").replace("100 + i", "i % 99"))
+        more = FILES["lines"].replace("range(240000)", "range(240000, 240040)").replace("100 + i", "i % 99")
+        add_file(f"{cluster.lake}/lines", more)
         for layout in "whole", "sharded":
             admin.execute(f"REFRESH DATASET {layout}.lines")
         until(lambda: one(admin, "SELECT bool_and(serving) FROM leibrix.assignments"))

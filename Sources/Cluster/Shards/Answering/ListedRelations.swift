@@ -26,7 +26,8 @@ final class ListedRelations: Sendable {
                 let rows: RelationSnapshot? = datasets.servedRows(TenantName(tenant, name))?.rows
                 guard rows !== listed[name] else { continue }
                 listed[name] = rows
-                changes.append(rows.map { .put(schema: "public", name: name, $0) } ?? .drop(schema: "public", name: name))
+                changes.append(
+                    rows.map { .put(schema: "public", name: name, $0) } ?? .drop(schema: "public", name: name))
             }
             // Parts then read rows of their own, and store nothing.
             if !changes.isEmpty, (try? catalog.publish(changes)) == nil { listed = before }

@@ -66,7 +66,8 @@ final class ShardService: Sendable {
     }
 
     private func stage(_ link: Link, _ request: ShardRequest, _ slot: RunSlot) async throws(LeibrixError) {
-        let plan = try await link.receive(patienceNanos: UInt64(configuration.patienceMS) * 1_000_000, bytesMax: ShardLimits.frameBytesMax)
+        let plan = try await link.receive(
+            patienceNanos: UInt64(configuration.patienceMS) * 1_000_000, bytesMax: ShardLimits.frameBytesMax)
         var found: StageRows = StageRows(relations: try replicas(of: request.versions[0]))
         for (version, shard) in zip(request.versions, request.shards) {
             found.relations[version.dataset.name] = StageRun.Relation(

@@ -33,7 +33,8 @@ final class ShardClient: @unchecked Sendable {
     }
 
     /// Runs a stage at every shard. Any thread; does not wait.
-    func dispatch(_ stage: StageGather, _ versions: [ShardedVersion], fail: @escaping @Sendable (LeibrixError) -> Void) {
+    func dispatch(_ stage: StageGather, _ versions: [ShardedVersion], fail: @escaping @Sendable (LeibrixError) -> Void)
+    {
         let links = Links()
         let wanted = Set(stage.keys.map { ShardKey.index(of: $0, count: stage.shards) })
         Task(executorPreference: loop) { [self] in

@@ -42,8 +42,8 @@ typedef struct lbx_dispatcher {
 	void (*dispatch)(void *context, const lbx_stage_request *request, lbx_gather *gather);
 	// For EXPLAIN: who would be asked for these periods of a spread relation, as a malloc'ed text.
 	char *(*workers)(void *context, const char *version, const uint64_t *periods, size_t count);
-	// The version of a dataset that every holder of a sharded relation has as this worker loaded it then, as a malloc'ed
-	// text. It is empty while they do not agree, and NULL if a holder is not to have the dataset.
+	// The version of a dataset that every holder of a sharded relation has as this worker loaded it then, as a
+	// malloc'ed text. It is empty while they do not agree, and NULL if a holder is not to have the dataset.
 	char *(*replica)(void *context, const char *version, const char *name, int64_t loaded_micros);
 	void (*release)(void *context);
 	uint64_t exchange_bytes_max; // of a stage's request, and of its answers together

@@ -630,9 +630,8 @@ bool KeptBinding::Restore(Binder &binder, const ShapedText &other, BoundStatemen
 	if (!copy) {
 		return false;
 	}
-	EachExpression(*copy, [&](Bound &expression) {
-		EachPartOf(*expression, [&](Expression &part) { MoveTo(other, part); });
-	});
+	EachExpression(*copy,
+	               [&](Bound &expression) { EachPartOf(*expression, [&](Expression &part) { MoveTo(other, part); }); });
 	std::tie(statement.plan, statement.names, statement.types) = std::tuple(std::move(copy), names, types);
 	(binder.*MemberOf(BinderCounters()))->bound_tables = table_count;
 	binder.GetStatementProperties() = properties;

@@ -31,7 +31,8 @@ bool IsCorrelatedJoin(const LogicalOperator &op) {
 }
 
 bool ReadsLists(LogicalOperator &op) {
-	return op.type == Op::LOGICAL_UNNEST || (op.type == Op::LOGICAL_GET && op.Cast<LogicalGet>().function.name == "unnest");
+	return op.type == Op::LOGICAL_UNNEST ||
+	       (op.type == Op::LOGICAL_GET && op.Cast<LogicalGet>().function.name == "unnest");
 }
 
 bool GroupsRows(LogicalOperator &op) {
@@ -115,7 +116,8 @@ private:
 			                 : AnyOperator(plan, CombinesRows) || AnyOperator(plan, GroupsRows);
 		}
 		auto is_large_replica = [](LogicalOperator &op) {
-			return ScanOf(op) && !ScanOf(op)->entry->Shards() && ScanOf(op)->Hold()->RowCount() >= SPREAD_REPLICA_ROWS_MIN;
+			return ScanOf(op) && !ScanOf(op)->entry->Shards() &&
+			       ScanOf(op)->Hold()->RowCount() >= SPREAD_REPLICA_ROWS_MIN;
 		};
 		return !is_joined && (AnyOperator(plan, ReadsLists) || AnyOperator(plan, is_large_replica));
 	}
@@ -259,7 +261,8 @@ private:
 			if (number == known.size()) {
 				known.push_back(RelationKey(scan));
 				header.are_restricted.push_back(false);
-				part.versions.push_back(scan.entry->Shards() ? scan.entry->Shards()->version : search.ReplicaVersion(scan));
+				part.versions.push_back(scan.entry->Shards() ? scan.entry->Shards()->version
+				                                             : search.ReplicaVersion(scan));
 			}
 			header.are_restricted[number] |= HasRowPolicy(context.context, scan) || below_policies.count(&get);
 			NoteScan(context.context, get, true);

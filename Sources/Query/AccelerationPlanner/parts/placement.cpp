@@ -149,7 +149,8 @@ const string &PlacementSearch::ReplicaVersion(const ScanBindData &scan) {
 	auto &calls = DispatcherOf(context.context).calls;
 	for (auto sharded = sharded_versions.begin(); is_new && sharded != sharded_versions.end(); sharded++) {
 		std::unique_ptr<char, decltype(&free)> version(
-			calls.replica(calls.context, sharded->c_str(), RelationKey(scan).c_str(), rows.dataset.loaded_micros), free);
+			calls.replica(calls.context, sharded->c_str(), RelationKey(scan).c_str(), rows.dataset.loaded_micros),
+			free);
 		if (!(found->second = version ? version.get() : "").empty()) {
 			continue;
 		}
@@ -264,12 +265,14 @@ PlacementSearch::Result PlacementSearch::VisitUnary(LogicalOperator &op, const P
 		return input.sharding || StateDependenciesOf(op) ? Result() : same;
 	case Op::LOGICAL_AGGREGATE_AND_GROUP_BY: {
 		auto &aggregate = op.Cast<LogicalAggregate>();
-		bool is_whole = input.sharding ? HasPlainGroups(op) && HasKey(input, aggregate.groups)
-		                               : may_choose || IsDeterministic(op);
+		bool is_whole =
+			input.sharding ? HasPlainGroups(op) && HasKey(input, aggregate.groups) : may_choose || IsDeterministic(op);
 		return is_whole ? Through(input, aggregate.groups, aggregate.group_index) : Result();
 	}
 	case Op::LOGICAL_WINDOW: {
-		auto is_by_key = [&](auto &call) { return HasKey(input, call->template Cast<BoundWindowExpression>().partitions); };
+		auto is_by_key = [&](auto &call) {
+			return HasKey(input, call->template Cast<BoundWindowExpression>().partitions);
+		};
 		return may_choose || std::all_of(op.expressions.begin(), op.expressions.end(), is_by_key) ? same : Result();
 	}
 	case Op::LOGICAL_DISTINCT: {

@@ -50,11 +50,13 @@ LogicalPlan ConditionsOnTime(RuleContext &context, const Snapshot &dataset, cons
 	LogicalPlan filter = make_uniq<LogicalFilter>();
 	for (auto &condition : conditions) {
 		bool is_of_time = !condition->IsScalar();
-		EachColumn(*condition,
-		           [&](auto &column) { is_of_time &= rows.IsKey(column) && column.return_type == dataset.types[time]; });
+		EachColumn(*condition, [&](auto &column) {
+			is_of_time &= rows.IsKey(column) && column.return_type == dataset.types[time];
+		});
 		if (is_of_time && CanShipBound(context.context, *condition)) {
 			ReplaceColumns(filter->expressions.emplace_back(condition->Copy()), [&](auto &column) {
-				return make_uniq<BoundColumnRefExpression>(dataset.names[time], column.return_type, ColumnBinding(0, time));
+				return make_uniq<BoundColumnRefExpression>(dataset.names[time], column.return_type,
+				                                           ColumnBinding(0, time));
 			});
 		}
 	}

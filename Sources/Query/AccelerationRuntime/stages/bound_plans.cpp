@@ -64,7 +64,8 @@ struct WrittenSubquery {
 		                     join.subquery_type == SubqueryType::ANY ? join.comparison_type : ExpressionType::INVALID);
 		vector<Bound> outer;
 		for (auto &column : join.correlated_columns) {
-			outer.push_back(make_uniq<BoundColumnRefExpression>(column.name, column.type, column.binding, column.depth));
+			outer.push_back(
+				make_uniq<BoundColumnRefExpression>(column.name, column.type, column.binding, column.depth));
 		}
 		writer.WriteProperty(118, "outer", outer);
 		writer.WriteProperty(119, "row_number", join.correlated_columns.GetDelimIndex());

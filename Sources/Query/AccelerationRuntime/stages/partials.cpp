@@ -1,8 +1,8 @@
 // An aggregate as two: one at each shard, and one over their answers. A function is split in one of three ways:
 //
-//   by state    its state is plain bytes. Shards send it, and it is combined as those of threads are: the result is the one of a single worker
-//   repeated    the minimum of minimums, or the sum of sums of numerics without a precision
-//   by values   DISTINCT: shards group by its arguments too, and it runs over those
+//   by state    its state is plain bytes. Shards send it, and it is combined as those of threads are: the result is the
+//   one of a single worker repeated    the minimum of minimums, or the sum of sums of numerics without a precision by
+//   values   DISTINCT: shards group by its arguments too, and it runs over those
 #include "SQL/DuckDBPostgres/functions/numeric/open_type.hpp"
 #include "stages.hpp"
 

@@ -129,7 +129,8 @@ void WritePartStage(Binder &binder, Plan &chain, Stage &stage) {
 	auto own = OperatorsOfScan((*place)->Cast<LogicalGet>());
 	*place = make_uniq<LogicalEmptyResult>(std::move(*place));
 	auto header = part.header;
-	std::tie(header.last_table, header.shape) = std::tuple(binder.GenerateTableIndex(), header.shape + ShapeHash(*chain));
+	std::tie(header.last_table, header.shape) =
+		std::tuple(binder.GenerateTableIndex(), header.shape + ShapeHash(*chain));
 	MemoryStream stream(Allocator::Get(binder.context));
 	WriteObject(stream, header);
 	stream.WriteData(const_data_ptr_cast(part.plan.data()), part.plan.size());

@@ -26,7 +26,8 @@ void UndoOptimizations(Plan &chain) {
 			Plan sorted = make_uniq<LogicalOrder>(std::move(top.orders));
 			sorted->children = std::move(top.children);
 			auto offset = top.offset > 0 ? BoundLimitNode::ConstantValue(int64_t(top.offset)) : BoundLimitNode();
-			PutAbove(sorted, make_uniq<LogicalLimit>(BoundLimitNode::ConstantValue(int64_t(top.limit)), std::move(offset)));
+			PutAbove(sorted,
+			         make_uniq<LogicalLimit>(BoundLimitNode::ConstantValue(int64_t(top.limit)), std::move(offset)));
 			place = std::move(sorted);
 		}
 	});

@@ -1,9 +1,10 @@
-// Cuts an optimised plan into stages. From each scan of a sharded relation upwards, an operator joins the stage as long as running it at every shard and
-// putting the rows together gives what it would give over all rows. The first one that does not stays here, with a part of its work below it where it has
-// one: partial aggregates, each shard's best rows.
+// Cuts an optimised plan into stages. From each scan of a sharded relation upwards, an operator joins the stage as long
+// as running it at every shard and putting the rows together gives what it would give over all rows. The first one that
+// does not stays here, with a part of its work below it where it has one: partial aggregates, each shard's best rows.
 //
-// The other side of a join is computed here and sent to every shard, so tables and streams are read at the statement's one snapshot. Rows never go from shard
-// to shard. A part that holders plan themselves (parts.hpp) is a scan here, and is joined to nothing at the shards.
+// The other side of a join is computed here and sent to every shard, so tables and streams are read at the statement's
+// one snapshot. Rows never go from shard to shard. A part that holders plan themselves (parts.hpp) is a scan here, and
+// is joined to nothing at the shards.
 #include "Query/AccelerationBasics/facts/facts.hpp"
 #include "SQL/DuckDBPostgres/optimizer/optimizer.hpp"
 #include "SQL/DuckDBPostgres/passes/passes.hpp"

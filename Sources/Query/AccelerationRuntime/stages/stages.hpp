@@ -103,7 +103,8 @@ vector<uint64_t> PeriodsOf(ClientContext &context, duckdb::LogicalGet &scan);
 vector<uint64_t> PeriodsOf(ClientContext &context, const Snapshot &dataset, int64_t low, int64_t high,
                            const vector<const duckdb::Expression *> &conditions);
 
-// partials.cpp. The first puts an aggregate for each shard below this one, which then merges. Where that cannot be, it changes nothing and names the function.
+// partials.cpp. The first puts an aggregate for each shard below this one, which then merges. Where that cannot be, it
+// changes nothing and names the function.
 string SplitAggregate(ClientContext &context, duckdb::Binder &binder, duckdb::LogicalAggregate &aggregate);
 // Returns whether it has a call that sends its state.
 bool ExportStates(duckdb::LogicalAggregate &partial);

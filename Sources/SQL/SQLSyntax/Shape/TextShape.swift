@@ -101,7 +101,10 @@ package struct TextShape: Sendable {
     }
 
     private static func append(_ token: Token, of text: SQLText, to bytes: inout [UInt8]) {
-        guard token.kind == .word else { return bytes += text.bytes[token.range] }
+        guard token.kind == .word else {
+            bytes += text.bytes[token.range]
+            return
+        }
         for byte in text.bytes[token.range] { bytes.append(SQLText.lower(byte)) }
     }
 

@@ -145,10 +145,11 @@ package final class StatementCache: MemoryHolder {
     package var ledgerEntries: [LedgerEntry] {
         state.withLock { state in
             var sums: [Phase: (bytes: Int, count: Int)] = [:]
-            state.entries.forEach { key, bytes in
+            func add(_ key: Key, _ bytes: Int) {
                 sums[key.phase, default: (0, 0)].bytes += bytes
                 sums[key.phase, default: (0, 0)].count += 1
             }
+            state.entries.forEach(add)
             return Phase.allCases.map { phase in
                 LedgerEntry(
                     .statement, name: phase.name, bytes: sums[phase]?.bytes ?? 0, entries: sums[phase]?.count ?? 0,

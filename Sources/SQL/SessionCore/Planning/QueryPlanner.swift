@@ -22,14 +22,23 @@ package struct QueryPlanner: StatementWork {
 
     /// Describes a query, or a part of a statement that is one. One hop, unless it was described before.
     package func enginePlan(
-        _ parsed: ParsedQuery, _ types: [DataType?], range: Range<Int>? = nil, composed: RewrittenSQL? = nil, prefix: String = "",
+        _ parsed: ParsedQuery, _ types: [DataType?], range: Range<Int>? = nil, composed: RewrittenSQL? = nil,
+        prefix: String = "",
         suffix: String = "", tag: String
     ) async throws(LeibrixError) -> EnginePlan {
-        guard composed == nil else { return try await described(parsed, types, composed: composed, prefix: prefix, suffix: suffix, tag: tag, isClients: false) }
+        guard composed == nil else {
+            return try await described(
+                parsed, types, composed: composed, prefix: prefix, suffix: suffix, tag: tag, isClients: false)
+        }
         return try await analyzing(parsed, range, types) { (parsed) async throws(LeibrixError) in
-            let plan = try await described(parsed, types, range: range, prefix: prefix, suffix: suffix, tag: tag, isClients: prefix.isEmpty)
-            guard prefix.isEmpty, plan.sourceNames.isEmpty, let named = NamedNumbers(plan.description.columns) else { return plan }
-            return try await described(parsed, types, range: NamedNumbers.body(parsed.text, range), prefix: named.prefix, suffix: named.suffix, tag: tag, isClients: true)
+            let plan = try await described(
+                parsed, types, range: range, prefix: prefix, suffix: suffix, tag: tag, isClients: prefix.isEmpty)
+            guard prefix.isEmpty, plan.sourceNames.isEmpty, let named = NamedNumbers(plan.description.columns) else {
+                return plan
+            }
+            return try await described(
+                parsed, types, range: NamedNumbers.body(parsed.text, range), prefix: named.prefix, suffix: named.suffix,
+                tag: tag, isClients: true)
         }
     }
 
@@ -42,13 +51,15 @@ package struct QueryPlanner: StatementWork {
 
     /// `isClients` where the columns are those of the client's query.
     func described(
-        _ parsed: ParsedQuery, _ types: [DataType?], range: Range<Int>? = nil, composed: RewrittenSQL? = nil, prefix: String, suffix: String, tag: String, isClients: Bool
+        _ parsed: ParsedQuery, _ types: [DataType?], range: Range<Int>? = nil, composed: RewrittenSQL? = nil,
+        prefix: String, suffix: String, tag: String, isClients: Bool
     ) async throws(LeibrixError) -> EnginePlan {
         let rewritten = if let composed { composed } else { try engineText(parsed, range) }
         let session = context.describing()
         let names = context.names.datasets.map(\.name)
         let describer = Describer(
-            rewritten: rewritten, parsed: parsed, prefix: prefix, suffix: suffix, clientTypes: types, wantedTypes: parsed.analysis?.wantedTypes ?? [:], session: session,
+            rewritten: rewritten, parsed: parsed, prefix: prefix, suffix: suffix, clientTypes: types,
+            wantedTypes: parsed.analysis?.wantedTypes ?? [:], session: session,
             volatileNames: volatileNames, datasetNames: Set(names), tableNames: context.names.tableNames,
             output: isClients ? outputQuestion(parsed, range) : nil)
         let profile = context.profile(for: scope)
@@ -70,7 +81,8 @@ package struct QueryPlanner: StatementWork {
                 {
                     if isClients, let analysis = parsed.analysis { source.description.output = analysis.columns }
                     return EnginePlan(
-                        parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix, description: source.description, tag: tag,
+                        parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix,
+                        description: source.description, tag: tag,
                         sourceNames: source.names, scope: scope)
                 }
                 // A dataset may have become READY since the engine looked for it, so that its source is not asked.
@@ -114,6 +126,7 @@ package struct QueryPlanner: StatementWork {
     /// Functions that may answer otherwise each time: the engine's, and all whose statements the session runs.
     private var volatileNames: Set<String> {
         let own = context.tableCatalog.functions.filter(\.runsStatements)
-        return own.isEmpty ? context.server.volatileNames : context.server.volatileNames.union(own.map { $0.name.lowercased() })
+        return own.isEmpty
+            ? context.server.volatileNames : context.server.volatileNames.union(own.map { $0.name.lowercased() })
     }
 }
