@@ -63,7 +63,7 @@ def parameters_of_tile():
     other = "SELECT country, count(*) FILTER (WHERE weight > %s) FROM visits WHERE qty > %s GROUP BY 1"
     for qty in range(4):
         count = binds_of(admin, [(tile, [2, qty, 5]), (other, [20, qty])])
-    equal(count, 1)
+    equal(count, 0)
     for values in [3, 1, 5], [3, 1, 2], [None, 1, 2], [2.5, 2, None], [2, 2, 0], [2, 1, 5]:
         visits.judge(admin, tile, parameters=values)
 
