@@ -16,12 +16,17 @@ LAYOUTS = ["server", "replicas", "spread", "shards"]
 FLIGHT = "--flight", "127.0.0.1:0"
 CLOCK_CACHE_SECONDS = 1
 COPIED_ROWS_MAX = 3000
-# libfaketime also shifts the deadlines of monotonic timers, and then no sleeping Swift task ever wakes.
+# libfaketime also shifts the deadlines of monotonic timers, and then no sleeping Swift task ever wakes. Loaders inherit
+# the library without NO_FAKE_STAT, and it shifts file times in one that has the id of a process killed earlier.
 REAL_TIMERS = """
+#include <linux/fcntl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 int timerfd_settime(int timer, int flags, const void *value, void *old) {
     return syscall(SYS_timerfd_settime, timer, flags, value, old);
+}
+int stat(const char *path, void *status) {
+    return syscall(SYS_newfstatat, AT_FDCWD, path, status, 0);
 }"""
 
 
