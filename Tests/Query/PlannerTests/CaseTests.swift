@@ -20,8 +20,8 @@ import Testing
         let lists = lines.filter { $0.hasPrefix("uses: ") || $0.hasPrefix("changes: ") }
         let used = lists.flatMap { $0.components(separatedBy: ": ")[1].components(separatedBy: ", ") }
         #expect(PlanRewrite.all.count > 5)
-        // That one needs an executor's repeated runs: see dashboards/generic_plans.py.
-        #expect(Set(PlanRewrite.all.map(\.name)).subtracting(used) == ["generic plan"])
+        // These need an executor's repeated runs, or a cluster: see dashboards/generic_plans.py and cluster/holder_parts.py.
+        #expect(Set(PlanRewrite.all.map(\.name)).subtracting(used) == ["generic plan", "planned by the holders"])
     }
 
     @Test func theManualHasTheTableOfRewrites() throws {
