@@ -118,12 +118,7 @@ final class TenantParts: Sendable {
         for aggregate in configuration.functions.aggregates { try connection.register(aggregate) }
         try catalog.readFunctions(of: connection)
         systemRows = SystemRows(description.systemTables)
-        try start(tenant, datasets, cluster, engine)
-        if cluster == nil {
-            sql.keepRecipes(in: folder)
-        } else if name == nil {
-            sql.keepRecipes(in: WorkerRecipes.folder(of: tenant.name, in: directory))
-        }
+        try start(tenant, datasets, cluster, engine, directory)
     }
 
     private func publishRelations(of tenant: TenantRecord, _ datasets: DatasetEngine) throws(LeibrixError) {
@@ -149,9 +144,10 @@ final class TenantParts: Sendable {
         return (storage, inner)
     }
 
-    private func start(_ tenant: TenantRecord, _ datasets: DatasetEngine, _ cluster: HomeKeeper?, _ engine: Database)
-        throws(LeibrixError)
-    {
+    private func start(
+        _ tenant: TenantRecord, _ datasets: DatasetEngine, _ cluster: HomeKeeper?, _ engine: Database,
+        _ directory: String
+    ) throws(LeibrixError) {
         try publishRelations(of: tenant, datasets)
         if let cluster, database == nil {
             try coordinator?.start(ReplicaFreshness(tenant.name, cluster.member, datasets, relations))
@@ -172,6 +168,11 @@ final class TenantParts: Sendable {
         mirrors?.runStatements(by: ServerStatements(sql, engine: engine, datasets, tenant: tenant.name))
         mirrors?.start()
         tails?.start()
+        if cluster == nil {
+            sql.keepRecipes(in: folder)
+        } else if database == nil {
+            sql.keepRecipes(in: WorkerRecipes.folder(of: tenant.name, in: directory))
+        }
     }
 
     /// Something of this database that a role owns or has privileges for, in words.

@@ -134,14 +134,17 @@ extension GatewayConnection {
                 directory.retries.add()
                 continue
             }
-            if made.term == nil, directory.home(of: tenant, database: database) == made.name {
-                made.term = directory.term(of: tenant, database: database)
-            }
+            recordTerm(of: made)
             turn.answered(isSynced: owed.awaitsReady && !(progress.isCopying && !exchange.isSimple), hasRun: !exchange.portals.isEmpty || !exchange.runs.isEmpty)
             journal.record(exchange, .init(completed: progress.completed, hasFailed: progress.error != nil, isIdle: turn.isIdle && turn.isSynced), &made.applied)
             replicas.ticket?.end()
             return try await flush()
         }
+    }
+
+    private func recordTerm(of made: WorkerConnection) {
+        guard made.term == nil, directory.home(of: tenant, database: database) == made.name else { return }
+        made.term = directory.term(of: tenant, database: database)
     }
 
     /// Whether the session could go on at another worker that is as good.
