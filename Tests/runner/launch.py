@@ -61,6 +61,8 @@ def server_environment(row: Row | None) -> dict[str, str]:
         settings |= dict.fromkeys(CHOSEN_BY_TIMING, "false")
     if row is not None and "defaults" in row.options:
         settings["TEST_DEFAULTS"] = "1"
+    if row is not None and "hidden" in row.options:
+        settings["TEST_DEFAULTS"] = "hidden"
     return settings | dict(os.environ)
 
 

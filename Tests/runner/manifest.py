@@ -22,7 +22,7 @@ TOOLS = {
     "compose": ROOT / ".deps/compose/bin/docker-compose",
 }
 OPTIONS = {
-    "routes": "", "defaults": "", "library": "",
+    "routes": "", "defaults": "", "hidden": "", "library": "",
     "timeout": r"\d+", "server": "own|fixture", "serial": r"\w+", "soak": ".+",
     "needs": "|".join(TOOLS),
 }
@@ -150,6 +150,16 @@ def unlisted_scripts(rows: list[Row], clients: Path = CLIENTS) -> list[str]:
     ]
 
 
+def policies_without_defaults(rows: list[Row], clients: Path = CLIENTS) -> list[str]:
+    """The scripts that create a row policy under +routes, and have no row without it in tier 1."""
+    with_routes = {row.name.partition(":")[0] for row in rows if "routes" in row.options and row.tier in TIERS}
+    covered = {row.name.partition(":")[0] for row in rows if "routes" not in row.options and row.tier == "1"}
+    return [
+        name for name in sorted(with_routes - covered)
+        if (clients / name).is_file() and re.search(r"CREATE POLICY|restrict_viewer", (clients / name).read_text())
+    ]
+
+
 def exists(row: Row) -> bool:
     if not row.is_swift:
         return row.script.is_file()
@@ -166,6 +176,11 @@ def findings() -> list[str]:
     except ManifestError as error:
         return [str(error)]
     found = [f"Tests/manifest.txt: {row.name} does not exist" for row in rows if not exists(row)]
+    found += [
+        f"Tests/clients/{name} checks a row policy only with +routes. Mark those checks with check_hidden, "
+        f"and add the row {name}:hidden to tier 1, with +hidden"
+        for name in policies_without_defaults(rows)
+    ]
     return found + [
         f"Tests/clients/{name} is not in Tests/manifest.txt. Add a row such as:\n"
         f"{name:<48} 2       {name.partition('/')[0]:<11} {UNMEASURED:>4}  venv-lake"

@@ -10,7 +10,7 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
-from check import checked, done, equal
+from check import checked, checked_hidden, done, equal
 from own_cluster import Cluster, add_file, failure, get, one, tenant_process, until
 from own_server import refusal
 from pyarrow import flight
@@ -105,7 +105,7 @@ with cluster:
         a.execute("PREPARE above(int) AS SELECT count(*) AS executed FROM t WHERE n > $1")
         until(lambda: always(a, "EXECUTE above(7)", 3) or len(workers_of("executed")) == 3, 40)
 
-    @checked
+    @checked_hidden
     def _():
         """views, policies, roles and settings hold at replicas"""
         a.execute("CREATE SCHEMA s; CREATE VIEW s.late AS SELECT * FROM early WHERE n > 5; CREATE ROLE low")
@@ -122,7 +122,7 @@ with cluster:
         other.execute("RESET search_path; SET ROLE low")
         spreads(asking(other), "SELECT count(*) AS {} FROM t", 2)
 
-    @checked
+    @checked_hidden
     def _():
         """what reads or hides anything of the home runs there"""
         session = cluster.connect("a")
@@ -146,7 +146,7 @@ with cluster:
         always(ana, "SELECT sum(n) FROM t", 3)
         a.execute("DROP POLICY listed ON t")
 
-    @checked
+    @checked_hidden
     def _():
         """a setting that a function has made is not lost"""
         session = cluster.connect("ana")

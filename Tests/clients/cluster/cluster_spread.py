@@ -17,7 +17,7 @@ from functools import partial
 import lakes
 from answers import answer, route, rows, same, value
 from certificates import Authority, SecretVolume, shown
-from check import check, checked, done, equal, sized
+from check import check, checked, checked_hidden, done, equal, is_hidden_only, sized
 from own_cluster import Cluster, add_file, failure, free_ports, get, read, until
 from own_server import Server, refusal
 
@@ -309,7 +309,7 @@ def run_checks():
 
         until(is_used, 30)
 
-    @checked
+    @checked_hidden
     def policies():
         """row policies and privileges hold"""
         clerk = cluster.user("clerk", "TENANT shop")
@@ -320,6 +320,9 @@ def run_checks():
             sql = f"SELECT {items} FROM events WHERE at > '{day(2)}' {{}} {rest}"
             same(answer(clerk, sql.format("")), answer(one, sql.format("AND country = 'c2' AND item < 9")))
         spread.execute("DROP POLICY few ON events")
+
+    if is_hidden_only:
+        return
 
     @checked
     def cancelled():

@@ -9,7 +9,7 @@ import shutil
 import sys
 
 import visits
-from check import checked, done, equal
+from check import checked, checked_hidden, done, equal, is_hidden_only
 from own_server import Server
 from visits import explain, last_query, metric, value, wait_until
 
@@ -79,7 +79,7 @@ with Server(program, f"{folder}/server", *OPTIONS) as server:
         found = [(sql, run(admin, sql), wanted) for wanted, queries in VERDICTS.items() for sql in queries]
         equal([entry for entry in found if entry[1] != entry[2]], [])
 
-    @checked
+    @checked_hidden
     def role():
         """a rerun has the statement's policies, settings and parameters, and leaves no record"""
         admin.execute("CREATE USER ana PASSWORD 'p'; GRANT SELECT ON visits TO ana")
@@ -121,6 +121,8 @@ with Server(program, f"{folder}/server", *OPTIONS) as server:
         equal(["fast paths" in own for own in told], [False, False])
 
     equal(metric(admin, "answer_mismatches_total"), 0)
+    if is_hidden_only:
+        done()
     for name, measure in ("least", "min"), ("greatest", "max"):
         admin.execute(f"CREATE ROLLUP {name} ON visits AS SELECT paid, {measure}(visitor) FROM visits GROUP BY paid")
     visits.wait_for_rollups(admin)

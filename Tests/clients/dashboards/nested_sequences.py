@@ -12,7 +12,7 @@ import deltalake
 import duckdb
 import nested
 import visits
-from check import checked, done, equal, sized
+from check import checked, checked_hidden, done, equal, sized
 from own_server import Server, refusal
 from pyiceberg.catalog.sql import SqlCatalog
 
@@ -160,7 +160,7 @@ with Server(program, folder) as server:
         for name in "missing", '"(device).family"':
             equal(refusal(session, f"SELECT {name} FROM plain, unnest(facts)").sqlstate, "42703")
 
-    @checked
+    @checked_hidden
     def policies():
         """under a row policy nothing fails on a hidden row, and no rollup has a key that the user wrote"""
         session.execute("CREATE USER ann PASSWORD 'p'; GRANT SELECT ON logged TO ann")

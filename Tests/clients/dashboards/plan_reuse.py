@@ -7,7 +7,7 @@ import datetime as dt
 import sys
 
 import visits
-from check import check, done, equal
+from check import check, check_hidden, done, equal
 from own_server import Server, refusal
 
 program, folder = sys.argv[1:3]
@@ -177,5 +177,5 @@ with Server(program, f"{folder}/server") as server:
     check("filters over joins", joins)
     check("a refresh and a replaced view", changes)
     check("bounds from one known row are ranges", known_bounds)
-    check("each user has their own policy and grants", access)
+    check_hidden("each user has their own policy and grants", access)
 done()

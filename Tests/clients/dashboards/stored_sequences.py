@@ -2,7 +2,8 @@
 
 A REPEATABLE READ block is kept open for each recent state. An answer that says it is stale must be that of one of them,
 and any other that of the present state. Customers ask under row policies: one through an administrator's views, and one
-with TRUSTED_SQL. The run must reach stored subqueries with each of them, and with a kept binding.
+with TRUSTED_SQL. The run must reach stored subqueries with each of them, and with a kept binding. The row with +hidden
+asks as the customers alone, with users' defaults, until each has read a stored subquery.
 
 stored_sequences.py LEIBRIX FOLDER [STEPS] [SEED]
 """
@@ -15,7 +16,7 @@ import sys
 import time
 
 import visits
-from check import check, done, sized
+from check import check_hidden, done, is_hidden_only, sized
 from lakes import psycopg
 from own_server import Server
 
@@ -215,7 +216,20 @@ def run():
     assert not visits.metric(admin, "answer_mismatches_total")
 
 
-with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
+def run_as_customers():
+    misses = 0
+    for step in range(2 * steps):
+        if step >= steps // 4 and all(counts[f"stored for {name}"] >= 3 for name in CUSTOMERS):
+            break
+        if dice.random() < 0.1:
+            change("of both")
+        elif not judge(dice.choice(CUSTOMERS), "of both") and (misses := misses + 1) % 8 == 0:
+            pause_for_builds()
+    assert all(counts[f"stored for {name}"] for name in CUSTOMERS), counts
+    assert not visits.metric(admin, "answer_mismatches_total")
+
+
+with Server(program, f"{folder}/server", *([] if is_hidden_only else ["--plan-by-cost=false"])) as server:
     admin, zone, days = server.connect(), "UTC", collections.deque(range(10))
     visits.create_lake(admin, f"{folder}/lake", len(days))
     visits.create(admin, "visits")
@@ -241,6 +255,6 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
     sessions["patient"].execute("SET max_staleness = '1h'")
     history = History()
     history.add(forgets=True)
-    check(f"{steps} steps with seed {seed} agree with the reference mode", run)
+    check_hidden(f"the steps of seed {seed} agree with the reference mode", run_as_customers if is_hidden_only else run)
 
 done()

@@ -59,6 +59,18 @@ def unlisted():
 
 
 @checked
+def policies():
+    """the lint finds a script whose row policy is never checked with users' defaults in the first tier"""
+    (clients := folder / "policies").mkdir()
+    for name in "abc":
+        (clients / f"{name}.py").write_text("CREATE POLICY")
+    (clients / "d.py").write_text("SELECT 1")
+    lines = [f"{name}.py 2 a ? bash +routes" for name in "abcd"]
+    lines += ["b.py:hidden 1 a ? bash +hidden", "c.py:hidden 2 a ? bash +hidden"]
+    equal(manifest.policies_without_defaults([manifest.parse_row(line) for line in lines], clients), ["a.py", "c.py"])
+
+
+@checked
 def measurements():
     """a measurement changes its own figure only"""
     path = folder / "times.txt"

@@ -12,6 +12,8 @@ signal.pthread_sigmask(signal.SIG_SETMASK, [])
 
 # A row with +defaults runs a script that otherwise has +routes.
 has_defaults = bool(os.environ.get("TEST_DEFAULTS"))
+# So does one with +hidden, for its checks of hidden rows alone.
+is_hidden_only = os.environ.get("TEST_DEFAULTS") == "hidden"
 
 # As scripts/test does, for a script that is started in another way.
 if manifest.asserts_routes(sys.argv[0]) and not has_defaults:
@@ -35,6 +37,12 @@ def sized(short, long):
 
 def check(name, function):
     """Runs one check; a false answer or an exception is a failure, and the next check still runs."""
+    if not is_hidden_only:
+        check_hidden(name, function)
+
+
+def check_hidden(name, function):
+    """A check that hidden rows stay hidden, which the script's row with +hidden runs too."""
     global failures, passed
     try:
         result = function()
@@ -58,6 +66,10 @@ def check_routes(name, function):
 def checked(function):
     """Runs a function as the check that its docstring names."""
     check(function.__doc__, function)
+
+
+def checked_hidden(function):
+    check_hidden(function.__doc__, function)
 
 
 def equal(got, want):
