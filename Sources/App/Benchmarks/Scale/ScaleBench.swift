@@ -7,6 +7,8 @@ internal import PostgresClient
 /// Work that is set up through a connection, and then measured.
 protocol ScaledWork {
     var name: String { get }
+    /// Whether one connection's work is meant to be divided among the workers.
+    var isDivided: Bool { get }
     func prepare(_ wire: PostgresConnection, isCluster: Bool) throws
     /// Throws if an answer is wrong.
     func perform(_ wire: PostgresConnection, isCluster: Bool) throws
@@ -64,7 +66,7 @@ enum ScaleBench {
         return [
             BenchFigure(
                 "\(work.name): the busiest worker's share", unit: "", ours: (workers.max() ?? 0) / total,
-                atMost: workerShareMax),
+                atMost: work.isDivided ? workerShareMax : nil),
             BenchFigure(
                 "\(work.name): all workers", unit: "s", ours: total, peer: server, peerName: "one server",
                 atMost: overheadMax),

@@ -6,6 +6,8 @@ internal import SampleDashboards
 /// The wide page, in a tenant that also has a table and therefore a home. One connection loads the pages.
 struct ScaledDashboard: ScaledWork {
     private(set) var name: String = "replicas"
+    /// A gateway keeps a dataset's statements at one replica until that is busy.
+    private(set) var isDivided: Bool = false
     private var placement: String = "replicas = \(BenchCluster.workerCount)"
     private let context: BenchContext
     private let sample: EventSample
@@ -33,6 +35,7 @@ struct ScaledDashboard: ScaledWork {
     var spreadByDate: ScaledDashboard {
         var work = self
         (work.name, work.placement) = ("by date", "spread = 'round-robin', replicas = 1")
+        work.isDivided = true
         return work
     }
 

@@ -15,6 +15,7 @@ final class ScaledStream: ScaledWork {
         """
 
     let name: String = "keyed stream"
+    let isDivided: Bool = true
     private let folder: String
     private let broker: LocalBroker
     private let count: Int
