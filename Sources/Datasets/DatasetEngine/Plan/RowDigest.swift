@@ -42,10 +42,11 @@ struct RowDigest {
         of relation: String, by group: String, among groups: Set<Int64>? = nil, micros: String = "NULL::BIGINT",
         _ connection: Connection, isConfined: Bool
     ) throws(LeibrixError) -> [Int64: Sum] {
-        let cells: [String] = columns.flatMap { Self.keys(sqlIdentifier($0.name), $0.type) }
+        // DuckDB gives a key that fits eight bytes as a BIGINT. The empty text makes every key a BLOB.
+        let cells: [String] = columns.flatMap { Self.keys(sqlIdentifier($0.name), $0.type) } + ["''"]
         let row: String = "create_sort_key(\(cells.map { "\($0), 'ASC NULLS LAST'" }.joined(separator: ", ")))"
         let sink: DigestSink = DigestSink(hash, groups: groups)
-        let query: String = "SELECT \(row) AS r, \(group) AS g, \(micros) AS t FROM \(relation)"
+        let query: String = "SELECT \(row) AS r, (\(group))::BIGINT AS g, (\(micros))::BIGINT AS t FROM \(relation)"
         try connection.copy(query, into: sink, isConfined: isConfined)
         return sink.sums.withLock { $0 }
     }
@@ -116,7 +117,11 @@ private final class DigestLane: RowSinkLane {
 
     init(_ sink: DigestSink) { self.sink = sink }
 
-    func consume(_ batch: Batch) {
+    func consume(_ batch: Batch) throws(LeibrixError) {
+        // The cells are read as raw memory.
+        guard batch.columns.map(\.type) == [.blob, .bigInt, .bigInt] else {
+            throw LeibrixError(.internal, "the rows to compare came in unexpected types")
+        }
         let groups: Column = batch.columns[1]
         var start: Int = 0
         // Neighbours are mostly of one group, which is looked up once for them.
