@@ -27,7 +27,7 @@ extension GatewayConnection {
         }
         while turn.isOwed {
             _ = try await worker.message()
-            let step = try forward(worker, &progress)
+            let step = try forward(exchange, worker, &progress)
             guard step == .copyIn || (step == .more && (progress.isSeen || !progress.holds || output.count > GatewayLimits.heldBytes)) else { continue }
             progress.isSeen = true
             // Nobody else can answer any more.
@@ -57,7 +57,9 @@ extension GatewayConnection {
     func watchForSilence(_ worker: WorkerConnection) { (worker.probe, worker.probeAtNanos) = (probe(worker.name), 0) }
 
     /// All whole messages that are there go to `output` in one piece.
-    private func forward(_ worker: WorkerConnection, _ progress: inout Progress) throws(LeibrixError) -> Turn.Step {
+    private func forward(_ exchange: Exchange, _ worker: WorkerConnection, _ progress: inout Progress)
+        throws(LeibrixError) -> Turn.Step
+    {
         var (end, step) = (0, Turn.Step.more)
         while step == .more, let length = worker.wholeMessage(at: end) {
             let type = worker.input[end]
@@ -78,6 +80,13 @@ extension GatewayConnection {
                     throw error
                 }
                 progress.error = error
+                guard let cause = self.cause(of: error, exchange, worker) else { break }
+                output.append(first: end, of: worker.input)
+                worker.input.consume(end + length)
+                output.report(cause, .error)
+                (end, progress.error, progress.hasAnswered) = (0, cause, true)
+                step = turn.received(type, 0)
+                continue
             default: break
             }
             progress.hasAnswered = true
@@ -87,6 +96,13 @@ extension GatewayConnection {
         output.append(first: end, of: worker.input)
         worker.input.consume(end)
         return step
+    }
+
+    /// For a worker that misses a statement which the client has prepared: why it could not be prepared there.
+    private func cause(of error: LeibrixError, _ exchange: Exchange, _ worker: WorkerConnection) -> LeibrixError? {
+        guard error.sqlState == "26000" else { return nil }
+        let names: [String] = journal.oldestFirst(exchange.needs.filter { journal.statement($0) != nil })
+        return names.compactMap { worker.unprepared[$0] }.first
     }
 
     /// Rows of the client until it ends them.

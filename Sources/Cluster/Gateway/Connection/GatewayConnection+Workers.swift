@@ -87,8 +87,13 @@ extension GatewayConnection {
     func catchUp(_ worker: WorkerConnection, _ statements: Set<String>?, isReadOnly: Bool) async throws(LeibrixError) -> LeibrixError? {
         let guards = isReadOnly ? [Exchange.message("Q", Array("SET default_transaction_read_only = on\0".utf8))] : []
         for messages in journal.settings(for: &worker.applied) + guards { if let error = try await worker.run(messages) { return error } }
-        // A statement that cannot be prepared any more is missed when it is used.
-        for messages in journal.statements(statements, for: &worker.applied) { _ = try await worker.run(messages) }
+        worker.unprepared = [:]
+        for (name, messages) in journal.namedStatements(statements, for: &worker.applied) {
+            guard let error = try await worker.run(messages), !name.isEmpty else { continue }
+            // What the statement reads may come back, so it is tried again when it is next needed.
+            worker.applied.forget(name)
+            worker.unprepared[name] = error
+        }
         return nil
     }
 

@@ -17,6 +17,8 @@ final class WorkerConnection {
     /// What the worker said of the session's settings, as it said it.
     private(set) var greeting: [UInt8] = []
     var applied = SessionJournal.Applied()
+    /// Why the worker refused to prepare named statements when it last caught up with the session.
+    var unprepared: [String: LeibrixError] = [:]
     /// Of the tenant's home, when the session came here or made it.
     var term: HomeTerm?
     /// As the worker last reported it. Empty while the session's queries must not go to a replica.

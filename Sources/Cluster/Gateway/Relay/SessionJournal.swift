@@ -75,12 +75,16 @@ struct SessionJournal: Sendable {
 
     /// Those of the named statements (nil: of all) that a worker lacks. The unnamed one comes last, because making the others may replace it.
     func statements(_ names: Set<String>?, for applied: inout Applied) -> [[UInt8]] {
+        namedStatements(names, for: &applied).map(\.messages)
+    }
+
+    func namedStatements(_ names: Set<String>?, for applied: inout Applied) -> [(name: String, messages: [UInt8])] {
         let wanted = names.map(Array.init) ?? Array(statements.keys)
         var lacking = oldestFirst(wanted.filter { !$0.isEmpty && statements[$0]?.number != applied.statements[$0] })
         if !lacking.isEmpty { applied.statements[""] = nil }
         if wanted.contains(""), statements[""]?.number != applied.statements[""] { lacking.append("") }
         for name in lacking { applied.statements[name] = statements[name]?.number }
-        return lacking.compactMap { statement($0)?.messages }
+        return lacking.compactMap { name in statement(name).map { (name, $0.messages) } }
     }
 
     /// Takes note of what a worker did, which has it thereby.
