@@ -608,7 +608,8 @@ def waiting():
     server.process.kill()
     server.process.wait()
     store.trigger, store.refusals = "/chunks/", 1000
-    refused("store.waiting", "restore", url, "--data", "copy/data", "--archive-outage-wait", "3s", *options)
+    # The warning is due after a second, and one pause between attempts may last 3.2 more.
+    refused("store.waiting", "restore", url, "--data", "copy/data", "--archive-outage-wait", "6s", *options)
     store.trigger, store.refusals = "/chunks/", 8
     run("restore", url, "--data", "copy/data", *options)
     follower = serve("follower", "--follow", url, "--archive-interval", "100ms", *options)

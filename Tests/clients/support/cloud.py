@@ -93,6 +93,22 @@ class Seaweed:
         return boto3.client(service, endpoint_url=self.PROPERTIES["s3.endpoint"], region_name="us-east-1",
                             aws_access_key_id="first", aws_secret_access_key=KEYS["first"])
 
+    def create_bucket(self, name):
+        """Returns an S3 client once the bucket serves what it is given: SeaweedFS may cut its first read short."""
+        from botocore.exceptions import BotoCoreError, ClientError
+        (s3 := self.client("s3")).create_bucket(Bucket=name)
+        s3.put_object(Bucket=name, Key="probe", Body=(content := os.urandom(4096)))
+
+        def is_served():
+            try:
+                return s3.get_object(Bucket=name, Key="probe")["Body"].read() == content
+            except (BotoCoreError, ClientError):
+                return False
+
+        until(is_served)
+        s3.delete_object(Bucket=name, Key="probe")
+        return s3
+
 
 class Service:
     """An HTTP server that records its requests. `answer` returns status, headers and body, or None to hang up."""
