@@ -1,5 +1,6 @@
 package import Base
 internal import Columnar
+internal import Glibc
 internal import Platform
 
 /// A bucket in a folder, which other machines may have mounted. Its file system must support flock.
@@ -66,19 +67,34 @@ package struct FolderBucket: Bucket {
         _ name: String, _ bytes: [UInt8], _ rename: (String, String) throws(LeibrixError) -> Bool
     ) throws(LeibrixError) -> Bool {
         let path = try path(name)
-        // The volume may be unmounted between two checks of the owner.
-        guard name.hasPrefix("owners/") || Files.exists(root + "/owners") else {
-            throw LeibrixError(.sourceUnavailable, "the archive's folder \(root) is empty", hint: "Mount it.")
-        }
+        try requireOwners(toWrite: name)
         let unfinished = path + "." + Value.hexadecimal(Random.bytes(8)) + Self.unfinishedSuffix
-        try Files.createDirectory(parentFolder(of: path))
+        try createFolders(of: name)
         defer { try? Files.remove(unfinished) }
         let file = try File(unfinished, .createNew)
+        // Only now is it certain which volume the file is on.
+        try requireOwners(toWrite: name)
         try unsafe file.write(bytes.span.bytes, at: 0)
         try file.sync()
         guard try rename(unfinished, path) else { return false }
         try Files.syncDirectory(of: path)
         return true
+    }
+
+    /// The volume may be unmounted between two checks of the owner.
+    private func requireOwners(toWrite name: String) throws(LeibrixError) {
+        guard name.hasPrefix("owners/") || Files.exists(root + "/owners") else {
+            throw LeibrixError(.sourceUnavailable, "the archive's folder \(root) is empty", hint: "Mount it.")
+        }
+    }
+
+    /// Never creates the root: one that has just gone away would come back without its objects.
+    private func createFolders(of name: String) throws(LeibrixError) {
+        var folder = root
+        for part in name.split(separator: "/").dropLast() {
+            folder += "/" + part
+            guard unsafe mkdir(folder, 0o700) == 0 || errno == EEXIST else { throw .io("make directory", folder) }
+        }
     }
 
     private func takeLock() throws(LeibrixError) -> any Sendable & AnyObject {
