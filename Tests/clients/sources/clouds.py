@@ -49,7 +49,7 @@ def size(connection, table, **options):
 
 
 with cloud.Seaweed(f"{folder}/weed") as weed:
-    s3 = weed.create_bucket("lake")
+    (s3 := weed.client("s3")).create_bucket(Bucket="lake")
     tables = iceberg(f"{folder}/pointer", warehouse="s3://lake/wh", **weed.PROPERTIES)
     tables.create_table("ns.t", ids(0).schema).append(ids(7))
     tables.create_table("ns.own", ids(0).schema, location="s3://lake/mine/own").append(ids(2))

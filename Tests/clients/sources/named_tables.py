@@ -79,7 +79,7 @@ def up(source, *options, **environment):
 
 
 with cloud.Seaweed(f"{folder}/weed") as weed, Server(program, f"{folder}/server") as server:
-    s3 = weed.create_bucket("lake")
+    (s3 := weed.client("s3")).create_bucket(Bucket="lake")
     unity.add("main.shop.orders", delta("orders", ids(4)))
     unity.add("main.shop.parts", delta("parts", pa.table({"id": [1, 2], "p": ["a b", None]}), partition_by="p"))
     unity.add("main.private.pay", "s3://lake/pay")

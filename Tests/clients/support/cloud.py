@@ -75,10 +75,16 @@ class Seaweed:
         identities = [{"name": key, "credentials": [{"accessKey": key, "secretKey": secret}],
                        "actions": ["Admin", "Read", "Write", "List"]} for key, secret in KEYS.items()]
         pathlib.Path(folder, "s3.json").write_text(json.dumps({"identities": identities}))
+        # Its parts talk through sockets in /tmp that are named after their ports, and all namespaces share those.
+        first = 20000 + os.getpid() % 3000 * 4
+        self.grpc_ports = {part: first + index for index, part in enumerate(("master", "volume", "filer", "s3"))}
+        sockets = [f"-{part}.port.grpc={port}" for part, port in self.grpc_ports.items()]
+        sockets += [f"-{part}.localSocket={folder}/{part}.sock" for part in ("filer", "s3")]
         self.process = subprocess.Popen(
             [WEED, "server", f"-dir={folder}", "-ip=127.0.0.1", "-s3", f"-s3.port={self.S3}",
              f"-s3.port.iceberg={self.REST}", "-s3.config=s3.json", "-master.volumeSizeLimitMB=64", "-volume.max=50",
-             "-master.peers=none"], cwd=folder, stdout=open(f"{folder}/log", "w"), stderr=subprocess.STDOUT)
+             "-master.peers=none", *sockets],
+            cwd=folder, stdout=open(f"{folder}/log", "w"), stderr=subprocess.STDOUT)
 
     def __enter__(self):
         until(lambda: self.process.poll() is not None or listens(self.S3) and listens(self.REST))
@@ -87,27 +93,13 @@ class Seaweed:
     def __exit__(self, *error):
         self.process.kill()
         self.process.wait()
+        for part, port in self.grpc_ports.items():
+            pathlib.Path(f"/tmp/seaweedfs-{part}-grpc-{port}.sock").unlink(missing_ok=True)
 
     def client(self, service):
         import boto3
         return boto3.client(service, endpoint_url=self.PROPERTIES["s3.endpoint"], region_name="us-east-1",
                             aws_access_key_id="first", aws_secret_access_key=KEYS["first"])
-
-    def create_bucket(self, name):
-        """Returns an S3 client once the bucket serves what it is given: SeaweedFS may cut its first read short."""
-        from botocore.exceptions import BotoCoreError, ClientError
-        (s3 := self.client("s3")).create_bucket(Bucket=name)
-        s3.put_object(Bucket=name, Key="probe", Body=(content := os.urandom(4096)))
-
-        def is_served():
-            try:
-                return s3.get_object(Bucket=name, Key="probe")["Body"].read() == content
-            except (BotoCoreError, ClientError):
-                return False
-
-        until(is_served)
-        s3.delete_object(Bucket=name, Key="probe")
-        return s3
 
 
 class Service:
