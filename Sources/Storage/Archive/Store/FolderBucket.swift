@@ -64,7 +64,7 @@ package struct FolderBucket: Bucket {
     }
 
     private func publish(
-        _ name: String, _ bytes: [UInt8], _ rename: (String, String) throws(LeibrixError) -> Bool
+        _ name: String, _ bytes: [UInt8], _ putInPlace: (String, String) throws(LeibrixError) -> Bool
     ) throws(LeibrixError) -> Bool {
         let path = try path(name)
         try requireOwners(toWrite: name)
@@ -76,7 +76,7 @@ package struct FolderBucket: Bucket {
         try requireOwners(toWrite: name)
         try unsafe file.write(bytes.span.bytes, at: 0)
         try file.sync()
-        guard try rename(unfinished, path) else { return false }
+        guard try putInPlace(unfinished, path) else { return false }
         try Files.syncDirectory(of: path)
         return true
     }
