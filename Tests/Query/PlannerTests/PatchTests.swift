@@ -25,12 +25,12 @@ import Testing
         "parties": (150, "(i + s % 2)::INT AS id, 'name ' || hash(i, s) % 90 AS name, 'code ' || i * 2 AS code"),
     ]
 
-    private let instance: Instance
+    private var instance: Instance
     private var epochs: [String: [String]] = [:]
     private var dice = SeededGenerator(seed: Seeded.seed)
 
     init() throws {
-        instance = try Instance()
+        instance = try Instance(patchesInBackground: false)
         for (name, relation) in Self.relations {
             let size = relation.rows / 3
             epochs[name] = (0..<3).map { "SELECT i, 0 AS s FROM range(\($0 * size), \($0 * size + size)) r(i)" }
@@ -84,7 +84,7 @@ import Testing
         instance.store.rows.map { row in row[SubqueryStore.columns.firstIndex { $0.name == column } ?? 0] }
     }
 
-    @Test(arguments: [
+    private static let patchable = [
         "SELECT name AS k, qty * stage AS v FROM lines l JOIN bookings b ON b.id = booking JOIN parties p ON p.id = party",
         "SELECT name AS k, qty AS v FROM lines l LEFT JOIN bookings b ON b.id = booking LEFT JOIN parties p ON p.id = party",
         "SELECT name AS k, sum(qty) AS v FROM lines l LEFT JOIN bookings b ON b.id = booking JOIN parties p ON p.id = party GROUP BY b.id, name",
@@ -103,20 +103,44 @@ import Testing
         "SELECT a.qty AS k, b.qty AS v FROM lines a LEFT JOIN lines b ON b.id = a.booking",
         "SELECT k, sum(n) AS v FROM (SELECT booking AS k, qty AS n FROM lines UNION ALL SELECT id, stage FROM bookings) u GROUP BY 1",
         "SELECT tags AS k, (extra).a + stage AS v FROM lines JOIN bookings b ON b.id = booking",
-    ])
+    ]
+
+    private mutating func changeInputs(of subquery: String, step: Int) throws {
+        let names = Self.relations.keys.filter { subquery.contains($0) }.sorted()
+        for name in names where name == names[step % names.count] || Bool.random(using: &dice) { try change(name) }
+    }
+
+    @Test(arguments: patchable)
     mutating func changesArePatched(subquery: String) async throws {
         instance.settings.timeZone = "America/Denver"
         try await learn(subquery)
-        let names = Self.relations.keys.filter { subquery.contains($0) }.sorted()
         var wasPatched = false
         for step in 0..<min(Seeded.count(8), 60) {
-            for name in names where name == names[step % names.count] || Bool.random(using: &dice) { try change(name) }
+            try changeInputs(of: subquery, step: step)
             #expect(try judge(subquery), "step \(step): \(shown("rebuild_reason"))")
             wasPatched = wasPatched || shown("patches").contains { $0 != 0 }
             // Many patches start a rebuild, which must not race with the next change.
             try await instance.store.catchUp()
         }
         #expect(wasPatched)
+    }
+
+    /// A statement does without the stored rows if a rebuild replaces them during its patch, or if another patch keeps
+    /// it waiting for too long.
+    @Test(arguments: patchable)
+    mutating func backgroundPatchesAndRebuildsNeverChangeAnAnswer(subquery: String) async throws {
+        instance = try Instance(patchesInBackground: true)
+        for name in Self.relations.keys { try publish(name) }
+        instance.settings.timeZone = "America/Denver"
+        try await learn(subquery)
+        for step in 0..<min(Seeded.count(8), 60) {
+            try changeInputs(of: subquery, step: step)
+            if step % 4 == 3 { try await instance.store.catchUp() }
+            _ = try judge(subquery)
+            let reasons = shown("rebuild_reason")
+            #expect(reasons.allSatisfy { $0 == .null || $0 == "patches have replaced an eighth of its rows" })
+        }
+        #expect(shown("patches").contains { $0 != 0 })
     }
 
     @Test(arguments: [

@@ -21,10 +21,10 @@ final class Instance: @unchecked Sendable {
     }
 
     /// Every statement counts as slow, and a build neither waits nor is stopped.
-    private static var eagerLimits: StoredLimits {
+    private static func eagerLimits(patchesInBackground: Bool) -> StoredLimits {
         var limits = StoredLimits()
         (limits.quietSeconds, limits.buildNanosMin) = (0, 600_000_000_000)
-        limits.datasetPatchSeconds = 0
+        limits.datasetPatchSeconds = patchesInBackground ? 0 : .infinity
         return limits
     }
 
@@ -66,7 +66,9 @@ final class Instance: @unchecked Sendable {
     /// By dataset and query.
     private var keptEpochs: [[String]: Epoch] = [:]
 
-    init(options: PlannerOptions = Instance.smallOptions) throws {
+    /// With `patchesInBackground` a refresh starts a patch at once, and whether the next statement reads the patched
+    /// rows depends on timing. Without it only statements patch.
+    init(options: PlannerOptions = Instance.smallOptions, patchesInBackground: Bool = true) throws {
         self.options = options
         let database = try Database(DatabaseConfiguration(threads: 2))
         writer = try database.connect()
@@ -77,7 +79,8 @@ final class Instance: @unchecked Sendable {
         accelerated.collectFacts()
         try reference.execute("SET VARIABLE lbx_reference_mode = true")
         accelerator = Accelerator(directory: directory, learns: false)
-        store = SubqueryStore(database: database, accelerator: accelerator, limits: Self.eagerLimits, options: options)
+        let limits = Self.eagerLimits(patchesInBackground: patchesInBackground)
+        store = SubqueryStore(database: database, accelerator: accelerator, limits: limits, options: options)
     }
 
     deinit {
