@@ -15,7 +15,7 @@ program, folder = sys.argv[1:]
 EVENTS = """SELECT i AS id, i // 4 AS visit,
     json_object('kind', i // 3 % 7, 'text', repeat(md5((i // 3)::text), 8)) AS body
     FROM range(300000) r(i)"""
-# A statement reads a thousandth of what a build would.
+# A statement reads a two-hundredth of what a build would, which is still costly enough to ask for one.
 RECENT = """SELECT count(DISTINCT token) FROM (
     SELECT visit, max(md5(repeat(id::text, 3000))) AS token FROM events GROUP BY 1
 ) v WHERE visit > {}"""
@@ -37,7 +37,7 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false", "--result-cache
     @checked
     def history():
         """a sample shows that all history is too costly for statements that read its end"""
-        bounds = itertools.count(74_900)
+        bounds = itertools.count(74_600)
 
         def is_declined():
             admin.execute(RECENT.format(next(bounds)))

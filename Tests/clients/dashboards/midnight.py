@@ -6,6 +6,7 @@ midnight.py LEIBRIX FOLDER
 import datetime
 import os
 import sys
+import time
 
 import visits
 from check import checked, done, equal
@@ -15,7 +16,8 @@ from visits import wait_until
 
 program, folder = sys.argv[1:3]
 FIRST_DAY, DAY_ROWS = datetime.date(2026, 3, 1), 20_000
-TILE = "SELECT min(read_on), max(read_on), count(*) FROM lately WHERE estate <> {}"
+# Only a subquery that takes several milliseconds is stored, so the tile reads its costly column.
+TILE = "SELECT min(read_on), max(read_on), count(token) FROM lately WHERE estate <> {}"
 
 
 def set_clock(moment):
@@ -39,6 +41,8 @@ def read_until_stored(session, today):
     def read():
         estate = next(estates)
         equal(session.execute(TILE.format(estate % 8) + f" AND meter <> 'm{estate}'").fetchone(), wanted(today))
+        # A build waits for a pause.
+        time.sleep(1)
         return is_stored(session, 0)
 
     wait_until(read, "a stored subquery")
@@ -59,7 +63,8 @@ with server:
     session.execute(f"SET TimeZone = 'UTC'; CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{folder}/lake')")
     visits.create(session, "lines", "lines", "time_column = 'read_at', granularity = 'day'")
     session.execute(
-        """CREATE VIEW lately AS SELECT read_at::date AS read_on, estate, meter, median(units) AS units FROM lines
+        """CREATE VIEW lately AS SELECT read_at::date AS read_on, estate, meter,
+        md5(repeat(meter || median(units), 40)) AS token FROM lines
         WHERE read_at >= current_date - 2 AND read_at < current_date + 1 GROUP BY 1, 2, 3"""
     )
 

@@ -16,7 +16,8 @@ from visits import last_query, wait_until
 program, folder = sys.argv[1:]
 DAYS = 10
 REPORT = """
-    SELECT v.ts, v.device, v.amount + v.qty AS amount, md5(repeat(v.page, 40)) AS token, r.rate FROM visits v
+    SELECT v.ts, v.device, v.amount + v.qty AS amount, md5(repeat(v.page || v.id, 20)) AS token, r.rate
+    FROM visits v
     LEFT JOIN LATERAL (SELECT rate FROM rates WHERE since <= v.ts ORDER BY since DESC LIMIT 1) r ON true"""
 minutes = itertools.count()
 
