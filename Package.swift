@@ -101,14 +101,14 @@ let rooms: [Room] = [
     Room(1, "SQL/PostgresInput", uses: ["Base", "Platform", "Columnar"]),
     Room(1, "Protocols/Doorway", uses: ["Base", "Columnar", "Reactor"]),
     // Floor 2: what the engines are made of.
-    Room(2, "Query/DuckDBScan", .plugin),
-    Room(2, "SQL/DuckDBPostgres", .plugin, uses: ["DuckDBScan"], links: ["pcre2-8", "stemmer", "crypto"]),
-    Room(2, "Query/AccelerationBasics", .plugin, uses: ["DuckDBScan", "DuckDBPostgres"], links: ["roaring", "crypto"]),
-    Room(2, "Query/AccelerationRuntime", .plugin, uses: ["DuckDBScan", "DuckDBPostgres", "AccelerationBasics"]),
-    Room(2, "Query/AccelerationPlanner", .plugin, uses: [
+    Room(2, "Plugins/DuckDBScan", .plugin),
+    Room(2, "Plugins/DuckDBPostgres", .plugin, uses: ["DuckDBScan"], links: ["pcre2-8", "stemmer", "crypto"]),
+    Room(2, "Plugins/AccelerationBasics", .plugin, uses: ["DuckDBScan", "DuckDBPostgres"], links: ["roaring", "crypto"]),
+    Room(2, "Plugins/AccelerationRuntime", .plugin, uses: ["DuckDBScan", "DuckDBPostgres", "AccelerationBasics"]),
+    Room(2, "Plugins/AccelerationPlanner", .plugin, uses: [
         "DuckDBScan", "DuckDBPostgres", "AccelerationBasics", "AccelerationRuntime",
     ]),
-    Room(2, "Query/DuckDBSources", .plugin, uses: ["DuckDBScan", "DuckDBPostgres", "AccelerationBasics"]),
+    Room(2, "Plugins/DuckDBSources", .plugin, uses: ["DuckDBScan", "DuckDBPostgres", "AccelerationBasics"]),
     Room(2, "Query/DuckDBKit", uses: ["CDuckDB", "Base", "Platform", "Columnar"]),
     Room(2, "Query/ScanKernels", uses: ["CPacking", "CScanKernels", "Platform"]),
     Room(2, "Tables/LearnedIndex", uses: ["CLinux", "Base", "Columnar"]),
@@ -342,7 +342,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Query/DuckDBKitTests", ["DuckDBKit", "Columnar", "Base", "Platform"]),
     ("Query/ScanKernelsTests", ["ScanKernels", "CScanKernels", "Platform"]),
     ("Query/AccelerationTests", ["Acceleration", "DuckDBKit", "Columnar", "Base", "Platform"]),
-    ("Query/PlannerTests", [
+    ("Plugins/PlannerTests", [
         "Acceleration", "Analyzer", "Base", "ColumnStore", "Columnar", "DuckDBKit", "Platform", "SQLSyntax", "StoredSubqueries",
     ]),
     ("Query/StoredSubqueriesTests", ["StoredSubqueries", "DuckDBKit"]),

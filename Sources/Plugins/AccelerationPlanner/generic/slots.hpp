@@ -1,0 +1,42 @@
+// The places of a generic plan that get their values before each run. No rule can read such a value, so none can
+// conclude anything from it.
+#pragma once
+#include "Plugins/AccelerationBasics/plan/plan_walks.hpp"
+
+#include "duckdb/planner/bound_parameter_map.hpp"
+#include "duckdb/planner/expression/bound_parameter_expression.hpp"
+
+namespace lbx {
+
+using ParameterValues = duckdb::case_insensitive_map_t<duckdb::BoundParameterData>;
+
+class Slots {
+public:
+	// Before binding. A parameter gets its value's type. One that is NULL, or in a LIMIT, becomes a constant.
+	void TypeParameters(duckdb::QueryNode &query, const ParameterValues &values);
+	// Likewise, since the binder computes a call's constant arguments. Returns what the slots depend on.
+	lbx_state ReplaceClock(ClientContext &context, duckdb::QueryNode &query, const string &sql);
+	// Whether it has a column that such a keyword may have meant.
+	static bool ShadowsClock(duckdb::LogicalOperator &op);
+	// After the optimizer. A bare slot is a constant vector, so what is computed from it is computed once for a chunk.
+	static void Unwrap(Bound &expression);
+
+	// False if the plan was made for other constants or types.
+	bool Fit(const duckdb::bound_parameter_map_t &parameters, const ParameterValues &values) const;
+	// Inside a transaction.
+	void Fill(ClientContext &context, const ParameterValues &values) const;
+
+private:
+	struct Clock {
+		unique_ptr<duckdb::ParsedExpression> call;
+		// Null if it must be bound for each run.
+		Bound bound;
+		shared_ptr<duckdb::BoundParameterData> slot;
+	};
+
+	std::map<string, duckdb::Value> constants;
+	duckdb::bound_parameter_map_t typed;
+	vector<Clock> clocks;
+};
+
+} // namespace lbx
