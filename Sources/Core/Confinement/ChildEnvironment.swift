@@ -10,7 +10,8 @@ package enum ChildEnvironment {
         "SSL_CERT_FILE", "SSL_CERT_DIR", "CURL_CA_*", "OPENSSL_CONF", "OPENSSL_MODULES",
         "PGSSLMODE", "PGSSLROOTCERT", "PGSSLCRL", "PGSSLCRLDIR", "NO_PROXY", "no_proxy",
         "AWS_REGION", "AWS_DEFAULT_REGION", "AWS_EC2_METADATA_DISABLED", "AWS_CA_BUNDLE",
-        "LEIBRIX_FAULT", "LBX_LOCKS", "LBX_CHECK_KEPT_PLANS", "ASAN_OPTIONS", "TSAN_OPTIONS",
+        "LEIBRIX_FAULT", "LBX_LOCKS", "LBX_CHECK_KEPT_PLANS", "LBX_INVARIANT_LOG", "LBX_TEST_*",
+        "ASAN_OPTIONS", "TSAN_OPTIONS",
     ]
     private static let proxyNames = [
         "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "http_proxy", "https_proxy", "all_proxy",

@@ -11,6 +11,7 @@ public struct ErrorCode: RawRepresentable, Hashable, Sendable {
     public static let notSupported = ErrorCode(rawValue: "LBX-0002")
     public static let io = ErrorCode(rawValue: "LBX-0003")
     public static let shuttingDown = ErrorCode(rawValue: "LBX-0004")
+    public static let brokenInvariant = ErrorCode(rawValue: "LBX-0005")
     // 1: syntax and names
     public static let syntax = ErrorCode(rawValue: "LBX-1001")
     public static let undefinedRelation = ErrorCode(rawValue: "LBX-1002")
@@ -119,7 +120,7 @@ extension ErrorCode {
     /// Every code with its statuses: the one table that docs/operating/errors.md is checked against.
     public static let table: [ErrorCode: (sqlState: String, http: Int, grpc: Int)] = [
         .internal: ("XX000", 500, 13), .notSupported: ("0A000", 501, 12), .io: ("58030", 500, 13),
-        .shuttingDown: ("57P01", 503, 14),
+        .shuttingDown: ("57P01", 503, 14), .brokenInvariant: ("XX000", 500, 13),
         .syntax: ("42601", 400, 3), .undefinedRelation: ("42P01", 404, 5), .undefinedColumn: ("42703", 400, 3),
         .undefinedFunction: ("42883", 400, 3), .undefinedObject: ("42704", 404, 5), .duplicateObject: ("42710", 409, 6),
         .undefinedSchema: ("3F000", 404, 5), .ambiguousName: ("42702", 400, 3), .invalidOption: ("22023", 400, 3),

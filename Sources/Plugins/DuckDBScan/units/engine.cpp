@@ -6,6 +6,7 @@
 #include "../drafts.cpp"
 #include "../growth.cpp"
 #include "../interface.cpp"
+#include "../invariant.cpp"
 #include "../execute.cpp"
 #include "../live.cpp"
 #include "../replay.cpp"

@@ -31,6 +31,7 @@ public final class Database: @unchecked Sendable {
     let aggregates = Mutex<[String: AggregateFunction]>([:])
 
     public init(_ configuration: DatabaseConfiguration = .init()) throws(LeibrixError) {
+        PluginInvariants.install()
         var settings = [
             "allow_unsigned_extensions": "false", "autoinstall_known_extensions": "false", "errors_as_json": "true",
             "autoload_known_extensions": "false",
