@@ -38,11 +38,11 @@ static void WidenTo(const lbx_column &column, const Slice &slice, void *target) 
 template <class STORED>
 static void WidenToHuge(const lbx_column &column, const Slice &slice, void *target) {
 	auto source = static_cast<const STORED *>(column.data);
-	auto words = static_cast<unsigned __int128 *>(target);
+	auto bytes = static_cast<duckdb::data_ptr_t>(target);
 	auto base = static_cast<unsigned __int128>(static_cast<__int128>(column.base));
 	for (idx_t i = 0; i < slice.count; i++) {
 		auto row = slice.rows ? slice.rows[i] : slice.start + i;
-		words[i] = base + source[row];
+		duckdb::Store<unsigned __int128>(base + source[row], bytes + i * sizeof(base));
 	}
 }
 

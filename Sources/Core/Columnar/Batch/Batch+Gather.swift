@@ -79,7 +79,7 @@ extension Column {
         case 2: unsafe Self.gather(data, rows, out, UInt16.self)
         case 4: unsafe Self.gather(data, rows, out, UInt32.self)
         case 8: unsafe Self.gather(data, rows, out, UInt64.self)
-        default: unsafe Self.gather(data, rows, out, SIMD2<UInt64>.self)
+        default: unsafe Self.gather(data, rows, out, UInt128.self)
         }
         return UnsafeRawPointer(out)
     }
@@ -87,8 +87,10 @@ extension Column {
     private static func gather<T: BitwiseCopyable>(
         _ data: UnsafeRawPointer, _ rows: [Int32], _ out: UnsafeMutableRawPointer, _: T.Type
     ) {
-        let from = unsafe data.assumingMemoryBound(to: T.self)
-        let to = unsafe out.bindMemory(to: T.self, capacity: rows.count)
-        for index in rows.indices { unsafe to[index] = from[Int(rows[index])] }
+        let width: Int = MemoryLayout<T>.stride
+        for index in rows.indices {
+            let value: T = unsafe data.loadUnaligned(fromByteOffset: Int(rows[index]) &* width, as: T.self)
+            unsafe out.storeBytes(of: value, toByteOffset: index &* width, as: T.self)
+        }
     }
 }

@@ -52,7 +52,8 @@ public struct Column: @unchecked Sendable {
         return unsafe (validity[row &>> 6] &>> UInt64(row & 63)) & 1 == 1
     }
 
-    /// The fixed-width values. `T`'s size must be `type.physicalWidth`.
+    /// The fixed-width values. `T`'s size must be `type.physicalWidth`. A column's memory is aligned to at most eight
+    /// bytes, so read values of sixteen with `load`.
     @inlinable
     @_lifetime(borrow self)
     public func values<T: BitwiseCopyable>(as _: T.Type) -> Span<T> {

@@ -79,18 +79,18 @@ private final class StagedColumn {
         case 2: unsafe Self.copy(data, rows, out, UInt16.self)
         case 4: unsafe Self.copy(data, rows, out, UInt32.self)
         case 8: unsafe Self.copy(data, rows, out, UInt64.self)
-        default: unsafe Self.copy(data, rows, out, SIMD2<UInt64>.self)
+        default: unsafe Self.copy(data, rows, out, UInt128.self)
         }
     }
 
     private static func copy<T: BitwiseCopyable>(
         _ data: UnsafeRawPointer, _ rows: ArraySlice<Int32>, _ out: UnsafeMutableRawPointer, _: T.Type
     ) {
-        let from = unsafe data.assumingMemoryBound(to: T.self)
-        var to = unsafe out.assumingMemoryBound(to: T.self)
+        let width: Int = MemoryLayout<T>.stride
+        var to = unsafe out
         for row in rows {
-            unsafe to.initialize(to: from[Int(row)])
-            unsafe to += 1
+            unsafe to.storeBytes(of: data.loadUnaligned(fromByteOffset: Int(row) &* width, as: T.self), as: T.self)
+            unsafe to += width
         }
     }
 
@@ -109,7 +109,7 @@ private final class StagedColumn {
         for row in rows {
             defer { unsafe entry += 16 }
             guard column.isValid(Int(row)) else {
-                unsafe entry.storeBytes(of: SIMD2<UInt64>(0, 0), as: SIMD2<UInt64>.self)
+                unsafe entry.storeBytes(of: 0, as: UInt128.self)
                 continue
             }
             let source = unsafe data + Int(row) * 16

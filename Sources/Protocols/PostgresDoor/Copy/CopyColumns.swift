@@ -191,7 +191,7 @@ private final class CopyColumn {
     /// Up to 12 bytes lie in the cell; a longer text's place in the heap becomes its address in `take`.
     private func setText(_ text: UnsafeRawBufferPointer, _ row: Int) -> Bool {
         let cell = unsafe memory.values + row &* 16
-        unsafe cell.storeBytes(of: SIMD2<UInt64>(UInt64(text.count), 0), as: SIMD2<UInt64>.self)
+        unsafe cell.storeBytes(of: UInt128(text.count), as: UInt128.self)
         guard let start = text.baseAddress else { return true }
         if text.count <= 12 {
             unsafe (cell + 4).copyMemory(from: start, byteCount: text.count)

@@ -59,7 +59,7 @@ final class Cells {
         arena.reserve(rows &* slot)
         let rows = rows
         let cells = unsafe column(index)
-        let values = source.values(as: T.self)
+        precondition(MemoryLayout<T>.size == source.type.physicalWidth)
         let hasNulls = source.hasNulls
         unsafe arena.withFreeSpace(rows &* slot) { space in
             let space = unsafe space.assumingMemoryBound(to: UInt8.self)
@@ -70,7 +70,7 @@ final class Cells {
                     unsafe cells[row] = Cell(bytes: out, length: Cell.nullLength)
                     continue
                 }
-                let length = unsafe write(values[unchecked: start &+ row], out)
+                let length = unsafe write(source.load(start &+ row, as: T.self), out)
                 unsafe cells[row] = Cell(bytes: out, length: Int32(truncatingIfNeeded: length))
                 used &+= length
             }

@@ -78,7 +78,9 @@ struct Chunk {
     private func decodeWide(_ block: Block, into result: Buffer<Int128>) {
         let base = Int128(base)
         switch (encoding, width) {
-        case (.plain, _): block.gather(data.viewed(as: Int128.self), into: result) { $0 }
+        case (.plain, _):
+            // Rows that DuckDB holds are aligned to eight bytes.
+            block.gather(data.viewed(as: (UInt64, Int64).self), into: result) { Int128(_low: $0.0, _high: $0.1) }
         case (.constant, _): result.prefix(block.count).fill(data.load(Int128.self, at: 0))
         case (.packed, _): unpack(block, into: result)
         case (.frame, 8): block.gather(data.viewed(as: UInt64.self), into: result) { base &+ Int128($0) }

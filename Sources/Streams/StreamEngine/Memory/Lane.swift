@@ -14,10 +14,11 @@ struct Lane<Element: BitwiseCopyable>: BitwiseCopyable, @unchecked Sendable {
     @inline(__always)
     static var absent: Lane<Element> { unsafe Lane(UnsafeMutablePointer(bitPattern: 16)!) }
 
+    /// A lane may point into a batch, whose values of sixteen bytes are aligned to eight.
     @inline(__always)
     subscript(_ index: Int) -> Element {
-        get { unsafe base[index] }
-        nonmutating set { unsafe base[index] = newValue }
+        get { unsafe UnsafeRawPointer(base + index).loadUnaligned(as: Element.self) }
+        nonmutating set { unsafe UnsafeMutableRawPointer(base + index).storeBytes(of: newValue, as: Element.self) }
     }
 
     @inline(__always)
@@ -61,7 +62,9 @@ struct Memory: BitwiseCopyable, @unchecked Sendable {
     func advanced(by count: Int) -> Memory { unsafe Memory(base + count) }
 
     @inline(__always)
-    func load<T: BitwiseCopyable>(_ offset: Int, as _: T.Type) -> T { unsafe base.load(fromByteOffset: offset, as: T.self) }
+    func load<T: BitwiseCopyable>(_ offset: Int, as _: T.Type) -> T {
+        unsafe base.loadUnaligned(fromByteOffset: offset, as: T.self)
+    }
 
     /// At any offset.
     @inline(__always)

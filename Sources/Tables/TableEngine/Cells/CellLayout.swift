@@ -33,8 +33,8 @@ extension CellLayout {
     @inline(__always)
     func load<T: FixedWidthInteger & BitwiseCopyable>(_ row: Int, as _: T.Type) -> T {
         switch encoding {
-        case .plain: return unsafe data!.load(fromByteOffset: row &* MemoryLayout<T>.size, as: T.self)
-        case .constant: return unsafe data!.load(as: T.self)
+        case .plain: return unsafe data!.loadUnaligned(fromByteOffset: row &* MemoryLayout<T>.size, as: T.self)
+        case .constant: return unsafe data!.loadUnaligned(as: T.self)
         default:
             if let packed { return T(truncatingIfNeeded: packed.bits(row, width: MemoryLayout<T>.size)) }
             return T(truncatingIfNeeded: base) &+ T(truncatingIfNeeded: code(row))
