@@ -297,27 +297,80 @@ let rooms: [Room] = [
     ]),
     Room(6, "App/DropIn", uses: ["Base", "SQLSyntax", "Catalog"]),
     Room(6, "App/SampleDashboards", uses: ["Base", "Platform", "DuckDBKit"]),
+    Room(6, "App/ServerConfiguration", uses: [
+        "Archive", "Base", "CYAML", "Catalog", "Columnar", "Connectors", "Coordination", "DatasetEngine", "DuckDBKit",
+        "EtcdClient", "HTTPClient", "HTTPDoor", "ObjectStore", "Platform", "ProcessLink", "Reactor", "ResourceControl",
+        "SQLSyntax", "Session", "TokenAuth", "Tracing",
+    ]),
+    Room(6, "App/ExternalAccess", uses: [
+        "Base", "Catalog", "Columnar", "Confinement", "Connectors", "ControlStore", "DatasetEngine", "DuckDBKit",
+        "KafkaConnector", "LakeConnector", "Mirrors", "MySQLConnector", "Platform", "PostgresConnector", "RemoteCalls",
+        "ServerConfiguration", "Session", "StreamHost", "TableEngine", "WebSocketConnector", "Workspace",
+    ]),
+    Room(6, "App/ServerResources", uses: [
+        "Base", "CHeap", "Catalog", "Columnar", "ControlStore", "DatasetEngine", "Platform", "ProcessLink",
+        "ResourceControl", "ServerConfiguration", "Session",
+    ]),
+    Room(6, "App/RelationDescriptions", uses: [
+        "Acceleration", "Base", "Catalog", "ClusterStore", "Columnar", "ControlStore", "Coordination", "DatasetEngine",
+        "Doorway", "DuckDBKit", "Mirrors", "Platform", "PostgresCatalog", "RemoteCalls", "SQLSyntax", "Session",
+        "Shards", "StreamHost", "TableEngine",
+    ]),
+    Room(6, "App/ManagementRPC", uses: [
+        "Base", "Columnar", "DuckDBKit", "FlightDoor", "Platform", "PostgresClient", "RPCDoor", "Reactor",
+        "ServerConfiguration", "SessionLink",
+    ]),
+    Room(6, "App/ClusterAdministration", uses: [
+        "Base", "Catalog", "ClusterStore", "Columnar", "Coordination", "EtcdClient", "Platform", "Reactor",
+        "ServerConfiguration", "Session",
+    ]),
+    Room(6, "App/Backups", uses: [
+        "Archive", "Base", "Catalog", "ClusterStore", "Columnar", "ControlStore", "Coordination", "ObjectStore",
+        "Platform", "ServerConfiguration", "StreamHost", "TableEngine", "Workspace", "WriteAheadLog",
+    ]),
+    Room(6, "App/LeibrixServer", uses: [
+        "Acceleration", "Archive", "Backoff", "Backups", "Base", "Catalog", "ClusterAdministration", "ClusterStore",
+        "Columnar", "Confinement", "ControlStore", "Coordination", "DatasetEngine", "Doorway", "DuckDBKit",
+        "EtcdClient", "ExternalAccess", "HTTPDoor", "ManagementRPC", "Mirrors", "MySQLDoor", "Platform",
+        "PostgresCatalog", "PostgresDoor", "ProcessLink", "RPCDoor", "Reactor", "RelationDescriptions", "Replicas",
+        "ResourceControl", "SQLSyntax", "Scheduling", "ServerConfiguration", "ServerResources", "Session",
+        "SessionLink", "Shards", "StreamEngine", "StreamHost", "TableEngine", "TaskProtocol", "TokenAuth", "Visitors",
+        "Workspace",
+    ]),
+    Room(6, "App/TenantRole", uses: [
+        "Base", "Catalog", "ClusterStore", "ControlStore", "DatasetEngine", "Doorway", "EtcdClient", "ExternalAccess",
+        "HTTPDoor", "LeibrixServer", "Platform", "PostgresDoor", "ProcessLink", "Reactor", "RelationDescriptions",
+        "ServerConfiguration", "Session", "StreamHost",
+    ]),
+    Room(6, "App/ClusterRoles", uses: [
+        "Base", "Catalog", "ClusterAdministration", "ClusterStore", "ControlStore", "Coordination", "EtcdClient",
+        "Gateway", "HTTPDoor", "LeibrixServer", "ManagementRPC", "Platform", "PostgresDoor", "RPCDoor", "Reactor",
+        "ServerConfiguration", "Session",
+    ]),
+    Room(6, "App/EmbeddedSession", uses: ["Base", "Columnar", "DuckDBKit", "Platform", "PostgresInput", "Session"]),
+    Room(6, "App/LeibrixDemo", uses: [
+        "Base", "Columnar", "DuckDBKit", "IcebergWriter", "LeibrixServer", "Platform", "PostgresClient",
+        "SampleDashboards", "ServerConfiguration",
+    ]),
+    Room(6, "App/LeibrixUp", uses: [
+        "Backoff", "Base", "Catalog", "Columnar", "ControlStore", "DatasetEngine", "Doorway", "DropIn",
+        "EmbeddedSession", "LeibrixServer", "Mirrors", "Platform", "PostgresConnector", "ServerConfiguration",
+        "Session", "TableEngine",
+    ]),
     Room(6, "App/Leibrix", uses: [
-        "Backoff",
-        "SampleDashboards", "DropIn",
-        "HTTPClient", "TokenAuth", "Tracing", "Workspace", "Visitors",
-        "PostgresInput",
-        "KafkaConnector", "Mirrors", "PostgresConnector", "MySQLConnector", "LakeConnector", "WebSocketConnector",
-        "CHeap", "ResourceControl", "Confinement", "RemoteCalls",
-        "ObjectStore", "Archive",
-        "Acceleration", "Scheduling",
-        "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "SQLSyntax", "Doorway", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore",
-        "DatasetEngine", "WriteAheadLog", "TableEngine", "StreamEngine", "Connectors", "IcebergWriter", "PostgresCatalog", "StreamHost", "Session", "PostgresDoor", "HTTPDoor",
-        "SessionLink", "FlightDoor", "MySQLDoor",
-        "Replicas",
-        "PostgresClient", "RPCDoor", "EtcdClient", "Coordination", "ClusterStore", "Shards", "Gateway", "CYAML",
-        "TaskProtocol",
+        "Backups", "Base", "ClusterAdministration", "ClusterRoles", "Columnar", "Connectors", "DatasetEngine",
+        "DuckDBKit", "EmbeddedSession", "LeibrixDemo", "LeibrixServer", "LeibrixUp", "Platform", "ServerConfiguration",
+        "Session", "StreamEngine", "StreamHost", "TenantRole",
     ]),
     Room(6, "App/LeibrixC", uses: [
         "CLeibrix", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "DatasetEngine", "Connectors", "StreamHost",
         "ValueFormats", "Leibrix",
     ]),
-    Room(6, "App/Benchmarks", uses: ["CBTree", "LearnedIndex", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "ColumnStore", "Catalog", "ControlStore", "TableEngine", "Nexmark", "StreamEngine", "StreamHost", "PostgresClient", "SampleDashboards", "Leibrix"]),
+    Room(6, "App/Benchmarks", uses: [
+        "CBTree", "LearnedIndex", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "ColumnStore", "Catalog",
+        "ControlStore", "TableEngine", "Nexmark", "StreamEngine", "StreamHost", "PostgresClient", "SampleDashboards",
+        "Leibrix", "ServerResources",
+    ]),
     Room(6, "App/leibrix-bench", .executable, uses: ["Base", "Platform", "Leibrix", "Benchmarks"]),
     Room(6, "App/leibrix-cli", .executable, uses: [
         "CConnectHooks", "CHeapMeter", "Confinement", "Comparison",
@@ -400,11 +453,11 @@ let tests: [(path: String, uses: [String])] = [
     ("App/DropInTests", ["DropIn", "Catalog", "Base"]),
     ("App/EmbeddedTests", [
         "Leibrix", "DuckDBKit", "Connectors", "Catalog", "Columnar", "Base", "Platform", "ConnectorTestKit",
-        "JournalConnector",
+        "JournalConnector", "ExternalAccess", "ServerResources",
     ]),
     ("App/ServerTests", [
         "leibrix-cli", "Leibrix", "Benchmarks", "PostgresClient", "Reactor", "DuckDBKit", "Columnar", "Base", "Platform",
-        "Catalog", "Confinement", "leibrix-bench", "SampleDashboards",
+        "Catalog", "Confinement", "leibrix-bench", "SampleDashboards", "ServerConfiguration",
     ]),
 ]
 
@@ -494,6 +547,11 @@ let coldTargets: [String: String] = [
     "DatasetEngine": "-Osize", "ControlStore": "-Osize", "PostgresCatalog": "-Osize", "Workspace": "-Osize",
     "LakeFormats": "-Osize", "LakeConnector": "-Osize", "Leibrix": "-Osize", "leibrix-cli": "-Osize",
     "Metastores": "-Osize",
+    // The server's composition, its roles and its commands.
+    "ServerConfiguration": "-Osize", "ExternalAccess": "-Osize", "ServerResources": "-Osize", "Backups": "-Osize",
+    "RelationDescriptions": "-Osize", "ManagementRPC": "-Osize", "ClusterAdministration": "-Osize",
+    "LeibrixServer": "-Osize", "TenantRole": "-Osize", "ClusterRoles": "-Osize", "EmbeddedSession": "-Osize",
+    "LeibrixDemo": "-Osize", "LeibrixUp": "-Osize",
     // DDL, EXPLAIN and SHOW.
     "SessionDefinitions": "-Osize", "SessionInspection": "-Osize",
     // Requests to an object store. Records are copied whole, and the table engine applies them.

@@ -1,4 +1,5 @@
 import Leibrix
+internal import ServerResources
 import Testing
 
 @Suite struct IdleTrimTests {

@@ -2,6 +2,7 @@ internal import Base
 internal import Catalog
 internal import Columnar
 internal import Connectors
+@testable internal import ExternalAccess
 internal import Foundation
 @testable internal import Leibrix
 internal import Platform

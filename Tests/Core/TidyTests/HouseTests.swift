@@ -32,6 +32,11 @@ import Testing
         let lines = Dictionary(files.map { ($0.room ?? "", $0.lineCount) }, uniquingKeysWith: +)
         #expect(!lines.isEmpty && lines.filter { $0.value > 10_000 }.isEmpty, "split by family of statements: \(lines)")
     }
+    @Test func applicationTargetsStaySmall() {
+        let files = tree.swift.filter { $0.path.hasPrefix("Sources/App/") }
+        let lines = Dictionary(files.map { ($0.room ?? "", $0.lineCount) }, uniquingKeysWith: +)
+        #expect(!lines.isEmpty && lines.filter { $0.value > 6_000 }.isEmpty, "give each job a target: \(lines)")
+    }
     @Test func typeSize() { expectNone(Rules.types(tree.swift)) }
     @Test func oneWayToQuote() { expectNone(tree.swift.flatMap(Rules.ownQuoting)) }
     @Test func controlFlowReadsNoErrorText() {

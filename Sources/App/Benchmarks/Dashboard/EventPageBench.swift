@@ -7,6 +7,7 @@ internal import Foundation
 internal import Leibrix
 internal import PostgresClient
 internal import SampleDashboards
+internal import ServerResources
 internal import Synchronization
 
 struct EventPageBench {

@@ -6,6 +6,7 @@ internal import Foundation
 internal import Leibrix
 internal import PostgresClient
 internal import SampleDashboards
+internal import ServerResources
 
 enum MemoryBench {
     static func run(_ context: BenchContext) throws -> BenchReport {

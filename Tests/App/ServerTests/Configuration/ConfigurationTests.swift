@@ -5,6 +5,7 @@ import Platform
 import Testing
 
 @testable import Leibrix
+@testable import ServerConfiguration
 
 @Suite struct ConfigurationTests {
     private func withFile(_ text: String, _ body: (String) throws -> Void) throws {

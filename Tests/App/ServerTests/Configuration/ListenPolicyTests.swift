@@ -2,6 +2,7 @@ import Catalog
 import Testing
 
 @testable import Leibrix
+@testable import ServerConfiguration
 
 @Suite struct ListenPolicyTests {
     @Test func onlyAdminNeedsAPassword() {

@@ -12,18 +12,23 @@ struct BannedCall {
 extension Rules {
     private static let network: Set<String> = ["Platform", "Reactor", "CLinux", "PostgresClient", "ProcessLink", "HTTPClient"]
     private static let top: Set<String> = ["leibrix-cli"]
+    /// The targets that compose a process, and so may end it or read its environment.
+    private static let composers: Set<String> = [
+        "Leibrix", "ServerConfiguration", "LeibrixServer", "TenantRole", "ClusterRoles", "LeibrixUp",
+    ]
+    private static let sleeps = ["usleep", "nanosleep", "sleep", "Thread.sleep", "Task.sleep"]
 
     static let banned: [BannedCall] =
         calls(["clock_gettime", "gettimeofday", "time", "ContinuousClock", "SuspendingClock", "Date"], ["Platform"], "Platform.Clock")
         + calls(["arc4random", "random", "rand", "getrandom", "getentropy", "SystemRandomNumberGenerator", ".random"], ["Platform", "Reactor"], "Platform's random source")
         + calls(["socket", "accept", "accept4", "connect", "listen", "bind", "epoll_create1", "epoll_wait", "epoll_ctl", "recv", "send"], network, "the Reactor's listeners and connections")
         + calls(["open", "openat", "fopen", "pread", "pwrite", "fsync", "fdatasync", "mmap", "munmap", "rename", "unlink", "opendir", "readdir", "FileManager"], ["Platform", "CLinux"], "Platform.File")
-        + calls(["usleep", "nanosleep", "sleep", "Thread.sleep", "Task.sleep"], ["Platform", "Reactor", "leibrix-cli", "Leibrix"], "a timer of the Reactor, or BlockingPool")
+        + calls(sleeps, composers.union(["Platform", "Reactor", "leibrix-cli"]), "a Reactor's timer, or BlockingPool")
         + calls(["DispatchQueue", "DispatchSemaphore", "DispatchGroup"], [], "Platform.BlockingPool, or a lock of Synchronization")
         + calls(["print", "debugPrint", "dump", "puts", "NSLog"], top, "Platform.Log")
-        + calls(["exit", "abort"], top.union(["Leibrix"]), "a LeibrixError")
+        + calls(["exit", "abort"], top.union(composers), "a LeibrixError")
         + calls(["fatalError"], [], "a LeibrixError, or precondition for a broken invariant")
-        + calls(["getenv", "setenv"], ["Platform", "Leibrix", "leibrix-cli"], "the configuration")
+        + calls(["getenv", "setenv"], composers.union(["Platform", "leibrix-cli"]), "the configuration")
         + calls(["pthread_create"], ["Platform", "Reactor"], "Platform.BlockingPool")
 
     /// Names of libc that are also good names for functions of ours: banned where a file imports libc at all.

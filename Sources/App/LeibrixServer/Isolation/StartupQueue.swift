@@ -1,0 +1,28 @@
+internal import Platform
+internal import ServerConfiguration
+
+/// Starts the tenants that a server needs from the beginning, as many at a time as there are processors. Started all at
+/// once, each would be as late as the last.
+final class StartupQueue: Sendable {
+    /// A start that takes longer goes on beside the next ones.
+    private static let turnMS = 5_000
+
+    private let turns = BlockingPool(name: "tenant-turns", threads: max(2, Machine.processors))
+    private let unfinished = Lock(0)
+
+    /// Those that wait for their turn, or have neither started nor failed yet.
+    var count: Int { unfinished.withLock { $0 } }
+
+    /// `start` returns at once, and calls its argument when the start has ended.
+    func add(_ start: @escaping @Sendable (_ ended: @escaping @Sendable () -> Void) -> Void) {
+        unfinished.withLock { $0 += 1 }
+        turns.start { [self] in
+            let done = Doorbell()
+            start {
+                self.unfinished.withLock { $0 -= 1 }
+                done.ring()
+            }
+            _ = done.wait(milliseconds: Self.turnMS)
+        }
+    }
+}

@@ -1,0 +1,128 @@
+// /metrics for a user who has logged in: series labelled with names of tenants and relations. The server's
+// administrators get all tenants', other users their own tenant's.
+internal import Base
+internal import Catalog
+internal import ClusterStore
+internal import Columnar
+internal import ControlStore
+internal import Coordination
+internal import HTTPDoor
+internal import Platform
+internal import ResourceControl
+internal import ServerResources
+internal import Session
+
+struct TenantMetrics: NamedMetrics {
+    private typealias Labels = [(name: String, value: String)]
+
+    /// A gauge made of one column of a system table. The table is the plural of `subject`, which is also the label.
+    private struct Series {
+        let subject: String
+        let suffix: String
+        let column: String
+        let help: String
+    }
+
+    private static let series = [
+        Series(subject: "dataset", suffix: "rows", column: "rows", help: "Rows of its READY epochs."),
+        Series(subject: "dataset", suffix: "bytes", column: "bytes", help: "Bytes of its READY epochs."),
+        Series(subject: "dataset", suffix: "age_seconds", column: "refreshed_at", help: "Time since its rows changed."),
+        Series(subject: "dataset", suffix: "failed", column: "reason", help: "Whether its last refresh failed."),
+        Series(subject: "source", suffix: "rows", column: "rows", help: "Rows that it has taken."),
+        Series(subject: "source", suffix: "failed", column: "error", help: "Whether it has an error."),
+        Series(subject: "source", suffix: "bad_records", column: "bad_records", help: "Records that it has set aside."),
+        Series(subject: "stream", suffix: "dropped_rows", column: "dropped_rows", help: "Late and failed rows."),
+        Series(subject: "stream", suffix: "lag_bytes", column: "table_lag_bytes", help: "Table log not read yet."),
+        Series(subject: "stream", suffix: "failed", column: "error", help: "Whether it has an error."),
+        Series(subject: "mirror", suffix: "lag_bytes", column: "lag_bytes", help: "Source log not applied yet."),
+        Series(subject: "mirror", suffix: "failed", column: "error", help: "Whether it has an error."),
+        Series(
+            subject: "mirror", suffix: "unverified", column: "verify_error", help: "Whether its verification failed."),
+        Series(subject: "mirror", suffix: "repairs", column: "repairs", help: "Unexplained differences repaired."),
+        Series(subject: "mirror", suffix: "needs_owner", column: "owner_action", help: "Whether an owner must act."),
+        Series(subject: "sink", suffix: "rows", column: "rows", help: "Rows that it has written."),
+        Series(subject: "sink", suffix: "dropped_rows", column: "dropped_rows", help: "Late and failed rows."),
+        Series(subject: "sink", suffix: "failed", column: "error", help: "Whether it has an error."),
+    ]
+
+    private let parts: ServerParts
+    private let pool = BlockingPool(name: "metrics", threads: 1)
+
+    init(_ parts: ServerParts) { self.parts = parts }
+
+    func authentication(user: String, isLoopback: Bool) throws(LeibrixError) -> Authentication {
+        parts.sql.authentication(ofUser: user, isLoopback: isLoopback)
+    }
+
+    func text(for name: String) async throws(LeibrixError) -> String {
+        let user = parts.principals.user(name)
+        let seesAll = user?.isAdministrator == true && user?.tenant == TenantRecord.defaultName
+        return try await pool.run { () throws(LeibrixError) in
+            let metrics = MetricsRegistry()
+            for tenant in parts.principals.tenants where seesAll || tenant.name == user?.tenant {
+                try addRelations(of: tenant.name, to: metrics)
+                addProcess(of: tenant.name, to: metrics)
+                addReplication(of: tenant.name, to: metrics)
+            }
+            return parts.metrics.prometheusText() + metrics.prometheusText()
+        }
+    }
+
+    private func addRelations(of tenant: String, to metrics: MetricsRegistry) throws(LeibrixError) {
+        let process = parts.processes?.running(tenant)
+        guard process != nil || parts.processes?.serves(tenant) != true else { return }
+        for (subject, series) in Dictionary(grouping: Self.series, by: \.subject) {
+            guard let table = parts.systemTable(subject + "s", of: tenant) else { continue }
+            let rows = if let process { process.rows(of: table) } else { try table.rows() }
+            for row in rows where table.text("tenant", in: row) == tenant {
+                let labels: Labels = [("tenant", tenant), (subject, table.text(subject, in: row))]
+                for one in series {
+                    guard let column = table.position(of: one.column),
+                        let value = Self.number(row[column], table.columns[column].type)
+                    else { continue }
+                    metrics.computed("leibrix_\(subject)_\(one.suffix)", one.help, labels: labels) { value }
+                }
+            }
+        }
+    }
+
+    /// A timestamp counts as its age, a text as whether there is one.
+    private static func number(_ value: Value, _ type: DataType) -> Int? {
+        switch value {
+        case .integer(let number): Int(number)
+        case .timestampTZ(let micros): Int(max(0, Clock.system.wallMicros() - micros) / 1_000_000)
+        default: type == .varchar ? (value.isNull ? 0 : 1) : nil
+        }
+    }
+
+    private func addProcess(of tenant: String, to metrics: MetricsRegistry) {
+        guard let process = parts.processes?.running(tenant) else { return }
+        let labels: Labels = [("tenant", tenant)]
+        metrics.computed("leibrix_tenant_memory_bytes", "Private memory of its process.", labels: labels) {
+            MemoryBound.held(by: process.processID) ?? 0
+        }
+        metrics.counter("leibrix_tenant_cpu_seconds_total", "Of its process and loaders.", labels: labels)
+            .add(ProcessTree(process.processID).processorMilliseconds / 1_000)
+        for count in process.report.counts where count.buckets.isEmpty {
+            let name = "leibrix_tenant_" + count.name.dropFirst("leibrix_".count)
+            metrics.counter(name, count.help, labels: labels + count.labels).add(count.value)
+        }
+    }
+
+    private func addReplication(of tenant: String, to metrics: MetricsRegistry) {
+        guard let view = parts.tenants.homes?.view else { return }
+        for dataset in view.datasets.keys where dataset.tenant == tenant {
+            let labels: Labels = [("tenant", tenant), ("dataset", dataset.name)]
+            metrics.computed("leibrix_dataset_copies", "Workers that serve its READY set.", labels: labels) {
+                view.holders(of: dataset).count
+            }
+        }
+        // Of several homes, the one that is least protected.
+        let copies = view.homes.filter { $0.home.tenant == tenant && $0.record.primary != nil }.map(
+            \.record.workers.count)
+        guard let fewest = copies.min() else { return }
+        metrics.computed("leibrix_home_copies", "Copies of its tables and streams.", labels: [("tenant", tenant)]) {
+            fewest
+        }
+    }
+}

@@ -1,0 +1,281 @@
+// The dataset engine as one tenant's SQL layer asks for it: every name is the tenant's own.
+package import Acceleration
+package import Base
+package import Catalog
+package import ClusterStore
+internal import Columnar
+package import ControlStore
+internal import Coordination
+package import DatasetEngine
+package import DuckDBKit
+internal import Platform
+package import RemoteCalls
+internal import Session
+package import Shards
+
+package final class DatasetService: DatasetDefinitions {
+    private let engine: DatasetEngine
+    private let relations: RelationCatalog
+    private let principals: PrincipalDirectory
+    private let tenant: String
+    private let cluster: HomeKeeper?
+    private let shards: ShardKeeper?
+    private let check: StopCheck
+    private let known = Lock<(version: UInt64, directory: DatasetDirectory)?>(nil)
+
+    package init(
+        _ engine: DatasetEngine, _ relations: RelationCatalog, _ principals: PrincipalDirectory, tenant: String,
+        cluster: HomeKeeper?, shards: ShardKeeper?, check: @escaping StopCheck = {}
+    ) {
+        self.check = check
+        self.shards = shards
+        self.cluster = cluster
+        self.engine = engine
+        self.relations = relations
+        self.principals = principals
+        self.tenant = tenant
+    }
+
+    func stoppable(by check: @escaping StopCheck) -> DatasetService {
+        DatasetService(engine, relations, principals, tenant: tenant, cluster: cluster, shards: shards, check: check)
+    }
+
+    func createCatalog(_ name: String, options: [SpecOption]) async throws(LeibrixError) {
+        try await engine.createCatalog(tenant: tenant, name: name, options: options, check: check)
+    }
+
+    func alterCatalog(_ name: String, options: [SpecOption], replacesAll: Bool) async throws(LeibrixError) {
+        try await engine.alterCatalog(
+            tenant: tenant, name: name, options: options, replacesAll: replacesAll, check: check)
+    }
+
+    package func catalog(_ name: String) -> CatalogSpec? { engine.catalogs(tenant: tenant).first { $0.name == name } }
+
+    package func tables(of catalog: String, in namespace: [String]) async throws(LeibrixError) -> [[String]] {
+        try await engine.tables(tenant: tenant, catalog: catalog, in: namespace, check: check)
+    }
+
+    func enums(of catalog: String) async throws(LeibrixError) -> [SourceEnum] {
+        try await engine.enums(tenant: tenant, catalog: catalog, check: check)
+    }
+
+    func dropCatalog(_ name: String) async throws(LeibrixError) { try await engine.dropCatalog(tenant: tenant, name: name) }
+
+    func createDataset(_ name: String, source: [String], options: [SpecOption], tenant _: String) async throws(LeibrixError) {
+        try checkCount()
+        try await engine.createDataset(
+            tenant: tenant, name: name, source: source, options: completed(options), check: check)
+    }
+
+    func importDataset(_ name: String, source: [String], options: [SpecOption], dependsOnRowsOnly: Bool)
+        async throws(LeibrixError)
+    {
+        try checkCount()
+        try await engine.createDataset(
+            tenant: tenant, name: name, source: source, options: completed(options), picksEpochs: true,
+            dependsOnRowsOnly: dependsOnRowsOnly, check: check)
+    }
+
+    func replaceDataset(_ name: String, source: [String], options: [SpecOption]) async throws(LeibrixError) {
+        var options = options
+        // Queries keep their meaning unless the statement says otherwise.
+        if let old = definition(of: name), !options.contains(where: { $0.name.lowercased() == "dialect" }) {
+            options.append(SpecOption("dialect", .string((old.dialect ?? .duckDB).rawValue)))
+        }
+        if let old = definition(of: name), old.isSpread {
+            return try await replaceSpread(old, source: source, options: completed(options))
+        }
+        try await engine.replaceDataset(
+            tenant: tenant, name: name, source: source, options: completed(options), check: check)
+    }
+
+    /// Returns when statements read the new definition. If it cannot be loaded, the old one is put back.
+    private func replaceSpread(_ old: DatasetSpec, source: [String], options: [SpecOption]) async throws(LeibrixError) {
+        try await engine.redefineSpread(old.key, source: source, options: options, check: check)
+        do throws(LeibrixError) {
+            try await refreshToCurrentRevision(old.key)
+        } catch {
+            try? await engine.redefineSpread(as: old)
+            throw error
+        }
+    }
+
+    /// A holder that has not heard of the revision yet refreshes the one before.
+    private func refreshToCurrentRevision(_ key: TenantName) async throws(LeibrixError) {
+        let revision: Int64 = engine.record(key)?.spec.revision ?? 0
+        repeat {
+            try check()
+            try await refreshDataset(key.name)
+        } while !isServed(key, atLeastAt: revision)
+    }
+
+    private func isServed(_ key: TenantName, atLeastAt revision: Int64) -> Bool {
+        guard let cluster, let record = engine.record(key) else { return true }
+        let mark = cluster.member.mayLoad(key) ? record.sourceMark : cluster.member.readyMark(key)
+        // It may be a new dataset of this name by now.
+        return mark.map { DatasetSpec.parts(ofMark: $0).revision >= min(revision, record.spec.revision) } ?? false
+    }
+
+    func noteFailedImport(of source: [String], as name: DatasetName, _ error: LeibrixError) {
+        engine.noteFailedImport(tenant: tenant, source: source, dataset: name, error)
+    }
+
+    func fileNotice(of name: String) -> LeibrixError? {
+        engine.record(TenantName(tenant, name)).flatMap { $0.spec.droppedKeyNotice ?? $0.fileNotice }
+    }
+
+    func renameDataset(_ name: String, to new: String) async throws(LeibrixError) {
+        try await engine.renameDataset(TenantName(tenant, name), to: new, keepsEpochs: cluster == nil, check: check)
+        await DatasetConstraints(engine).follow(TenantName(tenant, name), to: new)
+    }
+
+    func addConstraint(_ constraint: DatasetConstraint, to dataset: String) async throws(LeibrixError) {
+        try await DatasetConstraints(engine, check: check).add(constraint, to: TenantName(tenant, dataset))
+    }
+
+    func dropConstraint(_ name: String, of dataset: String) async throws(LeibrixError) {
+        try await DatasetConstraints(engine).drop(name, of: TenantName(tenant, dataset))
+    }
+
+    package func comment(on name: String, column: String?, text: String?) async throws(LeibrixError) {
+        try await engine.comment(on: TenantName(tenant, name), column: column, text: text, check: check)
+    }
+
+    func createIndex(_ name: String, on dataset: String, column: String) async throws(LeibrixError) {
+        try await engine.createIndex(name, on: TenantName(tenant, dataset), column: column, check: check)
+    }
+
+    func dropIndex(_ name: String, of dataset: String) async throws(LeibrixError) {
+        try await engine.dropIndex(name, of: TenantName(tenant, dataset))
+    }
+
+    func definition(of name: String) -> DatasetSpec? { engine.record(TenantName(tenant, name))?.spec }
+
+    private func checkCount() throws(LeibrixError) {
+        if let most = principals.tenant(tenant)?.maxDatasets, engine.datasets(tenant: tenant).count >= most {
+            throw LeibrixError(
+                .limitExceeded, "tenant \"\(tenant)\" has \(most) datasets already, its max_datasets",
+                hint: "Drop one, or ask an administrator to raise the bound.")
+        }
+    }
+
+    /// The options of a definition, with this server's defaults.
+    private func completed(_ options: [SpecOption]) throws(LeibrixError) -> [SpecOption] {
+        try checkReplicas(options)
+        if shards == nil, options.contains(where: { $0.name == "shards" || $0.name == "shard_by" }) {
+            throw LeibrixError(.notSupported, "shards need workers, and one process serves this server's datasets", hint: "Leave shard_by and shards out.")
+        }
+        if options.contains(where: { $0.name == "spread" }) { try checkSpread() }
+        var options = options
+        if let cluster, !options.contains(where: { $0.name == "replicas" }) {
+            options.append(SpecOption("replicas", .integer(Int64(min(cluster.view.replicas, CatalogLimits.replicasMax)))))
+        }
+        return options
+    }
+
+    private func checkSpread() throws(LeibrixError) {
+        guard let cluster else {
+            throw LeibrixError(
+                .notSupported, "\"spread\" needs workers, and one process serves this server's datasets",
+                hint: "Leave spread out. With fallback = true the source answers for the epochs that do not fit.")
+        }
+        guard let old = cluster.view.workers.first(where: { $0.periods == nil }) else { return }
+        throw LeibrixError(
+            .notSupported, "worker \(old.name) runs a release without datasets that are spread by date",
+            hint: "Finish the upgrade first.")
+    }
+
+    func alterDataset(_ name: String, options: [SpecOption]) async throws(LeibrixError) {
+        try checkReplicas(options)
+        try await engine.alterDataset(tenant: tenant, name: name, options: options)
+    }
+
+    private func checkReplicas(_ options: [SpecOption]) throws(LeibrixError) {
+        let count = try DatasetSpec(tenant: tenant, name: "", source: []).altered(by: options.filter { $0.name == "replicas" }).replicas
+        guard cluster == nil, count > 1 else { return }
+        throw LeibrixError(
+            .notSupported, "replicas = \(count) needs workers, and one process serves this server's datasets", hint: "Leave replicas out, or set it to 1.")
+    }
+
+    func dropDataset(_ name: String) async throws(LeibrixError) { try await engine.dropDataset(tenant: tenant, name: name) }
+
+    package func refreshDataset(_ name: String) async throws(LeibrixError) {
+        if let shards, let record = engine.record(TenantName(tenant, name)), record.spec.isSharded {
+            try await shards.refresh(record)
+        } else {
+            try await refreshOwnCopy(name)
+        }
+        await cluster?.awaitReplicas(of: TenantName(tenant, name))
+    }
+
+    func refreshFully(_ name: String) async throws(LeibrixError) {
+        guard cluster != nil else {
+            try engine.requireFullRefresh(tenant: tenant, name: name)
+            return try await refreshDataset(name)
+        }
+        try await engine.requireFullRefreshOfAllCopies(TenantName(tenant, name))
+        try await refreshToCurrentRevision(TenantName(tenant, name))
+    }
+
+    /// The leader refuses a load that another replica has overtaken.
+    private func refreshOwnCopy(_ name: String, attempts: Int = 5) async throws(LeibrixError) {
+        do throws(LeibrixError) { try await engine.refreshDataset(tenant: tenant, name: name, check: check) } catch {
+            guard error.code == .serializationFailure, attempts > 1 else { throw error }
+            try await refreshOwnCopy(name, attempts: attempts - 1)
+        }
+    }
+
+    package func isSharded(_ name: @autoclosure () -> String) -> Bool { shards != nil && engine.record(TenantName(tenant, name()))?.spec.isSharded == true }
+
+    package func notReady(_ name: String) -> LeibrixError? {
+        guard case .notReady(let error, _) = engine.readiness(tenant: tenant, name: name) else { return nil }
+        return error
+    }
+
+    func staleDataset(_ name: DatasetName) -> StaleDataset? { engine.staleDataset(TenantName(tenant, name.key)) }
+
+    var directoryVersion: UInt64 { relations.version }
+
+    package var directory: DatasetDirectory {
+        // Read first: newer records may be kept under an older version, never the reverse.
+        let version = directoryVersion
+        if let kept = known.withLock({ $0 }), kept.version == version { return kept.directory }
+        let made = DatasetDirectory(engine.datasets(tenant: tenant))
+        _ = known.withLock { exchange(&$0, with: (version, made)) }
+        return made
+    }
+
+    func changeAccess(_ name: String, _ change: @escaping @Sendable (inout DatasetAccess) throws(LeibrixError) -> Void)
+        async throws(LeibrixError)
+    {
+        try await engine.changeAccess(tenant: tenant, name: name, change)
+    }
+
+    package var accelerator: Accelerator? { engine.accelerator }
+
+    package func dataset(withRollup name: String) -> String? {
+        engine.datasets(tenant: tenant).first { $0.spec.rollups[name] != nil }?.spec.name
+    }
+
+    func setRollup(_ rollup: DatasetSpec.Rollup?, named name: String, on dataset: String) async throws(LeibrixError) {
+        try await engine.setRollup(rollup, named: name, on: TenantName(tenant, dataset))
+    }
+
+    func recentRows(_ name: String, rowsMax: Int) -> String? {
+        engine.recentRows(of: TenantName(tenant, name), rowsMax: Int64(rowsMax))
+    }
+    func limitAction(_ name: String) -> LimitAction? { engine.record(TenantName(tenant, name))?.spec.onLimit }
+    package func places(_ name: String, in micros: ClosedRange<Int64>, heats: Bool) -> EpochPlaces? {
+        engine.places(of: TenantName(tenant, name), in: micros, heats: heats)
+    }
+    func hasEngine(_ name: String) -> Bool { engine.hasEngine(tenant: tenant, name: name) }
+    func hasFallback(_ name: String) -> Bool { engine.hasFallback(tenant: tenant, name: name) }
+
+    func openSource(_ names: [String]) async throws(LeibrixError) -> SourceLease {
+        try await engine.openSource(tenant: tenant, datasets: names)
+    }
+
+    var datasetNames: [String] { engine.datasets(tenant: tenant).map(\.spec.name) }
+    var catalogNames: [String] { engine.catalogs(tenant: tenant).map(\.name) }
+    var relationVersion: UInt64 { relations.version }
+}
