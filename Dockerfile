@@ -5,7 +5,7 @@
 #
 #   docker run -e ADMIN_PASSWORD=… -p 5433:5433 -p 8080:8080 -v leibrix:/var/lib/leibrix leibrix
 #
-# docs/operating/containers.md has the rest.
+# docs/operate/containers.md has the rest.
 FROM --platform=linux/amd64 debian:12-slim
 # dist/ may also have the packages of earlier versions.
 ARG VERSION=0.7.0

@@ -70,10 +70,10 @@ bench: $(if $(filter applications,$(NAME)),server,build)
 docs:
 	@scripts/setup
 	$(BUILD) --product leibrix
-	.build/debug/leibrix check-config --reference > docs/operating/configuration.md
-	scripts/function-reference .build/debug/leibrix > docs/sql/function-reference.md
-	scripts/reference .build/debug/leibrix system-tables > docs/sql/system-tables.md
-	scripts/reference .build/debug/leibrix commands > docs/operating/commands.md
+	.build/debug/leibrix check-config --reference > docs/reference/configuration.md
+	scripts/function-reference .build/debug/leibrix > docs/reference/functions.md
+	scripts/reference .build/debug/leibrix system-tables > docs/reference/system-tables.md
+	scripts/reference .build/debug/leibrix commands > docs/reference/commands.md
 
 fmt:
 	scripts/lint --fix

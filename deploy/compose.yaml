@@ -1,4 +1,4 @@
-# A cluster on one host: three masters, two workers and a gateway. See docs/operating/containers.md.
+# A cluster on one host: three masters, two workers and a gateway. See docs/operate/containers.md.
 #
 #   ADMIN_PASSWORD=… docker compose -f deploy/compose.yaml up --wait
 #

@@ -1,6 +1,6 @@
 """A customer portal that embeds the published Explore page "Purchases", and signs a token for each of two customers.
 
-docs/operating/embedded-pages.md has the steps. It needs PyJWT.
+docs/guides/embedded-pages.md has the steps. It needs PyJWT.
 
   python portal.py SECRET_FILE [PORT [LEIBRIX_ORIGIN]]
 """

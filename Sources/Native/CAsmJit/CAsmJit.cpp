@@ -1,5 +1,5 @@
 #if !__has_include(<asmjit/x86.h>)
-#error "asmjit's headers are missing: run scripts/setup of the package Leibrix (docs/embedding.md)"
+#error "asmjit's headers are missing: run scripts/setup of the package Leibrix (docs/clients/swift-library.md)"
 #endif
 #define ASMJIT_STATIC
 #include "CAsmJit.h"

@@ -1,5 +1,5 @@
 #if !__has_include(<zlib.h>)
-#error "zlib's headers are missing: run scripts/setup of the package Leibrix (docs/embedding.md)"
+#error "zlib's headers are missing: run scripts/setup of the package Leibrix (docs/clients/swift-library.md)"
 #endif
 #include "lbx_compress.h"
 

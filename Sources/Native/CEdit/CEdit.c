@@ -1,5 +1,5 @@
 #if !__has_include(<histedit.h>)
-#error "libedit's headers are missing: run scripts/setup of the package Leibrix (docs/embedding.md)"
+#error "libedit's headers are missing: run scripts/setup of the package Leibrix (docs/clients/swift-library.md)"
 #endif
 #include "CEdit.h"
 

@@ -1,5 +1,5 @@
 #if !__has_include(<cjose/cjose.h>)
-#error "cjose's headers are missing: run scripts/setup of the package Leibrix (docs/embedding.md)"
+#error "cjose's headers are missing: run scripts/setup of the package Leibrix (docs/clients/swift-library.md)"
 #endif
 #include "CJOSE.h"
 

@@ -1,5 +1,5 @@
 #if !__has_include(<openssl/ssl.h>)
-#error "OpenSSL's headers are missing: run scripts/setup of the package Leibrix (docs/embedding.md)"
+#error "OpenSSL's headers are missing: run scripts/setup of the package Leibrix (docs/clients/swift-library.md)"
 #endif
 #include "COpenSSL.h"
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 #if !__has_include(<postgres.h>)
-#error "PostgreSQL's headers are missing: run scripts/setup of the package Leibrix (docs/embedding.md)"
+#error "PostgreSQL's headers are missing: run scripts/setup of the package Leibrix (docs/clients/swift-library.md)"
 #endif
 #include "CPostgresGrammar.h"
 

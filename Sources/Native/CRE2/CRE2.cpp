@@ -1,5 +1,5 @@
 #if !__has_include(<re2/re2.h>)
-#error "RE2's headers are missing: run scripts/setup of the package Leibrix (docs/embedding.md)"
+#error "RE2's headers are missing: run scripts/setup of the package Leibrix (docs/clients/swift-library.md)"
 #endif
 #include "CRE2.h"
 #include <re2/re2.h>

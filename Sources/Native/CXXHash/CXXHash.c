@@ -1,5 +1,5 @@
 #if !__has_include(<xxhash.h>)
-#error "xxHash's headers are missing: run scripts/setup of the package Leibrix (docs/embedding.md)"
+#error "xxHash's headers are missing: run scripts/setup of the package Leibrix (docs/clients/swift-library.md)"
 #endif
 #define XXH_INLINE_ALL
 #include <xxhash.h>

@@ -51,6 +51,6 @@ import Testing
     @Test func decisionsAreNumbered() { expectNone(Rules.decisions(tree.files)) }
     @Test func errorCodesAreDocumented() throws {
         let declarations = try #require(tree.file("Sources/Core/Base/Errors/ErrorCode.swift"))
-        expectNone(Rules.errorCodes(declarations: declarations, page: tree.file("docs/operating/errors.md")))
+        expectNone(Rules.errorCodes(declarations: declarations, page: tree.file("docs/reference/errors.md")))
     }
 }

@@ -172,13 +172,13 @@ import Testing
 
     @Test func missingPagesAreFound() {
         #expect(
-            Rules.internalsPages(house, paths: ["docs/internals/Base.md"]).map(\.path) == [
-                "docs/internals/Reactor.md", "docs/internals/Engine.md", "docs/internals/tool.md",
+            Rules.internalsPages(house, paths: ["docs/contributing/internals/Base.md"]).map(\.path) == [
+                "docs/contributing/internals/Reactor.md", "docs/contributing/internals/Engine.md", "docs/contributing/internals/tool.md",
             ])
     }
 
     @Test func gapsBetweenDecisionsAreFound() {
-        func page(_ name: String, _ text: String = "# Title") -> SourceFile { SourceFile(path: "docs/adr/\(name).md", text: text) }
+        func page(_ name: String, _ text: String = "# Title") -> SourceFile { SourceFile(path: "docs/contributing/adr/\(name).md", text: text) }
         #expect(Rules.decisions([page("0001-a"), page("0002-b")]).isEmpty)
         #expect(Rules.decisions([page("0001-a"), page("0003-b")]).count == 1)
         #expect(Rules.decisions([page("0001-a"), page("0001-b")]).count == 1)
@@ -188,7 +188,7 @@ import Testing
     @Test func codesWithoutStatusesOrDocumentsAreFound() {
         let declarations = SourceFile(path: "E.swift", text: "static let a = ErrorCode(rawValue: \"LBX-0001\")\nstatic let b = ErrorCode(rawValue: \"LBX-0000\")\n")
         #expect(Rules.errorCodes(declarations: declarations, page: nil).count == 2)
-        let page = SourceFile(path: "docs/operating/errors.md", text: "| LBX-0001 | XX000 | internal |")
+        let page = SourceFile(path: "docs/reference/errors.md", text: "| LBX-0001 | XX000 | internal |")
         #expect(Rules.errorCodes(declarations: declarations, page: page).map(\.line) == [2])
     }
 }

@@ -25,7 +25,7 @@ import Testing
     }
 
     @Test func theManualHasTheTableOfRewrites() throws {
-        let path = Self.folder + "/../../../../docs/dashboards-reference.md"
+        let path = Self.folder + "/../../../../docs/reference/acceleration.md"
         let head = "| rewrite | kind | what it does |\n| --- | --- | --- |\n"
         let table =
             head

@@ -1,4 +1,4 @@
-"""The configurations of docs/operating/cluster.md, run on one host. usage: cluster_manual.py PROGRAM FOLDER"""
+"""The configurations of docs/operate/cluster.md, run on one host. usage: cluster_manual.py PROGRAM FOLDER"""
 import os
 import re
 import subprocess
@@ -10,7 +10,7 @@ from containers import ROOT
 from own_cluster import failure, free_ports, get, one, psycopg, until
 
 program, folder = sys.argv[1], Path(sys.argv[2])
-manual = (ROOT / "docs/operating/cluster.md").read_text()
+manual = (ROOT / "docs/operate/cluster.md").read_text()
 files = dict(re.findall(r"```yaml\n# /etc/leibrix/(\w+)\.yaml\n(.*?)```", manual, re.DOTALL))
 free, ports = free_ports(12), {}
 

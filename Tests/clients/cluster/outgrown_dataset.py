@@ -9,7 +9,7 @@ from containers import ROOT
 from own_cluster import Cluster, add_file, failure, one, psycopg, until
 
 TITLE = "A dataset that outgrows its worker"
-SECTION = (ROOT / "docs/operating/cluster.md").read_text().partition(f"### {TITLE}")[2]
+SECTION = (ROOT / "docs/operate/cluster.md").read_text().partition(f"### {TITLE}")[2]
 STEPS = re.findall(r"^[A-Z].*;$", SECTION.split("```")[1], re.MULTILINE)
 SHARDS = "shard_by = 'id', shards = 2"
 SPREAD = "time_column = 'day', granularity = 'day', spread = 'round-robin'"

@@ -1,4 +1,4 @@
-"""The recipe of docs/sql/history.md, taken from that page. usage: history.py LEIBRIX FOLDER [CHECK...]"""
+"""The recipe of docs/guides/history.md, taken from that page. usage: history.py LEIBRIX FOLDER [CHECK...]"""
 import contextlib
 import json
 import random
@@ -13,7 +13,7 @@ import psycopg
 from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
-PAGE = (Path(__file__).parents[3] / "docs/sql/history.md").read_text()
+PAGE = (Path(__file__).parents[3] / "docs/guides/history.md").read_text()
 PARTITIONS = 3
 # Seconds. Loads have a low priority, so a refresh takes long on a busy machine.
 PATIENCE = 300

@@ -1,4 +1,4 @@
-"""IMPORT MIRRORS and `leibrix up --live` against a real PostgreSQL, and the commands of docs/tutorial-postgres.md.
+"""IMPORT MIRRORS and `leibrix up --live` against a real PostgreSQL, and the commands of docs/start/tutorial-postgres.md.
 
 usage: live.py LEIBRIX FOLDER [CHECK...]
 """
@@ -18,7 +18,7 @@ from peers import FOLDER, PROGRAM, Leibrix, Postgres, checked, eventually, repea
 import psycopg
 
 DOCS = Path(__file__).parents[3] / "docs"
-PAGE = (DOCS / "tutorial-postgres.md").read_text()
+PAGE = (DOCS / "start/tutorial-postgres.md").read_text()
 PORTS = ["--pg", "127.0.0.1:0", "--http", "127.0.0.1:0"]
 SLOTS = "SELECT slot_name FROM pg_replication_slots UNION ALL SELECT pubname FROM pg_publication"
 ENVIRONMENT = {**os.environ, "XDG_DATA_HOME": f"{FOLDER}/home", "PATH": f"{Postgres.BIN}:{os.environ['PATH']}"}
@@ -77,7 +77,7 @@ with running:
     @checked
     def tutorial():
         """the tutorial's commands print what the page shows, and its pictures exist"""
-        equal([name for name in re.findall(r"\((images/.*?)\)", PAGE) if not (DOCS / name).exists()], [])
+        equal([name for name in re.findall(r"\(\.\./(images/.*?)\)", PAGE) if not (DOCS / name).exists()], [])
         source.execute("CREATE DATABASE shop")
         uri = f"postgresql://postgres@127.0.0.1:{source.port}/shop"
         ready, log = Path(FOLDER, "up"), Path(FOLDER, "up.log")

@@ -1,4 +1,4 @@
-"""Runs docs/dashboards.md and the README's example, and compares the outputs that they show.
+"""Runs docs/guides/dashboards.md and the README's example, and compares the outputs that they show.
 
 usage: guide.py LEIBRIX FOLDER
 """
@@ -46,7 +46,7 @@ def run(server, statements, shown):
         assert not missing, f"{missing} is not in {printed}"
 
 
-for path in "docs/dashboards.md", "README.md":
+for path in "docs/guides/dashboards.md", "README.md":
     page = (ROOT / path).read_text().replace("/data/lake", f"{FOLDER}/lake")
     for commands in re.findall(r"```sh sample\n(.*?)```", page, re.S):
         subprocess.run(["sh", "-ec", commands], check=True)

@@ -1,4 +1,4 @@
-"""Runs the commands of docs/tutorial.md, and compares what they print with the page.
+"""Runs the commands of docs/start/tutorial.md, and compares what they print with the page.
 
 tutorial.py LEIBRIX FOLDER
 """
@@ -15,7 +15,7 @@ from check import check, done, equal
 from own_cluster import until
 
 program, folder = os.path.abspath(sys.argv[1]), Path(sys.argv[2])
-page = (Path(__file__).parents[3] / "docs/tutorial.md").read_text()
+page = (Path(__file__).parents[3] / "docs/start/tutorial.md").read_text()
 folder.mkdir(parents=True, exist_ok=True)
 ready = folder / "ready"
 environment = {**os.environ, "XDG_DATA_HOME": str(folder / "data")}

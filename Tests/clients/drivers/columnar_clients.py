@@ -114,7 +114,7 @@ with Server(program, folder) as server:
     @checked
     def foreign_tables():
         """postgres_fdw imports the schema, once the manual's query has given it the types"""
-        with open(f"{root}/docs/operating/clients.md") as manual:
+        with open(f"{root}/docs/clients/postgresql.md") as manual:
             definitions = re.search(r"SELECT format\('CREATE TYPE.*?ORDER BY t.oid", manual.read(), re.S)[0]
         with postgres() as (client, _):
             for (definition,) in server.execute(definitions):

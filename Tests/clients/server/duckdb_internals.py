@@ -25,7 +25,7 @@ def lint(root):
 
 
 def lint_of(source, page=""):
-    for path, text in {"Sources/own.cpp": source, "docs/internals/duckdb.md": page, "Tests/own.py": ""}.items():
+    for path, text in {"Sources/own.cpp": source, "docs/contributing/internals/duckdb.md": page, "Tests/own.py": ""}.items():
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
         (folder / path).write_text(text)
     return lint(folder)

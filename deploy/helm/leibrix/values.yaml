@@ -1,4 +1,4 @@
-# See docs/operating/containers.md.
+# See docs/operate/containers.md.
 
 image:
   # Where you pushed the image of the Dockerfile.
@@ -55,7 +55,7 @@ recovery:
   # This worker's pod restores the backup in `from` if it has no data.
   restore: {pod: "", from: ""}
 
-# In each role, `settings` are those of docs/operating/configuration.md, such as `log.level: debug`. env, volumes,
+# In each role, `settings` are those of docs/reference/configuration.md, such as `log.level: debug`. env, volumes,
 # volumeMounts and what follows them are passed to Kubernetes as they are. Without affinity and
 # topologySpreadConstraints a role's pods prefer different nodes and zones.
 master:

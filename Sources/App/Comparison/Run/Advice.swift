@@ -36,7 +36,7 @@ struct Advice {
             case "42704": "Roles, types and custom settings of the source have to be defined at Leibrix too."
             case "42501": "GRANT it at Leibrix: up --drop-in writes the source's grants to access.sql."
             case "57014": "Raise --timeout."
-            default: refusal.hint == nil ? "Rewrite the query: docs/sql/differences.md lists what differs." : nil
+            default: refusal.hint == nil ? "Rewrite the query: docs/reference/differences.md lists what differs." : nil
             }
         return [own, refusal.hint].compactMap { $0 }.joined(separator: " ")
     }

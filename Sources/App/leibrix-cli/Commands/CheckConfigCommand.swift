@@ -8,7 +8,7 @@ enum CheckConfigCommand: Command {
     static let takesSettings = true
     static let flags = [
         Arguments.Flag("config", placeholder: "FILE", "Configuration file (YAML). [LEIBRIX_CONFIG]"),
-        Arguments.Flag("reference", "Print docs/operating/configuration.md instead."),
+        Arguments.Flag("reference", "Print docs/reference/configuration.md instead."),
     ]
 
     static func run(_ arguments: Arguments) throws(LeibrixError) -> Int32 {

@@ -175,7 +175,7 @@ struct Parser {
 }
 
 extension LeibrixError {
-    static let subsetHint = "docs/operating/mysql.md lists the supported SQL; PostgreSQL's protocol has all of it."
+    static let subsetHint = "docs/clients/mysql.md lists the supported SQL; PostgreSQL's protocol has all of it."
 
     static func unsupported(_ what: String) -> LeibrixError {
         LeibrixError(.notSupported, "\(what) is not supported over the MySQL protocol", hint: subsetHint)

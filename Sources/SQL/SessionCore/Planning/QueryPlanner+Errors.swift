@@ -29,8 +29,8 @@ extension QueryPlanner {
         case .invalidValue, .typeMismatch, .outOfRange, .divisionByZero:
             if error.hint == nil { error.hint = "Check the value, or cast it: CAST(x AS type), TRY_CAST(x AS type)." }
         case .syntax:
-            if error.hint == nil { error.hint = "docs/sql/differences.md lists what is not supported." }
-        case .notSupported: error.hint = error.hint ?? "docs/sql/differences.md lists what is not supported."
+            if error.hint == nil { error.hint = "docs/reference/differences.md lists what is not supported." }
+        case .notSupported: error.hint = error.hint ?? "docs/reference/differences.md lists what is not supported."
         case .grouping:
             error.hint =
                 error.hint

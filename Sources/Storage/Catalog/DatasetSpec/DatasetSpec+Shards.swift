@@ -14,7 +14,7 @@ extension DatasetSpec {
     /// For a change that no statement makes in place.
     package static let layoutHint: String =
         "Create a private dataset beside it, repeat its policies and grants, and give that one its name: "
-        + "see \"A dataset that outgrows its worker\" in docs/operating/cluster.md."
+        + "see \"A dataset that outgrows its worker\" in docs/operate/cluster.md."
 
     public var isSharded: Bool { sharding != nil && !isShard }
     public var isShard: Bool { sharding?.index != nil }

@@ -21,7 +21,7 @@ struct Agreement {
         case same
         /// They differ in which fault of the data they meet, or whether: see `isOfOrder`.
         case otherOrder
-        /// PostgreSQL has stored NaN in a numeric(p, s), which docs/sql names as refused.
+        /// PostgreSQL has stored NaN in a numeric(p, s), which the manual names as refused.
         case refusedNaN
         case different(String)
     }

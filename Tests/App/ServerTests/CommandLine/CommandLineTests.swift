@@ -123,7 +123,7 @@ import Testing
         let folder = TemporaryFolder("metrics")
         let server = try ServerProcess(dataDirectory: folder.path + "/data")
         let text = try String(contentsOf: try #require(URL(string: "http://127.0.0.1:\(server.httpPort)/metrics")), encoding: .utf8)
-        let page = try String(contentsOfFile: BuiltExecutable.root + "/docs/operating/metrics.md", encoding: .utf8)
+        let page = try String(contentsOfFile: BuiltExecutable.root + "/docs/reference/metrics.md", encoding: .utf8)
         let names = text.split(separator: "\n").filter { $0.hasPrefix("# TYPE ") }.map { $0.split(separator: " ") }
         #expect(names.count > 10)
         for name in names { #expect(page.contains("| `\(name[2])` | \(name[3]) |"), "\(name[2]) has no row") }

@@ -1,4 +1,4 @@
-// The statements of the README, docs/sql and the guides to dashboards, as a newcomer runs them: page after page on one
+// The statements of the README, the SQL reference and the guides to dashboards, as a newcomer runs them: page after page on one
 // fresh server, in the order they stand in. Blocks marked sql work, blocks marked sql refused are refused with a hint,
 // and blocks marked sh sample write the files that later ones read.
 import Foundation
@@ -14,8 +14,8 @@ import Testing
     }
 
     static let pages = [
-        "README", "docs/sql/README", "docs/sql/datasets", "docs/sql/tables", "docs/dashboards", "docs/slow-dashboards",
-        "docs/sql/streams", "docs/sql/tenants",
+        "README", "docs/reference/sql", "docs/reference/datasets", "docs/reference/tables",
+        "docs/guides/dashboards", "docs/guides/slow-dashboards", "docs/reference/streams", "docs/operate/tenants",
     ]
 
     @Test func statementsWork() throws {
@@ -51,16 +51,16 @@ import Testing
     @Test func theFunctionReferenceIsCurrent() throws {
         let root = BuiltExecutable.root
         let written = try CommandResult.run(root + "/scripts/function-reference", [BuiltExecutable.leibrix])
-        let page = try String(contentsOfFile: root + "/docs/sql/function-reference.md", encoding: .utf8)
+        let page = try String(contentsOfFile: root + "/docs/reference/functions.md", encoding: .utf8)
         let changed = Set(written.output.split(separator: "\n")).symmetricDifference(page.split(separator: "\n"))
         #expect(written.status == 0 && changed.isEmpty, "run make docs: \(changed.prefix(5))")
     }
 
-    @Test(arguments: [("system-tables", "sql"), ("commands", "operating")])
-    func aGeneratedReferenceIsCurrent(_ name: String, _ folder: String) throws {
+    @Test(arguments: ["system-tables", "commands"])
+    func aGeneratedReferenceIsCurrent(_ name: String) throws {
         let root = BuiltExecutable.root
         let written = try CommandResult.run(root + "/scripts/reference", [BuiltExecutable.leibrix, name])
-        let page = try String(contentsOfFile: root + "/docs/\(folder)/\(name).md", encoding: .utf8)
+        let page = try String(contentsOfFile: root + "/docs/reference/\(name).md", encoding: .utf8)
         let changed = Set(written.output.split(separator: "\n")).symmetricDifference(page.split(separator: "\n"))
         #expect(written.status == 0 && changed.isEmpty, "run make docs: \(changed.prefix(5))")
     }

@@ -5,17 +5,17 @@ internal import Foundation
 extension Rules {
     static func internalsPages(_ house: House, paths: Set<String>) -> [Violation] {
         house.rooms.filter { !$0.isC }.compactMap { room in
-            let page = "docs/internals/\(room.path).md"
+            let page = "docs/contributing/internals/\(room.path).md"
             return paths.contains(page) ? nil : Violation(path: page, line: 1, message: "target \(room.name) has no page of its own")
         }
     }
 
     /// `0001-title.md` up from one, without gaps or doubles, each opening with a heading.
     static func decisions(_ files: [SourceFile]) -> [Violation] {
-        let pages = files.filter { $0.path.hasPrefix("docs/adr/") && $0.path.hasSuffix(".md") && !$0.path.hasSuffix("README.md") }
+        let pages = files.filter { $0.path.hasPrefix("docs/contributing/adr/") && $0.path.hasSuffix(".md") && !$0.path.hasSuffix("README.md") }
         var found: [Violation] = []
         for (index, page) in pages.sorted(by: { $0.path < $1.path }).enumerated() {
-            let name = page.path.dropFirst("docs/adr/".count)
+            let name = page.path.dropFirst("docs/contributing/adr/".count)
             if Int(name.prefix(4)) != index + 1 || name.dropFirst(4).first != "-" {
                 found.append(Violation(path: page.path, line: 1, message: "decisions are numbered without gaps: expected \(fourDigits(index + 1))-…"))
             }
@@ -44,7 +44,7 @@ extension Rules {
             }
             let documented = page?.lines.contains { $0.contains(code) && $0.contains(statuses.sqlState) } ?? false
             if !documented {
-                found.append(Violation(path: "docs/operating/errors.md", line: 1, message: "\(code) with SQLSTATE \(statuses.sqlState) has no line"))
+                found.append(Violation(path: "docs/reference/errors.md", line: 1, message: "\(code) with SQLSTATE \(statuses.sqlState) has no line"))
             }
         }
         return found
