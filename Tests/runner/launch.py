@@ -16,6 +16,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from runner.invariants import describe, invariant_log
 from runner.manifest import CHOSEN_BY_TIMING, CLIENTS, ROOT, TOOLS, Row
 
 TIMEOUT_SECONDS, SOAK_TIMEOUT_SECONDS, SERVER_SECONDS_MAX = 900, 10_800, 600
@@ -36,6 +37,13 @@ class Outcome:
     failure: str | None = None
     cpu_seconds: float = 0
     seconds: float = 0
+    # No retry makes up for that.
+    has_broken_invariant: bool = False
+
+    def add_broken_invariants(self, failures: list[str]) -> None:
+        if failures:
+            self.output += describe(failures)
+            self.failure, self.has_broken_invariant = "an internal check failed", True
 
 
 class ServerError(Exception):
@@ -114,10 +122,10 @@ def temporary_folder() -> Iterator[str]:
 
 def supervise(words: list[str], settings: dict[str, str], seconds: int) -> Outcome:
     begun = time.monotonic()
-    with tempfile.TemporaryFile() as printed:
+    with tempfile.TemporaryFile() as printed, invariant_log() as invariants:
         process = subprocess.Popen(
-            [*SUPERVISOR, *words],
-            cwd=ROOT, env=settings, stdin=subprocess.DEVNULL, stdout=printed, stderr=subprocess.STDOUT,
+            [*SUPERVISOR, *words], cwd=ROOT, env=settings | invariants.environment,
+            stdin=subprocess.DEVNULL, stdout=printed, stderr=subprocess.STDOUT,
         )
         ended = os.pidfd_open(process.pid)
         is_late = not select.select([ended], [], [], seconds)[0]
@@ -127,9 +135,11 @@ def supervise(words: list[str], settings: dict[str, str], seconds: int) -> Outco
         _, status, usage = os.wait4(process.pid, 0)
         process.returncode = os.waitstatus_to_exitcode(status)
         printed.seek(0)
-        output = printed.read().decode(errors="replace")
+        output, broken = printed.read().decode(errors="replace"), invariants.take_failures()
     failure = f"it did not end within {seconds} s" if is_late else judge(process.returncode, output)
-    return Outcome(output, failure, usage.ru_utime + usage.ru_stime, time.monotonic() - begun)
+    outcome = Outcome(output, failure, usage.ru_utime + usage.ru_stime, time.monotonic() - begun)
+    outcome.add_broken_invariants(broken)
+    return outcome
 
 
 def cpu_seconds(process: subprocess.Popen) -> float:
@@ -144,13 +154,14 @@ class Server:
     def __init__(self, stack: contextlib.ExitStack, row: Row) -> None:
         folder = stack.enter_context(temporary_folder())
         has_fixture, ready = row.options["server"] == "fixture", Path(folder, "ready")
-        self.log = Path(folder, "log")
+        self.log, self.invariants = Path(folder, "log"), stack.enter_context(invariant_log())
+        settings = server_environment(row) | self.invariants.environment
         words = [str(executable()), "serve", "--data", f"{folder}/data", "--ready-file", str(ready)]
         for listener in ["--pg", "--http", *["--flight"] * has_fixture]:
             words += [listener, "127.0.0.1:0"]
         with self.log.open("wb") as log:
             self.process = subprocess.Popen(
-                words, cwd=ROOT, env=server_environment(row), stdin=subprocess.DEVNULL, stdout=log, stderr=log
+                words, cwd=ROOT, env=settings, stdin=subprocess.DEVNULL, stdout=log, stderr=log
             )
         stack.callback(self.process.wait)
         stack.callback(self.process.kill)
@@ -187,6 +198,7 @@ def run_script(row: Row, server: Server | None) -> Outcome:
         outcome.cpu_seconds += cpu_seconds(server.process) - before
         if row.options["server"] == "own" and not server.stops_cleanly():
             outcome.failure = outcome.failure or "its server did not stop with status 0"
+        outcome.add_broken_invariants(server.invariants.take_failures())
         if outcome.failure:
             outcome.output += f"\nthe end of the server's log:\n{server.log_tail()}\n"
     return outcome

@@ -90,6 +90,14 @@ def verdicts():
 
 
 @checked
+def broken_invariants():
+    """a script whose checks all hold fails if one of its processes has logged a broken invariant"""
+    outcome = shell('echo "a.cpp:7: rows add up" >> "$LBX_INVARIANT_LOG"; echo 2 passed, 0 failed')
+    equal((outcome.failure, outcome.has_broken_invariant), ("an internal check failed", True))
+    assert "a.cpp:7: rows add up" in outcome.output, outcome.output
+
+
+@checked
 def leftovers():
     """what a script leaves running is ended, also in a session of its own"""
     left = int(shell("setsid sleep 600 & echo $!").output)

@@ -79,7 +79,8 @@ class Container:
         # The entry point's defaults would bind every address of this machine.
         assert all(f"LEIBRIX_{name}" in self.variables for name in listeners.get(self.arguments[0], []))
         variables = {name: self.local(value) for name, value in self.variables.items()}
-        return {"PATH": f"{self.host.folder}/bin:{os.environ['PATH']}", **variables}
+        checks = {name: value for name, value in os.environ.items() if name == "LBX_INVARIANT_LOG"}
+        return {"PATH": f"{self.host.folder}/bin:{os.environ['PATH']}", **checks, **variables}
 
     def start(self):
         with open(self.log_path, "a") as log:
