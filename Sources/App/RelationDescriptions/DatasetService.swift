@@ -200,12 +200,25 @@ package final class DatasetService: DatasetDefinitions {
     func dropDataset(_ name: String) async throws(LeibrixError) { try await engine.dropDataset(tenant: tenant, name: name) }
 
     package func refreshDataset(_ name: String) async throws(LeibrixError) {
-        if let shards, let record = engine.record(TenantName(tenant, name)), record.spec.isSharded {
-            try await shards.refresh(record)
+        let key = TenantName(tenant, name)
+        if let shards, let record = engine.record(key), record.spec.isSharded {
+            try await untilStopped { () async throws(LeibrixError) in try await shards.refresh(record) }
         } else {
             try await refreshOwnCopy(name)
         }
-        await cluster?.awaitReplicas(of: TenantName(tenant, name))
+        guard let cluster else { return }
+        try await untilStopped { await cluster.awaitReplicas(of: key) }
+    }
+
+    /// Waits for other workers. Their work goes on without a statement that is cancelled or has timed out.
+    private func untilStopped(_ body: @escaping @Sendable () async throws(LeibrixError) -> Void)
+        async throws(LeibrixError)
+    {
+        try await RemoteCall.wait(check: check) { (finish: @escaping @Sendable (Result<Void, LeibrixError>) -> Void) in
+            Task {
+                do throws(LeibrixError) { finish(.success(try await body())) } catch { finish(.failure(error)) }
+            }
+        }
     }
 
     func refreshFully(_ name: String) async throws(LeibrixError) {

@@ -48,6 +48,21 @@ struct NamesakeTests {
         #expect(throws: LeibrixError.self) { try worker.reconciled(writes) }
     }
 
+    @Test func aProposalHasNoEpochOfTheDroppedOne() throws {
+        func epoch(_ id: Int64) -> ControlWrite {
+            var epoch = EpochRecord(
+                tenant: "default", dataset: "d", epochID: "e", version: id, state: .ready, rows: id, createdMicros: 9)
+            epoch.datasetID = id
+            return .put(.epoch(epoch))
+        }
+        var worker = WorkerRecords()
+        worker.apply(worker.hear([path: record(1)]) + [epoch(1)])
+        worker.apply(worker.hear([path: record(2)]))
+        var flipped = try #require(worker.datasets[name])
+        flipped.flippedMicros = 9
+        #expect(worker.proposal(in: [.put(.dataset(flipped)), epoch(2)])?.epochs.map(\.rows) == [2])
+    }
+
     @Test func tokensOfOneNameNeverRepeat() throws {
         var leader = LeaderRecords()
         var tokens: [Int64] = []

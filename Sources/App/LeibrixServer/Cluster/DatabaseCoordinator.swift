@@ -133,6 +133,8 @@ final class DatabaseCoordinator: ClusterCoordinator {
 
     var staleDatasets: [String] { freshness.withLock { $0 }?.staleDatasets ?? [] }
 
+    var arrivingDatasets: [String] { freshness.withLock { $0 }?.arrivingDatasets ?? [] }
+
     func catchUp(_ dataset: String, check: () throws(LeibrixError) -> Void) async throws(LeibrixError) {
         try await freshness.withLock { $0 }?.catchUp(dataset, check: check)
     }

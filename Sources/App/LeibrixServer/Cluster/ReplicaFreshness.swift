@@ -66,18 +66,32 @@ final class ReplicaFreshness: Sendable {
         return stale
     }
 
-    /// Any newer copy will do: the leader accepts none that is older than what was READY.
+    var arrivingDatasets: [String] { engine.datasets(tenant: tenant).map(\.spec.name).filter(isArriving) }
+
+    private func isArriving(_ name: String) -> Bool {
+        let key = TenantName(tenant, name)
+        let assignment: DatasetAssignment = member.assignment(of: key)
+        guard assignment.isHeld, assignment.token > 0, case .notReady = engine.readiness(tenant: tenant, name: name)
+        else { return false }
+        // A load that another worker has overtaken is tried again.
+        return engine.failure(of: key).map { $0.code == .serializationFailure } ?? true
+    }
+
+    /// Any newer copy will do: the leader accepts none that is older than what was READY. A load of this worker's own
+    /// is awaited for as long as `check` allows. Shards may be out of reach for good, so that wait has a limit.
     func catchUp(_ name: String, check: () throws(LeibrixError) -> Void) async throws(LeibrixError) {
-        guard let mark = staleCopies()[name] else { return }
-        let deadline = Clock.system.monotonicNanos() + Self.waitNanos
-        while staleCopies()[name] == .some(mark) {
+        let mark: String?? = staleCopies()[name]
+        let isSharded: Bool = engine.record(TenantName(tenant, name))?.spec.isSharded == true
+        let deadline: UInt64 = isSharded ? Clock.system.monotonicNanos() + Self.waitNanos : .max
+        while mark == nil ? isArriving(name) : staleCopies()[name] == mark {
             let refresh = refresh(name)
             try? await Task.sleep(for: .milliseconds(Self.pollMS))
             try check()
             let failure = refresh?.failure.withLock { $0 }
             guard failure != nil || Clock.system.monotonicNanos() > deadline else { continue }
             throw LeibrixError(
-                .notReady, "worker \(member.name) has only an outdated copy of dataset \"\(name)\"",
+                .notReady,
+                "worker \(member.name) has \(mark == nil ? "no" : "only an outdated") copy of dataset \"\(name)\"",
                 detail: failure?.message ?? "It is still loading the newest.",
                 hint: "Try again; leibrix status shows which workers have the newest.")
         }
@@ -96,7 +110,7 @@ final class ReplicaFreshness: Sendable {
         Task {
             defer { state.withLock { $0.refreshes[name] = nil } }
             try? await engine.waitForRefresh(tenant: tenant, name: name)
-            guard staleCopies()[name] != nil else { return }
+            guard staleCopies()[name] != nil || isArriving(name) else { return }
             let token = member.assignment(of: dataset).token
             do throws(LeibrixError) {
                 try await engine.refreshDataset(tenant: tenant, name: name)

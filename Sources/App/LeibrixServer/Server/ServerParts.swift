@@ -220,6 +220,7 @@ package final class ServerParts: Sendable {
         if let cluster {
             datasets.loads = { cluster.mayLoad($0) }
             datasets.readyMark = { cluster.readyMark($0) }
+            datasets.clusterSecret = cluster.secret
             datasets.willRefresh = { cluster.willRefresh($0) }
             datasets.admitEpochs = { (dataset, count) throws(LeibrixError) in
                 try cluster.admit(epochs: count, of: dataset)

@@ -120,13 +120,21 @@ struct WorkerRecords: Sendable {
 
     /// Its READY epochs, without what is a matter of this worker's files.
     private func ready(_ dataset: TenantName) -> [EpochRecord] {
-        (epochs[dataset] ?? [:]).values.filter { $0.state == .ready }.sorted { $0.epochID < $1.epochID }.map { epoch in
+        readyEpochs(of: dataset).sorted { $0.epochID < $1.epochID }.map { epoch in
             var epoch = epoch
+            // The set belongs to the dataset's record, and each byte of it counts against the store's limit.
+            epoch.datasetID = nil
             epoch.segments = []
             epoch.columns = []
             epoch.eviction = nil
             return epoch
         }
+    }
+
+    /// A dropped dataset's epochs stay recorded until its last statement ends, and its key may be in use again by then.
+    private func readyEpochs(of key: TenantName) -> [EpochRecord] {
+        guard let record = datasets[key] else { return [] }
+        return (epochs[key] ?? [:]).values.filter { $0.state == .ready && record.owns($0) }
     }
 
     mutating func apply(_ writes: [ControlWrite]) {
@@ -207,7 +215,7 @@ struct WorkerRecords: Sendable {
     var periods: [String: Set<Int64>] {
         var periods: [String: Set<Int64>] = [:]
         for (key, record) in datasets where record.spec.isSpread && record.spec.isShard {
-            let held = (epochs[key] ?? [:]).values.filter { $0.state == .ready && $0.rows > 0 && $0.eviction == nil }
+            let held = readyEpochs(of: key).filter { $0.rows > 0 && $0.eviction == nil }
             if !held.isEmpty { periods[LeaderRecords.name(key)] = Set(held.map { record.spec.period(of: $0.range) }) }
         }
         return periods

@@ -6,7 +6,7 @@
 public struct ReadySet: Sendable, Hashable {
     /// Larger for each later set of a dataset.
     public var token: Int64
-    /// What the source said of its state.
+    /// What the source said of its state, with a digest of the rows where that alone does not identify them.
     public var mark: String?
     /// Rows by epoch.
     public var rows: [String: Int64]

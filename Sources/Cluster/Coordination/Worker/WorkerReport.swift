@@ -31,6 +31,8 @@ public struct WorkerReport: Sendable, Hashable {
     public var hostsParts = true
     /// False for a release that refuses segments with packed columns.
     public var readsPackedSegments: Bool = true
+    /// False for a release that knows datasets only by their names, and has no numbered versions.
+    public var knowsVersions: Bool = true
     /// Of each dataset that is spread by date, the periods in its memory; nil for a release without such datasets.
     public var periods: [String: Set<Int64>]? = [:]
     /// Which `SessionNumbers` are its own; nil for a release in which every worker counts from 1.
@@ -74,7 +76,7 @@ public struct WorkerReport: Sendable, Hashable {
             "draining": .bool(isDraining), "version": .string(version), "link": .optional(link), "homes": .array(homes.sorted().map { .string($0) }),
             "copies": .object(copies.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .string($0.value)) }),
             "parts": hostsParts ? PartStatus.json(parts) : .null,
-            "periods": periodsJSON, "packed_segments": .bool(readsPackedSegments),
+            "periods": periodsJSON, "packed_segments": .bool(readsPackedSegments), "versions": .bool(knowsVersions),
             "marks": CopyMark.json(marks), "stalled": .array(stalled.sorted().map { .string($0) }),
             "zone": .optional(zone), "stopping": .bool(isStopping),
             "session_block": .optional(sessionBlock.map { Int64($0) }),
@@ -99,6 +101,7 @@ public struct WorkerReport: Sendable, Hashable {
         for member in json["copies"]?.members ?? [] { copies[member.name] = member.value.string }
         hostsParts = json["parts"]?.array != nil
         readsPackedSegments = json["packed_segments"]?.bool ?? false
+        knowsVersions = json["versions"]?.bool ?? false
         parts = PartStatus.all(in: json["parts"])
         marks = CopyMark.all(in: json["marks"])
         stalled = Set(json["stalled"]?.array?.compactMap(\.string) ?? [])

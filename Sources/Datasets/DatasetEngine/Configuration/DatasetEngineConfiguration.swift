@@ -43,6 +43,8 @@ public struct DatasetEngineConfiguration: Sendable {
     public var willRefresh: @Sendable (_ dataset: TenantName) -> Void = { _ in }
     /// In a cluster: the source's mark of the set that is READY there.
     public var readyMark: @Sendable (_ dataset: TenantName) -> String? = { _ in nil }
+    /// In a cluster: what all its workers know, and nobody else. It keys the digests by which copies are compared.
+    package var clusterSecret: String?
     /// The periods of a spread dataset that are placed on this worker; nil while the cluster has not said.
     public var placedPeriods: @Sendable (_ dataset: TenantName) -> Set<Int64>? = { _ in nil }
     /// Whether rollups are chosen from the queries that are seen.

@@ -30,6 +30,8 @@ struct DatasetState: Sendable {
     var isReread = false
     /// When it may be read anew, by the steady clock.
     var rereadDueMS: Int64 = 0
+    /// The source's mark at which a second reading did not give the rows of the cluster's READY set either.
+    var markOfDifferingCopies: String?
     /// How long its last load took.
     var loadMS: Int64 = 0
     /// Counts of REFRESH … FULL on a single server. While they differ, a refresh reads everything.

@@ -65,7 +65,8 @@ extension DatasetEngine {
 
     func admit(_ spec: DatasetSpec) throws(LeibrixError) {
         let now = nowMicros
-        let records = ([spec] + spec.shards).map { DatasetRecord(spec: $0, createdMicros: now) }
+        let id: Int64 = state.withLock { $0.makeID(nowMicros: now) }
+        let records = ([spec] + spec.shards).map { DatasetRecord(spec: $0, createdMicros: id) }
         let refused = state.withLock { state -> String? in
             if let taken = records.first(where: { state.datasets[$0.spec.key] != nil || state.catalogs[spec.catalog] == nil }) { return taken.spec.name }
             for record in records { state.add(record, nowMS: steadyMS) }

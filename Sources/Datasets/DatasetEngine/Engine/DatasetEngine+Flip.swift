@@ -22,6 +22,8 @@ extension DatasetEngine {
             throw LeibrixError(.internal, "an epoch of dataset \"\(key.name)\" that was to be kept is gone")
         }
         let record = flipped(dataset.record, plan)
+        try Invariant.require(
+            (kept + fresh).allSatisfy { record.owns($0.record) }, "a READY set has only its own dataset's epochs")
         let snapshot = try makeSnapshot(record, kept + fresh)
         var writes: [ControlWrite] = [.put(.dataset(record))]
         writes += fresh.map { .put(.epoch($0.record)) } + Self.newMarks(plan, dataset)
@@ -52,6 +54,7 @@ extension DatasetEngine {
         let kept = plan.kept.compactMap { dataset.epochs[$0] }
         let snapshot =
             record.columns == dataset.record.columns && dataset.published != nil && plan.replacement == nil
+                && record.flippedMicros == dataset.record.flippedMicros
             ? nil : try makeSnapshot(record, kept)
         _ = show(plan, record, snapshot, [])
     }
@@ -74,6 +77,12 @@ extension DatasetEngine {
         record.fileNotes = plan.fileNotes ?? record.fileNotes
         record.sheets = plan.sheets ?? record.sheets
         record.snapshotID = plan.snapshotID
+        // The source has returned to the rows of this copy, while another worker's are READY.
+        if !plan.isEviction, record.sourceMark == plan.mark, LoadMark(plan.mark).digest != nil,
+            configuration.readyMark(plan.dataset) ?? plan.mark != plan.mark
+        {
+            record.flippedMicros = nowMicros
+        }
         record.sourceMark = plan.mark
         if !plan.isEmpty && !plan.isEviction || record.flippedMicros == nil { record.flippedMicros = nowMicros }
         return record

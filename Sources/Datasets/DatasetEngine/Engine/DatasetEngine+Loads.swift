@@ -84,9 +84,12 @@ extension DatasetEngine {
         let newest = dataset.ready.max { ($0.range?.endMS ?? .min) < ($1.range?.endMS ?? .min) }
         let fallback = newest.map { ($0.epochID, $0.range, $0.dimensionValues) } ?? (EpochID.whole(), nil, [])
         return (slots.isEmpty ? [fallback] : slots).map { epochID, range, values in
-            EpochRecord(
-                tenant: dataset.spec.tenant, dataset: dataset.spec.name, epochID: epochID, version: version, state: .failed,
+            var record = EpochRecord(
+                tenant: dataset.spec.tenant, dataset: dataset.spec.key.name, epochID: epochID, version: version,
+                state: .failed,
                 range: dataset.spec.timeColumn == nil ? nil : range, dimensionValues: values, reason: reason, createdMicros: now)
+            record.datasetID = dataset.record.id
+            return record
         }
     }
 

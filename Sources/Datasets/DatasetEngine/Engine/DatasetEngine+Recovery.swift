@@ -8,6 +8,7 @@
 //   LOADING, VALIDATING     files and record are deleted; the dataset is loaded again by its next refresh
 //   READY                   mapped; a damaged or missing file takes the record away, and the dataset is not served until a
 //                           load has made its set whole, whenever the damage is found
+//   of a dropped dataset    files and record are deleted, also where another dataset has its key now
 //   RETIRING                files and record are deleted
 //   FAILED                  kept, with the reason
 //   folder without record   deleted by the process that has the directory
@@ -43,7 +44,9 @@ extension DatasetEngine {
         var kept: [EpochRecord] = []
         let loaded = stored.epochs
         for epoch in loaded {
-            let isLive = stored.datasets[epoch.datasetKey] != nil && (epoch.state == .ready || epoch.state == .failed)
+            let owner: DatasetRecord? = stored.datasets[epoch.datasetKey]
+            let isLive =
+                owner != nil && (epoch.datasetID ?? owner?.id) == owner?.id && [.ready, .failed].contains(epoch.state)
             if isLive { kept.append(epoch) } else {
                 writes.append(.delete(.epoch(epoch.datasetKey, epochID: epoch.epochID, version: epoch.version)))
             }
@@ -56,7 +59,21 @@ extension DatasetEngine {
         let own = configuration.ownsDirectory ? nil : Set(loaded.map { String($0.version) } + earlier)
         try removeOrphans(Set(kept.flatMap { $0.segments.map(\.path) }), versions: own)
         if !writes.isEmpty { try store.commit(writes) }
+        assignDatasetIDs(in: &stored)
         return stored
+    }
+
+    /// Migrates the epochs of releases before 0.8.
+    private func assignDatasetIDs(in stored: inout ControlState) {
+        var writes: [ControlWrite] = []
+        for (place, epoch) in stored.epochs.enumerated() where epoch.datasetID == nil {
+            guard let owner = stored.datasets[epoch.datasetKey], owner.owns(epoch), configuration.serves(epoch.tenant)
+            else { continue }
+            stored.epochs[place].datasetID = owner.id
+            writes.append(.put(.epoch(stored.epochs[place])))
+        }
+        // A full disk must not stop the start. The next one tries again.
+        if !writes.isEmpty { _ = try? store.commit(writes) }
     }
 
     private func removeOrphans(_ known: Set<String>, versions: Set<String>?) throws(LeibrixError) {
@@ -75,6 +92,10 @@ extension DatasetEngine {
         var damaged: [(EpochRecord, LeibrixError)] = []
         for epoch in epochs where epoch.state == .ready {
             do throws(LeibrixError) {
+                // Its time may also be that of a clock that was behind, so the set is not whole without it.
+                guard record.owns(epoch) else {
+                    throw LeibrixError(.validationFailed, "epoch \(epoch.epochID) is older than its dataset")
+                }
                 let segments = try mapped(epoch)
                 resident.append(ResidentEpoch(record: epoch, machine: EpochMachine(recovered: .ready), segments: segments))
             } catch { damaged.append((epoch, error)) }

@@ -20,6 +20,7 @@ struct EngineState: Sendable {
     var loads: [LoadRecord] = []
     var nextLoadID: Int64 = 1
     private var lastGeneration: Int64 = 0
+    private var largestID: Int64 = 0
     var executors: [Executor] = []
     var budgetBytes: Int64?
     /// Written by running loads, not yet an epoch's.
@@ -29,7 +30,14 @@ struct EngineState: Sendable {
 
     mutating func add(_ record: DatasetRecord, nowMS: Int64) {
         lastGeneration += 1
+        largestID = max(largestID, record.id)
         datasets[record.spec.key] = DatasetState(record: record, generation: lastGeneration, nowMS: nowMS)
+    }
+
+    /// For a new dataset. A clock that stands still or is set back gives no id twice.
+    mutating func makeID(nowMicros: Int64) -> Int64 {
+        largestID = max(largestID + 1, nowMicros)
+        return largestID
     }
 
     mutating func keepTotals() {

@@ -28,6 +28,7 @@ final class EpochLoad {
     /// What was written has the rows of the epoch that it would replace, which is the dataset's only one.
     private(set) var isUnchanged: Bool = false
     private let memory: LoadMemory
+    private let datasetID: Int64
     private let folder: String
 
     /// Commits a LOADING record for every epoch.
@@ -35,6 +36,7 @@ final class EpochLoad {
         (self.engine, self.memory) = (engine, memory)
         self.plan = plan
         self.loadID = loadID
+        datasetID = try engine.requireDataset(plan.dataset, generation: plan.generation).record.id
         version = try engine.store.nextVersion()
         folder = "segments/\(Self.safe(plan.dataset.name)).\(version)"
         for planned in plan.loads {
@@ -53,10 +55,12 @@ final class EpochLoad {
     }
 
     private func record(_ planned: PlannedEpoch) -> EpochRecord {
-        EpochRecord(
+        var record = EpochRecord(
             tenant: plan.dataset.tenant, dataset: plan.dataset.name, epochID: planned.slot.epochID, version: version,
             range: plan.timeColumn == nil ? nil : planned.slot.range, dimensionValues: planned.slot.dimensionValues,
             snapshotID: plan.snapshotID, sourceMark: planned.sourceMark, columns: plan.columns, createdMicros: engine.nowMicros)
+        record.datasetID = datasetID
+        return record
     }
 
     var records: [EpochRecord] { epochs.values.map(\.record) }

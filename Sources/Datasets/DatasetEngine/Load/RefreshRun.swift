@@ -13,7 +13,9 @@ struct RefreshRun: Sendable {
     /// Of the dataset that the refresh began for.
     let generation: Int64
     let catalog: CatalogSpec
-    let isForced: Bool
+    var isForced: Bool
+    /// It reads the source because the cluster's READY set has other rows at the same mark.
+    var isComparing: Bool = false
     /// The definition to load in place of the dataset's.
     var replacement: DatasetSpec?
     /// What the source has said during this refresh.
@@ -36,8 +38,10 @@ struct RefreshRun: Sendable {
         engine.state.withLock { $0.datasets[key]?.isReread = !poll.isCertain }
         func decisive(_ mark: String) -> String { ServerAdapter.decisivePart(of: mark, for: dataset.spec) }
         let isSame: Bool =
-            decisive(dataset.spec.recordedMark(poll.mark)) == dataset.record.sourceMark.map(decisive)
+            decisive(dataset.spec.recordedMark(poll.mark))
+            == dataset.record.sourceMark.map { decisive(LoadMark($0).withoutDigest) }
             && dataset.published != nil
+        if isSame, !isForced, mustCompare(dataset, polled: poll.mark) { (isForced, isComparing) = (true, true) }
         guard isSame, SourceAdapters.make(catalog, engine.configuration).marksAreExact || !isForced, !isPastWindow(dataset) else {
             // Another mark without a proof: reading takes a bounded share of the time.
             let isResting = !poll.isCertain && !isForced && dataset.published != nil && engine.steadyMS < dataset.rereadDueMS
@@ -219,7 +223,7 @@ struct RefreshRun: Sendable {
     {
         if plan.isEmpty {
             _ = try loader.ask(["do": "end"])
-            try keep(plan, loadID)
+            try keep(digested(plan, written: [], loader), loadID)
             return true
         }
         try MappingLimit.check(plan, segments: engine.state.withLock { $0.segmentCount })
@@ -238,11 +242,12 @@ struct RefreshRun: Sendable {
                 try load.forget()
                 var same: LoadOutline = plan
                 (same.loads, same.kept, same.retired) = ([], plan.retired.map(\.version), [])
-                try keep(same, loadID)
+                try keep(digested(same, written: [], loader), loadID)
                 return true
             }
+            let marked: LoadOutline = try digested(plan, written: load.records, loader)
             try engine.revising { () throws(LeibrixError) in
-                var plan = plan
+                var plan = marked
                 try settlePrimaryKey(primaryKey, violation: load.keyViolation, &plan)
                 try engine.flip(plan, fresh: load.resident() + load.skipped(), committed: load.handOver)
             }

@@ -13,6 +13,7 @@
 //                                                     rows and reserve while it writes; written, disagreement,
 //                                                     violation and unchanged
 //   check_key  catalog, dataset, segments             violation: the error of its primary key, or null
+//   digest   key, columns, segments                   digest: that of their rows
 //   shapes   reads (catalog, table, dataset of each)  shapes: name and columns of each
 //   answer   reads, sql, parameters, time_zone, scope, folder  columns, and files of the rows
 //
@@ -80,6 +81,7 @@ final class LoaderService: Sendable {
             let found = try database.lakes.chain.credentials(for: "sources and sinks")
             return ["credentials": .object(found.map { JSON.Member($0.key, .string($0.value)) })]
         case "check_key": return try checkPrimaryKey(request)
+        case "digest": return try digest(request)
         case "shapes": return try SourceAnswer(request, self).shapes()
         case "answer": return try SourceAnswer(request, self).run()
         default: return try answerOfOne(request)

@@ -31,10 +31,13 @@ struct RowDigest {
     }
 
     let columns: [ColumnDefinition]
-    /// Nobody can make rows collide without knowing it, so only sums of one `RowDigest` can be compared.
-    private let hash: SipHash = SipHash(key: (Random.integer(UInt64.self), Random.integer(UInt64.self)))
+    /// Nobody can make rows collide without knowing it, so only sums under one key can be compared.
+    private let hash: SipHash
 
-    init(_ columns: [ColumnDefinition]) { self.columns = columns }
+    init(
+        _ columns: [ColumnDefinition],
+        key: (UInt64, UInt64) = (Random.integer(UInt64.self), Random.integer(UInt64.self))
+    ) { (self.columns, hash) = (columns, SipHash(key: key)) }
 
     /// The digests of a FROM item's rows, by the values of `group`. With `groups`, rows of other values are skipped.
     /// `group` and `micros`, a row's time, are BIGINT expressions.

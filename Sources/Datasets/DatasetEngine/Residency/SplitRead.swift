@@ -56,5 +56,5 @@ struct SplitRead {
 
 extension DatasetRecord {
     /// The mark of the READY epochs as the source gave it.
-    var polledMark: String? { sourceMark.map { spec.revision == 0 ? $0 : DatasetSpec.parts(ofMark: $0).source } }
+    var polledMark: String? { sourceMark.map { LoadMark($0).source } }
 }

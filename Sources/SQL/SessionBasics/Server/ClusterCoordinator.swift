@@ -19,6 +19,8 @@ public protocol ClusterCoordinator: Sendable {
 
     /// Datasets whose copy here is older than one that clients may have read. Cheap while there are none.
     var staleDatasets: [String] { get }
-    /// Waits until the copy has caught up, calling `check` meanwhile. Throws `notReady` if it cannot.
+    /// Datasets that are READY in the cluster, and of which this worker is loading its first copy.
+    var arrivingDatasets: [String] { get }
+    /// Waits until the copy has arrived or caught up, calling `check` meanwhile. Throws `notReady` if it cannot.
     func catchUp(_ dataset: String, check: () throws(LeibrixError) -> Void) async throws(LeibrixError)
 }

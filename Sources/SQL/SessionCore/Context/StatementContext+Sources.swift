@@ -39,6 +39,24 @@ extension StatementContext {
         }
     }
 
+    /// Waits for the dataset that the engine has not found, if other workers serve it and this one is loading it.
+    /// Returns whether it is there now.
+    func awaitArrival(after error: LeibrixError) async throws(LeibrixError) -> Bool {
+        guard let cluster = server.configuration.cluster, !isAtReplica, error.code == .undefinedRelation,
+            let missing = error.missingRelation
+        else { return false }
+        let arriving: [String] = cluster.arrivingDatasets.filter { key in
+            let name = DatasetName(key: key)
+            return [name.name, "\(name.schema).\(name.name)"].contains { $0.lowercased() == missing.lowercased() }
+        }
+        for dataset in arriving {
+            try await tracked { (control) async throws(LeibrixError) in
+                try await cluster.catchUp(dataset) { () throws(LeibrixError) in try control.check() }
+            }
+        }
+        return arriving.contains { server.datasets?.notReady($0) == nil }
+    }
+
     /// Errs towards true for views and functions.
     private func mayRead(_ dataset: String, _ plan: EnginePlan) -> Bool {
         let (catalog, named) = (tableCatalog, plan.description.named)

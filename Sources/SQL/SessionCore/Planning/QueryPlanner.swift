@@ -76,22 +76,33 @@ package struct QueryPlanner: StatementWork {
             do throws(LeibrixError) {
                 description = try await engineDescription(describer, profile, token)
             } catch {
-                // The session's own worker may have the dataset that a replica lacks.
-                if !context.isAtReplica, var source = try await SourceRoute(context).sourceDescription(describer, error)
-                {
-                    if isClients, let analysis = parsed.analysis { source.description.output = analysis.columns }
-                    return EnginePlan(
-                        parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix,
-                        description: source.description, tag: tag,
-                        sourceNames: source.names, scope: scope)
+                var refusal: LeibrixError?
+                do throws(LeibrixError) {
+                    // The session's own worker may have the dataset that a replica lacks.
+                    if !context.isAtReplica,
+                        var source = try await SourceRoute(context).sourceDescription(describer, error)
+                    {
+                        if isClients, let analysis = parsed.analysis { source.description.output = analysis.columns }
+                        return EnginePlan(
+                            parsed: parsed, rewritten: rewritten, prefix: prefix, suffix: suffix,
+                            description: source.description, tag: tag, sourceNames: source.names, scope: scope)
+                    }
+                } catch {
+                    guard error.code == .notReady else { throw error }
+                    refusal = error
+                }
+                if try await context.awaitArrival(after: error) {
+                    return try await described(
+                        parsed, types, range: range, composed: composed, prefix: prefix, suffix: suffix, tag: tag,
+                        isClients: isClients)
                 }
                 // A dataset may have become READY since the engine looked for it, so that its source is not asked.
                 guard error.code == .undefinedRelation, context.server.relationVersion != versions.relations else {
-                    throw explained(error)
+                    throw refusal ?? explained(error)
                 }
                 do throws(LeibrixError) {
                     description = try await engineDescription(describer, profile, token)
-                } catch { throw explained(error) }
+                } catch { throw refusal ?? explained(error) }
             }
             if context.work.definitions == 0 {
                 context.server.statements.keep(.description(description), for: key, at: versions)

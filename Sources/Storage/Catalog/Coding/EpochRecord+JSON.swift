@@ -13,7 +13,8 @@ extension EpochRecord: ControlRecordCoding {
             "max_ms": .optional(timeBounds?.maxMS), "reason": .optional(reason), "created_micros": .integer(createdMicros),
             "ready_micros": .optional(readyMicros),
         ]
-        guard let eviction, let members = common.members else { return common }
+        let members = (common.members ?? []) + (datasetID.map { [JSON.Member("dataset_id", .integer($0))] } ?? [])
+        guard let eviction else { return .object(members) }
         // A state that older releases do not know: they would serve a READY epoch without segments as empty.
         let marked = members.map { $0.name == "state" && state == .ready ? JSON.Member("state", "EVICTED") : $0 }
         return .object(marked + [JSON.Member("eviction", eviction.json)])
@@ -31,6 +32,7 @@ extension EpochRecord: ControlRecordCoding {
         if let start = json["start_ms"]?.integer, let end = json["end_ms"]?.integer {
             range = TimeRange(startMS: start, endMS: end)
         }
+        datasetID = json["dataset_id"]?.integer
         eviction = json["eviction"].map(Eviction.init(json:))
         if let low = json["min_ms"]?.integer, let high = json["max_ms"]?.integer {
             timeBounds = TimeBounds(minMS: low, maxMS: high)

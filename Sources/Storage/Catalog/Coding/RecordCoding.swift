@@ -155,6 +155,7 @@ extension DatasetRecord: ControlRecordCoding {
         ]
         var members = always.members ?? []
         if !fileNotes.isEmpty { members.append(JSON.Member("file_notes", .array(fileNotes.map(\.json)))) }
+        if !origins.ids.isEmpty { members.append(JSON.Member("origins", origins.json)) }
         if !sheets.byPath.isEmpty { members.append(JSON.Member("sheets", sheets.json)) }
         return .object(members)
     }
@@ -170,13 +171,15 @@ extension DatasetRecord: ControlRecordCoding {
             sourceMark: json["source_mark"]?.string, createdMicros: created, flippedMicros: json["flipped_micros"]?.integer)
         fileNotes = (json["file_notes"]?.array ?? []).compactMap { FileNote(json: $0) }
         sheets = SheetBindings(json: json["sheets"] ?? .null)
+        origins = ColumnOrigins(json: json["origins"] ?? .null)
     }
 }
 
 extension DatasetSpec: ControlRecordCoding {
     /// A cluster compares definitions by their text, so that of a dataset without shards does not mention them.
     package var json: JSON {
-        var members = (unshardedJSON.members ?? []) + optionalMembers + rollupMembers
+        var members = [JSON.Member("tenant", .string(tenant))] + nameMembers + (unshardedJSON.members ?? [])
+        members += optionalMembers + rollupMembers
         if let sourceSchema { members.append(JSON.Member("source_schema", sourceSchema.json)) }
         if access != DatasetAccess() { members.append(JSON.Member("access", access.json)) }
         if let onLimit { members.append(JSON.Member("on_limit", .string(onLimit.rawValue))) }
@@ -188,7 +191,7 @@ extension DatasetSpec: ControlRecordCoding {
 
     private var unshardedJSON: JSON {
         [
-            "tenant": .string(tenant), "name": .string(name), "source": .array(source.map { .string($0) }),
+            "source": .array(source.map { .string($0) }),
             "time_column": .optional(timeColumn), "granularity": .optional(granularity?.description),
             "refresh_ms": .optional(refreshMS), "retain_months": .optional(retain.map { Int64($0.months) }),
             "retain_ms": .optional(retain?.milliseconds), "replicas": .integer(Int64(replicas)), "fallback": .bool(fallback),
@@ -199,7 +202,7 @@ extension DatasetSpec: ControlRecordCoding {
     }
 
     package init?(json: JSON) {
-        guard let tenant = json["tenant"]?.string, let name = json["name"]?.string,
+        guard let tenant = json["tenant"]?.string, let name = (json["name"] ?? json["bound_name"])?.string,
             let source = json["source"]?.array?.compactMap(\.string), source.count >= 2
         else { return nil }
         self.init(tenant: tenant, name: name, source: source)

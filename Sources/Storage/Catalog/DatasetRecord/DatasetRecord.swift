@@ -7,6 +7,7 @@ public struct DatasetRecord: Sendable, Hashable {
     public var snapshotID: String?
     /// What the last poll saw of the source; equal means that there is nothing to load.
     public var sourceMark: String?
+    /// When it was created. This is also its `id`.
     public var createdMicros: Int64
     /// When the READY set last changed.
     public var flippedMicros: Int64?
@@ -14,6 +15,8 @@ public struct DatasetRecord: Sendable, Hashable {
     public var fileNotes: [FileNote] = []
     /// Of a dataset whose source names no sheet.
     package var sheets = SheetBindings()
+    /// Of `columns`.
+    package var origins = ColumnOrigins()
 
     public init(
         spec: DatasetSpec, columns: [ColumnDefinition] = [], snapshotID: String? = nil, sourceMark: String? = nil,
@@ -25,5 +28,16 @@ public struct DatasetRecord: Sendable, Hashable {
         self.sourceMark = sourceMark
         self.createdMicros = createdMicros
         self.flippedMicros = flippedMicros
+    }
+}
+
+extension DatasetRecord {
+    /// Stays through renames and new versions, and is never given to another dataset. It is the time of creation,
+    /// which every release stores and sends, moved past all ids that the creating process has seen.
+    package var id: Int64 { createdMicros }
+
+    /// Whether an epoch was loaded for this dataset, and not for an earlier one with its key.
+    package func owns(_ epoch: EpochRecord) -> Bool {
+        epoch.datasetKey == spec.key && (epoch.datasetID.map { $0 == id } ?? (epoch.createdMicros >= createdMicros))
     }
 }

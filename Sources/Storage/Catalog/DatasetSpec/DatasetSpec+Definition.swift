@@ -39,6 +39,7 @@ extension DatasetSpec {
     public func replaced(by definition: DatasetSpec, revision: Int64) -> DatasetSpec {
         var next = definition
         (next.revision, next.reloadedRevision) = (revision, nil)
+        (next.name, next.binding) = (name, binding)
         next.comments = comments
         next.rollups = rollups
         next.indexes = indexes
@@ -85,7 +86,9 @@ extension DatasetSpec {
             "rows_only": dependsOnRowsOnly ? true : .null,
             "comments": comments.isEmpty ? .null : CatalogSpec.json(comments),
             "revision": revision == 0 ? .null : .integer(revision), "tail": .optional(tail?.text),
-            "reloaded_revision": .optional(reloadedRevision),
+            "reloaded_revision": .optional(reloadedRevision), "version": version == 1 ? .null : .integer(version),
+            "on_schema_change": .optional(onSchemaChange?.rawValue), "checked_columns": checkedColumns?.json ?? .null,
+            "all_workers": isOnAllWorkers ? true : .null,
             "indexes": indexes.isEmpty ? .null : CatalogSpec.json(indexes),
             "constraints": constraints.isEmpty ? .null : .array(constraints.map(\.json)),
         ]
@@ -106,6 +109,11 @@ extension DatasetSpec {
         constraints = (json["constraints"]?.array ?? []).compactMap { DatasetConstraint(json: $0) }
         revision = json["revision"]?.integer ?? 0
         reloadedRevision = json["reloaded_revision"]?.integer
+        binding = DatasetBinding(json: json["binding"] ?? .null)
+        version = json["version"]?.integer ?? 1
+        onSchemaChange = json["on_schema_change"]?.string.flatMap { SchemaChangeAction(rawValue: $0) }
+        checkedColumns = json["checked_columns"].flatMap { SourceColumns(json: $0) }
+        isOnAllWorkers = json["all_workers"]?.bool ?? false
         tail = json["tail"]?.string.map(DatasetTail.init)
     }
 }

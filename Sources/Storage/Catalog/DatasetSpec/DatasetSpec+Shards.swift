@@ -29,7 +29,7 @@ extension DatasetSpec {
             var shard = self
             shard.name = key.shard(index).name
             shard.sharding?.index = index
-            (shard.sourceSchema, shard.access) = (nil, DatasetAccess())
+            (shard.sourceSchema, shard.access, shard.binding) = (nil, DatasetAccess(), DatasetBinding())
             return shard
         }
     }

@@ -1,7 +1,15 @@
 /// A dataset as CREATE DATASET made it: what to pull, how to cut it into epochs, how long to keep them.
 public struct DatasetSpec: Sendable, Hashable {
     public var tenant: String
+    /// What statements call it. All else knows it by `key`.
     public var name: String
+    package var binding = DatasetBinding()
+    /// Counts its definitions, schemas and layouts.
+    package var version: Int64 = 1
+    /// nil, where nobody has chosen, means `stop`.
+    package var onSchemaChange: SchemaChangeAction?
+    /// Of a dataset that follows schema changes: the columns that this version was checked against.
+    package var checkedColumns: SourceColumns?
     /// catalog, then the table's path in it (namespaces and table).
     public var source: [String]
     /// nil: the dataset is one epoch a snapshot.
@@ -13,6 +21,8 @@ public struct DatasetSpec: Sendable, Hashable {
     /// Rows are deleted from it once this dataset serves them.
     public var tail: DatasetTail?
     public var replicas: Int
+    /// Every worker has a copy, however many there are.
+    package var isOnAllWorkers: Bool = false
     /// By name.
     public var rollups: [String: Rollup] = [:]
     /// What CREATE INDEX declared: the column of each index, by the index's name.
@@ -89,7 +99,7 @@ public struct DatasetSpec: Sendable, Hashable {
         self.snapshot = snapshot
     }
 
-    public var key: TenantName { TenantName(tenant, name) }
+    public var key: TenantName { TenantName(tenant, binding.storageName ?? name) }
     public var catalog: TenantName { TenantName(tenant, source[0]) }
     public var sourceName: String { source.joined(separator: ".") }
 }

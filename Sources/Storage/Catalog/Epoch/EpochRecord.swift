@@ -1,7 +1,10 @@
 /// One version of one epoch, as the control store keeps it.
 public struct EpochRecord: Sendable, Hashable {
     public var tenant: String
+    /// The name in its dataset's key.
     public var dataset: String
+    /// nil in the records of releases before 0.8.
+    package var datasetID: Int64?
     public var epochID: String
     /// Grows with every load of the store; two loads of one epoch differ in it. It is the epoch's token.
     public var version: Int64
