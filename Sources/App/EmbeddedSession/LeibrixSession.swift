@@ -44,6 +44,7 @@ public final class LeibrixSession: Sendable {
         guard texts.count == 1 || parameters.isEmpty else {
             throw LeibrixError(.syntax, "parameters go with one statement, not \(texts.count)", hint: "Execute them one by one.")
         }
+        session.commitStatementsSingly()
         var tag = ""
         for (place, text) in texts.enumerated() {
             let rows = try await start(text, parameters, closesSession: false)

@@ -12,6 +12,20 @@ extension SQLSession {
         transaction.phase == .implicit && (!settings.layers.local.isEmpty || transaction.holdsSnapshot)
     }
 
+    /// Whether a commit would make something of the earlier statements last.
+    var hasUncommittedWork: Bool { tables?.hasWritten == true || work.hasChanges || !work.notifications.isEmpty }
+
+    /// Whether a CALL or DO may commit. A message is one transaction, so nothing else of it may depend on that: no
+    /// change, role or READ ONLY from before, and no statement that could still fail.
+    package var mayCommitInStatement: Bool {
+        guard !transaction.isBlock, !hasLocalState else { return false }
+        return !transaction.isInScript || !transaction.hasLaterStatements && !hasUncommittedWork
+    }
+
+    /// For a caller that ends the transaction after each statement of the text that was split last. Each then
+    /// counts as the last.
+    package func commitStatementsSingly() { transaction.lastStatementOffset = transaction.isInScript ? 0 : nil }
+
     /// Makes the running transaction a block with the modes that it has.
     package func openBlock() {
         let derived: DerivedSettings = derived

@@ -49,10 +49,10 @@ extension SQLSession {
     private func discard(_ what: String) async throws(LeibrixError) -> SQLExecution {
         switch what {
         case "ALL":
-            guard !transaction.isBlock else {
+            guard !transaction.isBlock, !hasUncommittedWork else {
                 throw LeibrixError(
-                    .failedTransaction, "DISCARD ALL cannot run inside a transaction block", hint: "COMMIT or ROLLBACK first.",
-                    sqlState: "25001")
+                    .failedTransaction, "DISCARD ALL cannot run inside a transaction block",
+                    hint: "COMMIT or ROLLBACK first, or send it by itself.", sqlState: "25001")
             }
             await closeCursors(Set(cursors.keys))
             forgetStatements()
@@ -60,17 +60,12 @@ extension SQLSession {
             try settings.reset("role")
             statements.forgotten = .everything
             lastExecutor = nil
-            try await commitTables()
             unlockAllAdvisory()
             stopListening()
-            await dropTemporary()
-        case "TEMP", "TEMPORARY":
-            guard !transaction.isBlock else {
-                throw LeibrixError(
-                    .failedTransaction, "DISCARD TEMP cannot run inside a transaction block", hint: "COMMIT or ROLLBACK first.", sqlState: "25001")
-            }
-            try await commitTables()
-            await dropTemporary()
+            try await dropTemporary()
+            // In a pipeline it is a transaction of its own, as in PostgreSQL.
+            if !transaction.isInScript { try await commitTables() }
+        case "TEMP", "TEMPORARY": try await dropTemporary()
         case "PLANS": lastExecutor = nil
         default: break
         }

@@ -22,6 +22,9 @@ extension SQLSession {
     func prepareHere(_ statement: StatementText, _ parameterTypes: [DataType?]) async throws(LeibrixError)
         -> PreparedStatement
     {
+        if let last = transaction.lastStatementOffset, nesting.depth == 0 {
+            transaction.hasLaterStatements = statement.offset < last
+        }
         let recent = parameterTypes.isEmpty && !transaction.isFailed && work.definitions == 0 ? recentQuery : nil
         let (settings, relations) = (derived, server.relationVersion)
         if let known = recent?.statement(statement, settings, relations: relations) {

@@ -133,16 +133,20 @@ extension SQLSession {
     /// Schemas in which names without one are looked up.
     var searchSchemas: [String] { derived.searchSchemas }
 
-    /// The session ends, or DISCARD TEMP.
-    func dropTemporary() async {
-        guard work.hasTemporary, tables == nil else { return }
+    /// Drops the session's temporary relations, as a part of the running transaction.
+    func dropTemporary() async throws(LeibrixError) {
+        guard work.hasTemporary, tableCatalog.hasSchema(context.names.temporarySchema) else { return }
+        for family in server.families { try await family.dropTemporary(in: self) }
+        context.noteDefinitions()
+    }
+
+    /// If that fails, the next session that makes a temporary relation drops them.
+    func dropTemporaryAtClose() async {
+        guard work.hasTemporary else { return }
         work.onCommit = [:]
         do throws(LeibrixError) {
-            if tableCatalog.hasSchema(context.names.temporarySchema) {
-                for family in server.families { try await family.dropTemporary(in: self) }
-                try await commitTables()
-            }
-            work.hasTemporary = false
+            try await dropTemporary()
+            try await commitTables()
         } catch {
             rollBackTables()
         }

@@ -145,7 +145,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
             let query =
                 if let known = recentQuery, known.sql.hasSameBytes(as: sql) { known } else { try RecentQuery(sql) }
             recentQuery = query
-            transaction.isInScript = query.statements.count > 1
+            transaction.lastStatementOffset = query.statements.count > 1 ? query.statements.last?.offset : nil
             tracer?.received(sql)
             return query.statements
         } catch {
@@ -184,7 +184,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         notBusy()
         if failed { transaction.fail() }
         suspendPortal()
-        transaction.isInScript = false
+        (transaction.lastStatementOffset, transaction.hasLaterStatements) = (nil, false)
         if transaction.isBlock { return .done(releaseIdleSnapshot()) }
         guard !failed, held == nil, endReading() else {
             return .goesOn { [self] () async throws(LeibrixError) in try await endImplicitWork(failed: failed) }
@@ -254,7 +254,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         rollBackTables()
         unlockAllAdvisory()
         stopListening()
-        await dropTemporary()
+        await dropTemporaryAtClose()
         server.registry.close(cancelKey.processID)
     }
 

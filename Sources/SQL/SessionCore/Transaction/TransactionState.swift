@@ -35,7 +35,11 @@ package struct TransactionState: Sendable {
     private(set) var isolation: IsolationLevel?
     private(set) var isReadOnly: Bool?
     /// The client's message has several statements, which PostgreSQL calls an implicit transaction block.
-    var isInScript: Bool = false
+    var isInScript: Bool { lastStatementOffset != nil }
+    /// Where the last statement of such a message begins.
+    var lastStatementOffset: Int?
+    /// Whether that message goes on after the statement at hand.
+    var hasLaterStatements: Bool = false
     /// Whether a query has read a snapshot in this block: then its isolation is decided.
     package var hasRead = false
     /// Of an implicit transaction 0, until somebody asks.

@@ -156,7 +156,9 @@ package final class ProcedureRun: @unchecked Sendable {
     private func endTransaction(commits: Bool) async throws(LeibrixError) {
         guard session.nesting.ownsTransaction, session.transaction.savepoints.isEmpty else {
             throw LeibrixError(
-                .notSupported, "invalid transaction termination", hint: "Only a CALL or DO outside BEGIN ends transactions, and not in a block with EXCEPTION.",
+                .notSupported, "invalid transaction termination",
+                hint:
+                    "Only a CALL or DO that is sent by itself, outside BEGIN, ends transactions, and not in a block with EXCEPTION.",
                 sqlState: "2D000")
         }
         _ = try await session.perform(commits ? TransactionStatement.commit(chain: true) : .rollback(chain: true))

@@ -33,8 +33,7 @@ extension SQLSession {
 
     private func owningTransaction<T>(_ body: () async throws(LeibrixError) -> T) async throws(LeibrixError) -> T {
         let outer = nesting.ownsTransaction
-        // A COMMIT would end the role or READ ONLY that the rest of the message relies on.
-        nesting.ownsTransaction = outer || !transaction.isBlock && !hasLocalState
+        nesting.ownsTransaction = outer || mayCommitInStatement
         defer { nesting.ownsTransaction = outer }
         return try await body()
     }
