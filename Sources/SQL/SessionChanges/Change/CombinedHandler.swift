@@ -212,8 +212,13 @@ struct CombinedHandler: StatementWork {
     ) async throws(LeibrixError) -> Attempt<ChangeResult> {
         var values = parameters
         var work: [(keys: ForeignKeyWork, table: TableDefinition)] = []
+        // Functions and triggers of one part move the transaction on, and the next part must not see that.
+        let view = TableTransaction.KeptView(tables)
         for part in plan.parts {
-            switch try await attempt(part.work, values, tables, control) {
+            let outcome = try await view.scanning { () async throws(LeibrixError) in
+                try await attempt(part.work, values, tables, control)
+            }
+            switch outcome {
             case .blocked(let other): return .blocked(by: other)
             case .changed: return .changed
             case .done(let (returned, keys)):
@@ -223,9 +228,15 @@ struct CombinedHandler: StatementWork {
         }
         var answer = ChangeResult()
         switch plan.main {
-        case .query(let query): answer.returned = try await context.rows(of: query, values, control)
+        case .query(let query):
+            answer.returned = try await view.scanning { () async throws(LeibrixError) in
+                try await context.rows(of: query, values, control)
+            }
         case .change(let change):
-            switch try await ChangeHandler(context).attempt(change, values, tables, control, settles: false) {
+            let outcome = try await view.scanning { () async throws(LeibrixError) in
+                try await ChangeHandler(context).attempt(change, values, tables, control, settles: false)
+            }
+            switch outcome {
             case .blocked(let other): return .blocked(by: other)
             case .changed: return .changed
             case .done(let result):

@@ -65,9 +65,13 @@ extension SQLSession {
         transaction.hasRead = true
         var run = PointRun(tables, context)
         do throws(LeibrixError) {
-            guard let batch = try run.select(plan, statement.layout), batch.rowCount <= tenant.resultRowsMax else {
-                return .tooManyRows
+            let found: Batch?
+            if let view = nesting.callerView {
+                found = try view.lookingUp { () throws(LeibrixError) in try run.select(plan, statement.layout) }
+            } else {
+                found = try run.select(plan, statement.layout)
             }
+            guard let batch = found, batch.rowCount <= tenant.resultRowsMax else { return .tooManyRows }
             note(statement, shown, start, rows: batch.rowCount, bytes: batch.compactBytes)
             return .answered(SQLExecution(columns: statement.columns, batches: [batch], tag: .rows("SELECT")))
         } catch {

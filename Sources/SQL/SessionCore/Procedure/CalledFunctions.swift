@@ -94,15 +94,20 @@ struct RunningCalls: SessionCalls {
 }
 
 extension SQLSession {
-    /// Makes the calls that a query's run has ended for.
-    func answer(_ wanted: [CalledFunctions.Call], _ control: StatementControl) async throws(LeibrixError) {
+    /// Makes the calls that a query's run has ended for. `view` is what that query sees of the tables.
+    func answer(_ wanted: [CalledFunctions.Call], at view: TableTransaction.KeptView?, _ control: StatementControl)
+        async throws(LeibrixError)
+    {
+        let outerView: TableTransaction.KeptView? = nesting.callerView
+        defer { nesting.callerView = outerView }
         for call in wanted where !calls.withLock({ $0.isAnswered(call) }) {
             try control.check()
+            let isStable = tableCatalog.function(call.function).map { $0.volatility != "VOLATILE" } ?? false
+            nesting.callerView = isStable ? view : nil
             let rows = try await answer(call, control)
             let memory: MemoryReservation = calls.withLock { $0.memory } ?? makeReservation()
             try memory.add(rows.reduce(call.arguments.map(Value.optional).memoryBytes) { $0 + 48 + $1.memoryBytes })
             calls.withLock { $0.memory = memory }
-            let isStable = tableCatalog.function(call.function).map { $0.volatility != "VOLATILE" } ?? false
             calls.withLock { $0.add(rows, of: call, isStable: isStable) }
         }
     }

@@ -3,6 +3,7 @@ internal import Columnar
 internal import DuckDBKit
 internal import Platform
 internal import SQLSyntax
+package import TableEngine
 
 extension SQLSession {
     /// What functions have raised since this was last asked.
@@ -27,8 +28,15 @@ extension SQLSession {
                 hint: "A block is one transaction: EXCEPTION undoes parts of it.", sqlState: "2D000")
         case _ where nesting.isImported:
             throw LeibrixError(.notSupported, "an imported function may only run queries", hint: "Create your own.")
-        default: break
+        case .setting: break
+        // A function that writes although it is not VOLATILE must see what it has written.
+        default: nesting.callerView = nil
         }
+        guard let view = nesting.callerView else { return try await allRows(of: sql) }
+        return try await view.scanning { () async throws(LeibrixError) in try await allRows(of: sql) }
+    }
+
+    private func allRows(of sql: String) async throws(LeibrixError) -> ProcedureAnswer {
         staleReads.enclosingStatements += 1
         defer { staleReads.enclosingStatements -= 1 }
         let statement = try await prepare(StatementText(sql: sql), parameterTypes: [])
@@ -74,6 +82,8 @@ package struct RoutineNesting {
     package var isLent = false
     /// One of them was imported. Its author at the source must not change anything with its caller's rights.
     package var isImported: Bool = false
+    /// In a STABLE or IMMUTABLE function: what the calling statement sees, which its queries read too.
+    package var callerView: TableTransaction.KeptView?
     /// Who reads the cursor whose query is being started with its declarer's rights.
     var cursorReader: String?
 

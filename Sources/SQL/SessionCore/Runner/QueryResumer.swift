@@ -16,6 +16,8 @@ private enum Suspension {
 
 struct QueryResumer {
     let session: SQLSession
+    /// False for a query that names no table, and so has not begun a statement of the tables' transaction.
+    var hasSnapshot: Bool = true
 
     /// Runs in a row that get no further than an earlier one. Threads may overtake each other a few times.
     private static let idleRunsMax = 8
@@ -27,6 +29,7 @@ struct QueryResumer {
         let outer = session.calls.withLock { exchange(&$0, with: CalledFunctions()) }
         var replay = Replay()
         var sight: TableTransaction.Sight?
+        var view: TableTransaction.KeptView?
         defer {
             sight?.end()
             replay.end()
@@ -54,7 +57,8 @@ struct QueryResumer {
                     (furthest, idleRuns) = taken > furthest ? (taken, 0) : (furthest, idleRuns + 1)
                     guard idleRuns < Self.idleRunsMax else { throw Self.changingArguments }
                     sight = sight ?? session.tables?.keepSight()
-                    try await session.answer(wanted, control)
+                    if view == nil, wanted.contains(where: isOfFunction) { view = try keepView(sight) }
+                    try await session.answer(wanted, at: view, control)
                 case .advisoryLock(let request)?:
                     // The next run must call the lock functions again, to find the locks that are carried over.
                     exchange(&replay, with: Replay()).end()
@@ -63,6 +67,21 @@ struct QueryResumer {
                 }
             }
         }
+    }
+
+    private func isOfFunction(_ call: CalledFunctions.Call) -> Bool {
+        session.tableCatalog.function(call.function)?.isProcedure == false
+    }
+
+    /// What the query sees, before any of its functions has written.
+    private func keepView(_ sight: TableTransaction.Sight?) throws(LeibrixError) -> TableTransaction.KeptView {
+        if let outer = session.nesting.callerView { return outer }
+        guard hasSnapshot, let sight, let tables = session.tables else {
+            return TableTransaction.KeptView(try session.tablesForStatement())
+        }
+        sight.isScanned = true
+        defer { sight.isScanned = false }
+        return TableTransaction.KeptView(tables)
     }
 
     private func takeSuspension() -> Suspension? {

@@ -210,7 +210,8 @@ extension SQLSession {
             defer { if isCounted { server.tenants.leave(user.tenant) } }
             // What a view has asked of this session is no answer for others.
             var hasAsked = false
-            let started = try await QueryResumer(session: self).run(control) { () async throws(LeibrixError) in
+            let resumer = QueryResumer(session: self, hasSnapshot: needsSnapshot(plan))
+            let started = try await resumer.run(control) { () async throws(LeibrixError) in
                 defer { hasAsked = calls.withLock { $0.isUsed } }
                 return try await startOnRoute(plan, request, control, routed) { record?.note(routed) }
             }
@@ -237,11 +238,15 @@ extension SQLSession {
         }
     }
 
+    private func needsSnapshot(_ plan: EnginePlan) -> Bool {
+        let usesSequences = plan.rewritten.references.contains { if case .sequence = $0 { true } else { false } }
+        return (plan.description.readsTables || usesSequences || pinsTails) && server.tables != nil
+    }
+
     /// A new snapshot of the tables for a query that names some, and the right to read them.
     func beginReading(_ plan: EnginePlan) throws(LeibrixError) -> UInt64 {
         try context.privileges.requireReadable(plan)
-        let usesSequences = plan.rewritten.references.contains { if case .sequence = $0 { true } else { false } }
-        guard plan.description.readsTables || usesSequences || pinsTails, server.tables != nil else {
+        guard needsSnapshot(plan) else {
             // What describes definitions shows a transaction its own.
             return work.definitions == 0 ? 0 : try tableTransaction().scanToken
         }

@@ -3,6 +3,7 @@ package import Catalog
 internal import Columnar
 internal import SQLSyntax
 package import SessionCore
+internal import TableEngine
 
 extension SQLSession {
     /// Functions may call each other so deep.
@@ -81,6 +82,7 @@ extension SQLSession {
             ownsTransaction: outer.ownsTransaction && function.isProcedure && function.settings.isEmpty
                 && !function.isDefiner, isLent: outer.isLent || lender != nil)
         nesting.isImported = outer.isImported || function.mirror != nil
+        nesting.callerView = outer.callerView
         if let lender { user = lender }
         defer {
             nesting = outer
@@ -113,6 +115,8 @@ extension StatementContext {
         _ function: FunctionDefinition, _ control: StatementControl,
         _ prepare: (ProcedureRun) async throws(LeibrixError) -> Void
     ) async throws(LeibrixError) -> ProcedureResult {
-        try await session.run(function, control, prepare)
+        try await tableTransaction().scanningCurrent { () async throws(LeibrixError) in
+            try await session.run(function, control, prepare)
+        }
     }
 }

@@ -51,6 +51,23 @@ extension TableTransaction {
             defer { transaction.sights.removeLast() }
             return try await body()
         }
+
+        /// Lookups in `body` read with this view. Returns nil if definitions have changed since, for a newer index
+        /// lacks old versions of rows.
+        package func lookingUp<T>(_ body: () throws(LeibrixError) -> T?) throws(LeibrixError) -> T? {
+            guard transaction.version === version else { return nil }
+            let current: ReadView = exchange(&transaction.view, with: view)
+            defer { transaction.view = current }
+            return try body()
+        }
+    }
+
+    /// Scans in `body` read what their own statements see, whatever view those around them keep to.
+    package func scanningCurrent<T>(_ body: () async throws(LeibrixError) -> T) async throws(LeibrixError) -> T {
+        guard sights.last?.isScanned == true else { return try await body() }
+        sights.append((view, version, false))
+        defer { sights.removeLast() }
+        return try await body()
     }
 
     var scannedView: ReadView { sights.last.flatMap { $0.isScanned ? $0.view : nil } ?? view }
