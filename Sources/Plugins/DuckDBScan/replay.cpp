@@ -33,6 +33,13 @@ timestamp_t Replay::Started(timestamp_t now) {
 	return is_over ? now : *started;
 }
 
+uint32_t Replay::Seed(uint32_t drawn) {
+	std::lock_guard<std::mutex> guard(lock);
+	has_drawn = true;
+	seed = seed.value_or(drawn);
+	return is_over ? drawn : *seed;
+}
+
 bool Replay::AllowsThreads() {
 	std::lock_guard<std::mutex> guard(lock);
 	is_doubtful = true;

@@ -18,6 +18,8 @@ public:
 
 	// When the first run began.
 	duckdb::timestamp_t Started(duckdb::timestamp_t now);
+	// The seed of the first run's samples.
+	uint32_t Seed(uint32_t drawn);
 	// Whether a scan with work for several threads may have them.
 	bool AllowsThreads();
 	// Runs a volatile function over a chunk.
@@ -37,6 +39,7 @@ private:
 	// By a function's name and arguments.
 	std::unordered_map<string, Tape> tapes;
 	std::optional<duckdb::timestamp_t> started;
+	std::optional<uint32_t> seed;
 	idx_t kept = 0;
 	bool has_drawn = false;
 	bool is_doubtful = false;

@@ -5,6 +5,7 @@
 // So the rows are numbered as they come, and the call sorts by that.
 #include "../functions/binding.hpp"
 #include "../dialect.hpp"
+#include "passes.hpp"
 
 #include "duckdb/main/config.hpp"
 #include "duckdb/optimizer/optimizer.hpp"
@@ -39,9 +40,14 @@ static bool CountsRows(const BoundWindowExpression &call) {
 	return kind == ExpressionType::WINDOW_ROW_NUMBER || kind == ExpressionType::WINDOW_LAG || kind == ExpressionType::WINDOW_LEAD || kind == ExpressionType::WINDOW_NTILE;
 }
 
-void LineUp(BoundAggregateExpression &call, const std::function<ColumnBinding()> &number) {
+bool TakesRowsInOrder(const BoundAggregateExpression &call) {
 	auto &name = call.function.name;
-	if (!call.order_bys && !call.IsDistinct() && (name == "list" || name == "array_agg" || StringUtil::EndsWith(name, "string_agg"))) {
+	return !call.order_bys && !call.IsDistinct() &&
+	       (name == "list" || name == "array_agg" || StringUtil::EndsWith(name, "string_agg"));
+}
+
+void LineUp(BoundAggregateExpression &call, const std::function<ColumnBinding()> &number) {
+	if (TakesRowsInOrder(call)) {
 		call.order_bys = make_uniq<BoundOrderModifier>();
 		call.order_bys->orders.push_back(AsTheyCome(number()));
 	}

@@ -37,7 +37,9 @@ const Pass PASSES[] = {
 	// First: no other pass may see a scan without its policy.
 	{"row_policies", ApplyRowPolicies, nullptr, nullptr},
 	{"right_joins", ReplaceRightJoins, nullptr, nullptr},
+	{"series_order", KeepSeriesOrder, nullptr, nullptr},
 	{"outer_values", PlanCorrelatedSubqueries, nullptr, nullptr},
+	{"samples", nullptr, SeedSamples, nullptr},
 	{"long_lists", nullptr, ExpandListsForShards, nullptr},
 	{"lost_digits", nullptr, RejectLostDigits, nullptr},
 	// Before other passes change the expressions that it compares.

@@ -12,7 +12,9 @@ using PlanPass = void(duckdb::OptimizerExtensionInput &input, duckdb::unique_ptr
 
 BindPass ApplyRowPolicies;
 BindPass ReplaceRightJoins;
+BindPass KeepSeriesOrder;
 BindPass PlanCorrelatedSubqueries;
+PlanPass SeedSamples;
 PlanPass RejectLostDigits;
 PlanPass UseGinTerms;
 PlanPass SearchJsonTexts;
@@ -36,6 +38,8 @@ PlanPass PackSummedNumerics;
 PlanPass ShareJsonPaths;
 PlanPass ExpandListsForShards;
 
+// Whether it gathers its values as they come, like array_agg without ORDER BY.
+bool TakesRowsInOrder(const duckdb::BoundAggregateExpression &call);
 // Whether parts of the plan will be sent to other workers.
 bool ReadsShards(duckdb::LogicalOperator &plan);
 

@@ -4,3 +4,5 @@
 #include "../optimizer/residual_hash_join.cpp"
 #include "../optimizer/residual_joins.cpp"
 #include "../passes/correlation_first.cpp"
+#include "../passes/samples.cpp"
+#include "../passes/series_order.cpp"
