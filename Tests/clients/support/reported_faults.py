@@ -355,6 +355,11 @@ FAULTS = [
         "SELECT entropy(pace) = 0 FROM t_paces WHERE pace > 5",
         "SELECT count(DISTINCT pace) = 1 FROM t_paces WHERE pace > 5",
     ),
+    Fault(
+        "none",
+        "nested_marks",
+        "SELECT id, CASE WHEN id > 1 THEN ARRAY[id] END >= ALL (SELECT ARRAY[lot] FROM t_lots) FROM t_bids",
+    ),
     Fault("24368", None, "SELECT count(*) FROM t_paces WHERE -pace > -2"),
     Fault("24247", None, "SELECT count(*) FROM t_bids WHERE (ARRAY[id, lot])[3] IS NULL"),
     Fault(

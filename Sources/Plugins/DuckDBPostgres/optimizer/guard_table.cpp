@@ -66,6 +66,8 @@ const Guard GUARDS[] = {
 	{"window_sinks", GuardWindowSinks, "22846, 25713"},
 	// mode, entropy and histogram miscount NaN.
 	{"counted_values", GuardCountedValues, "none"},
+	// One NULL list or struct makes `< ANY (subquery)` and its like wrong for the rows after it.
+	{"nested_marks", GuardNestedMarks, "none"},
 };
 
 // For tests: `all`, or names of rules between commas. These run as DuckDB has them.

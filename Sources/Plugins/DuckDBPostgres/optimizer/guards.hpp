@@ -41,6 +41,8 @@ GuardBody GuardTopNWindows, GuardWindowSelfJoin, GuardWindowOperators;
 GuardBody GuardWindowSinks;
 // counted_values.cpp
 GuardBody GuardCountedValues;
+// nested_marks.cpp
+GuardBody GuardNestedMarks;
 // expressions.cpp
 GuardBody GuardVolatileGroups, GuardVolatileCTEFilters, GuardVolatileOffsets, GuardExtractedFields;
 void ReplaceExpressionRules(Optimizer &optimizer, LogicalOperator &plan);

@@ -273,7 +273,7 @@ void RunRules(OptimizerExtensionInput &input, Plan &plan) {
 
 // These change how operators execute, in any mode, after the planner of acceleration and the cutting of stages.
 void RunLastSteps(OptimizerExtensionInput &input, Plan &plan) {
-	static GuardBody *const guards[] = {GuardOf("counted_values"), GuardOf("window_sinks")};
+	static GuardBody *const guards[] = {GuardOf("counted_values"), GuardOf("nested_marks"), GuardOf("window_sinks")};
 	Optimization run{input.optimizer, plan, {}};
 	for (auto guard : guards) {
 		if (guard) {
