@@ -29,7 +29,7 @@ enum KafkaLimits {
     static let replacementBytesMax = 256 << 20
     static let requestMS: Int32 = 5_000
     static let transactionMS: Int32 = 20_000
-    /// Between two looks for new partitions.
+    /// The longest time between two looks for new partitions.
     static let discoveryNanos: UInt64 = 2_000_000_000
     /// How long brokers may disagree about a topic before it counts as deleted: librdkafka's own allowance.
     static let topicTimeoutMS = 30_000

@@ -432,6 +432,24 @@ with running:
         eventually(lambda: sorted((v["ts"], v["n"]) for v in values("counts")), wanted)
 
     @story
+    def growing():
+        """no row of an ordered burst is late because its partition was added just before"""
+        minutes = "SELECT window_start, count(*) AS n FROM {} GROUP BY tumble(ts, INTERVAL '1 minute')"
+        source("grown", topic("grown"), "(ts bigint, WATERMARK FOR ts AS ts - INTERVAL '5 seconds')", query=minutes)
+        sent = 0
+        for partitions in 1, 2, 4, 6:
+            if partitions > 1:
+                administer("create_partitions", NewPartitions("grown", partitions))
+            producer = Producer(settings)
+            # One record at a time, so that the broker has them in the order of their times.
+            for sent in range(sent + 1, sent + 25):
+                producer.produce("grown", json.dumps({"ts": sent * 20_000}), partition=sent % partitions)
+                equal(producer.flush(30), 0)
+            server.expect("SELECT rows FROM leibrix.sources WHERE source = 'grown'", [(sent,)])
+        produce("grown", [{"ts": 10**9}])
+        server.expect("SELECT sum(n) FROM grown_rows", [(sent,)])
+
+    @story
     def transactions():
         """each row once after kills around the commit, a fenced producer, and an outage of the broker"""
         server.run(f"""CREATE SOURCE fed (id int);

@@ -135,6 +135,19 @@ with running:
         agree()
 
     @checked
+    def late():
+        """Late rows are counted one by one, although the home gets their partial aggregates"""
+        options = topics.create("tardy", 2)
+        client.execute(f"CREATE SOURCE tardy {COLUMNS} FROM KAFKA ({options}, wait_for_readers = 1) WITH (shards = 2)")
+        client.execute(f"CREATE MATERIALIZED VIEW minutes AS SELECT count(*) n FROM tardy GROUP BY tumble(ts, {MINUTE})")
+        for partition in 0, 1:
+            topics.produce("tardy", [click(0, 1), click(600, 1)], partition=partition)
+        client.expect("SELECT n FROM minutes", [(2,)])
+        topics.produce("tardy", [click(number, 1) for number in range(33)], partition=0)
+        client.expect("SELECT dropped_rows FROM leibrix.streams WHERE stream = 'minutes'", [(33,)])
+        client.execute("DROP SOURCE tardy CASCADE")
+
+    @checked
     def rekeyed():
         """A sink's keys are a second sharded source, and a wrong key fails the first"""
         client.execute(f"CREATE SOURCE second (who int, ts timestamp) FROM KAFKA ({copied}, wait_for_readers = 1) "

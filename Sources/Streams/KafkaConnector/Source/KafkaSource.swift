@@ -2,7 +2,8 @@
 //
 // With a watermark, partitions are merged by event time, and change events otherwise by their records' timestamps. A
 // row leaves only when every partition with a backlog has a later one waiting, however unevenly the broker serves
-// them. Which partitions have a backlog is asked after the row was fetched: an answer from before may be minutes old.
+// them. Which partitions there are, and which have a backlog, is asked after the row was fetched: an answer from before
+// may be minutes old.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -218,7 +219,8 @@ final class KafkaSource: ShardableSource {
     /// Asks the broker: what the last fetch has told may be minutes old.
     private func isCaughtUp(_ client: KafkaClient) throws(LeibrixError) -> Bool {
         guard !readers.isEmpty, readers.allSatisfy(\.isStarted) else { return false }
-        return zip(readers, try client.ends(count: readers.count, of: share)).allSatisfy { $0.position.next >= $1 }
+        let ends: [Int64] = try endsOfAllPartitions(client)
+        return zip(readers, ends).allSatisfy { $0.position.next >= $1 }
     }
 
     private func takeHead(of reader: PartitionReader) -> BadRecord? {
@@ -239,9 +241,8 @@ final class KafkaSource: ShardableSource {
 
     /// The partition whose next record is due; nil where the poll has to end.
     private func nextReader(_ client: KafkaClient) throws(LeibrixError) -> PartitionReader? {
-        if readers.count == 1, !readers[0].isEmpty { return readers[0] }
+        if readers.count == 1, !readers[0].isEmpty, !isOrdered || !readers[0].isHeadUnchecked { return readers[0] }
         var earliest: (reader: PartitionReader, time: Int64)?
-        var hasEmpty = false
         for step in readers.indices {
             let reader = readers[(turn + step) % readers.count]
             if reader.isEmpty, reader.isStarted, !reader.isCaughtUp || reader.isBehind, output.count == 0 {
@@ -251,17 +252,26 @@ final class KafkaSource: ShardableSource {
             }
             if reader.isEmpty {
                 if reader.isBehind { return nil }
-                hasEmpty = true
                 continue
             }
             guard isOrdered else { return reader }
             let time = timeColumn.map(reader.headTime) ?? reader.headTimestampMS
             if time <= earliest?.time ?? .max { earliest = (reader, time) }
         }
-        guard hasEmpty, earliest?.reader.isHeadUnchecked == true else { return earliest?.reader }
-        let ends = try client.ends(count: readers.count, of: share)
+        guard earliest?.reader.isHeadUnchecked == true else { return earliest?.reader }
+        let ends: [Int64] = try endsOfAllPartitions(client)
         for (reader, end) in zip(readers, ends) { reader.checked(end: end) }
+        topicPosition = readers.reduce(0) { $0 &+ $1.position.next }
         return try nextReader(client)
+    }
+
+    /// Partitions are listed after the ends were asked for, so one that is added later has no record from before them.
+    private func endsOfAllPartitions(_ client: KafkaClient) throws(LeibrixError) -> [Int64] {
+        while true {
+            let ends: [Int64] = try client.ends(count: readers.count, of: share)
+            try discoverPartitions(client, now: clock.monotonicNanos())
+            if readers.count == ends.count { return ends }
+        }
     }
 
     private func refill(_ reader: PartitionReader, _ client: KafkaClient, waitMS: Int32 = 0) throws(LeibrixError) {

@@ -149,7 +149,19 @@ final class WindowOperator: Operator {
     @inline(never)
     private func pushLate(_ chunk: Chunk) {
         counts.late += lateCount
+        if layout.mergesPartials { countRowsOfLatePartials() }
         lateOutput?.push(lateBuffer.gather(chunk, lateRows, lateCount))
+    }
+
+    /// A task's partial aggregate stands for as many rows as its first state has counted.
+    private func countRowsOfLatePartials() {
+        let states: Vector = input.program.result(input.keyCount + input.argumentCount - 1)
+        for index in 0..<lateCount {
+            var reader = StateReader(states.texts[Int(lateRows[index])].bytes)
+            let others: Int = max(Int((try? reader.word()) ?? 1), 1) - 1
+            counts.late += others
+            counts.rowsIn += others
+        }
     }
 
     /// The rows' windows that lie `step` steps before their latest, all rows of a window at once.
