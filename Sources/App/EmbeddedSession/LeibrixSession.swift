@@ -82,7 +82,7 @@ public final class LeibrixSession: Sendable {
             }
             let zone = currentZone()
             let values = try zip(parameters, statement.parameterTypes).map { parameter, type throws(LeibrixError) in
-                try parameter.value(as: type, in: zone)
+                try parameter.value(as: type, in: zone) { session.transactionStartMicros() }
             }
             let (executed, execution) = try await session.executeFollowingColumns(
                 statement, declaredTypes: types, parameters: values)

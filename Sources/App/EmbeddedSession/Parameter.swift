@@ -11,9 +11,9 @@ package enum Parameter: Sendable {
 
     var declaredType: DataType? { if case .value(_, let type) = self { type } else { nil } }
 
-    package func value(as type: DataType, in zone: TimeZone) throws(LeibrixError) -> Value {
+    package func value(as type: DataType, in zone: TimeZone, nowMicros: () -> Int64?) throws(LeibrixError) -> Value {
         switch self {
-        case .text(let text): try ValueInput(zone: zone).value(text, type)
+        case .text(let text): try ValueInput(zone: zone, nowMicros: nowMicros()).value(text, type)
         // Text is also what a statement infers where nothing decides, as in SELECT $1.
         case .value(let value, _): type == .varchar ? value.plainText.map(Value.string) ?? value : value
         }

@@ -106,6 +106,12 @@ public protocol DoorSession: AnyObject, Sendable {
     func split(_ sql: String) throws(LeibrixError) -> [StatementText]
     /// Parses and plans. `parameterTypes` are the client's; nil where it leaves the type to the server.
     func prepare(_ statement: StatementText, parameterTypes: [DataType?]) async throws(LeibrixError) -> PreparedStatement
+    /// Of the types that a protocol's values have by themselves, those that a statement takes where any type would do.
+    /// The statement was prepared without types. The result is empty, or the types to prepare it with again.
+    func acceptedTypes(_ suggested: [DataType?], for statement: PreparedStatement) async throws(LeibrixError)
+        -> [DataType?]
+    /// What `now()` is, in microseconds since 1970. A parameter with the text `now` has that value.
+    func transactionStartMicros() -> Int64?
     /// Runs a prepared statement with one value a parameter, already converted to its type.
     func execute(_ statement: PreparedStatement, parameters: [Value]) throws(LeibrixError) -> Step<Execution>
     /// With `replanning` the result may have other columns: see `DoorExecution.replanned`. That is never `done` at once.
@@ -157,6 +163,10 @@ extension DoorSession {
     }
 
     public var lastRoute: String? { nil }
+    public func acceptedTypes(_ suggested: [DataType?], for statement: PreparedStatement) async throws(LeibrixError)
+        -> [DataType?]
+    { [] }
+    public func transactionStartMicros() -> Int64? { nil }
     public func execute(
         _ statement: PreparedStatement, parameters: [Value], replanning: Replanning?
     ) throws(LeibrixError) -> Step<Execution> { try execute(statement, parameters: parameters) }

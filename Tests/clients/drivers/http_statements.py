@@ -77,6 +77,13 @@ def numbers():
         ("count(*) FROM codes WHERE code = $1 AND n = greatest($2, $3)", (7, 9, 10), [1]),
         ("count(*) FROM codes WHERE code IN ($1, $2) OR code = ANY($3)", (7, 8, [7]), [1]),
         ("count(*) FROM codes WHERE code > $1 AND code = coalesce($2, code)", (10, 7), [1]),
+        ("greatest($1, $2) = $3", (9, 10, 10), [True]),
+        ("count(*) FROM codes WHERE code = coalesce($1, $2)", (7, 8), [1]),
+        ("count(*) FROM codes WHERE code IN (SELECT unnest($1::text[])) AND n <= greatest($2, $3)", ([7], 9, 10), [1]),
+        ("count(*) FROM codes JOIN (VALUES ($1), ($2)) v(k) ON code = k", (7, 8), [1]),
+        ("code, greatest($2, $3) FROM codes WHERE code = $1 QUALIFY row_number() OVER () = 1", (7, 9, 10), ["7", 10]),
+        ("code FROM codes WHERE code IN ($1, $2) QUALIFY max(n) OVER () = greatest($3, $4)", (7, 8, 9, 10), ["7"]),
+        ("$1::timestamptz = now()", ("now",), [True]),
     ):
         for dialect in "postgres", "duckdb":
             equal((sql, dialect, rows("SELECT " + sql, *parameters, sql_dialect=dialect)), (sql, dialect, [wanted]))

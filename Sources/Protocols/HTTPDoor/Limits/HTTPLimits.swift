@@ -31,8 +31,6 @@ public enum HTTPLimits {
     public static let lingerBytesMax = 16 << 20
     /// An answer goes out in pieces of this size; the next rows are asked for when the client has taken the last.
     public static let pieceBytes = 64 << 10
-    /// How often a statement is planned to find the types of its numbers and booleans.
-    static let typingAttemptsMax: Int = 64
     /// Smaller answers are not compressed.
     public static let compressBytesMin = 1 << 10
     /// Passwords checked at a time: each takes milliseconds of a thread.

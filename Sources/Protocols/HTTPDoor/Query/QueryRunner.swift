@@ -317,12 +317,14 @@ final class QueryRunner<Service: HTTPService> {
                 .notSupported, "\(command) has no effect here: each request is a session and a transaction of its own",
                 hint: "Settings go with the request: {\"sql\": …, \"settings\": {\"statement_timeout\": \"5s\"}}. A DO block runs several changes as one.")
         }
-        var (statement, types) = try await ParameterTypes.prepare(texts[0], for: query.parameters, in: session)
+        var statement: PreparedStatement = try await session.prepare(texts[0], parameterTypes: [])
+        let types: [DataType?] = try await session.acceptedTypes(query.parameters.map(\.suggestedType), for: statement)
+        if !types.isEmpty { statement = try await session.prepare(texts[0], parameterTypes: types) }
         if hidesEnums, let sql = EnumResults.asText(query.sql, columns: statement.rowColumns) {
             statement = try await session.prepare(StatementText(sql: sql), parameterTypes: types)
         }
         let parameters = try query.values(
-            statement.parameterTypes, ValueCoding(settings: session.takeParameterStatus()))
+            statement.parameterTypes, ValueCoding(settings: session.takeParameterStatus(), session: session))
         switch statement.outcome {
         case .rows, .empty, .command: break
         case .copyOut, .copyIn: throw LeibrixError(.notSupported, "COPY needs the PostgreSQL protocol", hint: "Use psql or a driver.")

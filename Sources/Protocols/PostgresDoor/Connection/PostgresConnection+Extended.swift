@@ -90,7 +90,8 @@ extension PostgresConnection {
     }
 
     private func parameters(_ bind: BindMessage, _ statement: PreparedStatement) throws(LeibrixError) -> [Value] {
-        try ParameterDecoder(context: context).values(bind.parameters, formats: bind.parameterFormats, types: statement.parameterTypes)
+        try ParameterDecoder(context: context, session: session).values(
+            bind.parameters, formats: bind.parameterFormats, types: statement.parameterTypes)
     }
 
     private func open(_ bind: BindMessage, _ statement: PreparedStatement, _ parameters: [Value]) throws(LeibrixError) {

@@ -17,6 +17,7 @@ struct ParameterBinary {
         case 1700: return type == .numeric ? .string(try NumericBinary.text(bytes)) : try numeric(bytes, type)
         case 17: return .blob(bytes)
         case 1560, 1562: return .string(try bits(bytes))
+        case 1114 where type.base == .timestampNanos: return try TemporalInput.nanoseconds(micros: try timestamp(bytes))
         case 1082, 1083, 1114, 1184, 1186, 1266: return try temporal(bytes, oid)
         case 2950:
             guard bytes.count == 16 else { throw .invalidBinary("uuid", "16 bytes are wanted, not \(bytes.count)") }

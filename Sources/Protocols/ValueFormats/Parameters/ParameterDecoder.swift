@@ -1,12 +1,17 @@
 // A client's parameters into values of the types the statement wants.
 package import Base
 package import Columnar
+package import Doorway
 internal import PostgresInput
 
 package struct ParameterDecoder {
     let context: FormatContext
+    private let session: (any DoorSession)?
 
-    package init(context: FormatContext) { self.context = context }
+    /// With a session, which must be idle, times may be given as `now`, `today`, `tomorrow` or `yesterday`.
+    package init(context: FormatContext, session: (any DoorSession)? = nil) {
+        (self.context, self.session) = (context, session)
+    }
 
     /// Parameters of a Bind, one value a type. Format codes are none, one for all, or one each.
     package func values(_ raw: [[UInt8]?], formats: [Int16], types: [DataType]) throws(LeibrixError) -> [Value] {
@@ -43,7 +48,11 @@ package struct ParameterDecoder {
             }
             let text = String(copying: valid)
             if case .varchar = type { return .string(text) }
-            return try ValueInput(zone: context.zone).value(text, type)
+            // Few texts need the clock, so it is read only for one that is no value without it.
+            do throws(LeibrixError) { return try ValueInput(zone: context.zone).value(text, type) } catch {
+                guard let now = session?.transactionStartMicros() else { throw error }
+                return try ValueInput(zone: context.zone, nowMicros: now).value(text, type)
+            }
         case .binary: return try ParameterBinary().value(bytes, type, depth: 0)
         }
     }

@@ -40,6 +40,8 @@ package struct AnalyzedColumn: Sendable, Equatable {
     var cast: String?
     /// Of one whose relation has another before it that differs in capitals alone.
     var engineName: String?
+    /// See `Typed.openParameters`.
+    var openParameters: [Int] = []
 
     package init(name: String?, type: SQLType? = nil) { (self.name, self.type) = (name, type) }
 

@@ -15,6 +15,9 @@ extension QueryAnalyzer {
 
     /// The operator for these operands, which get its types.
     mutating func overload(_ name: String, _ operands: [Typed]) -> Overload? {
+        if Self.comparisons.contains(name) { notePlaced(compared: operands, by: name) }
+        // An object's key, although an array's index may stand there too.
+        if name == "->" || name == "->>" { notePlaced(operands.suffix(1)) }
         guard let types = Self.types(operands), let found = rules.operation(name, types).overload else { return nil }
         pass(operands, to: found, isWritten: !Self.comparisons.contains(name))
         if Self.comparisons.contains(name) {
@@ -33,8 +36,13 @@ extension QueryAnalyzer {
             if let own = clauses.window { window(own, scope) }
         }
         let name = names.last ?? ""
+        if name == "set_config" || name == "current_setting" { notePlaced(values) }
         let candidates = clauses?.isVariadic == true ? [] : signatures(names).compactMap { $0.taking(values.count, named: clauses?.names ?? []) }
-        guard let types = Self.types(values), let found = rules.choose(candidates, types).overload else { return Typed(nil, .own(name)) }
+        guard let types = Self.types(values), let found = rules.choose(candidates, types).overload else {
+            var result = Typed(nil, .own(name))
+            if name == "unnest" { result.openParameters = values.flatMap(\.openParameters) }
+            return result
+        }
         // cidr('…') is a cast of the constant, which is not read as an inet first.
         if values.count == 1, case .string? = arguments.first?.kind, PostgresType[found.actual.result]?.name == name {
             return Typed(oid: found.actual.result, .own(name))
@@ -46,6 +54,9 @@ extension QueryAnalyzer {
             // max() and lag() give one of their values, with its blanks.
             result.type?.modifier = Self.modifier(of: zip(values, found.actual.arguments).filter { $1 == PostgresOID.bpchar }.map(\.0), as: PostgresOID.bpchar)
         }
+        let isOneOfThem: Bool = name == "min" || name == "max" || TypeRules.isPolymorphic(found.declared.result)
+        if isOneOfThem, values.first?.type?.hasNanoseconds == true { result.type = result.type?.withNanoseconds }
+        if name == "unnest" { result.openParameters = values.flatMap(\.openParameters) }
         return result
     }
 
@@ -81,6 +92,9 @@ extension QueryAnalyzer {
         if isWritten, overload.actual.result == PostgresOID.int4 { keepIntegers(values) }
         for (place, value) in values.enumerated() {
             coerce(value, to: overload.actual.arguments[place], writing: !isWritten ? .none : TypeRules.isPolymorphic(overload.declared.arguments[place]) ? .texts : .all)
+        }
+        if !isWritten || overload.declared.arguments.contains(where: TypeRules.isPolymorphic) {
+            keepNanoseconds(values)
         }
     }
 }

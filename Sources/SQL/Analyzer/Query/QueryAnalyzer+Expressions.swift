@@ -14,6 +14,7 @@ extension QueryAnalyzer {
             if given[number]??.oid == PostgresOID.jsonb, expression.position >= 0 { analysis.meanings[expression.position] = .cast("jsonb") }
             var value: Typed = parameter(number)
             value.parameter = expression.position
+            if placedParameters != nil { value.openParameters = [number] }
             return value
         case .boolean: return Typed(oid: PostgresOID.bool)
         case .integer:
@@ -56,7 +57,11 @@ extension QueryAnalyzer {
         case .quantified, .among, .distinct, .between, .and, .or, .not, .nullTest, .truthTest:
             predicate(expression.kind, scope, at: expression.position)
             return Typed(oid: PostgresOID.bool)
-        case .nullIf, .choice, .cases, .grouping: return choice(expression.kind, scope, at: expression.position)
+        case .choice, .cases:
+            var value: Typed = choice(expression.kind, scope, at: expression.position)
+            value.isChoice = true
+            return value
+        case .nullIf, .grouping: return choice(expression.kind, scope, at: expression.position)
         case .array, .row, .groupingSet, .element, .field, .fields: return container(expression.kind, scope)
         }
     }
@@ -81,6 +86,7 @@ extension QueryAnalyzer {
         } else {
             value = expression(operand, scope)
             coerce(value, to: type?.oid)
+            if value.parameter != nil { notePlaced([value]) }
             if type == SQLType(PostgresOID.bpchar), value.type?.oid == PostgresOID.bpchar { type = value.type }
         }
         let name = syntax.names.last ?? ""
@@ -100,10 +106,12 @@ extension QueryAnalyzer {
             let element = array.untyped == nil ? array.type.flatMap { rules.element(of: $0.oid) } : PostgresOID.unknown
             if Self.comparisons.contains(name) {
                 ignoreBlanks([left, right], [value, Typed(oid: element)], at: position, hasArray: true)
+                notePlaced(compared: [value, array.openParameters.isEmpty ? Typed(oid: element) : array], by: name)
             }
             guard let own = value.type, let element, let found = rules.operation(name, [own.oid, element]).overload else { return }
             coerce(value, to: found.actual.arguments[0])
             coerce(array, to: rules.array(of: found.actual.arguments[1]))
+            keepNanoseconds([value, array])
             // The engine would round the elements to the scale of the value.
             if case .text(let position)? = array.untyped, found.actual.arguments[1] == PostgresOID.numeric {
                 analysis.meanings[position] = .cast("numeric[]")
@@ -113,6 +121,7 @@ extension QueryAnalyzer {
             if Self.needNoCasts(others, beside: value.type) { return }
             let values = [value] + expressions(others, scope)
             ignoreBlanks([left] + others, values, at: position)
+            notePlaced(compared: values, by: "=")
             let hasCommonType = others.count > 1 && values[0].fields == nil && unify(values, writing: .none) != nil
             for other in values.dropFirst() where !hasCommonType || other.isRounded(beside: values[0]) { _ = operation("=", [values[0], other]) }
         case .distinct(let left, let right, _):
@@ -152,10 +161,11 @@ extension QueryAnalyzer {
         case .nullIf(let left, let right):
             let values = expressions([left, right], scope)
             ignoreBlanks([left, right], values, at: position)
+            notePlaced(values)
             // It has the type that the comparison makes of the first.
             let compared = overload("=", values)?.actual.arguments[0]
             return Typed(compared == nil || compared == values[0].type?.oid ? values[0].type : compared.map { SQLType($0) }, .own("nullif"))
-        case .choice(let name, let items): return Typed(unify(expressions(items, scope)), .own(name))
+        case .choice(let name, let items): return unified(expressions(items, scope), .own(name))
         case .grouping(let items):
             _ = expressions(items, scope)
             return Typed(oid: PostgresOID.int4, .own("grouping"))
@@ -176,7 +186,8 @@ extension QueryAnalyzer {
             }
             // ELSE is asked first for the type.
             let last = otherwise.map { expression($0, scope) } ?? Typed(.null(-1))
-            return Typed(unify([last] + values), last.name(or: "case"))
+            if ([last] + values).contains(where: { $0.text != nil }) { notePlaced([last] + values) }
+            return unified([last] + values, last.name(or: "case"))
         default: return Typed(oid: nil)
         }
     }
@@ -185,7 +196,10 @@ extension QueryAnalyzer {
 
     private mutating func container(_ kind: ExpressionSyntax.Kind, _ scope: Scope) -> Typed {
         switch kind {
-        case .array(let items): return Typed(items.isEmpty ? nil : array(of: unify(expressions(items, scope))), .own("array"))
+        case .array(let items):
+            var value = unified(expressions(items, scope), .own("array"))
+            value.type = items.isEmpty ? nil : array(of: value.type)
+            return value
         case .row(let items), .groupingSet(_, let items):
             var row = Typed(oid: PostgresOID.record, .own("row"))
             row.fields = self.items(items, scope)?.enumerated().map { place, field in
@@ -225,6 +239,7 @@ extension QueryAnalyzer {
         case .value:
             guard let columns, let first = columns.first else { return Typed(nil, .own(nil)) }
             var value = Typed(columns.count == 1 ? first.type : nil, first.name == AnalyzedColumn.unnamed ? .none : .own(first.name))
+            value.openParameters = first.openParameters
             if columns.count > 1 { value.fields = columns.map { Typed($0) } }
             return value
         case .compared(let left, _, _):

@@ -8,7 +8,7 @@ extension QueryAnalyzer {
         let values: [Typed]?
         switch query.body {
         case .select(let select): values = self.select(select, order: query.order.map(\.value), scope)
-        case .values(let rows): values = merged(rows.map { items($0, scope) })?.enumerated().map { Typed($1, .own("column\($0 + 1)")) }
+        case .values(let rows): values = merged(rows.map { items($0, scope) }) { .own("column\($0 + 1)") }
         case .combination(let branches, _):
             values = combination(branches, scope, recursing)
             separateTwins(keys: query.order.map(\.value), groups: [], among: values ?? [], Scope())
@@ -50,15 +50,14 @@ extension QueryAnalyzer {
         }
         // The names are the first branch's, and no column is any relation's.
         guard case let first?? = rows.first else { return nil }
-        let types = merged(rows)
-        return first.indices.map { Typed(types?[$0], first[$0].name) }
+        return merged(rows) { first[$0].name } ?? first.map { Typed(nil, $0.name) }
     }
 
-    /// The types of rows that stand below each other.
-    private mutating func merged(_ rows: [[Typed]?]) -> [SQLType?]? {
+    /// The columns of rows that stand below each other.
+    private mutating func merged(_ rows: [[Typed]?], name: (_ place: Int) -> Typed.Name) -> [Typed]? {
         let known = rows.compactMap(\.self)
         guard let first = known.first, known.count == rows.count, known.allSatisfy({ $0.count == first.count }) else { return nil }
-        return first.indices.map { place in unify(known.map { $0[place] }) }
+        return first.indices.map { place in unified(known.map { $0[place] }, name(place)) }
     }
 
     // MARK: SELECT

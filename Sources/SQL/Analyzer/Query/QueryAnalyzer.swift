@@ -16,6 +16,8 @@ package struct QueryAnalyzer {
     var analysis = Analysis()
     /// Gathered only for who asks.
     var uses: ColumnUses?
+    /// Likewise: see `textParameters`.
+    var placedParameters: Set<Int>?
     private var work = 0
 
     package static func analyze(_ statement: StatementSyntax, in namespace: Namespace, parameters: [Int: SQLType?] = [:], isPostgres: Bool = true) -> Analysis {
@@ -79,6 +81,7 @@ package struct QueryAnalyzer {
     mutating func assign(_ value: Typed, to column: AnalyzedColumn?) {
         if case .parameter(let number)? = value.untyped, analysis.parameters[number] == nil, column?.type != nil { analysis.assigned.insert(number) }
         coerce(value, to: column?.type?.oid)
+        if value.parameter != nil { notePlaced([value]) }
         // The engine's cast in an assignment takes texts for JSON that are none.
         if case .text(let position)? = value.untyped, column?.type?.oid == PostgresOID.json {
             analysis.meanings[position] = .cast("json")
@@ -92,7 +95,16 @@ package struct QueryAnalyzer {
         guard types.count == values.count, let common = rules.common(types.map(\.oid).filter { $0 != PostgresOID.unknown }) else { return nil }
         for value in values { coerce(value, to: common, writing: writing) }
         if writing != .none { keepIntegers(values) }
+        keepNanoseconds(values)
+        if types.contains(where: \.hasNanoseconds) { return SQLType(common).withNanoseconds }
         return SQLType(common, modifier: Self.modifier(of: values, as: common))
+    }
+
+    /// The one value that these meet in.
+    mutating func unified(_ values: [Typed], _ name: Typed.Name) -> Typed {
+        var result = Typed(unify(values), name)
+        result.openParameters = openParameters(meeting: values)
+        return result
     }
 
     /// Beside a smallint the engine would take an integer constant for one, and the result too.

@@ -30,6 +30,10 @@ struct Typed {
     var constant: Int?
     /// The first byte of a parameter.
     var parameter: Int?
+    /// The parameters whose value it is, while nothing else has a say in its type. Only for `textParameters`.
+    var openParameters: [Int] = []
+    /// Whether it is one of several values: a CASE, `coalesce`, `greatest` or `least`.
+    var isChoice: Bool = false
     /// Of a row.
     var fields: [Typed]?
 
@@ -43,6 +47,7 @@ struct Typed {
     init(_ column: AnalyzedColumn?) {
         self.init(column?.type, .own(column?.name))
         origin = column?.origin
+        openParameters = column?.openParameters ?? []
     }
 
     var isNull: Bool { if case .null? = untyped { true } else { false } }
@@ -66,6 +71,7 @@ struct Typed {
         case .written: column.name = nil
         }
         column.origin = origin
+        column.openParameters = openParameters
         return column
     }
 

@@ -1,6 +1,7 @@
 // One moment of the catalog as PostgreSQL describes it. Everything here is a pure function of the snapshot: the same
 // snapshot gives the same rows and the same numbers. Rows of a relation are made when they are first asked for and kept
 // for as long as the model, so a statement that reads pg_class pays for pg_class alone.
+internal import Analyzer
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -112,7 +113,12 @@ public final class PostgresModel: Sendable {
     public func relationNumbers(schema: String, name: String) -> (oid: UInt32, columns: [NumberedColumn])? {
         let schema = schema == "main" ? "public" : schema.lowercased()
         let relation = relationsByName[SQLNameKey(schema: schema, name: name)] ?? relationsByName[SQLNameKey(schema: schema, name: name.lowercased())]
-        return relation.map { relation in (relation.oid, relation.columns.map { ($0.name, base($0), $0.isDeclared) }) }
+        func type(of column: DescribedRelation.Column) -> (oid: UInt32, modifier: Int32) {
+            column.hasNanoseconds ? (column.typeOID, SQLType(column.typeOID).withNanoseconds.modifier) : base(column)
+        }
+        return relation.map { relation in
+            (relation.oid, relation.columns.map { ($0.name, type(of: $0), $0.isDeclared) })
+        }
     }
 
     func base(_ column: DescribedRelation.Column) -> (oid: UInt32, modifier: Int32) {
@@ -170,6 +176,8 @@ struct DescribedRelation: Sendable {
         var identity = ""
         /// Whether more was declared than the stored type says.
         var isDeclared = false
+        /// The analyzer is told so. pg_attribute shows a plain timestamp.
+        var hasNanoseconds: Bool = false
         /// Of a struct, or of lists of one: see `StructTypes`. To statements it stays a record.
         var compositeOID: UInt32?
 
@@ -242,7 +250,8 @@ struct DescribedRelation: Sendable {
                 name: column.name, typeOID: type.oid, modifier: type.modifier, isNotNull: column.isNotNull, comment: column.comment,
                 dimensions: column.type.dimensions, defaultSQL: column.defaultSQL, isGenerated: column.isGenerated, collation: column.collation,
                 identity: column.identity,
-                isDeclared: column.declared != nil)
+                isDeclared: column.declared != nil,
+                hasNanoseconds: column.type == .timestampNanos || column.type == .list(.timestampNanos))
         }
         comment = relation.comment
         rows = relation.rows

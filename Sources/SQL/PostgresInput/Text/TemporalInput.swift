@@ -8,24 +8,59 @@ package struct TemporalInput {
     static let dayMicros: Int64 = 86_400_000_000
 
     private let zone: TimeZone
+    private let nowMicros: Int64?
 
-    package init(zone: TimeZone) { self.zone = zone }
+    package init(zone: TimeZone, nowMicros: Int64? = nil) { (self.zone, self.nowMicros) = (zone, nowMicros) }
 
     package func value(_ text: String, _ type: DataType) throws(LeibrixError) -> Value {
+        if let nowMicros, let value = try value(ofWord: text, type, nowMicros) { return value }
         switch type {
         case .date: return .date(try date(text))
         case .time, .timeNS: return .time(try time(text, "time").micros)
         case .timeTZ:
             let (micros, offset) = try time(text, "time with time zone")
             return .timeTZ(micros, offset: offset ?? zone.offset(atMicros: 0))
-        case .timestampTZ: return .timestampTZ(try timestamp(text, "timestamp with time zone", isZoned: true))
+        case .timestampTZ: return .timestampTZ(try timestamp(text, "timestamp with time zone", isZoned: true).micros)
         case .timestampNanos:
-            let micros = try timestamp(text, "timestamp", isZoned: false)
-            let (nanos, overflow) = micros.multipliedReportingOverflow(by: 1_000)
-            guard !overflow else { throw .outOfRange("timestamp_ns", text) }
-            return .timestampNanos(nanos)
+            let (micros, excessNanos) = try timestamp(text, "timestamp", isZoned: false)
+            guard let value = try? Self.nanoseconds(micros: micros, plus: excessNanos) else {
+                throw .outOfRange("timestamp_ns", text)
+            }
+            return value
         case .interval: return try IntervalInput.value(text)
-        default: return .timestamp(try timestamp(text, "timestamp", isZoned: false))
+        default: return .timestamp(try timestamp(text, "timestamp", isZoned: false).micros)
+        }
+    }
+
+    /// A timestamp as one of nanoseconds, which reach from 1677 to 2262.
+    package static func nanoseconds(micros: Int64, plus excess: Int64 = 0) throws(LeibrixError) -> Value {
+        if micros.magnitude == Int64.max.magnitude { return .timestampNanos(micros) }
+        guard let nanos = Int64(exactly: Int128(micros) * 1_000 + Int128(excess)), nanos.magnitude < Int64.max.magnitude
+        else {
+            throw LeibrixError(
+                .outOfRange, "timestamp out of range for type timestamp_ns", hint: "It reaches from 1677 to 2262.",
+                sqlState: "22008")
+        }
+        return .timestampNanos(nanos)
+    }
+
+    /// `now`, and the midnights of `today`, `tomorrow` and `yesterday`; nil for any other text.
+    private func value(ofWord text: String, _ type: DataType, _ now: Int64) throws(LeibrixError) -> Value? {
+        let words: [Substring] = text.lowercased().split(separator: " ")
+        let daysAhead: [Substring: Int64] = ["now": 0, "today": 0, "tomorrow": 1, "yesterday": -1]
+        guard words.count == 1, let days = daysAhead[words[0]] else { return nil }
+        let isNow: Bool = words[0] == "now"
+        let offset: Int32 = zone.offset(atMicros: now)
+        let (today, clock) = (now + Int64(offset) * 1_000_000).quotientAndRemainder(dividingBy: Self.dayMicros)
+        let local: Int64 = (today + days) * Self.dayMicros + (isNow ? clock : 0)
+        switch type {
+        case .date: return .date(Int32(clamping: today + days))
+        case .time, .timeNS: return isNow ? .time(clock) : nil
+        case .timeTZ: return isNow ? .timeTZ(clock, offset: offset) : nil
+        case .timestampTZ: return .timestampTZ(isNow ? now : zone.instant(localMicros: local))
+        case .timestampNanos: return try Self.nanoseconds(micros: local)
+        case .interval: return nil
+        default: return .timestamp(local)
         }
     }
 
@@ -77,11 +112,13 @@ package struct TemporalInput {
         }
     }
 
-    private func timestamp(_ text: String, _ type: String, isZoned: Bool) throws(LeibrixError) -> Int64 {
+    private func timestamp(_ text: String, _ type: String, isZoned: Bool) throws(LeibrixError) -> (
+        micros: Int64, excessNanos: Int64
+    ) {
         switch text.lowercased() {
-        case "infinity": return .max
-        case "-infinity": return -Int64.max
-        case "epoch": return 0
+        case "infinity": return (.max, 0)
+        case "-infinity": return (-Int64.max, 0)
+        case "epoch": return (0, 0)
         default: break
         }
         var scanner = TimeScanner(text)
@@ -96,11 +133,11 @@ package struct TemporalInput {
         let (whole, overflow) = Int64(try days(fields, isBC, type, text)).multipliedReportingOverflow(by: Self.dayMicros)
         guard !overflow, whole.magnitude < 9_200_000_000_000_000_000, micros <= Self.dayMicros else { throw outOfRange(type, text) }
         let local = whole + micros
-        guard isZoned else { return local }
+        guard isZoned else { return (local, scanner.excessNanos) }
         switch named {
-        case .offset(let offset): return local - Int64(offset) * 1_000_000
-        case .zone(let zone): return zone.instant(localMicros: local)
-        case nil: return zone.instant(localMicros: local)
+        case .offset(let offset): return (local - Int64(offset) * 1_000_000, scanner.excessNanos)
+        case .zone(let zone): return (zone.instant(localMicros: local), scanner.excessNanos)
+        case nil: return (zone.instant(localMicros: local), scanner.excessNanos)
         }
     }
 }
@@ -111,6 +148,8 @@ struct TimeScanner {
 
     private let bytes: [UInt8]
     private var position = 0
+    /// What the last fraction of a second has lost by its rounding to microseconds: from -500 to 499.
+    private(set) var excessNanos: Int64 = 0
 
     init(_ text: String) {
         var bytes = Array(text.utf8)
@@ -192,16 +231,17 @@ struct TimeScanner {
         var value: Int64 = 0
         var count = 0
         while (48...57).contains(current) {
-            if count < 6 { value = value * 10 + Int64(current - 48) }
-            if count == 6 && current >= 53 { value += 1 }
+            if count < 9 { value = value * 10 + Int64(current - 48) }
             count += 1
             position += 1
         }
-        while count < 6 && count > 0 {
+        while count < 9 && count > 0 {
             value *= 10
             count += 1
         }
-        return count == 0 ? nil : value
+        let micros: Int64 = (value + 500) / 1_000
+        excessNanos = value - micros * 1_000
+        return count == 0 ? nil : micros
     }
 
     mutating func zone() -> Zone? {

@@ -7,9 +7,10 @@ package struct ValueInput {
     static let dimensionsMax = 6
 
     private let zone: TimeZone
+    private let nowMicros: Int64?
 
-    /// Timestamps with time zone that name none are in `zone`.
-    package init(zone: TimeZone) { self.zone = zone }
+    /// Timestamps with time zone that name none are in `zone`. Without `nowMicros`, `now` and `today` are refused.
+    package init(zone: TimeZone, nowMicros: Int64? = nil) { (self.zone, self.nowMicros) = (zone, nowMicros) }
 
     package func value(_ text: String, _ type: DataType) throws(LeibrixError) -> Value { try value(text, type, depth: 0) }
 
@@ -39,7 +40,7 @@ package struct ValueInput {
         case .structure(let fields): return try record(text, fields, depth)
         case .map, .union:
             throw LeibrixError(.notSupported, "parameters of type \(type) are not supported", hint: "Send text, and build the value in SQL.")
-        default: return try TemporalInput(zone: zone).value(text, type.base)
+        default: return try TemporalInput(zone: zone, nowMicros: nowMicros).value(text, type.base)
         }
     }
 

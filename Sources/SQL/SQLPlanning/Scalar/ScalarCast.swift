@@ -28,6 +28,7 @@ enum ScalarCast {
         case (.integer(let x), .boolean): return .boolean(x != 0)
         case (.integer(let x), .date): return .integer(Temporals.date(ofTimestamp: x))
         case (.integer(let x), .timestamp): return .integer(try Temporals.timestamp(ofDate: x))
+        case (.integer(let x), .time) where Temporals.isInfinite(timestamp: x): return .null
         case (.integer(let x), .time): return .integer(x - Temporals.floorDivide(x, Temporals.microsPerDay) * Temporals.microsPerDay)
         case (.integer(let x), .double): return .double(Double(x))
         case (.integer(let x), .real): return .double(Double(Float(x)))

@@ -84,8 +84,7 @@ package struct Describer {
 
     private func described(_ executor: Executor) throws(LeibrixError) -> (Description, QueryFacts?) {
         let numbers = rewritten.parameters
-        var casts: [Int: DataType] = [:]
-        var plan = try planned(executor, casts)
+        var (plan, casts) = try firstPlan(executor)
         var types = self.types(of: plan)
         let documents = numbers.filter { (givenType($0) ?? types[$0].flatMap(\.self))?.isJSONB == true }
         var columns = plan.columns
@@ -95,7 +94,7 @@ package struct Describer {
             (plan, casts, columns) = try guess(executor, open: numbers.filter { known[$0] == nil || clientType($0) != nil })
             types = self.types(of: plan)
         } else {
-            (plan, casts) = try preferClient(executor, plan, types)
+            (plan, casts) = preferClient(executor, plan, casts)
             types = self.types(of: plan)
             columns = plan.columns
         }
@@ -213,18 +212,35 @@ package struct Describer {
         }
     }
 
-    /// Where the client's type and the engine's differ, the client's is cast, if the statement can be planned so.
-    private func preferClient(
-        _ executor: Executor, _ plan: any QueryPlan, _ types: [Int: DataType?]
-    ) throws(LeibrixError) -> (any QueryPlan, [Int: DataType]) {
-        var casts: [Int: DataType] = [:]
-        for number in rewritten.parameters {
-            if let wanted = clientType(number), let type = types[number], type != wanted, !(wanted.isDecimal && type?.isDecimal == true) { casts[number] = wanted }
-            if types[number]??.isJSONB == true { casts[number] = .varchar }
+    /// Without casts where the engine can plan it so, since indexes and scans know a bare parameter best. The engine
+    /// may also fail for a type that it has guessed, as an interval in `at >= $1 - interval '7 days'`.
+    private func firstPlan(_ executor: Executor) throws(LeibrixError) -> (any QueryPlan, [Int: DataType]) {
+        do throws(LeibrixError) { return (try planned(executor, [:]), [:]) } catch {
+            var casts: [Int: DataType] = [:]
+            for number in rewritten.parameters { casts[number] = clientType(number) }
+            guard !casts.isEmpty, error.isOfMeaning, error.code != .undefinedRelation else { throw error }
+            return (try planned(executor, casts), casts)
         }
-        if casts.isEmpty { return (plan, [:]) }
-        guard let cast = try? planned(executor, casts), cast.columns != nil else { return (plan, [:]) }
-        return (cast, casts)
+    }
+
+    /// Where the client's type and the engine's differ, the client's is cast, if the statement can be planned so. A cast
+    /// may change what the engine takes the next parameter for, so this goes on until they agree.
+    private func preferClient(_ executor: Executor, _ first: any QueryPlan, _ firstCasts: [Int: DataType])
+        -> (any QueryPlan, [Int: DataType])
+    {
+        var (plan, casts): (any QueryPlan, [Int: DataType]) = (first, firstCasts)
+        for _ in 0..<Self.attemptsMax {
+            var more: [Int: DataType] = casts
+            for (number, type) in types(of: plan) where casts[number] == nil {
+                if let wanted = clientType(number), type != wanted, !(wanted.isDecimal && type?.isDecimal == true) {
+                    more[number] = wanted
+                }
+                if type?.isJSONB == true { more[number] = .varchar }
+            }
+            guard more.count > casts.count, let cast = try? planned(executor, more), cast.columns != nil else { break }
+            (plan, casts) = (cast, more)
+        }
+        return (plan, casts)
     }
 
     /// Tries casts of the open parameters, in the order of the guesses, the last parameter varying first.
@@ -375,6 +391,11 @@ package struct Describer {
         guard name.unicodeScalars.last == "\"" else { return name.parts(between: ".").last?.lowercased() ?? name }
         return (try? SQLText(name)).flatMap { text in text.tokens.last(where: \.isName).flatMap { text.name($0) } } ?? name
     }
+}
+
+extension LeibrixError {
+    /// A wrong value or type, or something that is not supported: another text for the engine may do without it.
+    package var isOfMeaning: Bool { ["22", "42", "0A", "XX"].contains { sqlState.hasPrefix($0) } }
 }
 
 extension SessionReference {

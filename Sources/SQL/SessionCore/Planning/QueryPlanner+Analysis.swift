@@ -92,8 +92,3 @@ extension QueryPlanner {
     /// Whether the text has names that only the engine knows relations and columns by.
     private func namesTwins(_ parsed: ParsedQuery) -> Bool { !context.tableCatalog.twins.isEmpty && TwinNames.shown(parsed.sql) != parsed.sql }
 }
-
-extension LeibrixError {
-    /// A wrong value or type, or something that is not supported: another text for the engine may do without it.
-    var isOfMeaning: Bool { ["22", "42", "0A", "XX"].contains { sqlState.hasPrefix($0) } }
-}

@@ -174,6 +174,8 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
 
     public func userTypeOID(_ type: DataType) -> UInt32? { context.names.userTypeOID(type) }
 
+    public func transactionStartMicros() -> Int64? { context.moment() }
+
     public func namedStatement(_ name: String) -> PreparedStatement? { statements.named[name] }
 
     public func endImplicitTransaction(failed: Bool) -> Step<Void> {

@@ -157,6 +157,19 @@ bool CastWithWholeOffset(Vector &source, Vector &result, idx_t count, CastParame
 	return all_well;
 }
 
+// An infinite timestamp has no time of day. The engine's cast fails for it.
+bool CastToTimeOfDay(Vector &source, Vector &result, idx_t count, CastParameters &) {
+	UnaryExecutor::ExecuteWithNulls<timestamp_t, dtime_t>(source, result, count,
+	                                                      [](timestamp_t moment, ValidityMask &mask, idx_t row) {
+															  if (!Timestamp::IsFinite(moment)) {
+																  mask.SetInvalid(row);
+																  return dtime_t(0);
+															  }
+															  return Timestamp::GetTime(moment);
+														  });
+	return true;
+}
+
 // Casts to times and timestamps with a zone are an extension's, and cannot be registered again: they are wrapped where they stand in a plan.
 class ZonedCasts final : public LogicalOperatorVisitor {
 public:
@@ -225,6 +238,7 @@ void CastZonedTexts(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> 
 
 void AddMomentCasts(ClientContext &context) {
 	auto &casts = DBConfig::GetConfig(context).GetCastFunctions();
+	casts.RegisterCastFunction(LogicalType::TIMESTAMP, LogicalType::TIME, BoundCastInfo(CastToTimeOfDay));
 	casts.RegisterCastFunction(LogicalType::INTERVAL, LogicalType::TIME, BoundCastInfo([](Vector &source, Vector &result, idx_t count, CastParameters &) {
 								   UnaryExecutor::Execute<interval_t, dtime_t>(source, result, count, [](interval_t value) {
 									   return dtime_t((value.micros % Interval::MICROS_PER_DAY + Interval::MICROS_PER_DAY) % Interval::MICROS_PER_DAY);
