@@ -45,9 +45,8 @@ with Server(*sys.argv[1:3]) as server:
         duckdb.sql(f"COPY ({TICKS}) TO '{lake}/ticks.parquet'")
         link.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{lake}')")
         for dialect in "duckdb", "postgres":
-            link.execute(
-                f"CREATE DATASET of_{dialect} FROM lake.ticks WITH (dialect = '{dialect}'); REFRESH DATASET of_{dialect}"
-            )
+            link.execute(f"CREATE DATASET of_{dialect} FROM lake.ticks WITH (dialect = '{dialect}')")
+            link.execute(f"REFRESH DATASET of_{dialect}")
         link.execute(
             "CREATE TABLE stored (id bigint, at timestamp_ns PRIMARY KEY); INSERT INTO stored SELECT * FROM of_postgres"
         )
