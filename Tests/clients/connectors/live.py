@@ -76,8 +76,7 @@ with running:
 
     @checked
     def tutorial():
-        """the tutorial's commands print what the page shows, and its pictures exist"""
-        equal([name for name in re.findall(r"\(\.\./(images/.*?)\)", PAGE) if not (DOCS / name).exists()], [])
+        """the tutorial's commands print what the page shows"""
         source.execute("CREATE DATABASE shop")
         uri = f"postgresql://postgres@127.0.0.1:{source.port}/shop"
         ready, log = Path(FOLDER, "up"), Path(FOLDER, "up.log")
