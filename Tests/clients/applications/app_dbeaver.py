@@ -5,6 +5,7 @@ usage: pg_virtualenv app_dbeaver.py PORT
 """
 import re
 import sys
+from functools import partial
 
 import psycopg
 from psycopg.types.numeric import Int8
@@ -79,7 +80,7 @@ def same(query, with_values):
 # The variables of libpq say where PostgreSQL is.
 postgres, ours = asker(""), asker(f"host=127.0.0.1 port={sys.argv[1]} user=admin dbname={new_database(sys.argv[1], 'browsed')}")
 for name, query in COMPARED.items():
-    check(f"as DBeaver: {name}", lambda: same(query, True))
+    check(f"as DBeaver: {name}", partial(same, query, True))
 for query in ANSWERED:
-    check(f"as DBeaver: {query}", lambda: same(query, False))
+    check(f"as DBeaver: {query}", partial(same, query, False))
 done()

@@ -19,6 +19,7 @@ import lakes  # noqa: F401 - finds psycopg
 import deltalake
 import psycopg
 import pyarrow as pa
+import waiting
 from check import check, done, equal
 
 program, folder = sys.argv[1:]
@@ -66,13 +67,12 @@ def connect(port=GATEWAYS["g1"]):
 
 
 def until(condition):
-    end = time.monotonic() + 120
-    while time.monotonic() < end:
+    def holds():
         with contextlib.suppress(psycopg.Error):
-            if found := condition():
-                return found
-        time.sleep(0.2)
-    raise AssertionError(f"line {condition.__code__.co_firstlineno} never held: {failures[-2:]}")
+            return condition()
+
+    line = condition.__code__.co_firstlineno
+    return waiting.until(holds, 120, 0.2, lambda: f"line {line} never held: {failures[-2:]}")
 
 
 def value(sql):
@@ -178,6 +178,7 @@ def survive(fault):
     if written := set(acknowledged):
         found = value("SELECT array_agg(id) FROM ledger")
         equal((written - set(found), len(set(found))), (set(), len(found)))
+    return True
 
 
 def leader():

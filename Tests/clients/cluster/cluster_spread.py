@@ -259,7 +259,7 @@ def run_checks():
         status = cluster.command("status")
         assert f"{day(DAYS - 1)}, {day(DAYS - 3)}" in status and "#0" not in status, status
 
-    check("tiles agree", lambda: agree(*tiles(TILES + OTHERS, RANGES)))
+    check("tiles agree", partial(agree, *tiles(TILES + OTHERS, RANGES)))
 
     @checked
     def per_epoch():

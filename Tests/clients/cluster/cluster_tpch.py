@@ -7,6 +7,7 @@ import math
 import statistics
 import sys
 import time
+from functools import partial
 
 import duckdb
 import psycopg
@@ -48,7 +49,7 @@ def hop():
 
 
 for number, sql in duck.execute("FROM tpch_queries()").fetchall():
-    check(f"query {number}", lambda: compare(number, sql.strip().rstrip(";")))
+    check(f"query {number}", partial(compare, number, sql.strip().rstrip(";")))
 check(f"{len(staged)} of 22 have stages; {statistics.geometric_mean(ratios):.2f} times DuckDB's time in one process", lambda: len(staged) >= 18)
 check(f"a gateway's hop takes {(milliseconds := hop()):.3f} ms", lambda: milliseconds <= 0.5)
 done()

@@ -14,6 +14,7 @@ import subprocess
 import threading
 import time
 import uuid
+from functools import partial
 from pathlib import Path
 
 from check import check, done, equal
@@ -198,7 +199,7 @@ with running:
         source = Postgres()
         for folder in sorted(Path(os.environ["TEST_HISTORIES"]).iterdir()):
             check(f"{folder.name} needs no manual step, and its mirrors and an Iceberg sink equal it",
-                  lambda folder=folder: history(source, folder))
+                  partial(history, source, folder))
 
     @checked
     def sakila():

@@ -11,7 +11,6 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 import urllib.request
 
 import check
@@ -19,6 +18,7 @@ import lakes
 import own_server
 import psycopg
 from ports import free_port
+from waiting import until_equal as eventually
 
 DEPS = f"{lakes.root}/.deps"
 WEED = f"{DEPS}/seaweedfs/bin/weed"
@@ -35,14 +35,6 @@ def checked(function):
     """Runs a check, unless the command line names others."""
     if not ONLY or function.__name__ in ONLY:
         check.checked(function)
-
-
-def eventually(read, wanted=True, seconds=60, pause=0.1):
-    """Waits until `read` returns what is wanted."""
-    deadline = time.monotonic() + seconds
-    while (got := read()) != wanted:
-        assert time.monotonic() < deadline, f"expected {str(wanted)[:1500]}, got {str(got)[:1500]}"
-        time.sleep(pause)
 
 
 @contextlib.contextmanager

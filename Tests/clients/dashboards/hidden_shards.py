@@ -5,6 +5,7 @@ hidden_shards.py LEIBRIX FOLDER
 
 import itertools
 import sys
+from functools import partial
 
 from check import check, done, equal
 from lakes import duckdb
@@ -57,6 +58,6 @@ with Cluster(program, folder, workers=2) as cluster:
     admin.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{cluster.lake}')")
     one, app = cluster.user("one"), cluster.user("app", "TRUSTED_SQL")
     for name in LAYOUTS:
-        check(f"a {name} dataset learns a customer's plain columns alone", lambda name=name: only_columns(name))
+        check(f"a {name} dataset learns a customer's plain columns alone", partial(only_columns, name))
 
 done()

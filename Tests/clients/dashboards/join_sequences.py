@@ -4,6 +4,7 @@ join_sequences.py LEIBRIX FOLDER [QUERIES] [SEED]
 """
 
 import sys
+from functools import partial
 
 import related
 import tiles
@@ -294,21 +295,21 @@ with Server(program, f"{folder}/server") as running:
     running.execute("CREATE USER viewer PASSWORD 'p'")
     related.restrict_viewer(running.connect())
     check_routes(
-        "outer joins and empty branches invent no values", lambda: keep_outer_joins_and_empty_branches(running)
+        "outer joins and empty branches invent no values", partial(keep_outer_joins_and_empty_branches, running)
     )
-    check_routes("every to-one join is a lookup", lambda: look_up_to_one_joins(running))
-    check_routes("a lookup reads its table at the statement's snapshot", lambda: follow_a_table(running))
-    check_routes("a filter on a dimension skips epochs", lambda: skip_epochs(running))
-    check_routes("so does a range of a large dimension's time", lambda: filter_large_dimension_by_time(running))
-    check("an expression sees selected rows only", lambda: evaluate_selected_rows_only(running))
-    check_routes("functions of a dimension's column agree", lambda: compute_by_dimension_values(running))
-    check_routes("EXISTS does not copy a large relation", lambda: join_large_exists(running))
-    check("an expression sees no row that a policy hides", lambda: hide_rows_from_errors(running))
-    check("a shared plan keeps no user's policy", lambda: share_no_policy(running))
-    check_routes("a lookup follows a folded key and swapped columns", lambda: follow_definitions(running))
-    check("a moved limit and an inlined WITH item keep their guards", lambda: keep_guards(running))
-    check_routes("a few rows are the build side of each LEFT JOIN", lambda: build_on_smaller_sides(running))
-    check(f"{count} statements agree", lambda: run(running))
-    check_routes("a large table's index is built again only for its changes", lambda: index_changes_of_table(running))
-    check_routes("and a dataset's for its new epochs", lambda: index_changes_of_dataset(running))
+    check_routes("every to-one join is a lookup", partial(look_up_to_one_joins, running))
+    check_routes("a lookup reads its table at the statement's snapshot", partial(follow_a_table, running))
+    check_routes("a filter on a dimension skips epochs", partial(skip_epochs, running))
+    check_routes("so does a range of a large dimension's time", partial(filter_large_dimension_by_time, running))
+    check("an expression sees selected rows only", partial(evaluate_selected_rows_only, running))
+    check_routes("functions of a dimension's column agree", partial(compute_by_dimension_values, running))
+    check_routes("EXISTS does not copy a large relation", partial(join_large_exists, running))
+    check("an expression sees no row that a policy hides", partial(hide_rows_from_errors, running))
+    check("a shared plan keeps no user's policy", partial(share_no_policy, running))
+    check_routes("a lookup follows a folded key and swapped columns", partial(follow_definitions, running))
+    check("a moved limit and an inlined WITH item keep their guards", partial(keep_guards, running))
+    check_routes("a few rows are the build side of each LEFT JOIN", partial(build_on_smaller_sides, running))
+    check(f"{count} statements agree", partial(run, running))
+    check_routes("a large table's index is built again only for its changes", partial(index_changes_of_table, running))
+    check_routes("and a dataset's for its new epochs", partial(index_changes_of_dataset, running))
 done()

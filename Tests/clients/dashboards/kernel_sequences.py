@@ -7,6 +7,7 @@ With THINNING the events have that many times fewer rows. Nearly all the time go
 
 import os
 import sys
+from functools import partial
 
 import tiles
 import visits
@@ -158,17 +159,17 @@ with Server(program, f"{folder}/server") as running:
         for column in "account", "org", "person":
             running.execute(f"CREATE INDEX ON events ({column})")
     else:
-        check_routes("a selective filter gets an index", lambda: learn_index(running))
+        check_routes("a selective filter gets an index", partial(learn_index, running))
 with Server(program, f"{folder}/server") as running:
-    check_routes("the index is there after a restart", lambda: keep_index(running))
-    check_routes("quantiles between two decimals agree", lambda: interpolate_decimals(running))
+    check_routes("the index is there after a restart", partial(keep_index, running))
+    check_routes("quantiles between two decimals agree", partial(interpolate_decimals, running))
     # With fewer rows its aggregate has too many groups to be accelerated.
     if thinning == 1:
         check_routes(
-            "conditions reach an aggregate through joins and from a CTE's readers", lambda: push_conditions(running)
+            "conditions reach an aggregate through joins and from a CTE's readers", partial(push_conditions, running)
         )
-    check_routes("measures of one expression agree", lambda: share_expressions(running))
-    check_routes("unique keys need no merge, and large dimensions are looked up", lambda: finish_many_groups(running))
-    check_routes("characters are counted at every alignment", lambda: count_characters(running))
-    check(f"{count} tiles agree", lambda: run(running))
+    check_routes("measures of one expression agree", partial(share_expressions, running))
+    check_routes("unique keys need no merge, and large dimensions are looked up", partial(finish_many_groups, running))
+    check_routes("characters are counted at every alignment", partial(count_characters, running))
+    check(f"{count} tiles agree", partial(run, running))
 done()

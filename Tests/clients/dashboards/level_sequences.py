@@ -4,6 +4,7 @@ level_sequences.py LEIBRIX FOLDER [QUERIES] [SEED]
 """
 
 import sys
+from functools import partial
 
 import levels
 import tiles
@@ -226,17 +227,17 @@ def hide_rows_from_errors(server):
 print(f"seed {seed}")
 with Server(program, f"{folder}/server") as running:
     set_up(running.connect())
-    check_routes("each level has its fast path", lambda: take_fast_paths(running))
-    check_routes("rows come in the order of time", lambda: give_rows_in_time_order(running))
-    check_routes("a WITH item's filter guards its expressions", lambda: guard_with_items(running))
-    check_routes("a calendar skips the epochs outside its periods", lambda: skip_epochs(running))
-    check_routes("the first rows of each key are found in every epoch", lambda: find_first_rows_in_every_epoch(running))
-    check_routes("a calendar joins on an expression of the time", lambda: join_calendar_on_expression(running))
-    check_routes("nothing is kept of a statement's own results", lambda: cache_nothing_derived(running))
-    check("an expression sees no row that a policy hides", lambda: hide_rows_from_errors(running))
-    check(f"{count} statements agree", lambda: run(running))
+    check_routes("each level has its fast path", partial(take_fast_paths, running))
+    check_routes("rows come in the order of time", partial(give_rows_in_time_order, running))
+    check_routes("a WITH item's filter guards its expressions", partial(guard_with_items, running))
+    check_routes("a calendar skips the epochs outside its periods", partial(skip_epochs, running))
+    check_routes("each key's first rows are found in every epoch", partial(find_first_rows_in_every_epoch, running))
+    check_routes("a calendar joins on an expression of the time", partial(join_calendar_on_expression, running))
+    check_routes("nothing is kept of a statement's own results", partial(cache_nothing_derived, running))
+    check("an expression sees no row that a policy hides", partial(hide_rows_from_errors, running))
+    check(f"{count} statements agree", partial(run, running))
     # Last, since its statements run again without acceleration.
     check_routes(
-        "a decimal that overflows late is widened before the first row", lambda: widen_before_first_row(running)
+        "a decimal that overflows late is widened before the first row", partial(widen_before_first_row, running)
     )
 done()

@@ -18,6 +18,7 @@ import re
 import statistics
 import sys
 import time
+from functools import partial
 
 import visits
 from check import check, done
@@ -107,6 +108,6 @@ with contextlib.ExitStack() as stack:
         server = stack.enter_context(Server(PROGRAM, FOLDER, *SETTINGS))
         measured, peak = soak(server.connect, {"server": server.process.pid})
 for name in measured[0]:
-    check(f"the private memory of {name} levels off", lambda name=name: levels_off([one[name] for one in measured]))
-check(f"no loader has more than {LOADER_MB_MAX} MB of private memory", lambda: is_bounded(peak))
+    check(f"the private memory of {name} levels off", partial(levels_off, [one[name] for one in measured]))
+check(f"no loader has more than {LOADER_MB_MAX} MB of private memory", partial(is_bounded, peak))
 done()

@@ -13,6 +13,7 @@ import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 import visits
 from check import check, checked, done, equal, sized
@@ -148,12 +149,12 @@ with server:
         "CREATE POLICY own ON lines USING (shop < 3)",
     ):
         admin.execute(sql)
-    check(f"patched rows agree with the reference mode, with seed {seed}", lambda: run(steps * 2 // 3))
+    check(f"patched rows agree with the reference mode, with seed {seed}", partial(run, steps * 2 // 3))
 
 server.command += TIGHT_MEMORY
 with server:
     admin = server.connect()
-    check("and again after kill -9, with little memory", lambda: run(steps // 3))
+    check("and again after kill -9, with little memory", partial(run, steps // 3))
 
     @checked
     def unread():

@@ -6,6 +6,7 @@ patch_shapes.py LEIBRIX FOLDER
 import itertools
 import sys
 import time
+from functools import partial
 
 import visits
 from check import check, checked, done, equal
@@ -104,7 +105,7 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
     admin, reference = load(server)
     visits.wait_until(has_learned, "the builds")
     for name, change in CHANGES.items():
-        check(name, lambda change=change: follow(change))
+        check(name, partial(follow, change))
 
     @checked
     def patches():

@@ -8,6 +8,7 @@ import datetime as dt
 import os
 import random
 import sys
+from functools import partial
 
 import visits
 from check import check, check_routes, done, equal, sized
@@ -269,7 +270,7 @@ for start in range(0, count, per_start):
         if start == 0:
             set_up(running.connect())
             set_up_evictions(running)
-        check(f"queries from {start}", lambda: run(running, min(per_start, count - start), recent))
+        check(f"queries from {start}", partial(run, running, min(per_start, count - start), recent))
 print(dict(routes))
 check_routes(
     "each route was taken", lambda: equal(set(routes) - {"source"}, {"cache", "rollup", "partials", "local", "split"})

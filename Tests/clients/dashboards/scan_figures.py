@@ -9,6 +9,7 @@ import math
 import shutil
 import sys
 import time
+from functools import partial
 
 import visits
 from check import check, done
@@ -74,5 +75,5 @@ with Server(program, f"{folder}/loaded") as loading:
     loading.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{folder}/lake')")
     visits.create(loading, "hits", "hits", "dialect = 'duckdb'")
 for name, sql in STATEMENTS.items():
-    check(f"{name}: the answers are DuckDB's", lambda: compare(name, sql))
+    check(f"{name}: the answers are DuckDB's", partial(compare, name, sql))
 done()

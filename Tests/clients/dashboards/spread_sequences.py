@@ -4,6 +4,7 @@ spread_sequences.py LEIBRIX FOLDER [QUERIES] [SEED] [THINNING]
 """
 
 import sys
+from functools import partial
 
 import tiles
 import visits
@@ -52,6 +53,6 @@ with Server(program, f"{folder}/server") as server, Cluster(program, f"{folder}/
     visits.create(spread, "events", "events", "time_column = 'tz', granularity = 'day', spread = 'round-robin'")
     for name in "owners", "sizes", "twice":
         visits.create(spread, name, name, "replicas = 3")
-    check("holders and shards sum numerics without a precision", lambda: sum_numerics(plain, spread))
-    check(f"{count} tiles agree", lambda: run(plain, spread))
+    check("holders and shards sum numerics without a precision", partial(sum_numerics, plain, spread))
+    check(f"{count} tiles agree", partial(run, plain, spread))
 done()

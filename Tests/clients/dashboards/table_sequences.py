@@ -4,6 +4,7 @@ table_sequences.py LEIBRIX FOLDER [QUERIES] [SEED]
 """
 
 import sys
+from functools import partial
 
 import tiles
 import visits
@@ -179,14 +180,14 @@ with Server(program, f"{folder}/server", "--auto-rollups=false") as running:
     tiles.create_lake(running.connect(), f"{folder}/lake")
     running.execute("CREATE TABLE live AS SELECT * FROM events ORDER BY tz")
     columns = ", ".join(column.name for column in running.execute("SELECT * FROM live LIMIT 0").description)
-    check_routes("results and partials serve a table, also under UNION ALL", lambda: reuse(running))
+    check_routes("results and partials serve a table, also under UNION ALL", partial(reuse, running))
 with Server(program, f"{folder}/server") as running:
-    check_routes("a rollup serves a table", lambda: rollups(running))
-    check_routes("a selective filter gets an index, which skips deleted rows", lambda: indexes(running))
-    check_routes("LATERAL with LIMIT 1 finds each key's first row by an aggregate", lambda: first_rows(running))
-    check_routes("a table is accelerated once it has grown", lambda: growth(running))
-    check_routes("SERIALIZABLE sees the reads of cached answers", lambda: write_skew(running))
-    check(f"{count // 2} tiles agree", lambda: run(running, count // 2))
+    check_routes("a rollup serves a table", partial(rollups, running))
+    check_routes("a selective filter gets an index, which skips deleted rows", partial(indexes, running))
+    check_routes("LATERAL with LIMIT 1 finds each key's first row by an aggregate", partial(first_rows, running))
+    check_routes("a table is accelerated once it has grown", partial(growth, running))
+    check_routes("SERIALIZABLE sees the reads of cached answers", partial(write_skew, running))
+    check(f"{count // 2} tiles agree", partial(run, running, count // 2))
 with Server(program, f"{folder}/server") as running:
-    check(f"{count // 2} tiles agree after a restart", lambda: run(running, count // 2))
+    check(f"{count // 2} tiles agree after a restart", partial(run, running, count // 2))
 done()

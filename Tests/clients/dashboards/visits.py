@@ -3,11 +3,11 @@
 import math
 import os
 import re
-import time
 import urllib.request
 from decimal import Decimal
 
 from lakes import duckdb, psycopg
+from waiting import wait_until
 
 # The clocks of Europe/Berlin go back on 2025-10-26.
 FIRST_DAY = "2025-10-22"
@@ -60,13 +60,6 @@ def create_lake(session, folder, days=12):
         "INSERT INTO products SELECT g AS product, 'kind ' || g % 3 AS kind, (g * 1.25)::numeric(6, 2) "
         "AS price FROM (SELECT generate_series(1, 10) UNION ALL SELECT 3) s(g)"
     )
-
-
-def wait_until(condition, what):
-    deadline = time.monotonic() + 300
-    while not condition():
-        assert time.monotonic() < deadline, f"never happened: {what}"
-        time.sleep(0.1)
 
 
 def value(session, sql):

@@ -3,6 +3,7 @@ import asyncio
 import datetime
 import decimal
 import sys
+from functools import partial
 import uuid
 
 import asyncpg
@@ -10,6 +11,10 @@ from check import check, done, equal
 
 port = int(sys.argv[1])
 loop = asyncio.new_event_loop()
+
+
+def run_check(function):
+    return run(function())
 
 
 def run(coroutine):
@@ -100,6 +105,6 @@ for name, function in [
     ("types", types), ("parameters", parameters), ("prepared", prepared), ("cursor", cursor), ("errors", errors), ("timeout", timeout), ("pool", pool),
     ("copy", copy), ("records", record), ("type codec by introspection", json_codec),
 ]:
-    check(name, lambda function=function: run(function()))
+    check(name, partial(run_check, function))
 run(connection.close())
 done()

@@ -5,6 +5,7 @@ import sys
 import threading
 import time
 import uuid
+from functools import partial
 
 import psycopg
 from check import check, done, equal
@@ -208,17 +209,17 @@ def noted():
 check("column names", names)
 check("tables and columns of results", origins)
 check("pg_prepared_statements and pg_cursors", noted)
-check("types as text", lambda: types(False))
-check("types as binary", lambda: types(True))
+check("types as text", partial(types, False))
+check("types as binary", partial(types, True))
 check("parameters", parameters)
 check("prepared statements", prepared)
 check("pipeline", pipeline)
 check("error in a pipeline", pipeline_error)
 check("server cursor", server_cursor)
 check("stream", stream)
-check("COPY text", lambda: copy_out("", b"1\tsales\t100000.50\n"))
-check("COPY csv", lambda: copy_out("(FORMAT csv, HEADER)", b"id,name,budget\n1,sales,100000.50\n"))
-check("COPY binary", lambda: copy_out("(FORMAT binary)", b"PGCOPY\n\xff\r\n\x00"))
+check("COPY text", partial(copy_out, "", b"1\tsales\t100000.50\n"))
+check("COPY csv", partial(copy_out, "(FORMAT csv, HEADER)", b"id,name,budget\n1,sales,100000.50\n"))
+check("COPY binary", partial(copy_out, "(FORMAT binary)", b"PGCOPY\n\xff\r\n\x00"))
 check("COPY binary rows", copy_rows)
 check("cancel", cancel)
 check("statement timeout", timeout)

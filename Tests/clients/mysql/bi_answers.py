@@ -54,6 +54,7 @@ def compare(got, wanted):
         for a, b in zip(own, other, strict=True):
             if not (math.isclose(a, b, rel_tol=1e-12) if isinstance(a, float) and isinstance(b, float) else a == b):
                 equal(own, other)
+    return True
 
 
 def mysql_answers(server, mysqld):

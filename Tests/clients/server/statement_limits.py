@@ -5,6 +5,7 @@
 Without its limit each of these would run for hours, so none needs a clock.
 """
 import sys
+from functools import partial
 
 import duckdb
 from check import check, checked, done, equal
@@ -53,7 +54,7 @@ with Server(program, folder, "--memory", "256MB", "--threads", "1") as server:
         equal(server.execute("SELECT length(repeat(note, 10000000) || note) FROM t").fetchall(), [(10000001,)] * 2)
 
     for item in ["{0} + {0}", "coalesce({0}, {0})", "CASE WHEN {0} > 0 THEN {0} END", "({0} BETWEEN 1 AND 2)::int"]:
-        check(f"aliases: {item}", lambda item=item: fails(f"SELECT id AS c0, {chain(40, item)} FROM t", "54001"))
+        check(f"aliases: {item}", partial(fails, f"SELECT id AS c0, {chain(40, item)} FROM t", "54001"))
 
     @checked
     def _():
@@ -114,7 +115,7 @@ with Server(program, folder, "--memory", "256MB", "--threads", "1") as server:
         "SELECT sqrt(repeat('7', 130000 + i % 2)::numeric) FROM generate_series(1, 100) i",
         "SET sql_dialect = duckdb; SELECT list_reduce(list_resize([note], 3000000, note), (x, y) -> x || y) FROM t",
     ]:
-        check(f"timeout: {sql[:60]}", lambda sql=sql: fails(f"SET statement_timeout = 100; {sql}", "57014"))
+        check(f"timeout: {sql[:60]}", partial(fails, f"SET statement_timeout = 100; {sql}", "57014"))
 
     RUN = "repeat(note, 3000000), 'a*x|a'"
     # Statistics would refute a plainer condition.
@@ -128,7 +129,7 @@ with Server(program, folder, "--memory", "256MB", "--threads", "1") as server:
         *(f"SELECT count(*) {PAIRS.format(kind)}" for kind in ["INNER", "LEFT", "SEMI", "ANTI"]),
     ]:
         settings = "SET sql_dialect = duckdb; SET statement_timeout = 500"
-        check(f"timeout: {sql[:60]}", lambda sql=sql: fails(f"{settings}; {sql}", "57014"))
+        check(f"timeout: {sql[:60]}", partial(fails, f"{settings}; {sql}", "57014"))
 
     @checked
     def _():

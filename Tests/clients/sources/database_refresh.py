@@ -12,6 +12,7 @@ import socketserver
 import subprocess
 import sys
 import threading
+from functools import partial
 
 from check import check, checked, done, equal
 from cloud import until
@@ -21,6 +22,8 @@ from source_servers import mariadb, postgres
 
 program, folder = sys.argv[1:3]
 ROWS = 730 * 200
+# What the queries of the catalog may add to one refresh.
+POLL_ROWS = 20
 
 
 class Relay(socketserver.ThreadingTCPServer):
@@ -115,7 +118,7 @@ with Server(program, folder) as server:
                 FROM generate_series(0, {ROWS - 1}) i""")
             check(
                 f"PostgreSQL, {time} and {number}",
-                lambda dialect=dialect: refreshes_by_period("pg", database.execute, relay, dialect=dialect),
+                partial(refreshes_by_period, "pg", database.execute, relay, dialect=dialect),
             )
 
         @checked
@@ -139,12 +142,13 @@ with Server(program, folder) as server:
             database.execute("CREATE TABLE single AS SELECT n, n % 7 AS rest FROM generate_series(1, 5000) n")
             name, relay.sent = load(server, "pg.single"), 0
             equal(reloaded(name, "FULL"), 1)
-            tables = relay.sent // 5000
+            full = relay.sent
             for change, epochs in ("rest = 3", 1), ("rest = rest", 0), ("rest = 4", 1):
                 # The statistics then show the change before the statement returns.
                 database.execute(f"UPDATE single SET {change} WHERE n = 7; SELECT pg_stat_force_next_flush()")
                 relay.sent = 0
-                equal((reloaded(name), relay.sent // 5000), (epochs, tables))
+                equal(reloaded(name), epochs)
+                assert 5000 <= relay.sent <= full + POLL_ROWS, (relay.sent, full)
                 equal(rows(server, f"TABLE {name} ORDER BY n"), rows(database, "TABLE single ORDER BY n"))
                 states = f"SELECT state FROM leibrix.epochs WHERE dataset = '{name}'"
                 until(lambda states=states: rows(server, states) == [("READY",)])
@@ -183,7 +187,7 @@ with Server(program, folder) as server:
         server.execute(f"CREATE CATALOG my WITH ({(relay := Relay(options)).options})")
         client = ["mariadb", "--no-defaults", "-uroot", "-h127.0.0.1", f"-P{relay.port}", "shop", "-e"]
         check(
-            "MariaDB", lambda: refreshes_by_period("my", lambda sql: subprocess.run([*client, sql], check=True), relay)
+            "MariaDB", partial(refreshes_by_period, "my", lambda sql: subprocess.run([*client, sql], check=True), relay)
         )
 
 done()

@@ -9,6 +9,7 @@ import os
 import sqlite3
 import subprocess
 import sys
+from functools import partial
 from decimal import Decimal as D
 
 from check import check, checked, done, equal
@@ -127,10 +128,10 @@ with Server(program, folder, "--memory", "1GB") as server:
     for name, (_, expected) in READ.items():
         check(name, lambda name=name, expected=expected: equal(read(name), expected))
     for name, (_, place, option, expected) in SETTLED.items():
-        check(name, lambda case=(name, place, *option, expected): settled(*case))
+        check(name, partial(settled, name, place, *option, expected))
     for name, (_, *words) in REFUSED.items():
         sql = f'CREATE DATASET x FROM {files}."{name}"'
-        check(name, lambda sql=sql, words=(name, *words): refused(server, sql, *words))
+        check(name, partial(refused, server, sql, name, *words))
 
     @checked
     def _():

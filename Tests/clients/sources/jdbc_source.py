@@ -12,6 +12,7 @@ import sys
 import threading
 
 import lakes  # noqa: F401 - finds psycopg
+from answers import rows
 from check import checked, done, equal
 from own_server import Server, refusal
 from source_servers import eventually, postgres
@@ -77,26 +78,22 @@ def java_processes():
     return found
 
 
-def rows(sql):
-    return server.execute(sql).fetchall()
-
-
 def load(name, table, options="fallback = false"):
     server.execute(f"CREATE DATASET {name} FROM {table} WITH ({options})")
     eventually(lambda: equal(loaded(name) in ("READY", "FAILED"), True), AssertionError)
 
 
 def loaded(name):
-    return rows(f"SELECT state FROM leibrix.datasets WHERE dataset = '{name}'")[0][0]
+    return rows(server, f"SELECT state FROM leibrix.datasets WHERE dataset = '{name}'")[0][0]
 
 
 def reason(name):
     equal(loaded(name), "FAILED")
-    return rows(f"SELECT reason FROM leibrix.epochs WHERE dataset = '{name}'")[0][0]
+    return rows(server, f"SELECT reason FROM leibrix.epochs WHERE dataset = '{name}'")[0][0]
 
 
 def keys(dataset):
-    return rows("SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint "
+    return rows(server, "SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint "
                 f"WHERE conrelid = '{dataset}'::regclass ORDER BY 1")
 
 
@@ -154,15 +151,15 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
     def imported():
         """H2's tables and views are listed and imported, in lower case and with their types"""
         server.execute(f"CREATE CATALOG h2 WITH ({H2_OPTIONS})")
-        equal([row[:2] for row in rows("SHOW TABLES FROM h2")],
+        equal([row[:2] for row in rows(server, "SHOW TABLES FROM h2")],
               [("sales", "nothing"), ("sales", "orders"), (None, "staff")])
-        report = rows("IMPORT DATASETS FROM h2")
+        report = rows(server, "IMPORT DATASETS FROM h2")
         equal([row.count("CREATED") for row in report], [1, 1, 1])
-        eventually(lambda: equal(rows("SELECT state FROM leibrix.datasets"), [("READY",)] * 3), AssertionError)
-        equal(rows("SELECT count(*), max(placed)::text FROM sales.orders"), [(60, "2024-02-29")])
-        equal(rows("SELECT count(*) FROM sales.nothing"), [(0,)])
+        eventually(lambda: equal(rows(server, "SELECT state FROM leibrix.datasets"), [("READY",)] * 3), AssertionError)
+        equal(rows(server, "SELECT count(*), max(placed)::text FROM sales.orders"), [(60, "2024-02-29")])
+        equal(rows(server, "SELECT count(*) FROM sales.nothing"), [(0,)])
         cells = 'id, tiny, pay::text, seen::text, zoned::text, notes, photo, tags, badge::text, "Full ""Name"""'
-        equal(rows(f"SELECT {cells} FROM staff"),
+        equal(rows(server, f"SELECT {cells} FROM staff"),
               [(1, -128, "0.2500000000", "2024-01-01 00:00:00.123456789", "2024-01-01 00:00:00+00", "long", b"\0\xff",
                 [1, 2], "12151fd2-7586-11e9-8f9e-2a86e4085a59", "Ann")])
         equal(keys("staff") + keys("sales.orders"),
@@ -176,7 +173,7 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
         source.execute(f"CREATE TABLE kinds AS SELECT 1 AS id, {cells}; INSERT INTO kinds (id) VALUES (2)")
         load("kinds", "pg.kinds")
         for place, (value, kind, text) in enumerate(POSTGRES):
-            equal((value, rows(f"SELECT typeof(c{place}), c{place}::VARCHAR FROM kinds ORDER BY id")),
+            equal((value, rows(server, f"SELECT typeof(c{place}), c{place}::VARCHAR FROM kinds ORDER BY id")),
                   (value, [(kind, text), (kind, None)]))
 
     if sys.argv[3:] == ["short"]:
@@ -189,10 +186,10 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
         load("thirds", "pg.thirds")
         assert_in('column "share" has more decimal places than DECIMAL(38, 10)', reason("thirds"))
         load("ids", "pg.thirds", "columns = ['id'], where = 'kind = ''x''', fallback = false")
-        equal(rows("SELECT * FROM ids"), [(1,)])
+        equal(rows(server, "SELECT * FROM ids"), [(1,)])
         server.execute("ALTER CATALOG pg SET (allow_rounding = true)")
         server.execute("REFRESH DATASET thirds")
-        equal(rows("SELECT share::VARCHAR FROM thirds"), [("0.6666666667",)])
+        equal(rows(server, "SELECT share::VARCHAR FROM thirds"), [("0.6666666667",)])
 
     @checked
     def wide_values():
@@ -209,10 +206,10 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
             ("trips_c_d_fkey", "FOREIGN KEY (c, d) REFERENCES ports(land, code)")])
         server.execute("DROP DATASET trips; DROP DATASET ports")
         load("reals", "lite.r")
-        equal(rows("SELECT x FROM reals"), [(16777217.25,)])
+        equal(rows(server, "SELECT x FROM reals"), [(16777217.25,)])
         server.execute(f"CREATE CATALOG rounded WITH ({H2_OPTIONS.replace('shop', 'ends')}, allow_rounding = true)")
         load("ends", "rounded.ends")
-        equal(rows("SELECT until::text FROM ends"), [("9999-12-31 23:59:59.999999",)])
+        equal(rows(server, "SELECT until::text FROM ends"), [("9999-12-31 23:59:59.999999",)])
         for sql in "DATASET reals", "DATASET ends", "CATALOG lite", "CATALOG rounded":
             server.execute(f"DROP {sql}")
 
@@ -227,7 +224,7 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
                               set_config('my.calls', concat(current_setting('my.calls', true), 'x'), true)))
                           $$; CREATE OR REPLACE VIEW uneven AS SELECT n FROM growing() n""")
         assert_in("rows by count(*) at the source, but reading finds", refusal(server, "REFRESH DATASET uneven"))
-        equal(rows("SELECT count(*) FROM uneven"), [(10,)])
+        equal(rows(server, "SELECT count(*) FROM uneven"), [(10,)])
         server.execute("DROP DATASET uneven")
 
     @checked
@@ -239,8 +236,8 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
                            FROM generate_series(10001, {10000 + count}) n""")
         load("large", "pg.large", "time_column = 'day', granularity = 'month', fallback = false")
         totals = "SELECT count(*), count(DISTINCT n), count(*) FILTER (WHERE text = repeat(n::text, 2000)) FROM large"
-        equal(rows(totals), [(count,) * 3])
-        equal(rows("SELECT count(*) FROM leibrix.epochs WHERE dataset = 'large' AND state = 'READY'"), [(3,)])
+        equal(rows(server, totals), [(count,) * 3])
+        equal(rows(server, "SELECT count(*) FROM leibrix.epochs WHERE dataset = 'large' AND state = 'READY'"), [(3,)])
         server.execute(f"CREATE CATALOG greedy WITH ({PG_OPTIONS}, fetch_size = 1000000)")
         load("greedy", "greedy.large")
         assert_in(f"needs more than {HEAP_MB} MB", reason("greedy"))
@@ -298,7 +295,7 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
             f"uri = '{URL}?password=s3cr3t&sslmode=s3cr3t'"]]
         assert_in("password authentication failed", errors[0])
         assert "***" in errors[1] and "***" in errors[2], errors
-        tables = [rows("SHOW CATALOGS")] + [rows(f"FROM leibrix.{name}") for name in ("queries", "audit", "loads")]
+        tables = [rows(server, "SHOW CATALOGS")] + [rows(server, f"FROM leibrix.{name}") for name in ("queries", "audit", "loads")]
         for text in *errors, str(tables), open(f"{folder}/server/log").read():
             assert "s3cr3t" not in text, text[max(text.find("s3cr3t") - 200, 0):][:400]
 

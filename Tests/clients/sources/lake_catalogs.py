@@ -5,6 +5,7 @@ lake_catalogs.py LEIBRIX FOLDER
 
 import os
 import sys
+from functools import partial
 
 from check import check, checked, done, equal
 from imports import Up, catalog, count, ids, load, option_list, refused, rows
@@ -69,7 +70,7 @@ with postgres() as (database, _), Server(program, f"{folder}/server") as server:
     uri = f"postgresql://admin:hidden@127.0.0.1:{database.info.port}/postgres"
     check(
         "a DuckLake in PostgreSQL",
-        lambda: follows_ducklake(
+        partial(follows_ducklake,
             f"postgres:{uri}",
             f"(DATA_PATH '{folder}/pg', METADATA_SCHEMA 'lake')",
             CHANGES,
@@ -79,11 +80,11 @@ with postgres() as (database, _), Server(program, f"{folder}/server") as server:
     )
     check(
         "a DuckLake in a DuckDB file, with a relative data path",
-        lambda: follows_ducklake("shop.ducklake", "", CHANGES[:2], uri=f"{folder}/shop.ducklake"),
+        partial(follows_ducklake, "shop.ducklake", "", CHANGES[:2], uri=f"{folder}/shop.ducklake"),
     )
     check(
         "a DuckLake in SQLite",
-        lambda: follows_ducklake(
+        partial(follows_ducklake,
             "sqlite:shop.sqlite", f"(DATA_PATH '{folder}/lite')", CHANGES[:2], uri=f"{folder}/shop.sqlite"
         ),
     )

@@ -7,11 +7,12 @@ import http.client
 import itertools
 import os
 import sys
-import time
 
 from own_server import Server
 
 import psycopg
+import waiting
+from answers import rows
 from check import check, done, equal
 
 program, folder = sys.argv[1:]
@@ -34,11 +35,7 @@ numbers = itertools.count()
 
 
 def until(sql):
-    for _ in range(6000):
-        if found := server.execute(sql).fetchall():
-            return found
-        time.sleep(0.02)
-    raise AssertionError(f"no row came of {sql}")
+    return waiting.until(lambda: rows(server, sql), pause=0.02, failure=lambda: f"no row came of {sql}")
 
 
 def copied(data, encoding):

@@ -12,6 +12,7 @@ import subprocess
 import sys
 import zipfile
 from decimal import Decimal as D
+from functools import partial
 from xml.sax.saxutils import quoteattr
 
 from check import check, checked, done, equal
@@ -142,9 +143,9 @@ with Server(program, folder, "--memory", "1GB") as server:
     for name, (_, expected) in READ.items():
         check(name, lambda name=name, expected=expected: equal(read(name), expected))
     for name, (_, word) in REFUSED.items():
-        check(name, lambda name=name, word=word: refused(server, f'CREATE DATASET x FROM {files}."{name}"', name, word))
+        check(name, partial(refused, server, f'CREATE DATASET x FROM {files}."{name}"', name, word))
     for name, (_, lines) in TOTALS.items():
-        check(name, lambda name=name, lines=lines: totals(name, lines))
+        check(name, partial(totals, name, lines))
 
     @checked
     def _():

@@ -7,6 +7,7 @@ import gzip
 import json
 import sys
 from decimal import Decimal
+from functools import partial
 
 from check import check, checked, done, equal
 from imports import catalog, count, load, numbers, refused, rows, write
@@ -81,7 +82,7 @@ with Server(program, folder) as server:
         check(name, lambda name=name: equal(repr(read(name.split(".")[0])), repr((NAMES, ROWS))))
     for name, (_, *words) in FAULTS.items():
         sql = f'CREATE DATASET "{name}" FROM {files}."{name}"'
-        check(name, lambda sql=sql, words=words: refused(server, sql, *words))
+        check(name, partial(refused, server, sql, *words))
 
     @checked
     def _():

@@ -9,6 +9,7 @@ import subprocess
 import sys
 import time
 import urllib.request
+from functools import partial
 
 import own_server
 import duckdb
@@ -109,11 +110,12 @@ try:
         check("a table that is not there", lambda: "has no table" in refusal(near, "CREATE DATASET x FROM memory.a.b"))
         check("no password in plain text", lambda: "https" in refusal(near, "CREATE CATALOG x WITH (type = 'trino', uri = 'http://127.0.0.1:1', catalog_name = 'a', password = 'b')"))
         for sql, sent in QUERIES.items():
-            check(f"Trino is asked for {sent}", lambda: compare(sql, sent))
-        check("parameters are sent as constants", lambda: compare("SELECT count(*) FROM orders WHERE o_orderkey < %s", "77", [77]))
+            check(f"Trino is asked for {sent}", partial(compare, sql, sent))
+        check("parameters are sent as constants",
+              partial(compare, "SELECT count(*) FROM orders WHERE o_orderkey < %s", "77", [77]))
         duck = duckdb.connect(config={"allow_unsigned_extensions": True})
         for number, sql in duck.execute(f"LOAD '{deps}/duckdb/extensions/tpch.duckdb_extension'; FROM tpch_queries()").fetchall():
-            check(f"TPC-H {number}", lambda: compare(sql, ""))
+            check(f"TPC-H {number}", partial(compare, sql, ""))
         trino.kill()
         check("Trino is gone: loaded datasets serve", lambda: equal(near.execute("SELECT count(*) FROM lineitem").fetchall(), [(60175,)]))
         check("Trino is gone: the others say so", lambda: "does not answer" in refusal(far, "SELECT count(*) FROM lineitem"))

@@ -99,7 +99,7 @@ with Server(program, f"{folder}/server") as server:
         equal(loaded(named, **DAILY, start=DAYS[723]), WEEK)
         print(f"     {len(store.requests)} requests")
         # Five polls list the week and the table's folder, and each file takes about ten requests.
-        assert len(store.requests) <= 90, len(store.requests)
+        assert len(store.requests) <= 80, len(store.requests)
         equal(opened(), set(WEEK))
         refused(server, f"CREATE DATASET x FROM {named}", "TextInputFormat")
 

@@ -11,6 +11,7 @@ import sqlite3
 import sys
 from collections import Counter
 from datetime import datetime, timedelta
+from functools import partial
 from itertools import groupby
 
 from check import check, done, equal, sized
@@ -108,7 +109,7 @@ def compare(number, seeds):
 
 for number, group in groupby(range(FIRST, FIRST + COUNT), lambda seed: seed // QUERIES_PER_SERVER):
     seeds = list(group)
-    check(f"seeds {seeds[0]} to {seeds[-1]}", lambda number=number, seeds=seeds: compare(number, seeds))
+    check(f"seeds {seeds[0]} to {seeds[-1]}", partial(compare, number, seeds))
 for reason, count in refused.most_common():
     print(f"{count:5} refused: {reason}")
 check(f"most queries run and have rows: {dict(outcomes)}", lambda: outcomes["equal"] >= COUNT * 2 // 3)

@@ -25,7 +25,7 @@ def same(got, want):
 
 
 def rows(connection, sql, *parameters):
-    return connection.execute(sql, parameters or None).fetchall()
+    return (connection.execute(sql, parameters) if parameters else connection.execute(sql)).fetchall()
 
 
 def value(connection, sql, *parameters):

@@ -36,7 +36,11 @@ def sized(short, long):
 
 
 def check(name, function):
-    """Runs one check; a false answer or an exception is a failure, and the next check still runs."""
+    """Runs one check. An exception or a false result of any type is a failure, and the next check still runs.
+
+    A `def` may assert and return nothing. A lambda cannot assert, so it needs a true result: for a function that only
+    asserts, pass `partial(function, …)`.
+    """
     if not is_hidden_only:
         check_hidden(name, function)
 
@@ -46,8 +50,10 @@ def check_hidden(name, function):
     global failures, passed
     try:
         result = function()
-        if result is False:
-            raise AssertionError("false")
+        if result is None and getattr(function, "__name__", "") == "<lambda>":
+            raise AssertionError("the lambda has no result; pass partial(function, …) for a function that only asserts")
+        if result is not None and not result:
+            raise AssertionError(f"the result is {result!r}")
         passed += 1
         print(f"ok   {name}")
     except Exception as error:  # noqa: BLE001 - any failure of a client is the finding

@@ -19,6 +19,8 @@ import time
 import urllib.parse
 from xml.sax.saxutils import escape
 
+from waiting import until
+
 WEED = pathlib.Path(__file__).parents[3] / ".deps/seaweedfs/bin/weed"
 KEYS = {name: f"{name}-secret" for name in ("first", "second", "server", "vended")}
 
@@ -41,13 +43,6 @@ def isolate(keeping=()):
                    "AWS_EC2_METADATA_DISABLED": "true"}
     environment.update({name: os.environ[name] for name in keeping if name in os.environ})
     os.execvpe("unshare", unshare + [sys.executable, "-u"] + sys.argv, environment)
-
-
-def until(condition, seconds=180):
-    deadline = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < deadline, "it did not happen"
-        time.sleep(0.1)
 
 
 def listens(port):

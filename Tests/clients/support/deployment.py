@@ -5,20 +5,12 @@ import json
 import os
 import subprocess
 import tempfile
-import time
 
 from lakes import psycopg, root
 from ports import free_port
+from waiting import until as eventually
 
 PASSWORD = "pässword:1"
-
-
-def eventually(condition, seconds=120):
-    deadline = time.monotonic() + seconds
-    while not (result := condition()):
-        assert time.monotonic() < deadline, "the awaited state did not come"
-        time.sleep(0.05)
-    return result
 
 
 def failure(action, *arguments, **options):

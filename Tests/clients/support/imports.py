@@ -4,6 +4,7 @@ import itertools
 import pathlib
 import threading
 
+from answers import rows
 from check import equal
 from own_server import Server, refusal
 
@@ -50,10 +51,6 @@ def load(connection, source, **options):
     connection.execute(f"CREATE DATASET {name} FROM {source} WITH {option_list(fallback=False, **options)}")
     connection.execute(f"REFRESH DATASET {name}")
     return name
-
-
-def rows(connection, sql):
-    return connection.execute(sql).fetchall()
 
 
 def count(connection, relation):

@@ -8,16 +8,11 @@ import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
+from waiting import wait_until
+
 
 def value(session, sql):
     return session.execute(sql).fetchone()[0]
-
-
-def wait_until(condition, what):
-    deadline = time.monotonic() + 120
-    while not condition():
-        assert time.monotonic() < deadline, f"never happened: {what}"
-        time.sleep(0.05)
 
 
 def metric(server, name, label=""):

@@ -6,7 +6,6 @@ import json
 import os
 import select
 import subprocess
-import time
 import urllib.error
 import urllib.request
 from collections.abc import Iterator
@@ -14,15 +13,7 @@ from collections.abc import Iterator
 import lakes  # finds psycopg
 import psycopg
 from ports import free_port
-
-
-def until(condition, seconds=120):
-    """The first true result of `condition`."""
-    deadline = time.monotonic() + seconds
-    while not (result := condition()):
-        assert time.monotonic() < deadline, f"line {condition.__code__.co_firstlineno}: it never held"
-        time.sleep(0.1)
-    return result
+from waiting import until
 
 
 def one(connection, sql, *parameters):

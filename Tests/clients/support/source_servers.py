@@ -6,24 +6,12 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import time
 
 from lakes import psycopg
 from ports import free_port
+from waiting import until_done as eventually
 
 QUIET = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
-
-
-def eventually(attempt, errors, seconds=90):
-    """What `attempt` returns once it no longer raises one of `errors`."""
-    end = time.monotonic() + seconds
-    while True:
-        try:
-            return attempt()
-        except errors:
-            if time.monotonic() > end:
-                raise
-            time.sleep(0.2)
 
 
 @contextlib.contextmanager

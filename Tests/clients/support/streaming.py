@@ -1,11 +1,6 @@
 """What the scripts about streams share."""
-import time
-
-from check import equal
-
-
-def rows(connection, sql):
-    return connection.execute(sql).fetchall()
+from answers import rows
+from waiting import until_equal
 
 
 def run(connection, script):
@@ -15,10 +10,7 @@ def run(connection, script):
 
 
 def until(connection, sql, wanted):
-    deadline = time.monotonic() + 120
-    while rows(connection, sql) != wanted and time.monotonic() < deadline:
-        time.sleep(0.1)
-    equal(rows(connection, sql), wanted)
+    until_equal(lambda: rows(connection, sql), wanted, 120)
 
 
 def notices(server, sql):

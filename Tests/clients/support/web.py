@@ -13,15 +13,7 @@ import requests
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from own_server import psycopg
 from ports import free_port
-
-
-def eventually(find, seconds=120):
-    """The first true value of `find`."""
-    deadline = time.monotonic() + seconds
-    while not (found := find()):
-        assert time.monotonic() < deadline, "it never happened"
-        time.sleep(0.2)
-    return found
+from waiting import until as eventually
 
 
 def free_address():

@@ -4,6 +4,7 @@ import time
 
 from check import checked, done, equal
 from own_server import Server, psycopg
+from waiting import until_done
 
 UPDATE = "UPDATE meters SET reading = reading + 1"
 
@@ -20,12 +21,7 @@ def is_held():
 
 def update_patiently():
     """Memory is freed in the background."""
-    for _ in range(200):
-        try:
-            return server.execute(UPDATE)
-        except psycopg.errors.OutOfMemory:
-            time.sleep(0.1)
-    raise AssertionError("no memory was freed")
+    return until_done(lambda: server.execute(UPDATE), psycopg.errors.OutOfMemory)
 
 
 with Server(*sys.argv[1:3], "--table-memory", "16MB") as server:

@@ -6,6 +6,7 @@ import sys
 from collections import Counter
 from pathlib import Path
 
+from answers import rows
 from check import checked, done, equal, sized
 from own_server import Server, refusal
 
@@ -24,12 +25,8 @@ INSERT INTO line SELECT i, nullif(i % 5, 4), CASE i % 11 WHEN 0 THEN NULL WHEN 1
 JOIN = "FROM line l JOIN item i ON i.shop = l.shop AND i.id = l.item WHERE"
 
 
-def rows(sql, connection=None):
-    return (connection or server).execute(sql).fetchall()
-
-
 def is_nested_loop(sql):
-    return "for each outer row" in str(rows("EXPLAIN " + sql))
+    return "for each outer row" in str(rows(server, "EXPLAIN " + sql))
 
 
 def random_join(choices):
@@ -55,7 +52,7 @@ with Server(program, folder, "--threads", "2") as server:
             sql = random_join(choices)
             scanned = sql + " LIMIT 100000"
             assert is_nested_loop(sql) and not is_nested_loop(scanned), sql
-            equal((sql, Counter(rows(sql))), (sql, Counter(rows(scanned))))
+            equal((sql, Counter(rows(server, sql))), (sql, Counter(rows(server, scanned))))
         server.execute("ROLLBACK")
 
     @checked
@@ -66,7 +63,7 @@ with Server(program, folder, "--threads", "2") as server:
             ("SELECT count(*) FROM line l JOIN item i ON i.shop = l.shop WHERE l.id = 1", 300),
             ("SELECT count(*) FROM line l JOIN tag ON name = note WHERE l.id > 0", 1500),
         ]:
-            equal((rows(sql), is_nested_loop(sql)), ([(count,)], False))
+            equal((rows(server, sql), is_nested_loop(sql)), ([(count,)], False))
 
     @checked
     def privileges():
@@ -74,7 +71,7 @@ with Server(program, folder, "--threads", "2") as server:
         sql = f"SELECT name {JOIN} l.id = 2"
         for user, table in ("ana", "line"), ("ben", "item"):
             server.execute(f"CREATE USER {user} PASSWORD 'p'; GRANT SELECT ON {table} TO {user}")
-            equal([rows(sql) for _ in range(3)], [[("n44",)]] * 3)
+            equal([rows(server, sql) for _ in range(3)], [[("n44",)]] * 3)
             equal({refusal(server.connect(user), text).sqlstate for text in [sql] * 3 + ["EXPLAIN " + sql]}, {"42501"})
 
     @checked
@@ -83,9 +80,9 @@ with Server(program, folder, "--threads", "2") as server:
         server.execute("CREATE TABLE polled (k int PRIMARY KEY); INSERT INTO polled VALUES (1)")
         server.execute("GRANT SELECT ON polled TO ana")
         reader, sql = server.connect("ana"), "SELECT * FROM polled WHERE k = 1"
-        equal([rows(sql, reader) for _ in range(5)], [[(1,)]] * 5)
+        equal([rows(reader, sql) for _ in range(5)], [[(1,)]] * 5)
         server.execute("ALTER TABLE polled ADD v int DEFAULT 7")
-        equal([rows(sql, reader) for _ in range(5)], [[(1, 7)]] * 5)
+        equal([rows(reader, sql) for _ in range(5)], [[(1, 7)]] * 5)
         server.execute("REVOKE SELECT ON polled FROM ana")
         equal(refusal(reader, sql).sqlstate, "42501")
 
@@ -102,7 +99,7 @@ with Server(program, folder, "--threads", "2") as server:
         earlier = server.connect()
         earlier.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM keyed")
         server.execute(f"BEGIN; DELETE FROM keyed WHERE a = 0; {add}; INSERT INTO keyed VALUES (0, 0); COMMIT")
-        equal(rows("SELECT count(*) FROM keyed WHERE a = 0 AND b = 0", earlier), [(2,)])
+        equal(rows(earlier, "SELECT count(*) FROM keyed WHERE a = 0 AND b = 0"), [(2,)])
         # After a rewrite this would be 40001.
         equal(refusal(earlier, "INSERT INTO keyed VALUES (5, 1)").sqlstate, "23505")
 
@@ -124,7 +121,7 @@ with Server(program, folder) as server:
     @checked
     def recovered_key():
         """the added key holds after kill -9"""
-        equal(rows("SELECT count(*) FROM keyed"), [(9997,)])
+        equal(rows(server, "SELECT count(*) FROM keyed"), [(9997,)])
         for values, state in ("0, 0", "23505"), ("7, 3", "23505"), ("NULL, 1", "23502"):
             equal(refusal(server, f"INSERT INTO keyed VALUES ({values})").sqlstate, state)
 

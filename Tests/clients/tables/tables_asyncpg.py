@@ -3,6 +3,7 @@ import asyncio
 import datetime as dt
 import decimal
 import sys
+from functools import partial
 import uuid
 
 import asyncpg
@@ -17,6 +18,10 @@ async def fresh(*ddl):
     return connection
 
 
+def run_check(function):
+    return asyncio.run(function())
+
+
 def run(body, *ddl):
     async def inner():
         connection = await fresh(*ddl)
@@ -25,7 +30,7 @@ def run(body, *ddl):
         finally:
             await connection.close()
 
-    return lambda: asyncio.run(inner())
+    return partial(run_check, inner)
 
 
 async def many(c):
@@ -192,7 +197,7 @@ for name, function in [
     ("declared in a transaction", run(declared_in_a_transaction, "CREATE TABLE t (name varchar(9))")),
     ("labels in rows", run(labels_in_rows, "CREATE TYPE mood AS ENUM ('calm', 'busy')", "CREATE TYPE worker AS (id int, mood mood)")),
     ("one set of names", run(one_set_of_names)), ("portal of a failed block", run(portal_of_a_failed_block)),
-    ("pool", lambda: asyncio.run(pool())),
+    ("pool", partial(run_check, pool)),
 ]:
     check(name, function)
 done()

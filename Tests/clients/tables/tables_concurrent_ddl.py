@@ -12,6 +12,7 @@ import os
 import random
 import sys
 from concurrent.futures import FIRST_COMPLETED, ThreadPoolExecutor, wait
+from functools import partial
 
 import psycopg
 from check import check, done, equal
@@ -127,7 +128,7 @@ seeds, first = (int(argument) for argument in sys.argv[2:] + [SEEDS, "0"][len(sy
 with Client() as setup:
     setup.run("CREATE TABLE IF NOT EXISTS snapshot_anchor (n int)")
 for seed in range(first, first + seeds):
-    check(f"seed {seed}", lambda seed=seed: run(seed))
+    check(f"seed {seed}", partial(run, seed))
 if seeds >= 50:
     wanted = set(itertools.product(LEVELS, ["insert", "add", "delete", "ddl"]))
     check("every level commits every kind of statement", lambda: equal(wanted - set(commits), set()))

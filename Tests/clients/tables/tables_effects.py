@@ -1,6 +1,7 @@
 """How often, and in which order, calls with side effects are made. Runs on PostgreSQL, too."""
 import concurrent.futures
 import time
+from functools import partial
 
 from check import check, checked, done
 from statements import Client
@@ -49,7 +50,7 @@ for case in [
     ("SELECT id FROM jobs WHERE send(id) > 1 LIMIT 1", 1, 2),
     ("SELECT id FROM (SELECT id, fails(id) FROM jobs) s",),
 ]:
-    check(case[0], lambda case=case: sends(*case))
+    check(case[0], partial(sends, *case))
 
 
 @checked
@@ -124,7 +125,7 @@ def numbers(function):
 
 
 for function in "next_no", "next_sql":
-    check(f"{function} sees the rows that its statement has written", lambda function=function: numbers(function))
+    check(f"{function} sees the rows that its statement has written", partial(numbers, function))
 
 
 @checked

@@ -1,6 +1,7 @@
 """Inputs that are mistyped, ambiguous, deep or large."""
 import datetime
 import json
+from functools import partial
 
 from check import check, checked, done, equal
 from statements import Client
@@ -36,7 +37,7 @@ for state, statements in {
     ],
 }.items():
     for sql in statements:
-        check(f"{state}: {sql[:70]}", lambda sql=sql, state=state: db.refuses(sql, state))
+        check(f"{state}: {sql[:70]}", partial(db.refuses, sql, state))
 
 
 @checked

@@ -3,6 +3,7 @@ import contextlib
 import itertools
 import time
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 from check import check, checked, done
 from statements import Client
@@ -44,7 +45,7 @@ for ddl in [
     "ALTER TYPE mood{n} ADD VALUE 'glad'", "CREATE INDEX ON t (v)", "CREATE INDEX ON t (abs(v))",
     "CREATE INDEX ON t (v) WHERE v > 0", "CREATE INDEX ON t USING gin (doc)",
 ]:
-    check(f"keeps committed rows: {ddl}", lambda ddl=ddl: keeps_rows(ddl))
+    check(f"keeps committed rows: {ddl}", partial(keeps_rows, ddl))
 
 
 def conflict(setup, committed, late, states):
@@ -77,7 +78,7 @@ for case in [
     ("CREATE TABLE rest PARTITION OF parts DEFAULT", "INSERT INTO parts VALUES (2)",
      "CREATE TABLE part2 PARTITION OF parts FOR VALUES IN (2)", "23514"),
 ]:
-    check(f"after {case[1]}: {case[2]}", lambda case=case: conflict(*case))
+    check(f"after {case[1]}: {case[2]}", partial(conflict, *case))
 
 
 @checked

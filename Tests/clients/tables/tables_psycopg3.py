@@ -6,6 +6,7 @@ import sys
 import uuid
 
 import psycopg
+from answers import rows
 from check import check, done, equal
 from psycopg.rows import dict_row
 from psycopg.types.json import Json, Jsonb
@@ -21,10 +22,6 @@ def fresh(ddl, **options):
     for statement in ddl:
         connection.execute(statement)
     return connection
-
-
-def rows(connection, sql, *parameters):
-    return connection.execute(sql, *parameters).fetchall()
 
 
 def inserts():
@@ -319,7 +316,7 @@ def changing_ctes():
 def parameters_keep_their_types():
     with fresh(["CREATE TABLE t (id int PRIMARY KEY, documents jsonb[])", "INSERT INTO t VALUES (1, NULL)"]) as connection:
         document, written = Jsonb({"b": 1, "a": [2]}), '{"a": [2], "b": 1}'
-        equal(rows(connection, "SELECT %s, jsonb_build_object('k', %s), %s || %s", [document, document, document, Jsonb({"c": 3})]),
+        equal(rows(connection, "SELECT %s, jsonb_build_object('k', %s), %s || %s", document, document, document, Jsonb({"c": 3})),
               [(document.obj, {"k": document.obj}, {**document.obj, "c": 3})])
         equal(connection.execute("SELECT %b", [ipaddress.ip_address("1.2.3.4")]).pgresult.get_value(0, 0), b"1.2.3.4")
         connection.execute("UPDATE t SET documents = %s WHERE id = 1", [[document]])
@@ -333,11 +330,11 @@ def parameters_keep_their_types():
 
 def parameters_are_compared_as_given():
     with fresh(["CREATE TABLE prices (price numeric(7,2) PRIMARY KEY)", "INSERT INTO prices VALUES (1.01)", "CREATE TABLE keyed (key jsonb PRIMARY KEY)"]) as connection:
-        equal(rows(connection, "DELETE FROM prices WHERE price = %s RETURNING 1", [decimal.Decimal("1.005")]), [])
-        equal(rows(connection, "SELECT 1 FROM prices WHERE price < %s", [decimal.Decimal("1e20")]), [(1,)])
-        equal(rows(connection, "DELETE FROM prices WHERE price < %s RETURNING 1", [decimal.Decimal("1e20")]), [(1,)])
+        equal(rows(connection, "DELETE FROM prices WHERE price = %s RETURNING 1", decimal.Decimal("1.005")), [])
+        equal(rows(connection, "SELECT 1 FROM prices WHERE price < %s", decimal.Decimal("1e20")), [(1,)])
+        equal(rows(connection, "DELETE FROM prices WHERE price < %s RETURNING 1", decimal.Decimal("1e20")), [(1,)])
         connection.execute("INSERT INTO keyed VALUES (%s)", [Jsonb({"b": 1, "a": 2})])
-        equal(rows(connection, "DELETE FROM keyed WHERE key = %s RETURNING 1", [Jsonb({"b": 1, "a": 2})]), [(1,)])
+        equal(rows(connection, "DELETE FROM keyed WHERE key = %s RETURNING 1", Jsonb({"b": 1, "a": 2})), [(1,)])
 
 
 def notices_have_their_levels():

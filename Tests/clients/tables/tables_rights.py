@@ -1,4 +1,6 @@
 """USAGE on the schemas of routines, and who may read whose statements."""
+from functools import partial
+
 from check import check, checked, done
 from statements import Client
 
@@ -30,7 +32,7 @@ for sql in [
     "CREATE TRIGGER stamp BEFORE INSERT ON own FOR EACH ROW EXECUTE FUNCTION private.stamp()",
     "CREATE MATERIALIZED VIEW kept AS SELECT m, private.plain() FROM own",
 ]:
-    check(f"needs USAGE: {sql}", lambda sql=sql: visitor.refuses(sql, "42501"))
+    check(f"needs USAGE: {sql}", partial(visitor.refuses, sql, "42501"))
 
 
 @checked

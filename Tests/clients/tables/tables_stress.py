@@ -18,6 +18,7 @@ import time
 from answers import rows, value
 from check import checked, done, equal
 from own_server import Server, psycopg
+from waiting import until
 
 PROGRAM, FOLDER, SECONDS = os.path.abspath(sys.argv[1]), os.path.abspath(sys.argv[2]), float(sys.argv[3])
 SEED = int(sys.argv[4]) if sys.argv[4:] else random.randrange(1 << 32)
@@ -207,13 +208,6 @@ def repeat(name, server):
         stopping.set()
 
 
-def wait_until(condition):
-    deadline = time.monotonic() + 300
-    while not condition():
-        assert time.monotonic() < deadline, "it never happened"
-        time.sleep(0.1)
-
-
 print(f"     seed {SEED}", flush=True)
 with Server(PROGRAM, f"{FOLDER}/server", *OPTIONS) as server:
     server.execute(SCHEMA)
@@ -242,7 +236,7 @@ with Server(PROGRAM, f"{FOLDER}/server", *OPTIONS) as server:
     @checked
     def at_rest():
         """the server has exactly the acknowledged commits, and has deleted the expired rows"""
-        wait_until(lambda: value(server, "SELECT count(*) FROM readings WHERE number = 0") == 0)
+        until(lambda: value(server, "SELECT count(*) FROM readings WHERE number = 0") == 0, 300)
         equal(check_rows(server, acknowledged), acknowledged)
 
     @checked
@@ -250,7 +244,7 @@ with Server(PROGRAM, f"{FOLDER}/server", *OPTIONS) as server:
         """so has a restore from the archive"""
         now = value(server, "SELECT now()")
         behind = "SELECT count(*) FROM leibrix.archive WHERE (complete_at >= %s) IS NOT TRUE"
-        wait_until(lambda: value(server, behind, now) == 0)
+        until(lambda: value(server, behind, now) == 0, 300)
         # A running server would delete old objects under the restore.
         server.process.kill()
         server.process.wait()

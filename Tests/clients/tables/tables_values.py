@@ -5,6 +5,7 @@ usage: tables_values.py PORT [EVERY]    only one changed value in EVERY is tried
 """
 import re
 import sys
+from functools import partial
 
 from check import check, done, equal
 from psycopg import pq
@@ -110,5 +111,5 @@ run("SET TimeZone = 'Asia/Tokyo'")
 run("CREATE TYPE pair AS (n numeric(5,2), j jsonb, d date)")
 if __name__ == "__main__":
     for name in SAMPLES:
-        check(name, lambda: try_type(name))
+        check(name, partial(try_type, name))
     done()

@@ -3,6 +3,7 @@ import os
 import pathlib
 import subprocess
 import sys
+from functools import partial
 
 from check import check, done
 from own_server import Server
@@ -30,7 +31,7 @@ with Server(program, folder) as server:
     # that is sent without credentials.
     server.tenant("confined")
     server.execute("ALTER USER admin PASSWORD 'p'")
-    check("schemathesis finds no 500 as a tenant", lambda: explore("confined", "--exclude-tag", "tenants"))
-    check("schemathesis finds no 500 managing tenants", lambda: explore("admin", "--include-tag", "tenants"))
+    check("schemathesis finds no 500 as a tenant", partial(explore, "confined", "--exclude-tag", "tenants"))
+    check("schemathesis finds no 500 managing tenants", partial(explore, "admin", "--include-tag", "tenants"))
 
 done()

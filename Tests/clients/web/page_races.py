@@ -8,6 +8,7 @@ import pathlib
 import random
 import sys
 import threading
+from functools import partial
 
 from check import check, done, sized
 from own_server import Server
@@ -124,6 +125,6 @@ with Server(program, folder, *issuer.flags, *flags) as server:
     server.execute(f"CREATE CATALOG lake WITH (type = 'files', uri = '{folder}/lake')")
     for sql in "CREATE USER portal", "CREATE ROLE guests", "ALTER USER admin PASSWORD 'p'":
         server.execute(sql)
-    check("no visitor gets another's row", lambda: race(server))
+    check("no visitor gets another's row", partial(race, server))
 
 done()

@@ -10,7 +10,7 @@ import random
 import re
 import sys
 
-from check import check, done, sized
+from check import checked, done, sized
 from own_server import Server
 from pages import call, publish, save, site_flags, visitor
 from web import Client
@@ -132,6 +132,11 @@ with Server(program, folder, *site_flags(folder)) as server:
     pathlib.Path(folder, "lake").mkdir()
     server.execute(f"CREATE CATALOG lake WITH (type = 'files', uri = '{folder}/lake')")
     server.execute("CREATE ROLE guests; ALTER USER admin PASSWORD 'p'")
-    check("no token gains a column or another customer's row", lambda: Sequence(server).run())
+
+    @checked
+    def _():
+        """no token gains a column or another customer's row"""
+        Sequence(server).run()
+
 
 done()

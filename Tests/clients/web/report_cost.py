@@ -9,6 +9,7 @@ import json
 import statistics
 import sys
 import urllib.parse
+from functools import partial
 
 from browser import card, launch
 from check import check, done, equal
@@ -84,6 +85,6 @@ flags = site_flags(folder)
 for name, rows in TABLES.items():
     duckdb.sql(f"COPY ({rows}) TO '{folder}/{name}.parquet'")
 with sync_playwright() as playwright:
-    check("both see one customer's orders", lambda: compare(launch(playwright)))
+    check("both see one customer's orders", partial(compare, launch(playwright)))
 
 done()

@@ -4,6 +4,7 @@ import pathlib
 import subprocess
 import sys
 import time
+from functools import partial
 
 from check import check, checked, done, equal
 from own_server import Server, parquet_lake, psycopg, refusal
@@ -184,13 +185,13 @@ def check_logins(server, place):
         log_in(server).execute(sql)
     eventually(lambda: status(server, issuer.token(sub="cy", org="acme")) == 200)
     for case in accepted, refused, roles, policies, table_policies, read_only, viewers, audited:
-        check(f"{place}: {case.__doc__}", lambda: case(server))
+        check(f"{place}: {case.__doc__}", partial(case, server))
 
 
 with SmallCluster(program, folder, gateway=FLAGS) as cluster:
     check_logins(cluster, "gateway")
     admin = Client(cluster, roots=f"{folder}/cert.pem")
-    check("gateway: a live tail over HTTPS", lambda: check_live_tail(admin))
+    check("gateway: a live tail over HTTPS", partial(check_live_tail, admin))
     check("gateway: the admin API", lambda: equal(admin("GET", "/api/v1/tenants/acme").json()["name"], "acme"))
 
     @checked

@@ -10,6 +10,7 @@ import pathlib
 import statistics
 import sys
 import urllib.parse
+from functools import partial
 
 from browser import card, launch
 from check import check, done
@@ -81,6 +82,6 @@ with Server(program, folder, *site_flags(folder)) as server, sync_playwright() a
     admin = Client(server, ("admin", "p"))
     save(admin, "Items", "items", *PAGE)
     publish(admin, "Items", locked=["store_key"])
-    check("each store sees its own rows", lambda: measure(launch(playwright), server))
+    check("each store sees its own rows", partial(measure, launch(playwright), server))
 
 done()
