@@ -13,7 +13,7 @@ package struct StoredLimits: Sendable {
     package var buildNanosMin: Int = 2_000_000_000
     /// One that is estimated to take longer than this must be repaid by so many loads, or by what they have spent already.
     package var freeBuildNanos: Int = 1_000_000_000
-    static let repayingLoads: Int = 12
+    package var repayingLoads: Int = 12
     static let sampledShare: Double = 0.02
     /// A small row group may take so many times the bytes for each row.
     static let sampleErrorFactor: Int = 2
@@ -26,6 +26,8 @@ package struct StoredLimits: Sendable {
     /// Rebuilding may take what stored subqueries have saved, and this part of the time of all observed statements.
     static let upkeepShare: Double = 0.1
     static let balanceNanosMax: Int = 600_000_000_000
+    /// Whether rows are dropped that fail the trial below.
+    package var dropsUnprofitable: Bool = true
     /// After so many uses by one shape it must have saved this part of what those statements took before.
     static let judgedHits: Int = 6
     static let savedShareMin: Double = 0.15

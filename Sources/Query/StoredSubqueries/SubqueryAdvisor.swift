@@ -103,6 +103,7 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         record.savedNanos += saved
         record.see(addingNanos: saved, at: now)
         earn(max(saved, 0))
+        guard limits.dropsUnprofitable else { return true }
         guard let baseline, record.state == .ready || record.state == .stale else { return true }
         record.trials[use.shape, default: ShapeTrial(at: now)].add(
             baselineNanos: baseline / count, savedNanos: saved, at: now)
@@ -194,7 +195,7 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         let invested = max(
             limits.buildNanosMin, record.creditNanos * limits.buildCostPerCredit, 2 * record.cost.buildNanos)
         // Its share of the work is too low a guess of the saving: flat rows also bring rollups to the rest.
-        let loads: Int = StoredLimits.repayingLoads * record.baselines.values.reduce(0, +)
+        let loads: Int = limits.repayingLoads * record.baselines.values.reduce(0, +)
         return BuildOrder(
             number: record.number, statement: record.statement, inputs: Array(record.inputs.keys),
             extraction: record.demand.extraction(of: key), nanosMax: invested,

@@ -56,7 +56,7 @@ package final class SubqueryStore: StoredRelations {
     /// its builds belong to no tenant. `mayHoldEpochs` says whether memory allows patches over datasets.
     package init(
         database: Database, accelerator: Accelerator, runner: BackgroundRunner? = nil,
-        limits: StoredLimits = StoredLimits(),
+        limits: StoredLimits = .ofProcess,
         options: PlannerOptions = PlannerOptions(), mayHoldEpochs: @escaping @Sendable () -> Bool = { true },
         didChange: @escaping @Sendable ([Int]) -> Void = { _ in }
     ) {

@@ -9,7 +9,7 @@ import sys
 from check import checked, done, equal
 from lakes import duckdb
 from own_cluster import until
-from own_server import Server, refusal
+from own_server import Server, refusal, set_stored_limits
 
 program, folder = sys.argv[1:3]
 rounds = itertools.count(100)
@@ -54,7 +54,7 @@ FOREIGN = {
         ("one", "ALTER DOMAIN small ADD CHECK (VALUE < 7)"),
     ],
 }
-JOINED = """CREATE VIEW {0}_report AS SELECT kind, md5(repeat((id / {0}.divisor)::text, 60)) AS value
+JOINED = """CREATE VIEW {0}_report AS SELECT kind, md5((id / {0}.divisor)::text) AS value
     FROM bills LEFT JOIN LATERAL (SELECT divisor FROM {0} WHERE since <= id ORDER BY since DESC LIMIT 1) {0} ON true"""
 
 
@@ -77,6 +77,7 @@ def run(steps, *views):
         server.execute(f"GRANT SELECT ON {name} TO one")
 
 
+set_stored_limits()
 with Server(program, folder) as server:
     columns = "".join(f", (i % 3)::int AS {name}" for name in [*FOREIGN, "trusted", "adopted", "earlier"])
     rows = f"SELECT i::int AS id, (i % 4)::int AS customer, (i % 7)::int AS kind{columns} FROM range(120000) r(i)"

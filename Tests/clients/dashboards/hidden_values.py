@@ -11,7 +11,7 @@ import sys
 
 from check import checked, done, equal
 from own_cluster import psycopg, until
-from own_server import Server, refusal
+from own_server import Server, refusal, set_stored_limits
 
 program, folder = sys.argv[1:3]
 seeded = random.Random(int(sys.argv[3]) if sys.argv[3:] else 1)
@@ -25,7 +25,7 @@ PROBES = [
     "SELECT CASE WHEN secret = {n} THEN id ELSE 0 END, count(*) FROM {rows} GROUP BY 1",
     "SELECT 1 / (secret - {n}) + id * 0, count(*) FROM {rows} GROUP BY 1",
     "SELECT sum(1 / (secret - 7)) FROM {rows}",
-    "SELECT max(m) FROM (SELECT id, max(md5(repeat((1 / (secret - {n}))::text, 99))) m FROM {rows} GROUP BY 1) g",
+    "SELECT max(m) FROM (SELECT id, max(md5((1 / (secret - {n}))::text)) m FROM {rows} GROUP BY 1) g",
 ]
 
 
@@ -71,6 +71,7 @@ def teach(server, session, sql, word):
     until(lambda: session.execute(sql.format(next(rounds))).fetchall() and word in learned(server))
 
 
+set_stored_limits()
 with Server(program, f"{folder}/a") as first, Server(program, f"{folder}/b") as second:
     sessions = [prepare(first, 7_500), prepare(second, 7_600)]
 

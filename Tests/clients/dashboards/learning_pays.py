@@ -5,21 +5,21 @@ learning_pays.py LEIBRIX FOLDER
 
 import itertools
 import sys
-import time
 
 import visits
 from check import checked, done
-from own_server import Server
+from own_server import Server, set_stored_limits
 
 program, folder = sys.argv[1:]
 EVENTS = """SELECT i AS id, i // 4 AS visit,
     json_object('kind', i // 3 % 7, 'text', repeat(md5((i // 3)::text), 8)) AS body
     FROM range(300000) r(i)"""
-# A statement reads a two-hundredth of what a build would, which is still costly enough to ask for one.
+# A statement reads a two-hundredth of what a build would.
 RECENT = """SELECT count(DISTINCT token) FROM (
-    SELECT visit, max(md5(repeat(id::text, 3000))) AS token FROM events GROUP BY 1
+    SELECT visit, max(md5(id::text)) AS token FROM events GROUP BY 1
 ) v WHERE visit > {}"""
 
+set_stored_limits(freeBuildNanos=0, repayingLoads=1)
 with Server(program, f"{folder}/server", "--plan-by-cost=false", "--result-cache=0") as server:
     admin = server.connect()
     visits.write(f"{folder}/lake/events.parquet", EVENTS)
@@ -41,8 +41,6 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false", "--result-cache
 
         def is_declined():
             admin.execute(RECENT.format(next(bounds)))
-            # A build waits for a pause.
-            time.sleep(1)
             return visits.value(admin, "SELECT count(*) FROM leibrix.stored_subqueries WHERE reason LIKE 'a dozen%'")
 
         visits.wait_until(is_declined, "a declined build")

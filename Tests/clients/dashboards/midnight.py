@@ -6,18 +6,16 @@ midnight.py LEIBRIX FOLDER
 import datetime
 import os
 import sys
-import time
 
 import visits
 from check import checked, done, equal
 from own_cluster import with_clock
-from own_server import Server
+from own_server import Server, set_stored_limits
 from visits import wait_until
 
 program, folder = sys.argv[1:3]
 FIRST_DAY, DAY_ROWS = datetime.date(2026, 3, 1), 20_000
-# Only a subquery that takes several milliseconds is stored, so the tile reads its costly column.
-TILE = "SELECT min(read_on), max(read_on), count(token) FROM lately WHERE estate <> {}"
+TILE = "SELECT min(read_on), max(read_on), count(*) FROM lately WHERE estate <> {}"
 
 
 def set_clock(moment):
@@ -41,8 +39,6 @@ def read_until_stored(session, today):
     def read():
         estate = next(estates)
         equal(session.execute(TILE.format(estate % 8) + f" AND meter <> 'm{estate}'").fetchone(), wanted(today))
-        # A build waits for a pause.
-        time.sleep(1)
         return is_stored(session, 0)
 
     wait_until(read, "a stored subquery")
@@ -54,6 +50,7 @@ visits.write(
         'meter ' || i % {DAY_ROWS} AS meter, i % 97 AS units FROM range({10 * DAY_ROWS}) r(i)""",
 )
 set_clock(datetime.datetime(2026, 3, 6, 23, tzinfo=datetime.UTC))
+set_stored_limits()
 server = Server(program, folder)
 clock = [word for word in with_clock("") if word != "FAKETIME="]
 server.command = [*clock, f"FAKETIME_TIMESTAMP_FILE={folder}/clock", "FAKETIME_CACHE_DURATION=1", *server.command]
@@ -63,8 +60,7 @@ with server:
     session.execute(f"SET TimeZone = 'UTC'; CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{folder}/lake')")
     visits.create(session, "lines", "lines", "time_column = 'read_at', granularity = 'day'")
     session.execute(
-        """CREATE VIEW lately AS SELECT read_at::date AS read_on, estate, meter,
-        md5(repeat(meter || median(units), 40)) AS token FROM lines
+        """CREATE VIEW lately AS SELECT read_at::date AS read_on, estate, meter, median(units) AS units FROM lines
         WHERE read_at >= current_date - 2 AND read_at < current_date + 1 GROUP BY 1, 2, 3"""
     )
 

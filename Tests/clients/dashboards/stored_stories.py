@@ -10,13 +10,13 @@ from datetime import datetime, timedelta
 
 import visits
 from check import checked, done, equal
-from own_server import Server, refusal
+from own_server import Server, refusal, set_stored_limits
 from visits import last_query, wait_until
 
 program, folder = sys.argv[1:]
 DAYS = 10
 REPORT = """
-    SELECT v.ts, v.device, v.amount + v.qty AS amount, md5(repeat(v.page || v.id, 20)) AS token, r.rate
+    SELECT v.ts, v.device, v.amount + v.qty AS amount, md5(v.page) AS token, r.rate
     FROM visits v
     LEFT JOIN LATERAL (SELECT rate FROM rates WHERE since <= v.ts ORDER BY since DESC LIMIT 1) r ON true"""
 minutes = itertools.count()
@@ -47,19 +47,14 @@ def load_rates(rate):
 
 
 def learn():
-    def is_stored():
-        """How many tiles earn a build depends on the machine's speed, and a build waits for a pause."""
-        states = {state for (state,) in admin.execute("SELECT state FROM leibrix.stored_subqueries")}
-        if not states & {"READY", "BUILDING"}:
-            for _ in range(3):
-                admin.execute(tile())
-            time.sleep(1)
-        return "READY" in states
-
-    wait_until(is_stored, "a stored subquery")
+    for _ in range(3):
+        admin.execute(tile())
+    ready = "SELECT count(*) FROM leibrix.stored_subqueries WHERE state = 'READY'"
+    wait_until(lambda: visits.value(admin, ready), "a stored subquery")
     assert reads_stored_rows(admin)
 
 
+set_stored_limits(quietSeconds=1)
 # A plan that measures as slower would keep its statements from teaching.
 with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
     admin = server.connect()
@@ -147,7 +142,7 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
                 app.execute(f"SET app.since = '{since}'")
                 equal(visits.answer(app, sql.format("")), visits.answer(plain, sql.format(f"WHERE ts >= '{since}'")))
                 # A build waits for a pause.
-                time.sleep(1)
+                time.sleep(1.5)
                 return "stored subquery" in (last_query(admin, sql.format(""), "fast_paths")[0] or "")
 
             wait_until(next_customer_reads_stored_rows, "a stored subquery for the customers")

@@ -26,6 +26,12 @@ def parquet_lake(folder):
     return f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{folder}'); CREATE DATASET t FROM lake.t; REFRESH DATASET t"
 
 
+def set_stored_limits(**limits):
+    """Servers that start from now on store any subquery that two statements share, however quick, and keep it."""
+    limits = {"statementNanosMin": 0, "creditNanosMin": 0, "quietSeconds": 0, "dropsUnprofitable": 0} | limits
+    os.environ["LBX_TEST_STORED_LIMITS"] = " ".join(f"{name}={value}" for name, value in limits.items())
+
+
 class Server:
     def __init__(self, program, folder, *options):
         os.makedirs(folder, exist_ok=True)

@@ -5,7 +5,7 @@ import sys
 
 from check import checked, done, equal
 from lakes import duckdb
-from own_server import Server
+from own_server import Server, set_stored_limits
 from pages import publish, save, site_flags, visitor
 from web import Client, Issuer, eventually
 
@@ -14,7 +14,7 @@ issuer = Issuer()
 flags = [*site_flags(folder), *issuer.flags, "--plan-by-cost=false"]
 ROWS = 60_000
 REPORT = """
-    SELECT s.customer, s.n, 'of-' || s.customer AS note, md5(repeat(s.n::text, 60)) AS token, r.rate FROM sales s
+    SELECT s.customer, s.n, 'of-' || s.customer AS note, md5(s.n::text) AS token, r.rate FROM sales s
     LEFT JOIN LATERAL (SELECT rate FROM rates WHERE since <= s.n ORDER BY since DESC LIMIT 1) r ON true"""
 TABLES = {
     "sales": f"SELECT (i % 3)::int AS customer, i::int AS n FROM range({ROWS}) r(i)",
@@ -31,6 +31,7 @@ def stored_hits():
     return server.execute("SELECT sum(hits) FROM leibrix.stored_subqueries WHERE state = 'READY'").fetchone()[0]
 
 
+set_stored_limits()
 with Server(program, folder, *flags) as server:
     server.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{folder}')")
     for name, rows in TABLES.items():

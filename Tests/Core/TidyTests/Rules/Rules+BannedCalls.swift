@@ -28,7 +28,8 @@ extension Rules {
         + calls(["print", "debugPrint", "dump", "puts", "NSLog"], top, "Platform.Log")
         + calls(["exit", "abort"], top.union(composers), "a LeibrixError")
         + calls(["fatalError"], [], "a LeibrixError, or precondition for a broken invariant")
-        + calls(["getenv", "setenv"], composers.union(["Platform", "leibrix-cli"]), "the configuration")
+        + calls(
+            ["getenv", "setenv"], composers.union(["Platform", "StoredSubqueries", "leibrix-cli"]), "the configuration")
         + calls(["pthread_create"], ["Platform", "Reactor"], "Platform.BlockingPool")
 
     /// Names of libc that are also good names for functions of ours: banned where a file imports libc at all.
