@@ -44,7 +44,7 @@ package struct SourceTable: Sendable, Equatable {
             (self.name, self.type, self.declared, self.paddedLength) = (name, type, declared, paddedLength)
         }
 
-        var storedType: DataType { labels.map(DataType.enumeration) ?? type }
+        package var storedType: DataType { labels.map(DataType.enumeration) ?? type }
 
         func hasDefinition(of other: Column) -> Bool {
             (name, type, declared, paddedLength, number)

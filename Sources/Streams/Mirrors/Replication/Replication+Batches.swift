@@ -11,9 +11,8 @@ extension Replication {
         throws(LeibrixError) -> Bool
     {
         let places = mapping.sources.compactMap(\.self)
-        guard mapping.filter == nil, places.map({ mirror.source.columns[$0].type }) == mirror.table.storedTypes else {
-            return false
-        }
+        let types: [DataType] = places.map { mirror.source.columns[$0].storedType }
+        guard mapping.filter == nil, types == mirror.table.storedTypes else { return false }
         return try source.scanBatches(mirror.source, places: places) { (batch) throws(LeibrixError) in
             try check()
             shared.progress.withLock { [rows = batch.rowCount] in $0?.rows += rows }

@@ -12,6 +12,8 @@ final class SnapshotColumn {
         case date, timestamp, uuid
         case decimal(digits: Int, scale: Int)
         case text, bytes
+        /// An enum's label, which is stored as its position.
+        case label
         case converted
     }
 
@@ -22,6 +24,7 @@ final class SnapshotColumn {
 
     private let source: SourceTable.Column
     private let form: Form
+    private let labelPositions: [[UInt8]: Int]
     private let isPadded: Bool
     private let width: Int
     private let capacity: Int
@@ -36,7 +39,8 @@ final class SnapshotColumn {
         if case .list = source.type.base { return nil }
         (self.source, self.capacity, isPadded) = (source, capacity, source.paddedLength != nil)
         (form, expression) = Self.plan(source)
-        width = source.type.physicalWidth
+        labelPositions = Dictionary((source.labels ?? []).enumerated().map { (Array($1.utf8), $0) }) { $1 }
+        width = source.storedType.physicalWidth
         unsafe values = .allocate(byteCount: capacity * 16, alignment: 16)
         unsafe validity = .allocate(capacity: (capacity + 63) / 64)
         unsafe validity.initialize(repeating: .max, count: (capacity + 63) / 64)
@@ -70,6 +74,7 @@ final class SnapshotColumn {
         default:
             // concat() calls the type's output function, which a cast to text does not always do.
             let text = "CASE WHEN pg_catalog.num_nulls(\(name)) = 0 THEN pg_catalog.concat(\(name)) END"
+            if column.labels != nil { return (.label, text) }
             return (column.type.base == .varchar ? .text : .converted, text)
         }
     }
@@ -77,7 +82,7 @@ final class SnapshotColumn {
     /// Valid until the next row is stored.
     func column(rows: Int) -> Column {
         unsafe Column(
-            type: source.type, count: rows, validity: hasNulls ? UnsafePointer(validity) : nil,
+            type: source.storedType, count: rows, validity: hasNulls ? UnsafePointer(validity) : nil,
             data: UnsafeRawPointer(values))
     }
 
@@ -109,6 +114,10 @@ final class SnapshotColumn {
         case .decimal(let digits, let scale): try unsafe storeDecimal(field, digits: digits, scale: scale, at: row)
         case .bytes: unsafe storeBytes(field, at: row, heap: &heap)
         case .text: unsafe storeText(field, at: row, heap: &heap)
+        case .label:
+            // The label was added or renamed after the table was described.
+            guard let position = labelPositions[unsafe Array(field)] else { throw .scanYielded }
+            storeBits(UInt128(position), at: row)
         case .converted: try convert(unsafe String(decoding: field, as: UTF8.self), at: row)
         }
     }
