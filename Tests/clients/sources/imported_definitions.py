@@ -20,9 +20,9 @@ SCHEMA = """
     CREATE FUNCTION last_day(date) RETURNS date IMMUTABLE RETURN $1;
     CREATE FUNCTION taken(int) RETURNS int IMMUTABLE RETURN 1;
     CREATE FUNCTION writes() RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN CREATE TABLE made (n int); RETURN 1; END';
-    CREATE FUNCTION unmarked(int) RETURNS int RETURN $1 + 1;
+    CREATE FUNCTION unmarked(int) RETURNS int SECURITY DEFINER RETURN $1 + 1;
     CREATE FUNCTION caller() RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN unmarked(1); END';
-    CREATE FUNCTION day() RETURNS date LANGUAGE sql AS 'SELECT now()::date';
+    CREATE FUNCTION day() RETURNS date SECURITY DEFINER LANGUAGE sql AS 'SELECT now()::date';
     CREATE MATERIALIZED VIEW stored AS SELECT count(*) FROM items; INSERT INTO items (id) VALUES (3);
     CREATE VIEW copied AS SELECT unmarked(id) AS n FROM items; CREATE VIEW over_copy AS SELECT sum(n) FROM copied;
     CREATE VIEW highest AS SELECT host(max(ip)) FROM items;
@@ -102,7 +102,7 @@ with postgres() as (source, options):
             eventually(lambda: same("TABLE large", "TABLE over_copy", "SELECT closed()"), AssertionError)
             source.execute("INSERT INTO items (id) VALUES (4); SELECT pg_stat_force_next_flush()")
             eventually(lambda: same("TABLE copied ORDER BY 1"), AssertionError)
-            source.execute("ALTER FUNCTION twice VOLATILE")
+            source.execute("ALTER FUNCTION twice SECURITY DEFINER")
             eventually(lambda: refused(server, "SELECT twice(1)", "42883"), AssertionError)
             refused(server, "TABLE large", "does not follow its source")
             server.execute("CREATE FUNCTION twice(n int) RETURNS int IMMUTABLE RETURN n * 20")

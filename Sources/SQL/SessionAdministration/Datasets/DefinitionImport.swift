@@ -82,7 +82,8 @@ struct DefinitionImport {
                 if !withheld.isDisjoint(with: missing) {
                     withheld.insert(Self.path(item.table))
                 } else if let refusal {
-                    rows[item.table]?.reason = "\(reason). It is not loaded as a dataset, since \(refusal)"
+                    let cure: String = missing.isEmpty ? "" : ". It comes as a view once all that it reads is imported"
+                    rows[item.table]?.reason = "\(reason). It is not loaded as a dataset, since \(refusal)\(cure)"
                 } else {
                     rows[item.table] = try await copier.copy(item, because: reason, else: .skipped, control)
                 }

@@ -17,9 +17,13 @@ struct WantedView: Sendable {
 
 /// One pass over a catalog's views and functions, while `shared.viewImport` is held.
 final class ViewImport {
+    private static let materializedCaveat: String =
+        "it shows the current rows, where the source's materialized view shows those of its last REFRESH"
+
     private let replication: Replication
     private let isOverDatasets: Bool
     private let listed: [ListedTable]
+    private let materialized: Set<[String]>
     private let scope: ImportScope
     private let functions: FunctionImport
     private var earlier: [[String]: ViewProgress.Failure]
@@ -36,6 +40,7 @@ final class ViewImport {
     init(_ replication: Replication, isOverDatasets: Bool) throws(LeibrixError) {
         (self.replication, self.isOverDatasets) = (replication, isOverDatasets)
         (listed, scope) = (try replication.source.tables(), try ImportScope(replication))
+        materialized = Set(listed.filter { $0.kind == .materializedView }.map(\.path))
         functions = try FunctionImport(replication, scope, listed, isOverDatasets: isOverDatasets)
         earlier = replication.shared.withViews(overDatasets: isOverDatasets) { $0.failures }
     }
@@ -182,6 +187,7 @@ final class ViewImport {
             scope.views[path] = view.name
             caveats[path] =
                 described.bypassedPolicies.map { "it shows rows that the source hides: \($0)" }
+                ?? (materialized.contains(path) ? Self.materializedCaveat : nil)
                 ?? described.collations.rows.map { "its rows can differ: it \($0)" }
                 ?? described.collations.order.map { "the order of its rows can differ: it \($0)" }
         } catch {
