@@ -101,7 +101,7 @@ with postgres(*LOGGING) as (source, options), Server(PROGRAM, FOLDER) as server:
             "SELECT statement_timestamp()": "changed meanwhile",
             "SELECT net(amount) FROM sales": "refused",
             "SELECT n FROM generate_series(1, 200001) n": "incomplete",
-            "SELECT * FROM harmless": "skipped",
+            "SELECT * FROM harmless": "refused",
             "SELECT count(*) FROM pg_class": "skipped",
             "SELECT missing FROM sales": "skipped",
         }

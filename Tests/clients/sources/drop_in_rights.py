@@ -13,7 +13,7 @@ PROGRAM, FOLDER = sys.argv[1:3]
 SCHEMA = """
     CREATE USER bi; CREATE USER ana; CREATE ROLE clerks; CREATE USER bo IN ROLE clerks; ALTER USER bo SET role clerks;
     CREATE TABLE cards AS SELECT 1 AS id, 'pin' AS pin; GRANT SELECT (id) ON cards TO clerks;
-    CREATE FUNCTION unmarked(int) RETURNS int RETURN $1;
+    CREATE FUNCTION unmarked(int) RETURNS int SECURITY DEFINER RETURN $1;
     CREATE FUNCTION pin() RETURNS text LANGUAGE sql AS 'SELECT pin FROM cards';
     CREATE FUNCTION lent() RETURNS text SECURITY DEFINER RETURN pin();
     CREATE FUNCTION indirect() RETURNS text RETURN pin();
@@ -80,6 +80,7 @@ with postgres() as (source, _):
             command = [PROGRAM, "compare", log, "--against", against, "--server", address, "--learn", "0", "--json"]
             equal(subprocess.run([*command, "--html", log], capture_output=True).returncode, 2)
             report = json.loads(subprocess.run(command, capture_output=True).stdout)
-            equal(sorted(shape["outcome"] for shape in report["shapes"]), ["equal"] + ["skipped"] * 4)
+            equal(sorted(shape["outcome"] for shape in report["shapes"]), ["equal", *["refused"] * 3, "skipped"])
+            equal(sum("it was not run" in (shape["explanation"] or "") for shape in report["shapes"]), 3)
 
 done()

@@ -53,6 +53,15 @@ extension SQLText {
         }
     }
 
+    /// The name that a CREATE TABLE or CREATE VIEW defines, without its schema.
+    var createdRelation: String? {
+        guard word(at: 0) == "create", var place = (1...4).first(where: { ["table", "view"].contains(word(at: $0)) })
+        else { return nil }
+        place += word(at: place + 1) == "if" ? 4 : 1
+        while token(at: place + 1).kind == .dot { place += 2 }
+        return name(token(at: place))
+    }
+
     /// The text without its constants. Lists after IN and in arrays have one shape, whatever their lengths.
     var shape: String {
         var parts: [String] = []

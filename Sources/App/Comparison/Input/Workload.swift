@@ -33,10 +33,14 @@ struct Sample: Equatable {
     }
 }
 
-/// Queries that differ only in their constants.
+/// Statements that differ only in their constants.
 struct QueryShape {
     var calls: Int = 0
+    /// Why it is never run. Leibrix is only asked to prepare it.
+    var skipReason: SkipReason?
     private var ranked: [(rank: UInt64, sample: Sample)] = []
+
+    init(skipReason: SkipReason?) { self.skipReason = skipReason }
 
     var samples: [Sample] { ranked.map(\.sample) }
 
@@ -77,11 +81,14 @@ enum SkipReason: String, CaseIterable {
 package struct Workload {
     var format: InputFormat = .sql
     /// In the order of their first calls.
-    private(set) var shapes: [QueryShape] = []
+    private(set) var all: [QueryShape] = []
+    /// The names of the tables and views that the input creates, which no server has beforehand.
+    private(set) var created: Set<String> = []
     private(set) var skipped: [SkipReason: Int] = [:]
     private let database: String
     private let samplesMax: Int
     private var places: [String: Int] = [:]
+    private var shapeCounts: [SkipReason?: Int] = [:]
     private var sampleBytes: Int = 0
     private var sessions: [String: LoggedSession] = [:]
     private var sessionBytes: Int = 0
@@ -89,6 +96,9 @@ package struct Workload {
 
     /// Entries of a log that name another database are skipped.
     package init(database: String, samplesMax: Int) { (self.database, self.samplesMax) = (database, samplesMax) }
+
+    /// Those of the queries.
+    var shapes: [QueryShape] { all.filter { $0.skipReason == nil } }
 
     mutating func skip(_ reason: SkipReason) { skipped[reason, default: 0] += 1 }
 
@@ -111,7 +121,11 @@ package struct Workload {
         var session: LoggedSession = takeSession(id) ?? LoggedSession()
         session.beginMessage(sql)
         for text in statements.lazy.compactMap({ try? SQLText($0.sql) }) {
-            if session.apply(text, parameters) { skip(.session) } else { add(text, parameters, session.settings) }
+            if session.apply(text, parameters) {
+                add(text, parameters, [:], skipped: .session)
+            } else {
+                add(text, parameters, session.settings)
+            }
         }
         session.endMessage()
         keep(session, as: id)
@@ -123,23 +137,30 @@ package struct Workload {
         if text.word(at: 0) == "declare", let place = text.find(["for"], in: text.places) {
             text = (try? SQLText(text.string(text.span(place + 1, text.places.upperBound)))) ?? text
         }
-        guard !text.writes else { return skip(.write) }
-        guard text.isQuery else { return skip(.notQuery) }
-        guard text.tokens.allSatisfy({ text.parameterNumber($0) ?? 0 <= parameters.count }) else {
-            return skip(.noParameters)
-        }
-        let key: String = text.shape
+        if let name = text.createdRelation, created.count < ComparisonLimits.shapesMax { created.insert(name) }
+        let hasValues: Bool = text.tokens.allSatisfy { text.parameterNumber($0) ?? 0 <= parameters.count }
+        let reason: SkipReason? = text.writes ? .write : !text.isQuery ? .notQuery : hasValues ? nil : .noParameters
+        add(text, parameters, settings, skipped: reason)
+    }
+
+    private mutating func add(
+        _ text: SQLText, _ parameters: [String?], _ settings: [String: String], skipped reason: SkipReason?
+    ) {
+        let key: String = (reason?.rawValue ?? "") + text.shape
         let hasRoom: Bool = sampleBytes < ComparisonLimits.sampleBytesMax
-        let place: Int = places[key] ?? shapes.count
-        if place == shapes.count {
-            guard hasRoom, place < ComparisonLimits.shapesMax else { return skip(.overLimit) }
+        let place: Int = places[key] ?? all.count
+        if place == all.count {
+            // Each kind has its own limit, so that commands cannot crowd out queries.
+            guard hasRoom, shapeCounts[reason, default: 0] < ComparisonLimits.shapesMax else { return skip(.overLimit) }
+            shapeCounts[reason, default: 0] += 1
             places[key] = place
-            shapes.append(QueryShape())
+            all.append(QueryShape(skipReason: reason))
             sampleBytes += key.utf8.count
         }
-        shapes[place].calls += 1
+        if let reason { skip(reason) }
+        all[place].calls += 1
         let sample = Sample(sql: text.string(0..<text.bytes.count), parameters: parameters, settings: settings)
-        if hasRoom { sampleBytes += shapes[place].offer(sample, samplesMax: samplesMax) }
+        if hasRoom { sampleBytes += all[place].offer(sample, samplesMax: reason == nil ? samplesMax : 1) }
     }
 
     private mutating func takeSession(_ id: String) -> LoggedSession? {

@@ -27,12 +27,6 @@ extension Report {
             """
     }
 
-    private var headline: String {
-        let outcomes: [Outcome] = shapes.map(\.finding.outcome).filter { $0 != .skipped }
-        if outcomes.isEmpty { return "No query was compared" }
-        return "\(outcomes.count { $0 >= .reordered }) of \(outcomes.count) query shapes return the same rows"
-    }
-
     /// Bars go both ways from the middle on one logarithmic scale, so a loss looks as large as the same gain.
     private var chart: String {
         var shown = timed.sorted { $0.learned.speedup > $1.learned.speedup }

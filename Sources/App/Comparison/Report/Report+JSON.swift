@@ -9,7 +9,8 @@ extension Report {
         let all: JSON = [
             "input": .string(input), "format": .string(format.rawValue), "postgres": .string(postgres),
             "leibrix": .string(leibrix), "outcomes": .object(outcomes), "skipped": .object(skips),
-            "notes": .list(notes), "shapes": .array(shapes.map(Self.json)),
+            "notes": .list(notes), "shapes": .array(shapes.filter(\.isQuery).map(Self.json)),
+            "other_shapes": .array(shapes.filter { !$0.isQuery }.map(Self.json)),
         ]
         return all.text(indent: true)
     }

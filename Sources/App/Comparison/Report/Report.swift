@@ -42,6 +42,8 @@ struct ShapeResult {
     var finding: Finding
     var first: Timing?
     var learned: Timing?
+    /// False for writes, other commands, and queries without their parameters' values.
+    var isQuery: Bool = true
 
     var title: String { sample.sql.prefix(600).split(whereSeparator: \.isWhitespace).joined(separator: " ") }
 
@@ -71,6 +73,14 @@ package struct Report {
 
     package var hasFailures: Bool { shapes.contains { $0.finding.outcome.isFailure } }
     package var isEmpty: Bool { shapes.allSatisfy { $0.finding.outcome == .skipped } }
+
+    /// Every shape counts, whether it was run or not.
+    var headline: String {
+        let same: Int = shapes.count { (Outcome.reordered...Outcome.equal).contains($0.finding.outcome) }
+        let unread: Int = [SkipReason.tooLong, .overLimit].reduce(0) { $0 + skipped[$1, default: 0] }
+        let rest: String = unread == 0 ? "" : ", and \(unread) more statements were not examined"
+        return isEmpty ? "No query was compared" : "\(same) of \(shapes.count) query shapes return the same rows\(rest)"
+    }
 
     var gravestFirst: [ShapeResult] {
         shapes.sorted { ($0.finding.outcome, $0.number) < ($1.finding.outcome, $1.number) }

@@ -4,6 +4,8 @@
 // 2. Leibrix alone repeats them, and so learns what it would from a dashboard.
 // 3. Both answer again, which gives the later times, and checks the answers of what was learned.
 //
+// A statement that must not run is prepared at Leibrix in the first pass, which finds what it lacks there.
+//
 // No answer is kept from one sample to the next: a digest tells whether PostgreSQL's has changed.
 internal import Base
 internal import Platform
@@ -21,12 +23,23 @@ package final class ComparisonRun {
         var digests: Set<Int> = []
         var times: [Timing] = []
 
-        init(_ sample: Sample) { self.sample = sample }
+        /// False for what the input's reader has set aside, such as writes.
+        let isQuery: Bool
+
+        init(_ sample: Sample, skipped reason: SkipReason?) {
+            (self.sample, isQuery) = (sample, reason == nil)
+            guard let reason else { return }
+            (skipReason, finding) = (
+                reason, Finding(.skipped, "it is among the statements that never run: \(reason.rawValue)")
+            )
+        }
     }
 
     /// Background builds start when the server is idle.
     private static let pauseMS: Int = 200
     private static let timeoutState: String = "57014"
+    /// A log lacks the types that a driver gave its parameters, and the text alone may not determine them.
+    private static let typeStates: [String?] = ["42P18", "42P08", "42725", "42883", "42804", "22P02"]
 
     private let postgres: ReadOnlyServer
     private let leibrix: ReadOnlyServer
@@ -40,11 +53,17 @@ package final class ComparisonRun {
 
     package func run(_ workload: Workload, input: String, progress: Progress) throws -> Report {
         let advice = try Advice(postgres: postgres, leibrix: leibrix)
-        let shapes: [[Trial]] = workload.shapes.map { $0.samples.map(Trial.init) }
+        let shapes: [[Trial]] = workload.all.map { shape in shape.samples.map { Trial($0, skipped: shape.skipReason) } }
         let all: [Trial] = shapes.flatMap { $0 }
         for (done, trial) in all.enumerated() {
             progress("comparing", done, all.count)
-            if try admit(trial) { trial.finding = try compare(trial, advice) }
+            if trial.isQuery, try admit(trial) {
+                trial.finding = try compare(trial, advice)
+            } else if let error = try refusal(toPrepare: trial, created: workload.created) {
+                trial.finding = Finding(
+                    .refused, "it was not run, and cannot be prepared: \(error.summary)",
+                    cure: advice.cure(for: error, trial.sample))
+            }
         }
         let answered: [Trial] = all.filter { !$0.times.isEmpty }
         for round in 0..<learningRuns where !answered.isEmpty {
@@ -61,16 +80,20 @@ package final class ComparisonRun {
         }
         var report = Report(input: input, format: workload.format, postgres: postgres.name, leibrix: leibrix.name)
         (report.skipped, report.notes) = (workload.skipped, advice.notes)
-        for (shape, trials) in zip(workload.shapes, shapes) {
+        for (shape, trials) in zip(workload.all, shapes) {
             guard let worst = trials.min(by: { $0.finding.outcome < $1.finding.outcome }) else { continue }
-            if worst.finding.outcome == .skipped { report.skipped[worst.skipReason, default: 0] += shape.calls }
+            if worst.finding.outcome == .skipped {
+                if worst.isQuery { report.skipped[worst.skipReason, default: 0] += shape.calls }
+                // SET and BEGIN have no rows to compare.
+                if shape.skipReason == .session { continue }
+            }
             let times: [[Timing]] = trials.map(\.times).filter { $0.count == 2 }
             report.shapes.append(
                 ShapeResult(
                     number: report.shapes.count + 1, calls: shape.calls,
                     samples: trials.count { $0.finding.outcome != .skipped }, sample: worst.sample,
                     finding: worst.finding, first: Timing(meanOf: times.map { $0[0] }),
-                    learned: Timing(meanOf: times.map { $0[1] })))
+                    learned: Timing(meanOf: times.map { $0[1] }), isQuery: worst.isQuery))
         }
         return report
     }
@@ -106,6 +129,25 @@ package final class ComparisonRun {
         return reach.volatileFunction == nil && reach.systemObject == nil
     }
 
+    /// nil also where the refusal may be due to what a log lacks: the types of parameters, or its sessions' own tables.
+    private func refusal(toPrepare trial: Trial, created: Set<String>) throws -> ClientError? {
+        guard var error = try leibrix.refusal(toPrepare: trial.sample) else { return nil }
+        let text: SQLText = try SQLText(trial.sample.sql)
+        if Self.typeStates.contains(error.server?.sqlState), text.tokens.contains(where: { $0.kind == .parameter }) {
+            guard text.tokens.allSatisfy({ text.parameterNumber($0) ?? 0 <= trial.sample.parameters.count }) else {
+                return error.server?.sqlState == "42883" ? error : nil
+            }
+            guard let again = try leibrix.refusal(toPrepare: trial.sample.inlined(unquotingNumbers: true)) else {
+                return nil
+            }
+            error = again
+        }
+        let state: String? = error.server?.sqlState
+        let namesCreated: Bool = text.tokens.contains { text.name($0).map(created.contains) == true }
+        // The transaction in which it is prepared is read-only, and no cursor or prepared statement exists there.
+        return state == "42P01" && namesCreated || ["25006", "25001", "26000", "34000"].contains(state) ? nil : error
+    }
+
     private func compare(_ trial: Trial, _ advice: Advice) throws -> Finding {
         let (expected, actual): (TextAnswer, TextAnswer)
         switch try askPostgres(trial) {
@@ -132,9 +174,8 @@ package final class ComparisonRun {
 
     private func askPostgres(_ trial: Trial) throws -> Result<TextAnswer, ClientError> {
         var result: Result<TextAnswer, ClientError> = try postgres.run(trial.sample)
-        // A log lacks the types that a driver gave its parameters, and the text alone may not determine them.
         if case .failure(let error) = result, !trial.sample.parameters.isEmpty,
-            ["42P18", "42P08", "42725", "42883", "42804", "22P02"].contains(error.server?.sqlState)
+            Self.typeStates.contains(error.server?.sqlState)
         {
             trial.sample = try trial.sample.inlined(unquotingNumbers: true)
             result = try postgres.run(trial.sample)

@@ -63,6 +63,23 @@ package final class ReadOnlyServer {
         }
     }
 
+    /// Has the server parse and describe a statement, which is never bound or run. Returns why it could not.
+    func refusal(toPrepare sample: Sample) throws -> ClientError? {
+        let session: PostgresConnection = try beginTransaction()
+        defer {
+            _ = session.takeNotices()
+            if (try? session.query("ROLLBACK")) == nil { connection.take()?.close() }
+        }
+        do throws(ClientError) {
+            for statement in sample.setup { _ = try session.extended(statement) }
+            _ = try session.prepare("", sample.sql)
+            return nil
+        } catch {
+            if error.server == nil { session.abort() }
+            return error
+        }
+    }
+
     /// A server may have closed the connection while the other one was busy.
     private func beginTransaction() throws -> PostgresConnection {
         if let connection, (try? connection.query(begin)) != nil { return connection }
