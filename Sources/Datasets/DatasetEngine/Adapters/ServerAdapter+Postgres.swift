@@ -20,6 +20,8 @@ struct PostgresColumn {
     let precision: Int64?
     let scale: Int64?
     let modifier: Int32
+    /// By the catalog's user.
+    var isReadable: Bool = true
 
     /// numeric that a decimal of 38 digits may not hold.
     var isLoose: Bool { type == "numeric" && (precision.map { $0 > 38 } ?? true) }
@@ -107,7 +109,8 @@ extension ServerAdapter {
         _ table: inout SourceTable, _ schema: String, _ name: String, _ use: SourceUse, _ connection: Connection
     ) throws(LeibrixError) {
         table.fileNotes = try checkRowSecurity(schema, name, use, connection)
-        let columns = try postgresColumns(schema, name, connection)
+        let described: [PostgresColumn] = try postgresColumns(schema, name, connection)
+        let columns: [PostgresColumn] = Self.keepGranted(described, of: &table, use)
         let keeps = { (column: PostgresColumn) in use.dialect == .postgres && column.keptType != nil }
         let isDelegated = try use.delegates ? canDelegate(columns, table, connection) : false
         // A delegated query needs no scan of the table, unless a column's type depends on its values.
@@ -130,8 +133,9 @@ extension ServerAdapter {
                 expressions.append((column.name, sql))
             }
         }
-        if !casts.isEmpty {
-            // Only the server itself has all digits. Its query is read by one thread, and filters are not sent to it.
+        if !casts.isEmpty || columns.count < described.count {
+            // Only the server itself has all digits, and the scanner needs a grant on the whole table.
+            // Its query is read by one thread, and filters are not sent to it.
             let names = columns.map { casts[$0.name] ?? sqlIdentifier($0.name) }
             let query = "SELECT \(names.joined(separator: ", ")) FROM \(SQLText.names([schema, name]))"
             table.relation = "postgres_query(\(sqlString(attached)), \(sqlString(query)))"
@@ -155,6 +159,20 @@ extension ServerAdapter {
         }
     }
 
+    /// Where the catalog's user has grants on some columns only, the table has those. A dataset that already has
+    /// another one keeps it, and its refresh fails with the source's refusal.
+    private static func keepGranted(_ columns: [PostgresColumn], of table: inout SourceTable, _ use: SourceUse)
+        -> [PostgresColumn]
+    {
+        let denied: [String] = columns.filter { !$0.isReadable }.map(\.name)
+        guard !denied.isEmpty, denied.count < columns.count, !use.columns.contains(where: { denied.contains($0.name) })
+        else { return columns }
+        table.columns.removeAll { denied.contains($0.name) }
+        let text: String = "the catalog's user may not read these columns: \(denied.joined(separator: ", "))"
+        table.fileNotes.append(FileNote(.warning, text))
+        return columns.filter(\.isReadable)
+    }
+
     /// A query gives enumerations as texts, and lists and structures of them too, which nothing turns back.
     private func restored(_ table: SourceTable, except known: Set<String>, _ connection: Connection)
         throws(LeibrixError) -> [(column: String, sql: String)]
@@ -164,6 +182,8 @@ extension ServerAdapter {
             if known.contains(old.name) { continue }
             switch (old.type, new.type) {
             case (.enumeration, .varchar): expressions.append((old.name, "CAST(\(sqlIdentifier(old.name)) AS \(old.type))"))
+            case (.other("GEOMETRY"), .varchar):
+                expressions.append((old.name, "ST_GeomFromWKB(unhex(\(sqlIdentifier(old.name))))"))
             case (_, .varchar):
                 throw Self.unfit(
                     old.name, "of type \(old.type) cannot be read beside a numeric column that has more digits than DOUBLE keeps",
@@ -177,24 +197,27 @@ extension ServerAdapter {
     private func postgresColumns(_ schema: String, _ name: String, _ connection: Connection) throws(LeibrixError) -> [PostgresColumn] {
         let rows = try remote(
             """
-            WITH RECURSIVE c(num, name, type, mod, is_array, depth) AS (
-              SELECT a.attnum, a.attname, a.atttypid, a.atttypmod, false, 0
+            WITH RECURSIVE c(num, name, type, mod, is_array, depth, is_readable) AS (
+              SELECT a.attnum, a.attname, a.atttypid, a.atttypmod, false, 0,
+                has_column_privilege(r.oid, a.attnum, 'SELECT')
               FROM pg_attribute a JOIN pg_class r ON r.oid = a.attrelid JOIN pg_namespace n ON n.oid = r.relnamespace
               WHERE n.nspname = \(sqlString(schema)) AND r.relname = \(sqlString(name)) AND a.attnum > 0 AND NOT a.attisdropped
               UNION ALL
               SELECT c.num, c.name, CASE WHEN t.typtype = 'd' THEN t.typbasetype ELSE t.typelem END,
-                CASE WHEN t.typtype = 'd' THEN t.typtypmod ELSE c.mod END, c.is_array OR t.typtype <> 'd', c.depth + 1
+                CASE WHEN t.typtype = 'd' THEN t.typtypmod ELSE c.mod END, c.is_array OR t.typtype <> 'd', c.depth + 1,
+                c.is_readable
               FROM c JOIN pg_type t ON t.oid = c.type AND (t.typtype = 'd' OR (t.typcategory = 'A' AND t.typelem <> 0)))
             SELECT DISTINCT ON (num) name::text AS name, format_type(type, NULL) AS type, is_array, depth > is_array::int AS is_domain,
               information_schema._pg_numeric_precision(type, mod)::bigint AS p, information_schema._pg_numeric_scale(type, mod)::bigint AS s,
-              mod::bigint AS modifier
+              mod::bigint AS modifier, is_readable
             FROM c ORDER BY num, depth DESC
             """, connection)
         return rows.compactMap { row in
             guard let name = row[0].text, let type = row[1].text else { return nil }
             return PostgresColumn(
                 name: name, type: type, isArray: row[2] == .boolean(true), isDomain: row[3] == .boolean(true),
-                precision: row[4].int64, scale: row[5].int64, modifier: Int32(clamping: row[6].int64 ?? -1))
+                precision: row[4].int64, scale: row[5].int64, modifier: Int32(clamping: row[6].int64 ?? -1),
+                isReadable: row[7] == .boolean(true))
         }
     }
 
