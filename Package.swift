@@ -295,7 +295,7 @@ let rooms: [Room] = [
     Room(6, "App/Comparison", uses: [
         "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "QueryChecks", "PostgresClient",
     ]),
-    Room(6, "App/DropIn", uses: ["Base", "SQLSyntax", "Catalog"]),
+    Room(6, "App/DropIn", uses: ["Base", "Reactor", "SQLSyntax", "Catalog"]),
     Room(6, "App/SampleDashboards", uses: ["Base", "Platform", "DuckDBKit"]),
     Room(6, "App/ServerConfiguration", uses: [
         "Archive", "Base", "CYAML", "Catalog", "Columnar", "Connectors", "Coordination", "DatasetEngine", "DuckDBKit",

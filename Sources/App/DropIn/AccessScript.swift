@@ -9,6 +9,8 @@ package struct ImportedObjects: Sendable {
     package enum Kind: Sendable { case dataset, mirror, view }
 
     package var relations: [DatasetName: Kind] = [:]
+    /// Of datasets.
+    package var columns: [DatasetName: [String]] = [:]
     /// The argument types of each overload.
     package var functions: [DatasetName: [String]] = [:]
 
@@ -16,11 +18,14 @@ package struct ImportedObjects: Sendable {
 }
 
 package struct AccessScript {
+    /// A policy that admits no row. Its condition records which version of the source's policies was installed.
+    static let markerPolicy: String = "copied from the source"
     private static let exemptionPolicy: String = "exempt at the source"
 
-    private let source: SourceRights
-    private let session: SourceSession
-    private let imported: ImportedObjects
+    package var ledger: RightsLedger = RightsLedger()
+    let source: SourceRights
+    let session: SourceSession
+    let imported: ImportedObjects
     /// The name by which the source's user logs in. A pooler's may differ from its role's.
     private let login: String
     private let knownRoles: Set<String>
@@ -33,23 +38,25 @@ package struct AccessScript {
     package var text: String {
         let head: [String] = [
             "The roles, grants and row policies of database \(session.alias.name), as far as they concern reading.",
-            "Review this file, and run it as admin. Edit a copy: each start of leibrix up writes it again.",
+            "Review this file, and run it as admin. Edit a copy: leibrix up writes it again when the rights change.",
             "Passwords are not copied: a role can log in after ALTER ROLE … PASSWORD. No role becomes an administrator.",
-            "It adds and replaces. It does not revoke a grant or drop a policy that the source no longer has.",
+            "While leibrix up runs, it revokes by itself what the source withdraws. Only this file grants it again.",
         ]
-        var sections: [[String]] = [head.map(Self.comment), ["BEGIN;"], roles, schemas, functions]
+        var sections: [[String]] = [
+            head.map(Self.comment), ["BEGIN READ WRITE;"], roles, schemas + creation, functions,
+        ]
         sections += relations.map(policies) + [relations.flatMap(grants), ["COMMIT;"]]
         return sections.filter { !$0.isEmpty }.map { $0.joined(separator: "\n") + "\n" }.joined(separator: "\n")
     }
 
-    private var relations: [SourceRights.Relation] { source.relations.filter { imported.relations[$0.name] != nil } }
-    private var readersOfAll: [String] { source.roles.filter(\.readsAll).map(\.name) }
+    var relations: [SourceRights.Relation] { source.relations.filter { imported.relations[$0.name] != nil } }
+    var readersOfAll: [String] { source.roles.filter(\.readsAll).map(\.name) }
 
     /// A name with a line break must not end its comment.
     private static func comment(_ text: String) -> String { "-- " + String(text.map { $0.isNewline ? " " : $0 }) }
 
     /// Here the members of admin are administrators, so the source's role of that name gets another.
-    private func local(_ role: String) -> String {
+    func local(_ role: String) -> String {
         let name: String = role == session.user ? login : role
         return name == UserRecord.adminName ? "admin at the source" : name
     }
@@ -71,6 +78,9 @@ package struct AccessScript {
             "CREATE ROLE IF NOT EXISTS \(sqlIdentifier(local($0.name))) \($0.mayLogIn ? "LOGIN" : "NOLOGIN");"
         }
         for role in source.roles {
+            if role.mayLogIn, ledger.lockedRoles.contains(local(role.name)) {
+                lines.append("ALTER ROLE \(sqlIdentifier(local(role.name))) LOGIN;")
+            }
             func memberships(_ groups: [String]) -> [String] {
                 groups.compactMap { list([$0]) }.flatMap { grant($0, to: [role.name]) }
             }
@@ -100,29 +110,22 @@ package struct AccessScript {
         }
     }
 
+    private var creation: [String] { grant("CREATE ON SCHEMA public", to: source.creators) }
+
+    /// The reasons of the relations that get no grant.
+    package var ungranted: [DatasetName: String] {
+        relations.reduce(into: [:]) { $0[$1.name] = obstacle(to: $1) }
+    }
+
     /// Those that policies call and that were not imported, each after those that it calls.
     private var missingFunctions: [SourceRights.Function] {
-        let byName: [String: [SourceRights.Function]] = Dictionary(grouping: source.functions, by: \.name.name)
-        var (found, seen): ([SourceRights.Function], Set<String>) = ([], [])
-        func addCalls(in sql: String) {
-            guard let text = try? SQLText(sql) else { return }
-            for (place, token) in text.tokens.enumerated() {
-                if token.kind == .dollarString, let body = text.stringValue(token) { addCalls(in: body) }
-                guard text.token(at: place + 1).kind == .leftParen, let name = text.name(token) else { continue }
-                let isQualified: Bool = place > 1 && text.tokens[place - 1].kind == .dot
-                for function in byName[name] ?? []
-                where (!isQualified || text.name(text.tokens[place - 2]) == function.name.schema)
-                    && imported.functions[function.name] == nil && seen.insert(function.definition).inserted
-                {
-                    addCalls(in: function.definition)
-                    found.append(function)
-                }
-            }
+        missingFunctions(of: relations.filter { $0.hasRowSecurity && obstacle(to: $0) == nil })
+    }
+
+    func missingFunctions(of secured: [SourceRights.Relation]) -> [SourceRights.Function] {
+        source.functions(calledBy: secured.flatMap(\.policies).map(\.condition)) {
+            imported.functions[$0.name] == nil
         }
-        for relation in relations where relation.hasRowSecurity && obstacle(to: relation) == nil {
-            for policy in relation.policies { addCalls(in: policy.condition) }
-        }
-        return found
     }
 
     private var functions: [String] {
@@ -138,18 +141,20 @@ package struct AccessScript {
             lines += ["REVOKE \(object) FROM PUBLIC;"] + grant(object, to: function.callers)
         }
         for (name, signatures) in imported.functions.sorted(by: { $0.key.sql < $1.key.sql }) {
-            let lists: [Set<String>] = source.functions.filter { $0.name == name }.map { Set($0.callers) }
-                .filter { !$0.contains(PrivilegeGrant.everybody) }
-            let callers: Set<String> = lists.reduce(lists.first ?? []) { $0.intersection($1) }
-            lines += signatures.flatMap { grant("EXECUTE ON FUNCTION \(name.sql)(\($0))", to: Array(callers)) }
+            let callers: [String] = source.callers(of: name).filter { $0 != PrivilegeGrant.everybody }
+            lines += signatures.flatMap { grant("EXECUTE ON FUNCTION \(name.sql)(\($0))", to: callers) }
         }
         return lines
     }
 
     /// Why a grant here could show more than at the source.
-    private func obstacle(to relation: SourceRights.Relation) -> String? {
+    func obstacle(to relation: SourceRights.Relation) -> String? {
+        if let hazard = source.hazard(of: relation, imported) { return hazard }
         let isView: Bool = imported.relations[relation.name] == .view
         if relation.isInvoker, !isView { return "it is loaded as a dataset, which cannot have security_invoker" }
+        if isView, let table = source.tableFilteredForOwner(behind: relation.name, imported) {
+            return "the policies of \(table) apply to a view's owner at the source, and would not here"
+        }
         guard relation.hasRowSecurity else { return source.skippedCheck(behind: relation.name, imported) }
         if isView { return "it has row security of its own, and is a view of its table here" }
         for policy in relation.policies {
@@ -171,7 +176,10 @@ package struct AccessScript {
             policies.append(
                 SourceRights.Policy(name: Self.exemptionPolicy, condition: exemption, roles: relation.exempt))
         }
-        return ["ALTER TABLE \(relation.name.sql) ENABLE ROW LEVEL SECURITY;"]
+        let current: Set<String> = Set(policies.map(\.name))
+        let retired: [String] = ledger.policyNames[relation.name, default: []].union([Self.exemptionPolicy])
+            .subtracting(current).sorted().map { "DROP POLICY IF EXISTS \(sqlIdentifier($0)) ON \(relation.name.sql);" }
+        return ["ALTER TABLE \(relation.name.sql) ENABLE ROW LEVEL SECURITY;"] + retired + marker(of: relation.name)
             + policies.flatMap { policy -> [String] in
                 guard let roles = list(policy.roles) else { return [] }
                 let subject: String = "\(sqlIdentifier(policy.name)) ON \(relation.name.sql)"
@@ -183,6 +191,16 @@ package struct AccessScript {
                     "CREATE POLICY \(subject)\(kind) FOR SELECT TO \(roles)\n  USING (\(condition));",
                 ]
             }
+    }
+
+    /// It is for administrators, to whom no policy applies, so that it costs no query anything.
+    private func marker(of name: DatasetName) -> [String] {
+        guard let version = ledger.versions[name] else { return [] }
+        let subject: String = "\(sqlIdentifier(Self.markerPolicy)) ON \(name.sql)"
+        return [
+            "DROP POLICY IF EXISTS \(subject);",
+            "CREATE POLICY \(subject) FOR SELECT TO \(UserRecord.adminName) USING ('\(version)' = '');",
+        ]
     }
 
     private func grants(on relation: SourceRights.Relation) -> [String] {

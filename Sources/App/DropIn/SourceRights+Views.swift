@@ -9,6 +9,8 @@ extension SourceRights {
         var reads: [DatasetName] = []
         /// One of those that its owner may not read.
         var deniedToOwner: DatasetName?
+        /// One of those whose policies apply to its owner.
+        var filteredForOwner: DatasetName?
         /// The names of the functions that it calls, also as operators.
         var calls: [String] = []
         var isMaterialized: Bool = false
@@ -29,6 +31,21 @@ extension SourceRights {
                 return "\(asker) needs its reader's privileges, which the dataset \(copy) cannot check"
             }
             open += view.reads.map { ($0, copy) }
+        }
+        return nil
+    }
+
+    /// A table whose policies filter this view at the source, while a view here reads all its rows.
+    func tableFilteredForOwner(behind first: DatasetName, _ imported: ImportedObjects) -> DatasetName? {
+        var (open, seen): ([DatasetName], Set<DatasetName>) = ([first], [])
+        while let name = open.popLast() {
+            guard seen.insert(name).inserted, imported.relations[name] == .view, let view = views[name] else {
+                continue
+            }
+            if let table = view.filteredForOwner, !relations.contains(where: { $0.isInvoker && $0.name == name }) {
+                return table
+            }
+            open += view.reads
         }
         return nil
     }
@@ -64,7 +81,9 @@ extension SourceRights {
               CASE WHEN t.oid IS NULL OR has_table_privilege(v.relowner, t.oid, 'SELECT') THEN true
                 WHEN ev_action::text LIKE '%:varattno 0 %' THEN false
                 WHEN refobjsubid = 0 THEN has_any_column_privilege(v.relowner, t.oid, 'SELECT')
-                ELSE has_column_privilege(v.relowner, t.oid, refobjsubid::int2, 'SELECT') END
+                ELSE has_column_privilege(v.relowner, t.oid, refobjsubid::int2, 'SELECT') END,
+              t.relrowsecurity AND (t.relforcerowsecurity OR NOT pg_has_role(v.relowner, t.relowner, 'USAGE'))
+                AND NOT EXISTS (SELECT FROM pg_roles r WHERE r.oid = v.relowner AND (rolsuper OR rolbypassrls))
             FROM pg_rewrite w JOIN pg_class v ON v.oid = ev_class JOIN pg_namespace vn ON vn.oid = v.relnamespace
             JOIN pg_depend d ON classid = 'pg_rewrite'::regclass AND objid = w.oid
             LEFT JOIN pg_class t ON refclassid = 'pg_class'::regclass AND t.oid = refobjid AND t.oid <> v.oid
@@ -72,12 +91,13 @@ extension SourceRights {
             LEFT JOIN pg_operator o ON refclassid = 'pg_operator'::regclass AND o.oid = refobjid
             LEFT JOIN pg_proc p ON p.oid = CASE refclassid WHEN 'pg_proc'::regclass THEN refobjid ELSE oprcode::oid END
             WHERE ev_type = '1' AND v.oid >= 16384 ORDER BY 1, 2, 4, 5, 6
-            """, 7)
+            """, 8)
         return Dictionary(grouping: rows) { DatasetName(schema: $0[0], name: $0[1]) }.mapValues { uses -> View in
             func relation(_ row: [String]) -> DatasetName { DatasetName(schema: row[4], name: row[5]) }
             return View(
                 reads: uses.filter { !$0[5].isEmpty }.map(relation),
                 deniedToOwner: uses.first { $0[6] != "t" }.map(relation),
+                filteredForOwner: uses.first { $0[7] == "t" }.map(relation),
                 calls: uses.map { $0[3] }.filter { !$0.isEmpty }, isMaterialized: uses[0][2] == "t")
         }
     }

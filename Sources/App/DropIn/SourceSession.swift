@@ -8,6 +8,8 @@ package typealias SourceQuery = (_ sql: String, _ width: Int) throws(LeibrixErro
 package struct SourceSession: Sendable {
     /// Besides custom settings. Others tune PostgreSQL, and decide no answer.
     private static let keptSettings: [String] = ["search_path", "timezone", "datestyle", "intervalstyle"]
+    /// Kept where ALTER ROLE or ALTER DATABASE has set them. A session's own values may be those of the connector.
+    package static let limits: [String] = ["statement_timeout", "default_transaction_read_only"]
 
     package let user: String
     package let alias: DatabaseAlias
@@ -52,7 +54,7 @@ package struct SourceSession: Sendable {
         for row in stored {
             // Policies ask for the role that a login takes. The URI's user gets that role's grants instead.
             let isRole: Bool = row[1] == "role" && !["", user].contains(row[0])
-            guard isRole || Self.keptSettings.contains(row[1]) || row[1].contains(".") else { continue }
+            guard isRole || (Self.keptSettings + Self.limits).contains(row[1]) || row[1].contains(".") else { continue }
             byRole[row[0], default: [:]][row[1]] = row[2]
         }
         var common: [String: String] = byRole.removeValue(forKey: "") ?? [:]

@@ -9,6 +9,7 @@ struct DropInReport {
     var leftOut: [String: String] = [:]
     var caveats: [String: String] = [:]
     var withheld: [String: String] = [:]
+    var ungranted: [String: String] = [:]
     var warnings: [String] = []
 
     init(scriptPath: String) { self.scriptPath = scriptPath }
@@ -26,7 +27,8 @@ struct DropInReport {
         lines += Self.section("Imported with a difference", caveats)
         lines += leftOut.isEmpty ? ["", "Nothing was left out."] : Self.section("Left out", leftOut)
         guard let (user, database) = connection else { return lines.joined(separator: "\n") }
-        lines += Self.section("Not granted to \(user)", withheld) + (warnings.isEmpty ? [] : [""] + warnings)
+        lines += Self.section("Not granted to \(user)", withheld) + Self.section("Not granted by access.sql", ungranted)
+        lines += warnings.isEmpty ? [] : [""] + warnings
         lines += [
             "", "Other users need a grant. Review the source's roles, grants and policies, and run them as admin:",
             "  \(scriptPath)",

@@ -80,9 +80,11 @@ public struct QuickStart: Sendable {
             await shutdown.wait()
             end.yield(.success(once ? 130 : 0))
         }
+        let setup: DropInSetup? = makeDropIn(server)
+        let following = Task { await setup?.rights.follow() }
         let work = Task {
             do throws(LeibrixError) {
-                var dropIn: DropInSetup? = makeDropIn(server)
+                var dropIn: DropInSetup? = setup
                 var watch = SourceWatch(server.parts.datasets, catalog: Self.catalog, namespace: source.namespace)
                 var options = tableOptions
                 let failures: Int =
@@ -96,13 +98,14 @@ public struct QuickStart: Sendable {
                 }
                 if once {
                     end.yield(.success(failures == 0 ? 0 : 1))
-                } else if !isLive || isDropIn {
+                } else if !isLive {
                     await follow(server, &watch, &options, &dropIn)
                 }
             } catch { end.yield(.failure(error)) }
         }
         let result = await ends.first { _ in true }
         work.cancel()
+        following.cancel()
         progress.end()
         await server.stop()
         if let path = self.configuration.readyFile { try? Files.remove(Files.absolute(path)) }
@@ -111,9 +114,10 @@ public struct QuickStart: Sendable {
 
     private func makeDropIn(_ server: Server) -> DropInSetup? {
         guard isDropIn else { return nil }
-        return DropInSetup(server.parts, catalog: Self.catalog, login: source.login, directory: directory) {
-            (sql) async throws(LeibrixError) in try await rows(sql, server)
-        }
+        return DropInSetup(
+            DropInServer(parts: server.parts, catalog: Self.catalog), login: source.login, directory: directory,
+            periodMS: periodMS, say: { progress.line($0) },
+            run: { (sql) async throws(LeibrixError) in try await rows(sql, server) })
     }
 
     private func checkSource() throws(LeibrixError) {
@@ -216,13 +220,12 @@ public struct QuickStart: Sendable {
         report.marksPrivate = !isDropIn
         report.markShown()
         while (try? await Task.sleep(for: .milliseconds(max(periodMS, watch.pauseMS)))) != nil {
-            try? await dropIn?.follow()
-            guard !isLive, let due = try? await watch.tablesToImport(), !due.isEmpty else { continue }
+            guard let due = try? await watch.tablesToImport(), !due.isEmpty else { continue }
             let before = Set(datasets(server).map(\.name))
             let names = due.map { $0.map(sqlIdentifier).joined(separator: ".") }.joined(separator: ", ")
             guard let result = try? await rows(importStatement(" LIMIT TO (\(names))"), server) else { continue }
             for row in result where isDropIn && row[2] == "SKIPPED" { progress.line("  \(row[1]) SKIPPED: \(row[5])") }
-            try? await dropIn?.follow()
+            try? await dropIn?.rights.check()
             watch.didImport()
             report.showOptions(refused: await apply(&options, server))
             let (hasNews, created) = (report.showImports(), datasets(server).filter { !before.contains($0.name) })

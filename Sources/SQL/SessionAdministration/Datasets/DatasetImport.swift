@@ -79,7 +79,7 @@ struct DatasetImport {
     private func importTables(_ items: [ImportPlan.Item], _ plan: ImportPlan, _ control: StatementControl)
         async throws(LeibrixError) -> [ImportRow]
     {
-        var (pending, report): ([ImportPlan.Item], [ImportRow]) = (items, [])
+        var (pending, report): ([ImportPlan.Item], [ImportRow]) = (Self.lowerCaseFirst(items), [])
         while !pending.isEmpty {
             try control.check()
             let item: ImportPlan.Item = pending.removeFirst()
@@ -98,6 +98,16 @@ struct DatasetImport {
             }
         }
         return report
+    }
+
+    /// Of names that differ only in case, one can be a dataset. It has to be the one that a name without quotes means.
+    private static func lowerCaseFirst(_ items: [ImportPlan.Item]) -> [ImportPlan.Item] {
+        let names: Set<String> = Set(items.map { $0.dataset.key })
+        func yields(_ item: ImportPlan.Item) -> Bool {
+            let folded: String = TableCatalog.folded(item.dataset.key)
+            return folded != item.dataset.key && names.contains(folded)
+        }
+        return items.filter { !yields($0) } + items.filter(yields)
     }
 
     func exists(_ item: ImportPlan.Item) -> Bool {

@@ -28,7 +28,7 @@ package struct StaleDatasetWarnings {
         return warnings
     }
 
-    private static func age(seconds: Int64) -> String {
+    static func age(seconds: Int64) -> String {
         let units: [(seconds: Int64, name: String)] = [
             (86_400, "days"), (3_600, "hours"), (60, "minutes"), (1, "seconds"),
         ]

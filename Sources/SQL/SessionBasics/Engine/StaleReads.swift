@@ -22,6 +22,7 @@ package final class StaleReads: @unchecked Sendable {
     /// How many statements are running a text of their own.
     package var enclosingStatements: Int = 0
     package var warnings: StaleDatasetWarnings = StaleDatasetWarnings()
+    package var sourceWarnings: SourceWarnings = SourceWarnings()
     /// By the monotonic clock, after others could see the write.
     private var wroteAt: UInt64 = 0
 

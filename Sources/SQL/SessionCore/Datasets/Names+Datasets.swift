@@ -45,8 +45,10 @@ extension Names {
             !datasetIndexNames(in: dataset.schema).contains(dataset.name),
             context.server.datasets?.datasetNames.contains(where: { TableCatalog.folded($0) == folded }) != true
         else {
+            let other: DatasetName? = datasets.first { $0 != dataset && TableCatalog.folded($0.key) == folded }
+            let hint: String? = other.map { "Choose a name that differs from \"\($0)\" in more than its case." }
             throw LeibrixError(
-                .duplicateRelation, "relation \"\(dataset)\" already exists", hint: "Choose another name.",
+                .duplicateRelation, "relation \"\(dataset)\" already exists", hint: hint ?? "Choose another name.",
                 position: position)
         }
     }

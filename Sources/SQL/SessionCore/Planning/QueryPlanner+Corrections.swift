@@ -43,6 +43,12 @@ extension QueryPlanner {
                 try context.names.dataset(name) == nil
             else { continue }
             if try context.names.lookup(name, isEngineName: true) != nil { throw try context.names.missing(name, wanted: "table") }
+            // The source of a drop-in server may have both names, and only one of them can be a dataset.
+            guard context.server.databaseAlias != nil else { continue }
+            let (schema, last) = try context.names.split(name)
+            if case .dataset? = RelationResolver(context).resolve(schema, last.name) {
+                throw try context.names.missing(name, wanted: "table")
+            }
         }
     }
 

@@ -73,7 +73,9 @@ extension SQLSession {
             }
             guard let batch = found, batch.rowCount <= tenant.resultRowsMax else { return .tooManyRows }
             note(statement, shown, start, rows: batch.rowCount, bytes: batch.compactBytes)
-            return .answered(SQLExecution(columns: statement.columns, batches: [batch], tag: .rows("SELECT")))
+            return .answered(
+                SQLExecution(
+                    columns: statement.columns, batches: [batch], tag: .rows("SELECT"), notices: warnings(statement)))
         } catch {
             if error.code == .limitExceeded { return .tooManyRows }
             note(statement, shown, start, rows: 0, bytes: 0, error: error)

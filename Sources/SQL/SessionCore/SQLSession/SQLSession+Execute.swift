@@ -177,12 +177,6 @@ extension SQLSession {
         }
     }
 
-    private func warnings(_ plan: EnginePlan) -> [LeibrixError] {
-        staleReads.warnings.take(for: plan, server.datasets) {
-            user.isAdministrator || (try? context.privileges.requireWhole($0, for: "")) != nil
-        }
-    }
-
     /// `record` is nil for a query inside another statement.
     private func runUncached(
         _ plan: EnginePlan, _ request: EngineRequest, _ routed: RoutedQuery, _ record: QueryRecord?,

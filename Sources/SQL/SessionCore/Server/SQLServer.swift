@@ -26,6 +26,8 @@ public final class SQLServer: Sendable {
     package let tables: TableEngine?
     package let streams: StreamHost?
     package let mirrors = Lock<(any MirrorAdministration)?>(nil)
+    /// nil unless `leibrix up --drop-in` runs.
+    package let rightsCheck = Lock<RightsCheck?>(nil)
     package let parsed: ParsedQueries
     let tablePolicies = TablePolicies.makeCache()
     /// Numbers of relations and columns for result columns.

@@ -23,6 +23,10 @@ struct SchemaHandler: StatementWork {
                 .invalidName, "unacceptable schema name \"\(name.name)\"", detail: "The prefix \"pg_\" is reserved for system schemas.",
                 hint: "Choose another name.", position: name.position, sqlState: "42939")
         }
+        // On a drop-in server it could take the name of one that the source's clients have in their search path.
+        if context.server.databaseAlias != nil {
+            try context.privileges.require(.create, onSchema: TableCatalog.publicSchema)
+        }
         let schema = SchemaDefinition(
             id: try context.requireTables().makeID(), name: name.name, owner: try owner.map(context.privileges.newOwner) ?? context.user.name)
         try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.put(schema) }

@@ -13,7 +13,7 @@ package struct CollationUse: Sendable, Equatable {
     package init() {}
 
     /// SQL of the source, with the same meaning here: `lower(a)` may become `translate(a, 'AB…', 'ab…')`.
-    func adapted(_ sql: String) -> String {
+    package func adapted(_ sql: String) -> String {
         guard foldsASCIIOnly, let text = try? SQLText(sql) else { return sql }
         let (small, capital) = ("'abcdefghijklmnopqrstuvwxyz'", "'ABCDEFGHIJKLMNOPQRSTUVWXYZ'")
         var edits = TextEdits(text)

@@ -35,6 +35,8 @@ final class CatalogState: Sendable {
     let task = Turn()
     let claim = Lock<Claim?>(nil)
     let status = Lock(MirrorStatus())
+    /// When the log was last found to be followed, or else when the server began to try. On the monotonic clock.
+    let followedNanos = Lock<UInt64>(Clock.system.monotonicNanos())
     let progress = Lock<SnapshotProgress?>(nil)
     /// Why a mirror's last background snapshot or verification failed.
     let failures = Lock<[TableID: String]>([:])

@@ -147,6 +147,7 @@ struct Replication {
 
     func reportStreaming(lagBytes: Int64?) {
         let now = clock.monotonicNanos()
+        shared.followedNanos.withLock { $0 = now }
         shared.status.withLock {
             $0 = MirrorStatus(
                 state: .streaming, lagBytes: lagBytes, lagMicros: lagBytes == 0 ? 0 : $0.lagMicros, heardNanos: now)

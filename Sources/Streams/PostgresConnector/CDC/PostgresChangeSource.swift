@@ -126,6 +126,16 @@ package final class PostgresChangeSource: ChangeSource {
         try withControl { (connection) throws(LeibrixError) in try connection.rows(sql, width: width) }
     }
 
+    /// For stored expressions: their texts with the same meaning here, and why their values can differ all the same.
+    package func checkCollations(of expressions: [(tree: String, sql: String)]) throws(LeibrixError) -> [(
+        sql: String, use: String?
+    )] {
+        let uses: [CollationUse] = try withControl { (connection) throws(LeibrixError) in
+            try connection.collationUses(ofExpressions: expressions.map { $0.tree })
+        }
+        return zip(expressions, uses).map { (sql: $1.adapted($0.sql), use: $1.rows) }
+    }
+
     package func describeView(_ path: [String]) throws(LeibrixError) -> SourceView? {
         try withControl { (connection) throws(LeibrixError) in try connection.describeView(path) }
     }

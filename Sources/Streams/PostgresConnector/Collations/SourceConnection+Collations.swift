@@ -27,15 +27,20 @@ extension SourceConnection {
             SELECT adnum, adbin FROM pg_attrdef JOIN pg_attribute ON attrelid = adrelid AND attnum = adnum
             WHERE adrelid = \(oid) AND attgenerated <> ''
             """, width: 2)
-        let trees = found.map { NodeTree($0[1]) }
-        let empty = try collationAnalysis(for: trees)
-        var uses: [Int: CollationUse] = [:]
-        for (row, tree) in zip(found, trees) {
-            var analysis = empty
+        let uses: [CollationUse] = try collationUses(ofExpressions: found.map { $0[1] })
+        return Dictionary(zip(found.map { Int($0[0]) ?? 0 }, uses)) { $1 }
+    }
+
+    /// Of expressions as PostgreSQL stores them.
+    func collationUses(ofExpressions stored: [String]) throws(LeibrixError) -> [CollationUse] {
+        if stored.isEmpty { return [] }
+        let trees: [NodeTree] = stored.map { NodeTree($0) }
+        let empty: CollationAnalysis = try collationAnalysis(for: trees)
+        return trees.map { tree -> CollationUse in
+            var analysis: CollationAnalysis = empty
             analysis.add(tree)
-            uses[Int(row[0]) ?? 0] = analysis.use
+            return analysis.use
         }
-        return uses
     }
 
     private func collationAnalysis(for trees: [NodeTree]) throws(LeibrixError) -> CollationAnalysis {

@@ -1,0 +1,208 @@
+// Keeps the rights on a drop-in server within those of its source. Each period it asks the source whether a right has
+// changed, and revokes what `RightsLedger` says. It grants only to the URI's user. It runs apart from the import of new
+// tables, so that no load delays a REVOKE.
+internal import Base
+internal import Catalog
+internal import ControlStore
+internal import DatasetEngine
+internal import DropIn
+internal import LeibrixServer
+internal import Mirrors
+internal import Platform
+internal import PostgresConnector
+internal import Session
+internal import TableEngine
+
+actor RightsFollower {
+    typealias Run = @Sendable (String) async throws(LeibrixError) -> [[String]]
+
+    /// What the source said when its rights last changed.
+    private struct Findings: Sendable {
+        let version: String
+        let session: SourceSession
+        let rights: SourceRights
+        var readings: [DatasetName: SourceRights.Reading] = [:]
+    }
+
+    /// Sessions are warned when no check has succeeded for so many periods, and at least for so long.
+    private static let periodsUntilWarning: Int64 = 3
+    private static let warningMSMin: Int64 = 10_000
+
+    /// Why the URI's user, and why all other roles, get no grant on a relation.
+    private(set) var withheld: [String: String] = [:]
+    private(set) var ungranted: [String: String] = [:]
+    private let server: DropInServer
+    private let run: Run
+    private let say: @Sendable (String) -> Void
+    private let directory: String
+    private let periodMS: Int64
+    private var ledger = RightsLedger()
+    private var isLoaded: Bool = false
+    private var isChecking: Bool = false
+    /// The state for which the last complete check decided, with its rules.
+    private var decided: (found: Findings, versions: [DatasetName: String], rules: SourceRules)?
+
+    private var ledgerPath: String { directory + "/up.rights" }
+
+    init(
+        _ server: DropInServer, directory: String, periodMS: Int64, run: @escaping Run,
+        say: @escaping @Sendable (String) -> Void
+    ) {
+        (self.server, self.directory, self.periodMS) = (server, directory, periodMS)
+        (self.run, self.say) = (run, say)
+    }
+
+    /// Until the task is cancelled.
+    func follow() async {
+        if Files.exists(directory + "/access.sql") { noteSuccess() }
+        repeat {
+            // Before the first import has ended, there is nothing that anybody may read.
+            guard Files.exists(directory + "/access.sql") else { continue }
+            do throws(LeibrixError) { try await check() } catch {
+                Log.warning("up.rights_unread", .text("error", error.message))
+                server.parts.home.sql.rightsCheck.withLock { $0?.failure = error.message }
+            }
+        } while (try? await Task.sleep(for: .milliseconds(periodMS))) != nil
+    }
+
+    /// With `user`, as at each start: that user is granted all that it reads at the source.
+    func check(for user: (atSource: String, login: String)? = nil) async throws(LeibrixError) {
+        while isChecking {
+            guard (try? await Task.sleep(for: .milliseconds(10))) != nil else { return }
+        }
+        isChecking = true
+        defer { isChecking = false }
+        try loadLedger()
+        let stored: RightsLedger = ledger
+        defer { if ledger != stored { saveLedger() } }
+        if let user { (ledger.sourceUser, ledger.login, decided) = (user.atSource, user.login, nil) }
+        let (objects, versions) = server.imported
+        let known: String? = decided?.versions == versions ? decided?.found.version : nil
+        if let found = try await ask(about: objects, unless: known) {
+            try await decide(found, objects, versions, isStart: user != nil)
+        } else if let rules = decided?.rules {
+            try await revoke(by: rules, isQuiet: false)
+        }
+        noteSuccess()
+    }
+
+    private func decide(
+        _ found: Findings, _ objects: ImportedObjects, _ versions: [DatasetName: String], isStart: Bool
+    ) async throws(LeibrixError) {
+        guard found.session.user == ledger.sourceUser else {
+            throw LeibrixError(.notReady, "leibrix up has not completed a start as the user \(found.session.user)")
+        }
+        var script = AccessScript(found.rights, found.session, objects, login: ledger.login)
+        let rules = SourceRules(script, readWhole: Set(found.readings.filter { $0.value == .whole }.keys))
+        ledger.record(rules)
+        try await revoke(by: rules, isQuiet: isStart && !Files.exists(directory + "/access.sql"))
+        script.ledger = ledger
+        try Files.replace(directory + "/access.sql", with: Array(script.text.utf8))
+        ungranted = Dictionary(script.ungranted.map { ($0.key.description, $0.value) }) { $1 }
+        // An administrator's REVOKE from the user stands until the relation, or the user's right to it, changes.
+        let changed: [DatasetName: SourceRights.Reading] = found.readings.filter { name, reading in
+            versions[name] != decided?.versions[name] || reading != decided?.found.readings[name]
+        }
+        try await grant(changed, found.rights, objects)
+        decided = (found, versions, rules)
+    }
+
+    /// nil if the source's rights still have the version `known`.
+    private func ask(about objects: ImportedObjects, unless known: String?) async throws(LeibrixError) -> Findings? {
+        try await server.withSource { (source) throws(LeibrixError) -> Findings? in
+            let query: SourceQuery = { (sql, width) throws(LeibrixError) in try source.rows(sql, width: width) }
+            // First, so that a change during the other queries is noticed by the next check.
+            let version: String = try SourceRights.version(query)
+            if version == known { return nil }
+            let rights = try SourceRights(query) { (expressions) throws(LeibrixError) in
+                try source.checkCollations(of: expressions)
+            }
+            var found = Findings(version: version, session: try SourceSession(query), rights: rights)
+            for name in objects.relations.keys { found.readings[name] = try rights.reading(name, objects, query) }
+            return found
+        }
+    }
+
+    /// One statement that fails does not keep the others from running.
+    private func revoke(by rules: SourceRules, isQuiet: Bool) async throws(LeibrixError) {
+        let revocations: [RightsLedger.Revocation] = ledger.revocations(rules, server.localRights)
+        var failure: LeibrixError?
+        for revocation in revocations {
+            for sql in revocation.statements {
+                do throws(LeibrixError) {
+                    _ = try await run(sql)
+                    Log.warning("up.revoked", .text("statement", sql), .text("reason", revocation.reason))
+                    if !isQuiet { say("  \(sql): \(revocation.reason)") }
+                } catch { failure = failure ?? error }
+            }
+        }
+        if let failure { throw failure }
+        guard !revocations.isEmpty, !isQuiet else { return }
+        say("To grant what the source allows now, review and run \(directory)/access.sql")
+    }
+
+    private func grant(
+        _ readings: [DatasetName: SourceRights.Reading], _ rights: SourceRights, _ objects: ImportedObjects
+    ) async throws(LeibrixError) {
+        guard server.parts.principals.user(ledger.login)?.isAdministrator == false else { return }
+        let user: String = sqlIdentifier(ledger.login)
+        var (granted, revoked): ([DatasetName], [DatasetName]) = ([], [])
+        for (name, reading) in readings {
+            withheld[name.description] = nil
+            if reading == .whole {
+                granted.append(name)
+            } else if reading != .missing || decided == nil, reading != .filtered || !server.isFilteredHere(name) {
+                revoked.append(name)
+                withheld[name.description] = reading.obstacle
+            }
+        }
+        for (names, verb, word) in [(revoked, "REVOKE", "FROM"), (granted, "GRANT", "TO")] {
+            for group in Dictionary(grouping: names, by: { objects.relations[$0] }).values {
+                _ = try await run("\(verb) SELECT ON \(group.map(\.sql).joined(separator: ", ")) \(word) \(user)")
+            }
+        }
+        let local: TableCatalog = server.parts.home.tables.catalog
+        func lacks(_ privilege: TablePrivilege, on schema: String) -> Bool {
+            local.schema(schema)?.shownPrivileges.allows(privilege, to: [ledger.login]) == false
+        }
+        let schemas: Set<String> = Set(objects.relations.keys.map(\.schema) + objects.functions.keys.map(\.schema))
+        for schema in schemas.intersection(rights.usableSchemas) where lacks(.usage, on: schema) {
+            _ = try await run("GRANT USAGE ON SCHEMA \(sqlIdentifier(schema)) TO \(user)")
+        }
+        if rights.mayCreate, lacks(.create, on: TableCatalog.publicSchema) {
+            _ = try await run("GRANT CREATE ON SCHEMA public TO \(user)")
+        }
+        for function in local.functions where function.mirror?.catalog == server.catalog {
+            let name = DatasetName(schema: function.schema, name: function.name)
+            guard !function.grants.allows(.execute, to: [ledger.login]), rights.mayCall(name) else { continue }
+            let types: String = function.arguments.map(\.type).joined(separator: ", ")
+            _ = try await run("GRANT EXECUTE ON FUNCTION \(name.sql)(\(types)) TO \(user)")
+        }
+    }
+
+    private func noteSuccess() {
+        let patienceMS: Int64 = max(Self.periodsUntilWarning * periodMS, Self.warningMSMin)
+        let check = RightsCheck(atNanos: Clock.system.monotonicNanos(), patienceMS: patienceMS)
+        server.parts.home.sql.rightsCheck.withLock { $0 = check }
+    }
+
+    private func loadLedger() throws(LeibrixError) {
+        if !isLoaded, Files.exists(ledgerPath) {
+            let bytes: [UInt8] = try Files.read(ledgerPath)
+            guard let json = try? JSON.parse(utf8: bytes), let stored = RightsLedger(json: json) else {
+                throw LeibrixError(
+                    .configuration, "\(ledgerPath) is damaged",
+                    hint: "Remove it, start again, and compare leibrix.grants with access.sql.")
+            }
+            ledger = stored
+        }
+        isLoaded = true
+    }
+
+    /// The revocations are done by now, and a later change writes all of it again.
+    private func saveLedger() {
+        do throws(LeibrixError) { try Files.replace(ledgerPath, with: Array(ledger.json.text().utf8)) } catch {
+            Log.warning("up.rights_unsaved", .text("error", error.message))
+        }
+    }
+}

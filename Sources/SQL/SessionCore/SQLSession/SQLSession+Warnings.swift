@@ -1,0 +1,41 @@
+internal import Base
+internal import Catalog
+internal import DuckDBKit
+internal import Platform
+internal import SQLPlanning
+
+/// Warnings that what a statement reads may no longer be what its source has.
+extension SQLSession {
+    func warnings(_ plan: EnginePlan) -> [LeibrixError] {
+        let ofDatasets: [LeibrixError] = staleReads.warnings.take(for: plan, server.datasets) {
+            user.isAdministrator || (try? context.privileges.requireWhole($0, for: "")) != nil
+        }
+        let (description, catalog): (Description, TableCatalog) = (plan.description, context.tableCatalog)
+        var mirrors: [TableDefinition] = []
+        for relation in description.named.relations {
+            let schema: String = relation.schema == "main" ? TableCatalog.publicSchema : relation.schema
+            guard let id = catalog.lookup(schema: schema, engineName: relation.name)?.id else { continue }
+            let read: [TableID] = catalog.view(id).map { catalog.views(from: $0).flatMap(\.reads) } ?? [id]
+            mirrors += read.compactMap { catalog.table($0) }.filter { $0.mirror != nil }
+        }
+        guard !mirrors.isEmpty || description.datasetFacts != nil else { return ofDatasets }
+        return ofDatasets + warnings(ofMirrors: mirrors)
+    }
+
+    func warnings(_ statement: PointStatement) -> [LeibrixError] {
+        guard statement.tables.contains(where: { $0.definition.mirror != nil }) else { return [] }
+        return warnings(ofMirrors: statement.tables.map { $0.definition }.filter { $0.mirror != nil })
+    }
+
+    /// With the one about rights.
+    private func warnings(ofMirrors tables: [TableDefinition]) -> [LeibrixError] {
+        var found: [LeibrixError?] = []
+        if !tables.isEmpty, let mirrors = server.mirrors.withLock({ $0 }) {
+            found = tables.map { staleReads.sourceWarnings.take(of: $0, mirrors, showsCause: user.isAdministrator) }
+        }
+        if let check = server.rightsCheck.withLock({ $0 }) {
+            found.append(staleReads.sourceWarnings.take(of: check, showsCause: user.isAdministrator))
+        }
+        return found.compactMap(\.self)
+    }
+}

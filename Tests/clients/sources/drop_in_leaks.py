@@ -1,0 +1,87 @@
+"""`up --drop-in` shows no row that its source would not: under collations, beside namesakes, or by users' tables."""
+import subprocess
+import sys
+
+from check import checked, done, equal
+from imports import Up, count, refused, rows
+from lakes import psycopg
+from source_servers import eventually, postgres
+
+PROGRAM, FOLDER = sys.argv[1:3]
+CLOSED = {
+    "by_order": "town >= 'N'",
+    "by_case": "label <> 'secret'",
+    "by_maximum": "town = (SELECT max(town) FROM towns)",
+    "by_argument": "is_late(town)",
+    "by_body": "id = last_town()",
+}
+OPEN = {
+    "by_equality": "town = 'Turku'",
+    "by_bytes": "town COLLATE \"C\" >= 'N'",
+    "by_ascii": "lower(town COLLATE \"C\") = 'Évora'",
+    "by_clock": "id = current_town()",
+}
+SCHEMA = """
+    ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO bi, desk; GRANT CREATE ON SCHEMA public TO builder;
+    CREATE COLLATION caseless (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+    CREATE TABLE towns (id int PRIMARY KEY, town text, label text COLLATE caseless, until date);
+    INSERT INTO towns VALUES (1, 'Bergen', 'open', '2000-01-01'), (2, 'Évora', 'Secret', '2999-01-01'),
+        (3, 'Turku', 'open', '2000-01-01');
+    CREATE FUNCTION is_late(text) RETURNS boolean IMMUTABLE LANGUAGE sql AS $$SELECT $1 >= 'N'$$;
+    CREATE FUNCTION last_town() RETURNS int STABLE LANGUAGE sql AS 'SELECT id FROM towns ORDER BY town DESC LIMIT 1';
+    CREATE FUNCTION current_town() RETURNS int STABLE LANGUAGE sql
+        AS 'SELECT t.id FROM towns t WHERE t.until > now() ORDER BY id LIMIT 1';
+    CREATE TABLE "Orders" AS SELECT 1 AS id; CREATE TABLE orders AS SELECT 2 AS id;
+    CREATE TABLE "Parcels" AS SELECT 3 AS id"""
+
+with postgres() as (cluster, _):
+    cluster.execute("CREATE USER bi BYPASSRLS; CREATE USER desk; CREATE USER builder")
+    cluster.execute("CREATE DATABASE shop TEMPLATE template0 LOCALE 'en_US.UTF-8'")
+    against = f"postgresql://bi:p@127.0.0.1:{cluster.info.port}/shop"
+    source = psycopg.connect(against, user="admin", autocommit=True)
+    source.execute(SCHEMA)
+    for table, condition in (CLOSED | OPEN).items():
+        source.execute(f"""CREATE TABLE {table} AS TABLE towns; ALTER TABLE {table} ENABLE ROW LEVEL SECURITY;
+            CREATE POLICY own ON {table} TO desk USING ({condition})""")
+
+    with Up(PROGRAM, FOLDER, against, "--drop-in", "--refresh", "1s") as server:
+        eventually(lambda: server.output().index("Try your own queries"), ValueError)
+        subprocess.run(["psql", "-Xq", "-v", "ON_ERROR_STOP=1", "-f", f"{FOLDER}/data/access.sql",
+                        f"postgresql://admin@127.0.0.1:{server.port}/shop"], check=True)
+        server.execute("ALTER USER desk PASSWORD 'p'; ALTER USER builder PASSWORD 'p'")
+        bi, desk, builder = (psycopg.connect(against, user=user, port=server.port, autocommit=True)
+                             for user in ("bi", "desk", "builder"))
+
+        @checked
+        def collations():
+            """a policy that depends on a collation grants nothing and says why, and others give the source's rows"""
+            for table in CLOSED:
+                refused(desk, f"TABLE {table}", "42501")
+                equal(count(bi, table), 3)
+            for reason in "orders text by the collation en_US", "compares text by the collation und", "calls is_late":
+                assert f"its policy own {reason}" in server.output(), server.output()
+            with psycopg.connect(against, user="desk") as there:
+                for table in OPEN:
+                    sql = f"SELECT id FROM {table} ORDER BY id"
+                    equal((table, rows(desk, sql)), (table, rows(there, sql)))
+
+        @checked
+        def creation():
+            """only those create objects who may at the source"""
+            for user in bi, desk:
+                for sql in "TABLE refunds (amount int)", "FUNCTION net() RETURNS int RETURN 1", "SCHEMA later":
+                    refused(user, f"CREATE {sql}", "42501")
+            desk.execute("CREATE TEMP TABLE notes (id int)")
+            builder.execute("CREATE TABLE drafts AS SELECT 1 AS id")
+            equal(count(builder, "drafts"), 1)
+
+        @checked
+        def namesakes():
+            """a table never answers for one whose name differs only in case"""
+            equal([rows(bi, f"TABLE {name}") for name in ("orders", '"Parcels"')], [[(2,)], [(3,)]])
+            refused(bi, 'TABLE "Orders"', "42P01")
+            source.execute("CREATE TABLE parcels AS SELECT 4 AS id")
+            for user in bi, desk:
+                eventually(lambda user=user: refused(user, "TABLE parcels", "42501"), AssertionError)
+
+done()
