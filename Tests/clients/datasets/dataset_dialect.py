@@ -75,6 +75,8 @@ def meanings():
         server.execute("RESET sql_dialect")
         equal(rows(server, "SELECT * FROM loose, exact"), [(1.5, 1)])
         equal(value(server, "SELECT count(*) FROM sales WHERE state LIKE %s", "%n\\_h%"), 120)
+        paths = "SELECT bool_and('C:\\dir' LIKE pattern) FROM {}, (VALUES ('C:\\d%')) v(pattern)"
+        equal([value(server, paths.format(name)) for name in ("duck", "sales")], [True, False])
 
 
 BORROWED = [

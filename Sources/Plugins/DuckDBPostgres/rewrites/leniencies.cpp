@@ -1,5 +1,5 @@
 // What BI tools send and DuckDB refuses. Only forms that are errors in DuckDB are changed, so that a statement in its
-// dialect keeps its answer. The exception is LIKE, whose escape is the backslash in both dialects.
+// dialect keeps its answer.
 #include "../functions/binding.hpp"
 #include "../functions/json/json.hpp"
 #include "expansion.hpp"
@@ -37,16 +37,6 @@ static bool IsDocument(const Tree &operand) {
 	return ConstantText(*operand);
 }
 
-// A literal pattern with a backslash has got its ESCAPE already. Any other must mean the same.
-static bool MayNeedEscape(const FunctionExpression &call) {
-	auto &name = call.function_name;
-	if (call.children.size() != 2 || (name != "~~" && name != "!~~" && name != "~~*" && name != "!~~*")) {
-		return false;
-	}
-	auto pattern = ConstantText(*call.children[1]);
-	return !pattern || pattern->find('\\') != string::npos;
-}
-
 static void BorrowCall(FunctionExpression &call) {
 	auto &name = call.function_name;
 	auto &arguments = call.children;
@@ -55,7 +45,7 @@ static void BorrowCall(FunctionExpression &call) {
 	}
 	auto pattern = name == "substring" && arguments.size() == 2 ? ConstantText(*arguments[1]) : nullptr;
 	if ((name == "to_timestamp" && arguments.size() == 2) || (name == "date_trunc" && arguments.size() == 3) ||
-	    (pattern && !Value(*pattern).DefaultTryCastAs(INT8)) || MayNeedEscape(call)) {
+	    (pattern && !Value(*pattern).DefaultTryCastAs(INT8))) {
 		call.catalog = SYSTEM_CATALOG;
 		call.schema = "pg_catalog";
 	} else if ((name == "@>" || name == "<@") && arguments.size() == 2 &&
