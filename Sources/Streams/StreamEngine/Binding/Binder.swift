@@ -8,10 +8,22 @@ struct Binder {
     let scope: Scope
     var special: (Expression) throws(LeibrixError) -> Scalar? = { (_: Expression) throws(LeibrixError) -> Scalar? in nil }
 
+    /// It binds a part of a larger expression, which may never evaluate that part.
+    private var isNested: Bool = false
+
     init(_ scope: Scope) { self.scope = scope }
 
-    /// The smallest part of an expression that the engine cannot evaluate by itself is left to the library.
     func bind(_ expression: Expression) throws(LeibrixError) -> Scalar {
+        if isNested { return try bindPart(expression) }
+        var nested: Binder = self
+        nested.isNested = true
+        let scalar: Scalar = try nested.bindPart(expression)
+        try requireValidConstants(in: scalar, expression)
+        return scalar
+    }
+
+    /// The smallest part of an expression that the engine cannot evaluate by itself is left to the library.
+    private func bindPart(_ expression: Expression) throws(LeibrixError) -> Scalar {
         do throws(LeibrixError) {
             let scalar = try own(expression)
             if scope.isExact, scope.readsBytes(scalar) { throw Self.unsupported("this expression (\(Self.name(expression)))", expression) }
@@ -33,7 +45,7 @@ struct Binder {
 
     private func own(_ expression: Expression) throws(LeibrixError) -> Scalar {
         if let scalar = try special(expression) { return scalar }
-        switch expression.kind {
+        switch try readingLiterals(of: expression).kind {
         case .column(let names):
             let index = try scope.find(names, expression.location)
             return .column(index, scope.columns[index].type)
@@ -134,6 +146,7 @@ struct Binder {
     func boolean(_ expression: Expression) throws(LeibrixError) -> Scalar {
         let scalar = try bind(expression)
         guard let cast = Typing.cast(scalar, to: .boolean) else { throw mismatch("condition", [scalar.type], expression) }
+        if !isNested, cast != scalar { try requireValidConstants(in: cast, expression) }
         return cast
     }
 

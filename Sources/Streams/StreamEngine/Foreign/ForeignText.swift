@@ -17,7 +17,7 @@ struct ForeignText {
         if case .column(let names) = expression.kind, names.count == 1, hidden.contains(names[0].lowercased()) { return sqlIdentifier(names[0]) }
         if let scalar = try binder.special(expression) { return argument(scalar) }
         if case .window = expression.kind, let numbered = binder.scope.elements[expression] { return argument(numbered) }
-        switch expression.kind {
+        switch try binder.readingLiterals(of: expression).kind {
         case .subquery(let subquery) where binder.scope.answers[subquery] != nil: return argument(try binder.bind(expression))
         case .column: return argument(try binder.bind(expression))
         case .constant(let value, let type): return try constant(value, type, expression)
@@ -96,6 +96,11 @@ struct ForeignText {
         case .double(let number): return "(CAST('\(number)' AS DOUBLE))"
         case .string(let text): return sqlString(text)
         case .decimal(let digits, _, let scale): return "(\(Value.decimalText(digits, scale: scale)))"
+        case .date(let days): return "CAST('\(MomentText.date(Int64(days), .duckDB))' AS \(type))"
+        case .timestamp(let micros): return "CAST('\(MomentText.timestamp(micros, .duckDB))' AS \(type))"
+        case .timestampTZ(let micros):
+            return "CAST('\(MomentText.timestamp(micros, zone: "+00", .duckDB))' AS \(type))"
+        case .time, .uuid, .real: return "CAST('\(value.shownText)' AS \(type))"
         default: throw Binder.unsupported("a value of type \(type)", expression)
         }
     }

@@ -27,6 +27,9 @@ public protocol FunctionLibrary: AnyObject, Sendable {
     /// The rows that `unnest(sql)` makes of each row, a column an expression; as a lookup that is asked by all its columns. Throws as above.
     func elements(_ sql: [String], _ types: [DataType], functions: [String]) throws(LeibrixError) -> (columns: [DataType], source: any LookupSource)
 
+    /// A literal's value as a SELECT reads it; nil if the library cannot tell. Throws for a text that is no such value.
+    func value(of literal: String, as type: DataType) throws(LeibrixError) -> Value?
+
     /// Whether a function may get another body while the stream runs.
     func isReplaceable(_ function: String) -> Bool
 
@@ -38,6 +41,7 @@ extension FunctionLibrary {
     public var hasOwnZone: Bool { false }
     public var hasDuckDBAccessors: Bool? { nil }
     public var isExact: Bool { false }
+    public func value(of literal: String, as type: DataType) throws(LeibrixError) -> Value? { nil }
     public func isReplaceable(_ function: String) -> Bool { false }
     public var provesDigits: Bool { false }
     public var planVersion: StreamPlanVersion { .current }

@@ -9,8 +9,10 @@ public enum StreamPlanVersion: Int, Sendable {
     case third
     /// Set operations and subqueries convert times in the stream's zone, and descending percentiles count from the top.
     case fourth
+    /// Literals are read as in a SELECT, and a constant that fails is refused.
+    case fifth
 
-    public static let current = fourth
+    public static let current = fifth
 
     package func isAtLeast(_ other: StreamPlanVersion) -> Bool { rawValue >= other.rawValue }
 }

@@ -150,7 +150,8 @@ struct OverCollector {
         let distance = try count(window.offset ?? (call.arguments.count > 1 ? call.arguments[1] : nil), 1, call.name, location)
         var otherwise: Int?
         if let given = window.defaultValue ?? (call.arguments.count > 2 ? call.arguments[2] : nil) {
-            guard let cast = try binder.scope.cast(binder.bind(given), to: value.type) else {
+            let typed: Expression = try binder.read(given, as: value.type) ?? given
+            guard let cast = try binder.scope.cast(binder.bind(typed), to: value.type) else {
                 throw refusal("this default", "A value of the column's type.", location)
             }
             if case .constant(.null, _) = cast { otherwise = nil } else { otherwise = argument(cast) }

@@ -78,6 +78,28 @@ indirect enum Scalar: Hashable, Sendable {
 
     private static let unfailing = Set<ScalarFunction>([.and, .or, .not, .isNull, .isNotNull] + Binder.comparisons.values)
 
+    /// Its largest parts that are computed without any column. The branches of a choice with a constant condition
+    /// are left out, since some of them are never evaluated.
+    var computedConstants: [Scalar] {
+        var found: [Scalar] = []
+        _ = findConstants(&found)
+        return found
+    }
+
+    /// Returns whether it reads no column.
+    private func findConstants(_ found: inout [Scalar]) -> Bool {
+        if case .column = self { return false }
+        if case .constant = self { return true }
+        let start: Int = found.count
+        let isConstant: Bool = parts.reduce(true) { $1.findConstants(&found) && $0 }
+        if isConstant {
+            found.replaceSubrange(start..., with: [self])
+        } else if case .choose(let branches, _, _) = self, branches.contains(where: { !$0.condition.hasColumns }) {
+            found.removeSubrange(start...)
+        }
+        return isConstant
+    }
+
     var hasColumns: Bool {
         var found = false
         eachColumn { _ in found = true }

@@ -79,6 +79,24 @@ final class EngineFunctions: FunctionLibrary {
         }
     }
 
+    private let literalReaders: Lock<[DataType: QueriedExpression]> = Lock([:])
+
+    func value(of literal: String, as type: DataType) throws(LeibrixError) -> Value? {
+        let reader: QueriedExpression
+        if let known = literalReaders.withLock({ $0[type] }) {
+            reader = known
+        } else {
+            // Only the connections of an exact stream cast by the rules of the dialect.
+            var meaning: QueryMeaning? = engine.meaning
+            meaning?.isExact = true
+            reader = try QueriedExpression(
+                Engine(database: engine.database, meaning: meaning),
+                "SELECT CAST(c0 AS \(type)) FROM \(rows([.varchar]))", [.varchar])
+            literalReaders.withLock { $0[type] = reader }
+        }
+        return try reader.values(Batch.rows([[.string(literal)]], [DataType.Field("c0", .varchar)])).row(0)[0]
+    }
+
     func isReplaceable(_ function: String) -> Bool { isUserDefined(function) }
 
     /// Has its expressions prepared again, since a plan keeps the functions and types that it was bound with.

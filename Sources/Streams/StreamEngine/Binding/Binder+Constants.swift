@@ -1,0 +1,141 @@
+// Constants are evaluated when a stream is created, by the rules of a SELECT. One that fails is no fault of a row: it
+// would drop them all, so the query is refused. Streams of earlier plan versions keep their plans, since their logs must
+// replay to the same results.
+internal import Base
+internal import Columnar
+internal import SQLPlanning
+
+extension Binder {
+    private var evaluatesConstants: Bool { scope.library != nil && scope.planVersion.isAtLeast(.fifth) }
+
+    // MARK: Literals
+
+    /// Functions whose arguments have one type.
+    private static let unifying: Set<String> = ["greatest", "least", "nullif", "ifnull"]
+    /// Functions in which a text beside a time may be a time, but also an interval or a unit.
+    private static let ofTimes: Set<String> = [
+        "-", "date_bin", "time_bucket", "date_diff", "datediff", "date_sub",
+    ]
+
+    private static let clockWords: Set<Substring> = ["now", "today", "tomorrow", "yesterday"]
+
+    /// The expression with each quoted operand read as the type that its place gives it, as in `day > 'Jan 2, 2026'`.
+    func readingLiterals(of expression: Expression) throws(LeibrixError) -> Expression {
+        guard evaluatesConstants else { return expression }
+        var made: Expression = expression
+        switch expression.kind {
+        case .cast(let inner, let type, false) where type.base != .boolean && !type.isNumeric:
+            made.kind = try read(inner, as: type)?.kind ?? expression.kind
+        case .comparison(let comparison, let left, let right):
+            let sides: [Expression] = try readAlike([left, right])
+            made.kind = .comparison(comparison, sides[0], sides[1])
+        case .between(let operand, let lower, let upper):
+            let parts: [Expression] = try readAlike([operand, lower, upper])
+            made.kind = .between(parts[0], lower: parts[1], upper: parts[2])
+        case .inList(let operand, let items, let isNegated):
+            let parts: [Expression] = try readAlike([operand] + items)
+            made.kind = .inList(parts[0], Array(parts.dropFirst()), isNegated: isNegated)
+        case .coalesce(let parts): made.kind = .coalesce(try readAlike(parts))
+        case .conditional(let branches, let otherwise):
+            let results: [Expression] = try readAlike(branches.map(\.result) + [otherwise])
+            let typed = zip(branches, results).map { Expression.Branch(condition: $0.condition, result: $1) }
+            made.kind = .conditional(typed, otherwise: results[branches.count])
+        case .call(var call) where Self.unifying.contains(call.name):
+            call.arguments = try readAlike(call.arguments)
+            made.kind = .call(call)
+        case .call(var call) where Self.ofTimes.contains(call.name):
+            guard let type = typeBesideLiterals(call.arguments), type.isTimestamp || type == .date else { break }
+            call.arguments = call.arguments.map { (try? read($0, as: type)) ?? $0 }
+            made.kind = .call(call)
+        default: break
+        }
+        return made
+    }
+
+    private func readAlike(_ operands: [Expression]) throws(LeibrixError) -> [Expression] {
+        guard let type = typeBesideLiterals(operands) else { return operands }
+        return try operands.map { (operand) throws(LeibrixError) in try read(operand, as: type) ?? operand }
+    }
+
+    /// The common type of the operands that are not quoted; nil if none is quoted.
+    private func typeBesideLiterals(_ operands: [Expression]) -> DataType? {
+        guard operands.contains(where: { Self.quoted($0) != nil }) else { return nil }
+        var common: DataType = .null
+        for operand in operands where Self.quoted(operand) == nil {
+            // Binding every level twice would take exponential time, so these go by the type of their own operands.
+            let type: DataType? =
+                switch operand.kind {
+                case .conditional(let branches, let otherwise): typeOfResults(branches.map(\.result) + [otherwise])
+                case .coalesce(let parts): typeOfResults(parts)
+                default: (try? bind(operand))?.type
+                }
+            guard let type, let next = Typing.common(common, type) else { return nil }
+            common = next
+        }
+        return common
+    }
+
+    private func typeOfResults(_ results: [Expression]) -> DataType? {
+        typeBesideLiterals(results + [Expression(.constant(.string(""), .varchar))])
+    }
+
+    private static func quoted(_ expression: Expression) -> String? {
+        if case .constant(.string(let text), .varchar) = expression.kind { text } else { nil }
+    }
+
+    /// nil for what is no quoted literal, and for a type that has no such constants here.
+    func read(_ literal: Expression, as wanted: DataType) throws(LeibrixError) -> Expression? {
+        guard evaluatesConstants, let text = Self.quoted(literal), let type = Self.literalType(text, beside: wanted)
+        else { return nil }
+        let words: [Substring] = text.lowercased().split { !$0.isLetter }
+        if !type.isNumeric, !Self.clockWords.isDisjoint(with: words) {
+            throw .varying("the clock")
+        }
+        var made: Expression = literal
+        do throws(LeibrixError) {
+            guard let value = try scope.library?.value(of: text, as: type) else { return nil }
+            made.kind = .constant(value, type)
+        } catch {
+            var error: LeibrixError = error
+            error.position = literal.location.map { $0 + 1 }
+            throw error
+        }
+        return made
+    }
+
+    private static func literalType(_ text: String, beside type: DataType) -> DataType? {
+        switch type {
+        case .date, .time, .timestamp, .timestampTZ, .boolean, .uuid, .real, .double: return type
+        case .decimal(let width, let scale):
+            // The literal keeps all its digits: 1.234 is not 1.23.
+            let digits: Int = text.drop { $0 != "." }.dropFirst().prefix { $0.isNumber }.count
+            let extra: Int = min(digits - Int(scale), 38 - Int(width))
+            return extra > 0 ? .decimal(digits: Int(width) + extra, scale: Int(scale) + extra) : type
+        default: return type == type.base && type.integerRange != nil ? type : nil
+        }
+    }
+
+    // MARK: Failures
+
+    /// Throws if a part that reads no column fails.
+    func requireValidConstants(in scalar: Scalar, _ expression: Expression) throws(LeibrixError) {
+        guard evaluatesConstants else { return }
+        // The library's constants have their values by now, but for calls whose function may be replaced.
+        let parts: [Scalar] = scalar.computedConstants.filter(\.foreignCalls.isEmpty)
+        guard !parts.isEmpty else { return }
+        let program: Program = ProgramCompiler.compile(parts, inputTypes: [])
+        program.run(Chunk(count: 1, columns: .absent))
+        guard program.failed, let failure = HotPathError(rawValue: 9000 + UInt16(program.errors[0])) else { return }
+        let sqlState: String =
+            switch failure {
+            case .divisionByZero: "22012"
+            case .overflow: "22003"
+            case .invalidCast: "22P02"
+            default: "22023"
+            }
+        throw LeibrixError(
+            .invalidValue, "a constant of the query cannot be computed: \(failure.message)",
+            hint: "Correct it, since every row would be dropped.", position: expression.location.map { $0 + 1 },
+            sqlState: sqlState)
+    }
+}
