@@ -39,7 +39,12 @@ extension CreateTableHandler {
                 [.null, .integer].contains(field.type) && [PostgresOID.unknown, PostgresOID.text].contains(plan.description.output?.dropFirst(index).first?.type?.oid)
             let type = isNull ? DataType.varchar : plan.columns[index].tableOID == 0 || field.type.isEarlierNumeric ? field.type.open : field.type
             table.columns.append(TableColumn(attributeNumber: Int16(index + 1), name: column, type: type.stored))
-            if type == .varchar, let declared = plan.columns[index].declared, declared.oid == 1_043 || declared.oid == 1_042 && declared.modifier > 4 {
+            if let own = userType(of: plan.columns[index], storedAs: type.stored) {
+                (table.columns[index].type, table.columns[index].modifier) = (own.type, own.modifier)
+                (table.columns[index].userType, table.columns[index].elementType) = (own.userType, own.elementType)
+            } else if type == .varchar, let declared = plan.columns[index].declared,
+                declared.oid == 1_043 || declared.oid == 1_042 && declared.modifier > 4
+            {
                 let length = Int(declared.modifier) - 4
                 table.columns[index].modifier = declared.oid == 1_042 ? .fixedLength(length) : length > 0 ? .length(length) : .anyLength
             }
@@ -58,6 +63,20 @@ extension CreateTableHandler {
         if create.onCommitDelete { context.work.onCommit[made.id] = .deleteRows }
         let count = try await fill(made, from: create.withData ? plan : nil, control)
         return Defined(tag: create.withData ? "SELECT \(count)" : "CREATE TABLE AS")
+    }
+
+    /// The user's type that a result column has, which the new column must follow when it is altered or dropped.
+    private func userType(of column: ResultColumn, storedAs stored: DataType) -> ColumnType? {
+        // Clients are told a domain's base type, so a table's column is asked itself.
+        let origin: TableColumn? = context.tableCatalog.table(TableID(rawValue: column.tableOID))?.columns.first {
+            $0.attributeNumber == column.attributeNumber
+        }
+        guard let oid = origin?.userType?.rawValue ?? column.declared?.oid,
+            let own = context.tableCatalog.types.first(where: { $0.id.rawValue == oid || $0.arrayOID == oid })
+        else { return nil }
+        let declared = ColumnType(own, dimensions: own.arrayOID == oid ? 1 : 0)
+        // The engine gives some expressions of an enum as text.
+        return declared.type == stored || stored == .varchar && !own.labels.isEmpty ? declared : nil
     }
 
     /// Creates the table only once its query has started, which must not find it.
