@@ -32,6 +32,22 @@ extension QueryAnalyzer {
         }
         if !places.isEmpty { require(.trimmed(operands: Set(places)), at: position) }
     }
+
+    /// A cast to it removes trailing blanks, and nothing else.
+    static let trimmingType: String = "lbx_char(\(AnalysisLimits.lengthMax))"
+
+    /// For values that meet a char(n) in COALESCE, CASE, UNION and the like. They become such values, which have no
+    /// trailing blanks here, so that they group and compare with it.
+    mutating func trimBlanks(of values: [Typed]) {
+        for value in values {
+            let position: Int? =
+                if case .text(let start)? = value.untyped { start } else {
+                    value.parameter ?? (value.type?.oid == PostgresOID.varchar ? value.reference : nil)
+                }
+            guard let position, analysis.meanings[position] == nil else { continue }
+            require(.cast(Self.trimmingType), at: position)
+        }
+    }
 }
 
 extension QuerySyntax {

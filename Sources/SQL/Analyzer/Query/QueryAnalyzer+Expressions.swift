@@ -37,7 +37,9 @@ extension QueryAnalyzer {
             let found = scope.column(names)
             if found == nil { noteElementField(names, at: expression.position, scope) }
             if let cast = found?.cast, expression.position >= 0 { analysis.meanings[expression.position] = .cast(cast) }
-            return found.map { Typed($0) } ?? Typed(nil, names.last.map { .written($0) } ?? .own(nil))
+            var value: Typed = found.map { Typed($0) } ?? Typed(nil, names.last.map { .written($0) } ?? .own(nil))
+            value.reference = expression.position
+            return value
         case .star(let names, _):
             if names.count == 1 { wholeRow(names, at: expression.position, scope) }
             return Typed(nil, .own(nil))

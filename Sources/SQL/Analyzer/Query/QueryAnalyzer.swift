@@ -93,6 +93,7 @@ package struct QueryAnalyzer {
     mutating func unify(_ values: [Typed], writing: Writing = .texts) -> SQLType? {
         let types = values.compactMap(\.type)
         guard types.count == values.count, let common = rules.common(types.map(\.oid).filter { $0 != PostgresOID.unknown }) else { return nil }
+        if common == PostgresOID.bpchar, writing != .none { trimBlanks(of: values) }
         for value in values { coerce(value, to: common, writing: writing) }
         if writing != .none { keepIntegers(values) }
         keepNanoseconds(values)

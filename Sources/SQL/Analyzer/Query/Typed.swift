@@ -26,6 +26,8 @@ struct Typed {
     var origin: AnalyzedColumn.Origin?
     /// Of a text without a type.
     var text: String?
+    /// The first byte of a reference to a column.
+    var reference: Int?
     /// The first byte of an integer constant.
     var constant: Int?
     /// The first byte of a parameter.

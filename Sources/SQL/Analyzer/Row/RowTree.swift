@@ -77,6 +77,8 @@ struct RowTree {
             guard case .cast(let name)? = meanings[syntax.position] else { return Expression(constant) }
             return Self.type(TypeSyntax(names: [name])).map { Expression(.cast(Expression(constant), $0, isTry: false)) }
         }
+        // No instruction trims a value that meets a char(n).
+        if case .cast(QueryAnalyzer.trimmingType)? = meanings[syntax.position] { return nil }
         let kind = syntax.trimmed(by: meanings).kind
         return (operand(kind) ?? predicate(kind) ?? computation(kind)).map { Expression($0) }
     }
