@@ -6,7 +6,7 @@
 #include "Plugins/DuckDBPostgres/functions/types/long_lists.hpp"
 #include "Plugins/DuckDBPostgres/passes/passes.hpp"
 #include "Plugins/DuckDBPostgres/passes/row_policies.hpp"
-#include "placement.hpp"
+#include "search.hpp"
 
 namespace lbx {
 using namespace duckdb;

@@ -4,7 +4,7 @@
 //   WHERE day >= DATE '2026-04-01'     the periods from April on
 #include "Plugins/AccelerationRuntime/stages/stages.hpp"
 #include "Plugins/DuckDBPostgres/passes/passes.hpp"
-#include "placement.hpp"
+#include "search.hpp"
 
 namespace lbx {
 using namespace duckdb;

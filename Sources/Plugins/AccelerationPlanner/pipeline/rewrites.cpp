@@ -1,7 +1,7 @@
 #include "rewrites.hpp"
 #include "../joins/index_joins.hpp"
 #include "../normal_form/list_calls.hpp"
-#include "../parts/placement.hpp"
+#include "../parts/search.hpp"
 #include "../rows/rows.hpp"
 #include "../stored/stored.hpp"
 #include "Plugins/AccelerationRuntime/small_results/small_results.hpp"

@@ -1,6 +1,6 @@
 // Cuts an optimised plan into stages. From each scan of a sharded relation upwards, an operator joins the stage as long
-// as running it at every shard and putting the rows together gives what it would give over all rows. The first one that
-// does not stays here, with a part of its work below it where it has one: partial aggregates, each shard's best rows.
+// as it needs no row of another shard (placement.hpp). The first one that does stays here, with a part of its work
+// below it where it has one: partial aggregates, each shard's best rows.
 //
 // The other side of a join is computed here and sent to every shard, so tables and streams are read at the statement's
 // one snapshot. Rows never go from shard to shard. A part that holders plan themselves (parts.hpp) is a scan here, and
@@ -9,11 +9,9 @@
 #include "Plugins/DuckDBPostgres/optimizer/optimizer.hpp"
 #include "Plugins/DuckDBPostgres/passes/passes.hpp"
 #include "parts.hpp"
+#include "placement.hpp"
 
 #include "duckdb/optimizer/optimizer.hpp"
-#include "duckdb/planner/column_binding_map.hpp"
-
-#include <optional>
 
 namespace lbx {
 
@@ -24,36 +22,8 @@ namespace {
 // Sending so few rows costs less than asking.
 constexpr idx_t BROADCAST_ROWS_FREE = 10000;
 
-// Of a part of the plan that runs at every shard.
-struct Spread {
-	idx_t shards;
-	// Columns whose value says which shard a row is at.
-	column_binding_set_t keys;
-
-	bool IsKey(const Expression &expression) const {
-		if (expression.GetExpressionClass() == ExpressionClass::BOUND_CAST) {
-			auto &cast = expression.Cast<BoundCastExpression>();
-			return !cast.try_cast && cast.return_type.IsIntegral() && cast.child->return_type.IsIntegral() && IsKey(*cast.child);
-		}
-		return expression.GetExpressionClass() == ExpressionClass::BOUND_COLUMN_REF && keys.count(expression.Cast<BoundColumnRefExpression>().binding);
-	}
-	// The same of an operator whose columns are these expressions.
-	Spread Through(const vector<unique_ptr<Expression>> &expressions, idx_t table = 0) const {
-		Spread result{shards, {}};
-		for (idx_t i = 0; i < expressions.size(); i++) {
-			if (IsKey(*expressions[i])) {
-				result.keys.emplace(table, i);
-			}
-		}
-		return result;
-	}
-};
 // None: it runs here.
-using Place = std::optional<Spread>;
-
-bool IsEquality(const JoinCondition &condition) {
-	return condition.comparison == ExpressionType::COMPARE_EQUAL || condition.comparison == ExpressionType::COMPARE_NOT_DISTINCT_FROM;
-}
+using Place = std::optional<Placement>;
 
 string Words(const LogicalOperator &op) {
 	if (op.type == LogicalOperatorType::LOGICAL_DELIM_JOIN) {
@@ -124,19 +94,16 @@ private:
 	static const Sharding *ShardingOf(LogicalGet &get) { return get.function.name == "lbx_scan" ? get.bind_data->Cast<ScanBindData>().entry->Shards() : nullptr; }
 
 	static Place Scan(LogicalGet &get) {
-		auto sharding = ShardingOf(get);
-		if (!sharding) {
+		if (!ShardingOf(get)) {
 			return std::nullopt;
 		}
-		Spread spread{sharding->count, {}};
-		auto &columns = get.GetColumnIds();
-		// Each spread dataset has a placement of its own, so equal times need not be at one worker.
-		for (idx_t i = 0; i < columns.size() && !sharding->is_spread; i++) {
-			if (columns[i].GetPrimaryIndex() == sharding->key) {
-				spread.keys.emplace(get.table_index, i);
-			}
+		auto rows = PlaceScan(get);
+		rows.is_optimized = true;
+		// The holders of a spread dataset always send partial aggregates, also of groups by its time.
+		if (rows.sharding->is_spread) {
+			rows.keys.clear();
 		}
-		return spread;
+		return rows;
 	}
 
 	string Unshippable(LogicalOperator &op) {
@@ -149,29 +116,15 @@ private:
 		return reason;
 	}
 
-	Place Unary(LogicalOperator &op, const Spread &below, string &reason) {
-		switch (op.type) {
-		case LogicalOperatorType::LOGICAL_FILTER:
-		case LogicalOperatorType::LOGICAL_UNNEST:
-			return below;
-		case LogicalOperatorType::LOGICAL_PROJECTION:
-			return below.Through(op.expressions, op.Cast<LogicalProjection>().table_index);
-		case LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY:
-			return Aggregate(op.Cast<LogicalAggregate>(), below, reason);
-		case LogicalOperatorType::LOGICAL_WINDOW: {
-			auto spans = [&](unique_ptr<Expression> &window) { return below.Through(window->Cast<BoundWindowExpression>().partitions).keys.empty(); };
-			return std::any_of(op.expressions.begin(), op.expressions.end(), spans) ? Place() : below;
+	Place Unary(LogicalOperator &op, const Placement &below, string &reason) {
+		if (auto place = PlaceUnary(op, below)) {
+			return place;
 		}
-		case LogicalOperatorType::LOGICAL_DISTINCT:
-			if (!below.Through(op.Cast<LogicalDistinct>().distinct_targets).keys.empty()) {
-				return below;
-			}
-			break;
-		case LogicalOperatorType::LOGICAL_EXPLAIN:
+		if (op.type == LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY) {
+			return Aggregate(op.Cast<LogicalAggregate>(), below, reason);
+		}
+		if (op.type == LogicalOperatorType::LOGICAL_EXPLAIN) {
 			reason = "these are the statement's rows";
-			break;
-		default:
-			break;
 		}
 		if (auto part = FirstPass(op)) {
 			part->children.push_back(std::move(op.children[0]));
@@ -212,13 +165,10 @@ private:
 		return nullptr;
 	}
 
-	Place Aggregate(LogicalAggregate &aggregate, const Spread &below, string &reason) {
-		auto spread = below.Through(aggregate.groups, aggregate.group_index);
-		if (!spread.keys.empty() && aggregate.grouping_sets.size() <= 1) {
-			return spread;
-		}
+	// Of one whose groups have rows at several shards.
+	Place Aggregate(LogicalAggregate &aggregate, const Placement &below, string &reason) {
 		if (IsPartial(aggregate)) {
-			return Spread{below.shards, {}};
+			return Placement{below.sharding, true};
 		}
 		auto whole = SplitAggregate(context, binder, aggregate);
 		reason = whole.empty() ? "partial aggregates are merged" : whole + "() needs all rows of a group";
@@ -234,57 +184,28 @@ private:
 			reason = "the other side of its join is not at the shards";
 			return std::nullopt;
 		}
-		auto type = op.type == LogicalOperatorType::LOGICAL_CROSS_PRODUCT ? JoinType::INNER : op.Cast<LogicalJoin>().join_type;
-		if (auto place = op.type != LogicalOperatorType::LOGICAL_CROSS_PRODUCT && sides[0] && sides[1]
-		                     ? Colocated(op.Cast<LogicalJoin>(), *sides[0], *sides[1])
-		                     : Place()) {
+		if (auto place = sides[0] && sides[1] ? PlaceJoin(op, *sides[0], *sides[1]) : Place()) {
 			return place;
 		}
 		idx_t rows[] = {op.children[0]->EstimateCardinality(context), op.children[1]->EstimateCardinality(context)};
 		idx_t stays = !sides[0] || (sides[1] && rows[1] > rows[0]), moves = 1 - stays;
-		if (!Distributes(type, stays)) {
+		const Placement whole;
+		auto place = PlaceJoin(op, stays == 0 ? *sides[0] : whole, stays == 1 ? *sides[1] : whole);
+		if (!place) {
 			reason = "the join above it must know which rows have no partner at any shard";
 			return std::nullopt;
 		}
-		if (rows[moves] > BROADCAST_ROWS_FREE && rows[moves] > rows[stays] / sides[stays]->shards) {
+		if (rows[moves] > BROADCAST_ROWS_FREE && rows[moves] > rows[stays] / place->sharding->count) {
 			reason = "the other side of its join is too large to broadcast";
 			return std::nullopt;
 		}
 		Gather(op.children[moves], sides[moves], "it is broadcast to shards that are cut by another key");
 		Broadcast(op.children[moves]);
-		if (compares && type == JoinType::INNER) {
-			for (auto &condition : op.Cast<LogicalComparisonJoin>().conditions) {
-				auto &own = stays == 0 ? *condition.left : *condition.right, &other = stays == 0 ? *condition.right : *condition.left;
-				if (IsEquality(condition) && sides[stays]->IsKey(own) && other.GetExpressionClass() == ExpressionClass::BOUND_COLUMN_REF) {
-					sides[stays]->keys.insert(other.Cast<BoundColumnRefExpression>().binding);
-				}
-			}
-		}
-		return sides[stays];
+		return place;
 	}
 
 	bool HasPart(LogicalOperator &fragment) const {
 		return AnyOperator(fragment, [&](LogicalOperator &op) { return PartOf(context, op); });
-	}
-
-	// Partners are at the same shard. Not for IN as a value, which is NULL when any shard has a NULL.
-	static Place Colocated(LogicalJoin &join, const Spread &left, const Spread &right) {
-		bool has_residual = join.type == LogicalOperatorType::LOGICAL_ANY_JOIN;
-		auto equalities = has_residual ? JoinEqualities(join.Cast<LogicalAnyJoin>()) : vector<JoinCondition>();
-		auto &conditions = has_residual ? equalities : join.Cast<LogicalComparisonJoin>().conditions;
-		auto pairs_keys = [&](JoinCondition &condition) { return IsEquality(condition) && left.IsKey(*condition.left) && right.IsKey(*condition.right); };
-		if (left.shards != right.shards || join.join_type == JoinType::MARK ||
-		    std::none_of(conditions.begin(), conditions.end(), pairs_keys)) {
-			return std::nullopt;
-		}
-		Spread spread{left.shards, {}};
-		for (idx_t side : {0, 1}) {
-			// A side that is filled up with NULLs has those at every shard.
-			if (auto &keys = side == 0 ? left.keys : right.keys; Distributes(join.join_type, side)) {
-				spread.keys.insert(keys.begin(), keys.end());
-			}
-		}
-		return spread;
 	}
 
 	void Broadcast(Plan &plan) {
@@ -301,7 +222,7 @@ private:
 		if (!place) {
 			return;
 		}
-		Stage stage{&dispatcher, place->shards};
+		Stage stage{&dispatcher, place->sharding->count};
 		stage.reason = reason;
 		stage.keys = ShardKeys(*plan);
 		auto rows = plan->EstimateCardinality(context);
@@ -366,25 +287,6 @@ void CutStages(OptimizerExtensionInput &input, Plan &plan) {
 }
 
 } // namespace
-
-bool Distributes(JoinType type, idx_t side) {
-	switch (type) {
-	case JoinType::INNER:
-		return true;
-	case JoinType::LEFT:
-	case JoinType::SEMI:
-	case JoinType::ANTI:
-	case JoinType::MARK:
-	case JoinType::SINGLE:
-		return side == 0;
-	case JoinType::RIGHT:
-	case JoinType::RIGHT_SEMI:
-	case JoinType::RIGHT_ANTI:
-		return side == 1;
-	default:
-		return false;
-	}
-}
 
 const Dispatcher &DispatcherOf(ClientContext &context) {
 	for (auto &extension : OptimizerExtension::Iterate(context)) {

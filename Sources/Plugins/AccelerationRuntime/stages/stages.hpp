@@ -87,10 +87,7 @@ bool AwaitStage(ClientContext &context, const Stage &stage, duckdb::MemoryStream
                 const std::function<void(idx_t answer, DataChunk &)> &receive);
 // For EXPLAIN.
 string DescribeStage(const Stage &stage);
-// split.cpp. Whether a join gives the same when this side comes in parts and the other one whole: nothing is said of
-// the other's rows that found no partner.
-bool Distributes(duckdb::JoinType type, idx_t side);
-// Throws in an instance without stages.
+// split.cpp. Throws in an instance without stages.
 const Dispatcher &DispatcherOf(ClientContext &context);
 
 // pruning.cpp: the shard keys that the filters of all its scans leave. Empty if one of them may read any.

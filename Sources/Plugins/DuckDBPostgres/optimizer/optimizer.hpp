@@ -25,9 +25,6 @@ void RunOptimizerRule(duckdb::Optimizer &optimizer, duckdb::OptimizerType rule,
 // FILTER_PUSHDOWN with its guard, for a plan that must keep its MARK joins.
 void PushFiltersKeepingMarks(duckdb::Optimizer &optimizer, unique_ptr<duckdb::LogicalOperator> &plan);
 
-// Copies of the equalities between the two sides of a join.
-vector<duckdb::JoinCondition> JoinEqualities(duckdb::LogicalAnyJoin &join);
-
 // Makes hash joins of those that have an equality (residual_joins.hpp). It is the last step before a plan runs, so that
 // rules and fast paths see each join as it was written.
 void HashResidualJoins(ClientContext &context, unique_ptr<duckdb::LogicalOperator> &plan);

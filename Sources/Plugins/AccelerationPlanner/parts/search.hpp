@@ -4,31 +4,12 @@
 //       LATERAL (SELECT sum(price) AS total FROM lines l WHERE l.order_id = o.id) t GROUP BY 1
 //
 // With orders and lines sharded by the order, and a replica of shops at every holder, that is all below the GROUP BY.
+// stages/placement.hpp has the rules for sharded rows. This adds replicas and correlated subqueries.
 #pragma once
 #include "../normal_form/rules.hpp"
+#include "Plugins/AccelerationRuntime/stages/placement.hpp"
 
 namespace lbx {
-
-// Numbers of shard keys, or of periods, as in Stage. Nothing stands for all.
-using WantedHolders = std::optional<vector<uint64_t>>;
-
-// Of an operator's rows, if each holder runs it.
-struct Placement {
-	// Null if each holder computes all rows: those of replicas and constants, or in a correlated subquery those for one
-	// of its own outer rows. Otherwise the holders' rows together are the operator's.
-	const Sharding *sharding = nullptr;
-	// Columns whose value says which holder has the row.
-	duckdb::column_binding_set_t keys;
-	// Those that say it unless an outer join has filled in their NULL, each with the columns that are then NULL too.
-	duckdb::column_binding_map_t<duckdb::column_binding_set_t> filled_keys;
-	WantedHolders wanted;
-	// It has a cross product whose conditions stand above it.
-	bool awaits_filter = false;
-
-	bool IsKey(const Expression &value) const;
-	// An equality is true for no NULL, so it may take a filled key.
-	bool IsKeyOrFilled(const Expression &value) const;
-};
 
 class PlacementSearch {
 public:
@@ -51,12 +32,11 @@ private:
 	// `above` are the conditions of a filter that will drop rows of this operator by their own values.
 	Result Visit(duckdb::LogicalOperator &op, const vector<Bound> &above);
 	Result VisitLeaf(duckdb::LogicalOperator &op);
-	Result VisitFilter(duckdb::LogicalOperator &filter, const vector<Bound> &conditions, Placement rows);
+	Result VisitFilter(duckdb::LogicalOperator &filter, const vector<Bound> &conditions, const Placement &input);
 	Result VisitUnary(duckdb::LogicalOperator &op, const Placement &input) const;
 	Result VisitJoin(duckdb::LogicalOperator &join, const vector<Bound> &above);
 	Result VisitSubquery(duckdb::LogicalOperator &join, const vector<Bound> &above);
 	bool HasShippableExpressions(duckdb::LogicalOperator &op);
-	bool IsOfOuterRow(const Placement &rows, const Expression &condition) const;
 
 	RuleContext &context;
 	// Those of the statement.
