@@ -29,6 +29,9 @@ package final class CachedPlan: QueryPlan, SampleQuery {
     /// Of a whole plan: the slow template in whose place it was made.
     weak var slowTemplate: CachedPlan?
 
+    /// Why it was bound again for its last run; nil if it was not.
+    private(set) var rebindCause: PlanMiss?
+
     /// Its text among those of its shape, with the definitions that it was translated for.
     private var shaped: (text: ShapedText, translatedFor: Dependencies)?
     /// The transaction's time at its last bind, if it holds that and no other state.
@@ -52,6 +55,20 @@ package final class CachedPlan: QueryPlan, SampleQuery {
         plan.shaped = (shaped, facts.dependencies)
         plan.noteMoment(of: connection)
         if plan.boundMomentMicros != nil { plan.query.keepMoment() }
+        return plan
+    }
+
+    /// Of the part of another worker's plan that the connection has received (docs/adr/0027).
+    package static func preparePart(on connection: Connection) throws(LeibrixError) -> CachedPlan {
+        var facts: QueryFacts?
+        let plan: CachedPlan = try connection.noteFacts(in: &facts) { () throws(LeibrixError) in
+            CachedPlan(try connection.prepare(StageRun.partSQL))
+        }
+        // The asking worker then plans the statement without parts.
+        guard facts?.dependsOn.isEmpty == true else {
+            throw LeibrixError(.internal, "a part of the plan reads more than its rows")
+        }
+        plan.facts = facts
         return plan
     }
 
@@ -83,6 +100,9 @@ package final class CachedPlan: QueryPlan, SampleQuery {
 
     /// It is bound again before its next run.
     func expire() { query.expire() }
+
+    /// A commit, or time, may have outdated a stored subquery that it reads. Or there is one to read by now.
+    func choicesHold(on connection: Connection) -> Bool { facts.map(connection.storedChoicesHold(of:)) ?? true }
 
     /// Planning has computed something that can change, such as the time or a membership in a role.
     private var holdsState: Bool { facts?.folded.isEmpty == false }
@@ -133,8 +153,8 @@ package final class CachedPlan: QueryPlan, SampleQuery {
         let plannedRows = known?.relations.reduce(0) { $1.isDataset ? $0 : max($0, $1.rows) } ?? 0
         let hasGrown =
             tableRows > 2 * plannedRows || tableRows >= QueryFacts.tableRowsMin && plannedRows < QueryFacts.tableRowsMin
-        // A commit, or time, may have outdated a stored subquery that it reads. Or there is one to read by now.
-        if let known, !connection.storedChoicesHold(of: known) {
+        let hasOldChoices: Bool = !choicesHold(on: connection)
+        if hasOldChoices {
             query.expire()
             isOpen = false
         }
@@ -155,6 +175,13 @@ package final class CachedPlan: QueryPlan, SampleQuery {
             return try connection.binding(part) { () throws(LeibrixError) in
                 try connection.binding(text) { query.rebind(keeping: kept, mayReplace: !isOpen) }
             }
+        }
+        if fresh == nil {
+            rebindCause = nil
+        } else if hasOldChoices || hasGrown {
+            rebindCause = hasGrown ? .grownTable : .otherChoices
+        } else {
+            rebindCause = hasOldState ? .otherState : isSame ? .catalogChanged : .otherValues
         }
         if isBound, !isOpen { boundValues = given }
         // After a bind that failed, the plan is still the old one.
@@ -179,4 +206,6 @@ package final class CachedPlan: QueryPlan, SampleQuery {
     }
 
     package func execute() throws(LeibrixError) -> QueryResult { try query.execute(streaming: true) }
+
+    package func execute(asPartOf run: StageRun) throws(LeibrixError) { try run.execute(part: query) }
 }

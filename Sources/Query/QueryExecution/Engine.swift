@@ -255,7 +255,9 @@ package final class Engine: Sendable {
         let (plan, isHit) = try findPlan(request, executor)
         if request.plansAnew { plan.prepared.isUnsplittable = true }
         (isHit ? planHits : planMisses).add()
+        let miss: PlanMiss? = executor.takeMiss()
         var result = try run(plan, request, executor)
+        if let routed = request.routed, routed.inputs.isDryRun { routed.planMiss = PlanMiss.explain(miss, of: plan) }
         // Made before a relation of that name was another one.
         if isHit, let expected = request.expected, !Self.describes(expected, result?.columns ?? expected) {
             result = nil

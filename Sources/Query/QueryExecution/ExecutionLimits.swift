@@ -7,7 +7,7 @@ package enum ExecutionLimits {
     /// Bytes that kept plans must have held for a statement that found no memory to be tried again.
     static let memoryWorthGivingUp = 1 << 20
     /// The texts that an executor keeps plans for: statements, a template for each tile, and a filter for each page.
-    static let plansPerExecutorMax: Int = 384
+    package static let plansPerExecutorMax: Int = 384
     /// How often an unused template or generic plan is passed over when it would be evicted.
     static let planSpareRounds: UInt8 = 8
     /// Shapes whose last plan is gone, before they are forgotten.

@@ -12,7 +12,9 @@ package final class Executor: @unchecked Sendable {
     /// What `budget` was last told.
     private var reported: SharedBudget.Use = SharedBudget.Use()
     private var applied: ExecutionProfile?
-    private var kept: KeptPlans = KeptPlans()
+    private var kept: KeptPlans
+    /// Of the plan that `plan` has last returned, until the executor is settled. nil if that plan is not kept.
+    private var lastEntry: KeptPlans.Entry?
     /// Until the executor is settled.
     private(set) var lastGenericPlan: GenericPlan?
 
@@ -23,8 +25,11 @@ package final class Executor: @unchecked Sendable {
     /// Plans that may hold the memory of their last run.
     private var ran: [CachedPlan] = []
 
-    package init(number: Int, connection: Connection, admission: AggregateAdmission? = nil, budget: SharedBudget? = nil)
-    {
+    package init(
+        number: Int, connection: Connection, admission: AggregateAdmission? = nil, budget: SharedBudget? = nil,
+        plansMax: Int = ExecutionLimits.plansPerExecutorMax
+    ) {
+        kept = KeptPlans(countMax: plansMax)
         self.budget = budget
         self.admission = admission
         self.number = number
@@ -77,7 +82,8 @@ package final class Executor: @unchecked Sendable {
         defer { report() }
         let key: KeptPlans.Key = KeptPlans.Key(
             sql: sql, profile: applied ?? ExecutionProfile(searchPath: "", timeZone: ""), caution: caution)
-        let known: (any QueryPlan)? = isAnew ? nil : kept.entry(for: key)?.plan
+        lastEntry = kept.entry(for: key)
+        let known: (any QueryPlan)? = isAnew ? nil : lastEntry?.plan
         // A whole plan that would be bound again for each execution is worth replacing too.
         let whole = known as? CachedPlan
         if let parameters, caution == Caution(), known == nil || whole.map(isWorthSplitting) == true {
@@ -85,7 +91,7 @@ package final class Executor: @unchecked Sendable {
             let began = CPUClock.threadNanos()
             if let plan = split(key, parameters, isKnown: whole != nil) {
                 plan.planningNanos = CPUClock.threadNanos() - began
-                kept.update(key) { $0.plan = plan }
+                lastEntry = kept.update(key) { $0.plan = plan }
                 note(plan.prepared)
                 return (plan, known != nil)
             }
@@ -98,7 +104,7 @@ package final class Executor: @unchecked Sendable {
         let began = CPUClock.threadNanos()
         let (plan, isKept) = try prepare(key)
         plan.planningNanos = CPUClock.threadNanos() - began
-        if isKept { kept.update(key) { $0.plan = plan } }
+        lastEntry = isKept ? kept.update(key) { $0.plan = plan } : nil
         if isKept, parameters != nil, Self.hasOneAggregate(plan), let parts = StatementParts(sql) {
             let templateKey: KeptPlans.Key = key.ofPart(.template, parts.template.sql)
             if let template = kept.entry(for: templateKey) {
@@ -109,6 +115,24 @@ package final class Executor: @unchecked Sendable {
         }
         note(plan)
         return (plan, false)
+    }
+
+    /// Why no earlier statement's plan could be what `plan` has last returned. From now on that one counts as such.
+    func takeMiss() -> PlanMiss? {
+        guard let lastEntry else { return .tooLarge }
+        return lastEntry.miss.take()
+    }
+
+    /// The plan of the part that the connection has received. `partKey` tells apart all that it depends on.
+    package func plan(ofPart partKey: String) throws(LeibrixError) -> (plan: CachedPlan, isHit: Bool) {
+        let key = KeptPlans.Key(sql: partKey, profile: ExecutionProfile(searchPath: "", timeZone: ""))
+        let known: CachedPlan? = (kept.entry(for: key)?.plan?.prepared).flatMap {
+            $0.choicesHold(on: connection) ? $0 : nil
+        }
+        let plan: CachedPlan = if let known { known } else { try CachedPlan.preparePart(on: connection) }
+        if known == nil { kept.update(key) { $0.plan = plan } }
+        note(plan)
+        return (plan, known != nil)
     }
 
     private func followFunctions() {
@@ -223,7 +247,7 @@ package final class Executor: @unchecked Sendable {
     }
 
     package func forgetPlans() {
-        kept = KeptPlans()
+        kept.removeAll()
         report()
     }
 
@@ -248,5 +272,6 @@ package final class Executor: @unchecked Sendable {
         if lastGenericPlan.take() != nil { connection.endGenericRun() }
         connection.releaseStoredRows()
         ran.removeAll(keepingCapacity: true)
+        lastEntry = nil
     }
 }

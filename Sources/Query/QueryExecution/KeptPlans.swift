@@ -2,7 +2,7 @@
 // other executor can use them.
 //
 // An entry is found by its text, which needs no lexer. The plans of all texts of a shape own that shape's bindings
-// together, so those go with the last of them.
+// together, so those go with the last of them. At a holder of shards, the key of a part stands in for the text.
 internal import Base
 internal import Caching
 internal import DuckDBKit
@@ -35,13 +35,17 @@ struct KeptPlans {
         var generic: GenericPlan.Entry?
         /// The text cannot serve as a template, for as long as those dependencies hold.
         var unsuitable: Unsuitable?
+        /// Why its next statement needs, or has needed, a new `plan`. nil once one has run.
+        var miss: PlanMiss? = .absent
 
         /// The one place that decides what still holds. A plan is also asked before each run, since the catalog may
         /// change in between.
         fileprivate func dropOutdated(of part: PlanPart) {
             // DuckDB binds a whole plan again by itself. But a text is translated for the datasets that it reads.
             let isBoundAgain: Bool = part == .whole && plan is CachedPlan && plan?.facts?.readsDatasets != true
-            if !isBoundAgain, plan?.facts?.dependencies.hold != true { plan = nil }
+            if !isBoundAgain, let known = plan, known.facts?.dependencies.hold != true {
+                (plan, miss) = (nil, known.facts?.dependencies.keepDefinitions == true ? .otherRows : .redefined)
+            }
             if generic?.plan?.facts?.dependencies.hold != true { generic?.plan = nil }
             if unsuitable?.dependencies?.hold == false { unsuitable = nil }
         }
@@ -58,11 +62,13 @@ struct KeptPlans {
 
     private struct Shape { weak var bindings: KeptBindings? }
 
-    private var entries: LRUCache<Key, Entry> = LRUCache(countMax: ExecutionLimits.plansPerExecutorMax)
+    private var entries: LRUCache<Key, Entry>
     private var shapes: [ShapeKey: Shape] = [:]
     /// Until there is one, statements are spared the search.
     private(set) var hasTemplates: Bool = false
     private(set) var hasGenerics: Bool = false
+
+    init(countMax: Int) { entries = LRUCache(countMax: countMax) }
 
     var use: SharedBudget.Use { SharedBudget.Use(bytes: entries.cost, entries: entries.count) }
 
@@ -74,7 +80,8 @@ struct KeptPlans {
     }
 
     /// Changes the entry, which is made if need be.
-    mutating func update(_ key: Key, _ change: (Entry) -> Void) {
+    @discardableResult
+    mutating func update(_ key: Key, _ change: (Entry) -> Void) -> Entry {
         let entry: Entry = entries.value(for: key) ?? Entry()
         change(entry)
         let bytes: Int =
@@ -85,6 +92,7 @@ struct KeptPlans {
         entries.insert(entry, for: key, cost: bytes, spareRounds: servesMany ? ExecutionLimits.planSpareRounds : 0)
         hasTemplates = hasTemplates || key.part == .template
         hasGenerics = hasGenerics || entry.generic != nil
+        return entry
     }
 
     /// The text as one of its shape; nil if it is to be bound by itself.
@@ -105,6 +113,11 @@ struct KeptPlans {
         }
         let places: [ShapedText.Place] = shape.values.map { ($0.token.range, $0.role != .alone, $0.role == .nextItem) }
         return ShapedText(key.sql, values: places, of: bindings)
+    }
+
+    mutating func removeAll() {
+        entries.removeAll()
+        (shapes, hasTemplates, hasGenerics) = ([:], false, false)
     }
 
     mutating func evict(toBytes bytesMax: Int) { entries.evict(toCost: bytesMax) }

@@ -7,7 +7,7 @@ internal import DuckDBKit
 
 final class SplitPlan: QueryPlan {
     let prepared: CachedPlan
-    private let filter: CachedPlan
+    let filter: CachedPlan
     /// See `StatementParts.Part`.
     private let templateNumbers: [Int: Int]
     private let filterNumbers: [Int: Int]

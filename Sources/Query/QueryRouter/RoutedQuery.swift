@@ -75,6 +75,8 @@ package final class RoutedQuery: @unchecked Sendable {
     package let inputs: Inputs
     /// Statements of its shape were slower with them.
     package var skipsStoredSubqueries: Bool = false
+    /// Of a dry run: why no kept plan would serve it.
+    package var planMiss: String?
     /// nil unless the router decides on its bound plan, and the session accelerates. A cached result needs none.
     package private(set) var shape: ShapeRun?
     package private(set) var facts = RouteFacts()

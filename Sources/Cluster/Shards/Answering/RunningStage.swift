@@ -2,6 +2,7 @@ internal import Acceleration
 package import Base
 internal import DuckDBKit
 internal import Platform
+internal import QueryExecution
 internal import StoredSubqueries
 
 /// What a stage reads at this worker.
@@ -29,7 +30,7 @@ package struct PartCounters: Sendable {
 final class RunningStage: @unchecked Sendable {
     let run: StageRun
     private let statement: PartStatement
-    private let own: StageConnection
+    private let own: Executor
     private let rows: StageRows
     private let instance: StageEngine.Instance
     private let accelerator: Accelerator
@@ -41,7 +42,7 @@ final class RunningStage: @unchecked Sendable {
     private var aggregates: [AggregatePlan] = []
 
     init(
-        _ run: StageRun, _ statement: PartStatement, _ own: StageConnection, _ rows: StageRows,
+        _ run: StageRun, _ statement: PartStatement, _ own: Executor, _ rows: StageRows,
         _ instance: StageEngine.Instance, _ accelerator: Accelerator, _ counters: PartCounters
     ) {
         (self.run, self.statement, self.own, self.rows) = (run, statement, own, rows)
@@ -71,10 +72,10 @@ final class RunningStage: @unchecked Sendable {
         if !rows.isShare { instance.relations.follow(rows.relations.values.map(\.listedName)) }
         let skipsStoredRows: Bool = subqueries?.isHarmed(part.shape) == true
         if skipsStoredRows { own.connection.skipStoredSubqueries() }
-        let (plan, isKept): (PartPlan, Bool) = try own.plan(for: part.key + (skipsStoredRows ? " alone" : ""))
+        let (plan, isKept): (CachedPlan, Bool) = try own.plan(ofPart: part.key + (skipsStoredRows ? " alone" : ""))
         (isKept ? counters.kept : counters.planned).add()
-        if plan.facts.readsStoredSubquery { counters.stored.add() }
-        var facts: QueryFacts = plan.facts
+        guard var facts = plan.facts else { throw LeibrixError(.internal, "a part was planned without facts") }
+        if facts.readsStoredSubquery { counters.stored.add() }
         if facts.hasTemplates {
             guard let made = try own.connection.instantiate(facts, filter: nil, isDescription: false) else {
                 throw LeibrixError(.internal, "the aggregates of a part could not be completed")
@@ -84,7 +85,7 @@ final class RunningStage: @unchecked Sendable {
         }
         self.facts = facts
         startAggregates(facts.aggregates)
-        try run.execute(part: plan.query)
+        try plan.execute(asPartOf: run)
     }
 
     private func startAggregates(_ found: [EpochAggregate]) {

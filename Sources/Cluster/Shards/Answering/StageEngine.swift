@@ -65,9 +65,9 @@ final class StageEngine: Sendable {
     /// Blocks.
     func start(_ request: [UInt8], over rows: StageRows) throws(LeibrixError) -> RunningStage {
         let instance: Instance = try open()
-        let own: StageConnection =
+        let own: Executor =
             if let kept = idle.all.withLock({ $0.popLast() }) { kept } else {
-                StageConnection(try instance.database.connect())
+                Executor(number: 0, connection: try instance.database.connect(), plansMax: ShardLimits.partPlansMax)
             }
         let run: StageRun = StageRun(request, over: rows.relations, own.connection, instance.relations.catalog) {
             [idle, most = admission.runningMax] _ in
@@ -101,5 +101,5 @@ final class StageEngine: Sendable {
 }
 
 private final class IdleConnections: Sendable {
-    let all = Lock<[StageConnection]>([])
+    let all = Lock<[Executor]>([])
 }

@@ -36,6 +36,7 @@ extension ExplainHandler {
         if case .fail(let refusal) = routed.nextStep { rows.append(("refused", refusal.error.message)) }
         rows += stages.enumerated().map { ("stage \($0 + 1)", $1) }
         rows += report.details(atMicros: context.server.clock.wallMicros())
+        if let reason = routed.planMiss, decision.route != .cache, !isSource { rows.append(("no kept plan", reason)) }
         if context.user.isAdministrator, context.profile.rowPolicies.isEmpty, let facts = routed.query {
             rows += context.server.engine.patchReport(of: facts)
         }
