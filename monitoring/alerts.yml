@@ -37,6 +37,12 @@ groups:
         annotations:
           summary: "An accelerated answer on {{ $labels.instance }} was wrong"
           description: Such statements now run without acceleration. Find answer.mismatch in the log, and report it.
+      - alert: LeibrixInvariantFailed
+        expr: '{__name__=~"leibrix_(tenant_)?invariant_failures_total"} > 0'
+        labels: { severity: critical }
+        annotations:
+          summary: "An internal check has failed on {{ $labels.instance }}"
+          description: Its statement or load was stopped. Find invariant.failed in the log, and report it.
       - alert: LeibrixMirrorFailing
         expr: leibrix_mirror_failed == 1
         for: 15m

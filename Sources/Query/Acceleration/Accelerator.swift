@@ -26,10 +26,14 @@ public final class Accelerator: Sendable {
     private let scheduled: Lock<Set<String>> = Lock([])
     private let stopped = Atomic(false)
     private let quarantines = Atomic<UInt64>(0)
+    private let plantedFault = Lock<PlantedFault?>(nil)
 
     package init(directory: String, learns: Bool = true, clock: Clock = .system) {
         (self.directory, self.learns, self.clock) = (directory, learns, clock)
     }
+
+    package var fault: PlantedFault? { plantedFault.withLock { $0 } }
+    package func plant(_ fault: PlantedFault) { plantedFault.withLock { $0 = fault } }
 
     var now: Double { Double(clock.monotonicNanos()) / 1e9 }
     var isStopped: Bool { stopped.load(ordering: .relaxed) }
@@ -96,6 +100,7 @@ public final class Accelerator: Sendable {
 
     /// Before the query runs. `finish` must follow, however it ends.
     package func start(_ plan: AggregatePlan) {
+        plan.checkInvariants()
         let known = dataset(plan.aggregate.dataset)?.state.withLock { ($0.partials.bytesMax, $0.status.isChurning) }
         let (room, isChurning) = known ?? (0, false)
         plan.aggregate.assign(
@@ -106,7 +111,8 @@ public final class Accelerator: Sendable {
     /// Caches the steps that were computed to their end, and learns from the query.
     /// `scannedRows` are those of the whole query.
     package func finish(_ plan: AggregatePlan, scannedRows: Int? = nil) {
-        let results = plan.aggregate.collect(steps: plan.steps.count)
+        var results = plan.aggregate.collect(steps: plan.steps.count)
+        if plan.scans.count > 1, fault == .misfiledPartials { results.swapAt(plan.scans[0].step, plan.scans[1].step) }
         guard let dataset = dataset(plan.aggregate.dataset) else { return }
         let computed = plan.scans.compactMap { scan in results[scan.step].map { (scan.key, $0, scan.rows) } }
         dataset.state.withLock { $0.partials.add(computed, to: plan.shape) }

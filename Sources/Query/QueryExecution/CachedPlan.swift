@@ -176,6 +176,7 @@ package final class CachedPlan: QueryPlan, SampleQuery {
                 try connection.binding(text) { query.rebind(keeping: kept, mayReplace: !isOpen) }
             }
         }
+        if isBound, fresh == nil, !isOpen { checkReuse(for: given, on: connection) }
         if fresh == nil {
             rebindCause = nil
         } else if hasOldChoices || hasGrown {
@@ -188,6 +189,14 @@ package final class CachedPlan: QueryPlan, SampleQuery {
         if isBound || isOpen { facts = fresh ?? known }
         if isBound, fresh != nil { noteMoment(of: connection) }
         return isBound ? facts : nil
+    }
+
+    /// Of a plan that is about to run as an earlier bind has left it.
+    private func checkReuse(for given: (values: ExactValues, types: [DataType]), on connection: Connection) {
+        InvariantWatch.holds(
+            !holdsState || boundMomentMicros == connection.momentMicros, "a plan that holds the time runs at that time")
+        InvariantWatch.audit(
+            boundValues.map { $0 == given } ?? numbers.isEmpty, "a plan that holds parameters runs with their values")
     }
 
     private func set(_ parameters: QueryParameters) throws(LeibrixError) -> (values: ExactValues, types: [DataType]) {

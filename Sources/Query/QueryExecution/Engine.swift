@@ -202,9 +202,10 @@ package final class Engine: Sendable {
     ) throws(LeibrixError) -> EngineStream {
         let executor: Executor
         let (routed, observed) = (request.routed, request.observed)
-        let giveBack: @Sendable (Executor) -> Void = { [executors] executor in
+        let giveBack: @Sendable (Executor) -> Void = { [self] executor in
             observed?.leaves(executor.connection)
             routed?.ended(scannedRows: executor.connection.scannedRows)
+            if exchange(&executor.hasBrokenInvariant, with: false) { dropDerivedState(of: routed?.query, executor) }
             if held == nil { executors.giveBack(executor) }
         }
         if let held {
@@ -212,6 +213,7 @@ package final class Engine: Sendable {
         } else {
             executor = try executors.checkOut(preferring: number, request.profile, lane: control.lane)
         }
+        let watch = InvariantWatch()
         do throws(LeibrixError) {
             try control.enter(executor.connection)
             defer { control.leave() }
@@ -220,12 +222,23 @@ package final class Engine: Sendable {
             let holdsForCheck: Bool = request.isTable != nil && held == nil
             if holdsForCheck { executor.connection.holdSnapshot(true) }
             defer { if holdsForCheck { executor.connection.holdSnapshot(false) } }
-            return try execute(request, executor, control, giveBack)
+            let stream: EngineStream = try execute(request, executor, control, giveBack)
+            try watch.check()
+            return stream
         } catch {
+            let error: LeibrixError = watch.failure ?? control.translated(error)
+            executor.hasBrokenInvariant = error.code == .brokenInvariant
             executor.settle()
             giveBack(executor)
-            throw control.translated(error)
+            throw error
         }
+    }
+
+    /// After a broken invariant nobody knows which of the things that the statement has used is wrong.
+    private func dropDerivedState(of facts: QueryFacts?, _ executor: Executor) {
+        executor.forgetPlans()
+        ledger.discard(derivedFrom: facts?.relations.map(\.ledgerName) ?? [])
+        results.removeAll()
     }
 
     private func execute(
@@ -378,6 +391,7 @@ package final class Engine: Sendable {
     ) throws(LeibrixError) -> T {
         let executor = try executors.checkOut(preferring: nil, profile, isBorrowed: true)
         defer { executors.giveBack(executor) }
+        let watch = InvariantWatch()
         do throws(LeibrixError) {
             try control.enter(executor.connection)
             defer { control.leave() }
@@ -385,9 +399,16 @@ package final class Engine: Sendable {
             executor.connection.setScanToken(scanToken)
             executor.connection.setMoment(momentMicros)
             executor.connection.setSession(session)
-            return try body(executor)
+            let result: T = try body(executor)
+            try watch.check()
+            return result
         } catch {
-            throw control.translated(error)
+            let error: LeibrixError = watch.failure ?? control.translated(error)
+            if error.code == .brokenInvariant {
+                executor.settle()
+                dropDerivedState(of: nil, executor)
+            }
+            throw error
         }
     }
 }

@@ -56,6 +56,7 @@ package final class EngineStream: @unchecked Sendable {
             return group
         } catch {
             control.leave()
+            if error.code == .brokenInvariant { executor.hasBrokenInvariant = true }
             release()
             throw control.translated(error)
         }

@@ -18,6 +18,9 @@ package final class Executor: @unchecked Sendable {
     /// Until the executor is settled.
     private(set) var lastGenericPlan: GenericPlan?
 
+    /// Its statement has broken an invariant, so what that has used must be dropped.
+    var hasBrokenInvariant: Bool = false
+
     private var macroVersion = 0
     /// When it was last given back, by the count of its pool's sweeps.
     var usedAtSweep: Int = 0

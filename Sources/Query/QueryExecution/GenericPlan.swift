@@ -32,6 +32,11 @@ final class GenericPlan: QueryPlan {
         }
         let (calls, bytes): (Bool, Int) = (connection.takeCalls(), connection.takePlanConstants())
         guard isPlanned == true, let found, !calls, bytes <= ExecutionLimits.planConstantBytesMax else { return nil }
+        guard
+            InvariantWatch.holds(
+                found.folded.isSubset(of: [.minute, .clock]) && found.aggregates.isEmpty && !found.readsStoredSubquery,
+                "a generic plan holds no state but the clock, and no rows of earlier statements")
+        else { return nil }
         names.formUnion(prepared.named)
         (self.prepared, named, facts) = (prepared, names, found)
     }
@@ -66,6 +71,7 @@ extension Engine {
             nanos = CPUClock.threadNanos() - began
             return result
         } catch {
+            guard error.code != .brokenInvariant else { throw error }
             if plan.isOutdated { entry.plan = nil }
             executor.settle()
             executor.connection.revive()

@@ -19,6 +19,16 @@ struct KeptPlans {
             Key(sql: sql, profile: part == .template ? profile.forTemplates : profile, caution: caution, part: part)
         }
 
+        /// For audits. `==` compares one spelling of the settings, which could lack one.
+        fileprivate func hasSameSettings(as other: Key) -> Bool {
+            let (own, others): (ExecutionProfile, ExecutionProfile) = (profile, other.profile)
+            return sql.utf8.elementsEqual(other.sql.utf8) && (caution, part) == (other.caution, other.part)
+                && (own.searchPath, own.timeZone, own.dialect) == (others.searchPath, others.timeZone, others.dialect)
+                && (own.dayOrder, own.likeness) == (others.dayOrder, others.likeness)
+                && (own.accelerates, own.isReference) == (others.accelerates, others.isReference)
+                && Set(own.rowPolicies) == Set(others.rowPolicies) && own.disabledRewrites == others.disabledRewrites
+        }
+
         /// An estimate of a plan's memory: the syntax tree, the bound plan and the physical plan.
         fileprivate func bytes(of plan: CachedPlan?) -> Int {
             guard let plan else { return 0 }
@@ -37,6 +47,9 @@ struct KeptPlans {
         var unsuitable: Unsuitable?
         /// Why its next statement needs, or has needed, a new `plan`. nil once one has run.
         var miss: PlanMiss? = .absent
+        fileprivate let key: Key
+
+        fileprivate init(_ key: Key) { self.key = key }
 
         /// The one place that decides what still holds. A plan is also asked before each run, since the catalog may
         /// change in between.
@@ -75,6 +88,8 @@ struct KeptPlans {
     /// With only what still holds.
     mutating func entry(for key: Key) -> Entry? {
         let entry: Entry? = entries.value(for: key)
+        InvariantWatch.audit(
+            entry?.key.hasSameSettings(as: key) ?? true, "a plan serves the settings that it was made for")
         entry?.dropOutdated(of: key.part)
         return entry
     }
@@ -82,7 +97,7 @@ struct KeptPlans {
     /// Changes the entry, which is made if need be.
     @discardableResult
     mutating func update(_ key: Key, _ change: (Entry) -> Void) -> Entry {
-        let entry: Entry = entries.value(for: key) ?? Entry()
+        let entry: Entry = entries.value(for: key) ?? Entry(key)
         change(entry)
         let bytes: Int =
             512 + key.sql.utf8.count + 2 * key.profile.key.utf8.count + key.bytes(of: entry.plan?.prepared)

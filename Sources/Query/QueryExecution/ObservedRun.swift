@@ -121,7 +121,9 @@ final class ObservedRun: @unchecked Sendable {
 
     /// The plain plan may exceed a limit that the accelerated one keeps. Returns whether to go back to that.
     func givesUpPlainPlan(after error: LeibrixError) -> Bool {
-        guard case .plain = run.plan, error.code != .serializationFailure else { return false }
+        guard case .plain = run.plan, ![.serializationFailure, .brokenInvariant].contains(error.code) else {
+            return false
+        }
         reruns.ranPlain(run, nanos: nil)
         (run.plan, planningNanos, taskNanos, isExecuting) = (.accelerated, 0, 0, false)
         return true

@@ -11,9 +11,6 @@ internal import SQLSyntax
 struct PlanCheck {
     enum Hit: String { case plan, template, binding, generic }
 
-    static let mismatch: LeibrixError = LeibrixError(
-        .internal, "a kept plan has answered otherwise than a fresh one", hint: "The log has plan.mismatch.")
-
     private let hit: Hit
     private let fingerprint: String
     private let wanted: Answer
@@ -86,6 +83,6 @@ struct PlanCheck {
         Log.error(
             "plan.mismatch", .text("kept", hit.rawValue), .text("fingerprint", fingerprint),
             .text("difference", difference))
-        return mismatch
+        return Invariant.failed("a kept plan answers as a fresh one does", at: "\(#fileID):\(#line)")
     }
 }

@@ -2,7 +2,7 @@
 enum PlanMiss: String {
     case absent = "none is kept for this text under these settings"
     case tooLarge = "its text or its constants are too large to keep"
-    case redefined = "a relation or function that it names was defined anew"
+    case redefined = "a relation that it names was defined anew"
     case otherRows = "its datasets, stored subqueries or join indexes have changed"
     case otherValues = "it was made for other values of the parameters"
     case otherState = "it holds the time, or other state that may have changed"

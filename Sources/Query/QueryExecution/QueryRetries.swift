@@ -31,7 +31,7 @@ package struct QueryRetries: Sendable {
     /// nil if the statement fails. `isRewritten`: the plan that failed had per-epoch aggregates.
     package mutating func retry(after error: LeibrixError, isRewritten: Bool) -> Retry? {
         // Another plan would hide it.
-        guard error.message != PlanCheck.mismatch.message else { return nil }
+        guard error.code != .brokenInvariant else { return nil }
         if error.isStalePlan {
             replans += 1
             return replans <= Self.replansMax ? .replan : nil

@@ -337,6 +337,14 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         return Array(suspect.keys)
     }
 
+    /// After a patch of its rows has broken an invariant. Returns the rows to free.
+    mutating func distrust(_ key: Subquery.Digest, at now: Double) -> [Subquery.Digest] {
+        guard var record = records[key] else { return [key] }
+        Self.drop(&record, "a patch failed an internal check", at: now)
+        records[key] = record
+        return [key]
+    }
+
     private static func drop(_ record: inout Record, _ reason: String, at now: Double) {
         if record.state != .building { record.state = .dropped }
         (record.size, record.reason, record.pausedUntil) = (nil, reason, now + StoredLimits.droppedSeconds)

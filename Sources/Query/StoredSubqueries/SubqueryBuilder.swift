@@ -1,4 +1,5 @@
 // Computes the rows of one subquery, by planning a statement that has it on a connection of its own.
+internal import Acceleration
 package import Base
 package import DuckDBKit
 internal import Platform
@@ -53,6 +54,7 @@ struct SubqueryBuilder {
     let spareBytes: Int
     /// It may block. DuckDB computes only a few batches ahead, and its workers are free meanwhile.
     let giveWay: () -> Void
+    let fault: PlantedFault?
 
     /// The rows are sorted by the time that statements filter. `didPlan` gets the subquery's text.
     func build(_ order: BuildOrder<any SampleStatement>, id: String, didPlan: (String) -> Void) throws(BuildFailure)
@@ -91,7 +93,7 @@ struct SubqueryBuilder {
             if connection.hasReadClock { obstacle = "it reads the clock" }
             guard obstacle == nil, MappedFile.damageCount == damageBefore else { throw Self.stopped }
             let rows = try StoredRows(layout, packer.finish().enumerated().map { StoredRows.Group(number: $0, $1) })
-            return BuiltRows(rows: rows, facts: facts, patcher: plan.map { SubqueryPatcher($0, rows) })
+            return BuiltRows(rows: rows, facts: facts, patcher: plan.map { SubqueryPatcher($0, rows, fault: fault) })
         } catch {
             throw BuildFailure(reason: obstacle ?? "computing it for all rows failed with SQLSTATE \(error.sqlState)")
         }

@@ -1,5 +1,6 @@
 // Brings the rows of one build to other versions of its inputs, by computing the keys that a change reaches again
 // (docs/adr/0050). It runs on the thread of whoever asks, on a connection and with a plan of its own.
+internal import Acceleration
 internal import Base
 internal import ColumnStore
 internal import Columnar
@@ -16,9 +17,10 @@ final class SubqueryPatcher: @unchecked Sendable {
     private var rows: StoredRows
     private var nextGroup: Int
     private var revision: Int = 0
+    private let fault: PlantedFault?
 
-    init(_ plan: PatchPlan, _ rows: StoredRows) {
-        (self.plan, self.rows) = (plan, rows)
+    init(_ plan: PatchPlan, _ rows: StoredRows, fault: PlantedFault?) {
+        (self.plan, self.rows, self.fault) = (plan, rows, fault)
         (firstAppended, nextGroup) = (rows.groups.count, rows.groups.count)
     }
 
@@ -51,7 +53,7 @@ final class SubqueryPatcher: @unchecked Sendable {
         do throws(LeibrixError) {
             let made: (rows: StoredRows, computed: Int)? = patch.status == .ready ? try apply(patch) : nil
             guard patch.commit(made?.rows.snapshot, computed: made?.computed ?? 0, currentAt: currentAt) else {
-                return .impossible(reason: "a patch gave rows of other keys")
+                return .impossible(reason: "the rows of a patch could not be stored")
             }
             if patch.isForward, let made { rows = made.rows }
             return .patched(keys: patch.keys, rows: rows.count, hiddenRows: rows.hiddenCount, bytes: rows.bytes)
@@ -71,6 +73,8 @@ final class SubqueryPatcher: @unchecked Sendable {
                 StoredRows.Group(number: group.number, group.image, visible: $0, revision: revision, at: now)
             } ?? group
         }
+        if fault == .unhiddenRows { groups = rows.groups }
+        let remaining: Int = groups.reduce(0) { $0 + $1.count }
         // Each appended group is at most half of the one before it, so they stay few, and a row is copied seldom.
         while computed > 0, let last = groups.last, last.number >= firstAppended,
             last.count <= max(2 * packer.rows, StoredLimits.appendedRowsMin),
@@ -85,6 +89,16 @@ final class SubqueryPatcher: @unchecked Sendable {
             groups.append(StoredRows.Group(number: nextGroup, image, revision: revision, at: now))
             nextGroup += 1
         }
-        return (try StoredRows(rows.layout, groups.filter { $0.count > 0 }), computed)
+        let patched = try StoredRows(rows.layout, groups.filter { $0.count > 0 })
+        let hasAllRows: Bool = InvariantWatch.holds(
+            patched.count == remaining + computed, "a patch leaves the remaining rows and the computed ones")
+        // Partials of stored rows are cached under these ids.
+        let earlier: [UInt64: StoredRows.Group] = Dictionary(rows.groups.map { ($0.epoch, $0) }) { first, _ in first }
+        let hasOwnIDs: Bool = InvariantWatch.holds(
+            groups.allSatisfy { (earlier[$0.epoch] ?? $0) === $0 }
+                && zip(groups, groups.dropFirst()).allSatisfy { $0.number < $1.number },
+            "a row group that a patch has changed is a new epoch")
+        guard hasAllRows, hasOwnIDs else { throw LeibrixError(.brokenInvariant, "a patch has failed its check") }
+        return (patched, computed)
     }
 }

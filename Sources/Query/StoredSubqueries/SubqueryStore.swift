@@ -121,15 +121,17 @@ package final class SubqueryStore: StoredRelations {
         }
         guard let patcher = known, let budget = allowed else { return }
         let (beganAt, nanosBefore): (Double, Int) = (Self.now, CPUClock.threadNanos())
+        let watch = InvariantWatch()
         let outcome: PatchOutcome = patcher.patch(for: request, budget) { rows in
             remove { state in
                 if state.held[key]?.patcher === patcher { state.held[key]?.rows = rows }
                 return []
             }
         }
-        let nanos: Int = CPUClock.threadNanos() - nanosBefore
+        let (nanos, isBroken): (Int, Bool) = (CPUClock.threadNanos() - nanosBefore, watch.failure != nil)
         remove { state in
             guard state.held[key]?.patcher === patcher else { return [] }
+            if isBroken { return state.advisor.distrust(key, at: beganAt) }
             state.advisor.patchEnded(key, outcome, nanos: nanos, isInBackground: isInBackground, beganAt: beganAt)
             return []
         }
@@ -249,7 +251,7 @@ package final class SubqueryStore: StoredRelations {
         let id = "stored-subquery-\(order.number)-\(String(Random.integer(UInt64.self), radix: 36))"
         let builder = SubqueryBuilder(
             connection: connection, options: options, stored: stored, bytesMax: Self.sizeLimit(for: inputBytes),
-            spareBytes: bytesMax, giveWay: job.giveWay)
+            spareBytes: bytesMax, giveWay: job.giveWay, fault: accelerator.fault)
         return try builder.build(order, id: id) { sql in
             state.withLock { $0.advisor.describe(key, sql: sql) }
         }

@@ -199,6 +199,8 @@ with Server(program, f"{folder}/server", "--result-cache", "0", *OPTIONS) as ser
 
 # Without this guard the fresh plan, which is not accelerated, loses the rows whose order is NULL.
 os.environ["LBX_UNGUARDED_RULES"] = "top_n_window_elimination"
+# The mismatch that follows must not reach the runner.
+os.environ["LBX_INVARIANT_LOG"] = f"{folder}/invariants.log"
 with Server(program, f"{folder}/unguarded") as server:
     admin = server.connect()
     admin.execute("CREATE TABLE sales AS SELECT i AS id, i % 50 AS shop, i % 3 AS items FROM range(1, 204000) r(i)")

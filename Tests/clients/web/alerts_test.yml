@@ -92,3 +92,12 @@ tests:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 30m
         exp_samples: [{ labels: '{instance="sick"}', value: 2 }]
+  - interval: 1m
+    input_series:
+      - { series: 'leibrix_invariant_failures_total{instance="sick"}', values: 0x25 1x5 }
+      - { series: 'leibrix_tenant_invariant_failures_total{instance="sick",tenant="acme"}', values: 1x30 }
+      - { series: 'leibrix_invariant_failures_total{instance="well"}', values: 0x30 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{ labels: '{instance="sick"}', value: 2 }]

@@ -335,6 +335,7 @@ package final class TenantParts: Sendable {
         sql.resultCacheBytesMax = min(configuration.features.resultCache, memory / resultCacheDivisor)
         let threads = tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads
         sql.checksKeptPlans = Environment.variables["LBX_CHECK_KEPT_PLANS"] != nil
+        sql.fault = Environment.variables["LEIBRIX_FAULT"]
         sql.rerunNanosPerSecond = cpuRate(tenant, name, threads, percent: configuration.features.rerunCPUPercent)
         sql.backgroundNanosPerSecond = cpuRate(tenant, name, threads, percent: SchedulingLimits.busyCPUPercent)
         sql.choosesPlansByCost = configuration.features.choosesPlansByCost

@@ -1,5 +1,6 @@
 internal import Acceleration
 package import Base
+internal import Caching
 internal import DuckDBKit
 internal import Platform
 internal import QueryExecution
@@ -56,8 +57,17 @@ final class RunningStage: @unchecked Sendable {
     }
 
     func next() throws(LeibrixError) -> (piece: [UInt8], isLast: Bool) {
-        if !exchange(&isStarted, with: true) { try start() }
-        let piece: [UInt8] = try run.next() ?? []
+        let watch = InvariantWatch()
+        let piece: [UInt8]
+        do throws(LeibrixError) {
+            if !exchange(&isStarted, with: true) { try start() }
+            piece = try run.next() ?? []
+            try watch.check()
+        } catch {
+            let error: LeibrixError = watch.failure ?? error
+            if error.code == .brokenInvariant { dropDerivedState() }
+            throw error
+        }
         if run.isFinished {
             finishAggregates()
             reportSubqueries()
@@ -95,6 +105,16 @@ final class RunningStage: @unchecked Sendable {
 
     private func finishAggregates() {
         for plan in exchange(&aggregates, with: []) { accelerator.finish(plan) }
+    }
+
+    private func dropDerivedState() {
+        // The connection is then closed with its plans, and not used again.
+        run.interrupt()
+        own.connection.endQuery()
+        finishAggregates()
+        let relations = rows.relations.values.map { MemoryLedger.Relation(schema: "public", name: $0.listedName) }
+        instance.subqueries?.discard(derivedFrom: relations)
+        DerivedData(accelerator, tenant: statement.tenant).discard(derivedFrom: relations)
     }
 
     private func reportSubqueries() {

@@ -23,6 +23,8 @@ final class ShardClient: @unchecked Sendable {
     private final class Links: @unchecked Sendable {
         var sockets: [Socket] = []
         var isEnded = false
+        var hasFailed: Bool = false
+        let tally = AnswerTally()
     }
 
     init(_ configuration: ShardConfiguration, secret: String) throws(LeibrixError) {
@@ -43,14 +45,25 @@ final class ShardClient: @unchecked Sendable {
                 for index in 0..<stage.shards where wanted.isEmpty || wanted.contains(index) {
                     shards.addTask { [self] in
                         do throws(LeibrixError) {
-                            try await ask(ShardRequest(.stage, versions, index: index), stage.request, links, turn: turn) { piece in
+                            let request = ShardRequest(.stage, versions, index: index)
+                            try await ask(request, stage.request, links, turn: turn) { piece in
+                                links.tally.note(piece, of: index)
                                 if let piece { _ = stage.add(piece, shard: index) } else { stage.reset(shard: index) }
                             }
-                        } catch { fail(error) }
+                            links.tally.noteEnd(of: index, covering: [Int64(request.index)])
+                        } catch {
+                            links.hasFailed = true
+                            fail(error)
+                        }
                     }
                 }
             }
-            stage.finish()
+            guard !links.hasFailed, !links.isEnded else { return stage.finish() }
+            let keyed: [Int] = stage.keys.map { ShardKey.index(of: $0, count: stage.shards) }
+            do throws(LeibrixError) {
+                try links.tally.requireEachOnce(of: (keyed.isEmpty ? Array(0..<stage.shards) : keyed).map { Int64($0) })
+                stage.finish()
+            } catch { fail(error) }
         }
         Task(executorPreference: loop) { [self] in
             repeat { await loop.sleep(nanos: ShardLimits.pollNanos) } while stage.poll()
@@ -82,6 +95,7 @@ final class ShardClient: @unchecked Sendable {
         var reason = "no worker that holds it runs"
         while !links.isEnded, let worker = candidates(request, turn).first(where: { !tried.contains($0.name) }) {
             tried.insert(worker.name)
+            try links.tally.willAsk(for: request.index)
             asked[worker.name, default: 0] += 1
             defer { asked[worker.name]? -= 1 }
             do throws(LeibrixError) { return try await ask(worker, request, body, links, receive) } catch {

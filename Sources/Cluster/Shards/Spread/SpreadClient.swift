@@ -142,11 +142,16 @@ final class SpreadClient: @unchecked Sendable {
             needed: needed, view.spread(shard).placement, formerWorkers: version.workers ?? [], turn: turn)
         var (answers, reason) = (0, "no running worker has it at the statement's snapshot")
         var deadline: UInt64?
+        let tally = AnswerTally()
+        let counted: Receiver = { answer, piece in
+            tally.note(piece, of: answer)
+            receive(answer, piece)
+        }
         while !call.isEnded {
             let now = loop.nowNanos
             shunnedUntilNanos = shunnedUntilNanos.filter { $0.value > now }
             switch read.next(view.spread(shard, shunning: Set(shunnedUntilNanos.keys))) {
-            case .done: return
+            case .done: return try tally.requireEachOnce(of: needed)
             case .unserved(let period, let mayPass):
                 deadline = deadline ?? now + ShardLimits.movingNanos
                 guard mayPass, now < deadline ?? 0 else {
@@ -158,13 +163,13 @@ final class SpreadClient: @unchecked Sendable {
                 let replies = shares.enumerated().map { [answers, view] index, share in
                     let request = SpreadRequest(action, version, periods: share.periods, body: body)
                     return view.map.workers[share.worker].map {
-                        start($0, request, call) { receive(answers + index, $0) }
+                        start($0, request, call) { counted(answers + index, $0) }
                     }
                 }
                 for (share, reply) in zip(shares, replies) {
                     defer { answers += 1 }
                     switch await reply?.value {
-                    case .success(.answered)?: break
+                    case .success(.answered)?: tally.noteEnd(of: answers, covering: share.periods)
                     case .success(.lacking(let periods))?: read.refuse(share, lacking: periods)
                     // What is wrong with the statement is wrong at every copy.
                     case .failure(let error)? where !error.isOfOneCopy:
@@ -172,11 +177,11 @@ final class SpreadClient: @unchecked Sendable {
                         throw error
                     case let failed:
                         if case .failure(let error)? = failed { reason = "worker \(share.worker): \(error.message)" }
-                        receive(answers, nil)
+                        counted(answers, nil)
                         read.fail(share)
                     }
                 }
-                if read.isDone { return }
+                if read.isDone { return try tally.requireEachOnce(of: needed) }
             }
             view = configuration.view()
         }

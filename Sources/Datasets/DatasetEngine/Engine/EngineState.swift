@@ -25,6 +25,8 @@ struct EngineState: Sendable {
     var budgetBytes: Int64?
     /// Written by running loads, not yet an epoch's.
     var loadingBytes: Int64 = 0
+    /// The `LoadMemory`s that have not ended.
+    var countingLoads: Int = 0
     var overdraft: Overdraft = Overdraft()
     var isStopping = false
 

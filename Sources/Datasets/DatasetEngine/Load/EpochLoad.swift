@@ -150,6 +150,7 @@ final class EpochLoad {
                 throw disagrees("epoch \(epoch.record.epochID) of dataset \"\(plan.dataset.name)\"", reason)
             }
             _ = epoch.machine.handle(.agreed)
+            try Invariant.require(epoch.machine.state == .agreed, "an epoch is written before it is validated")
             epochs[key] = epoch
         }
         // Rows of earlier loads may be at fault: they are loaded again first.
@@ -164,12 +165,17 @@ final class EpochLoad {
     }
 
     /// The epochs as READY, mapped.
-    func resident() -> [ResidentEpoch] {
-        epochs.values.map { epoch in
+    func resident() throws(LeibrixError) -> [ResidentEpoch] {
+        try Invariant.require(disagreement == nil, "a load that disagrees with its source is not published")
+        return try epochs.values.map { (epoch) throws(LeibrixError) in
             var epoch = epoch
             epoch.record.state = .ready
             epoch.record.readyMicros = engine.nowMicros
             _ = epoch.machine.handle(.flipped)
+            try Invariant.require(epoch.machine.state == .ready, "an epoch is validated before it is published")
+            try Invariant.require(
+                epoch.segments.count == epoch.record.segments.count, "an epoch's record names the segments that it maps"
+            )
             return ResidentEpoch(record: epoch.record, machine: epoch.machine, segments: epoch.segments)
         }
     }

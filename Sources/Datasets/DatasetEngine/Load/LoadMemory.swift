@@ -15,6 +15,7 @@ struct Overdraft: Sendable {
     /// These do not count once they retire.
     private(set) var versions: Set<EpochVersion> = []
 
+    var isHeldByLoads: Bool { loads > 0 }
     var isHeldByReaders: Bool { loads == 0 && !versions.isEmpty }
 
     mutating func take(for dataset: TenantName?, replacing replaced: [EpochVersion]) -> Bool {
@@ -26,7 +27,7 @@ struct Overdraft: Sendable {
 
     /// After a load that has failed, its epochs are not among the `retiring` ones.
     mutating func endLoad(retiring: [EpochVersion]) {
-        loads -= 1
+        if Invariant.holds(loads > 0, "a load that gives the overdraft back has it") { loads -= 1 }
         versions.formIntersection(retiring)
     }
 
@@ -34,7 +35,13 @@ struct Overdraft: Sendable {
 }
 
 /// The memory of one load. Only that load's thread uses it.
+///
+/// 1. Writing: `reserve` precedes each row group. Every reserved byte is counted, or is credited by the overdraft.
+/// 2. Given back: `giveBack` has taken all its bytes out of the count. It may be called again.
+/// 3. Ended: the overdraft is left to the readers of the replaced epochs. Once no load runs, none is counted.
 final class LoadMemory {
+    private enum Phase { case writing, givenBack, ended }
+
     /// How long a load that waits for readers keeps another one from its thread.
     private static let blockingMSMax: Int = 3_000
 
@@ -47,6 +54,9 @@ final class LoadMemory {
     /// What may still be written without being counted, once the load has the overdraft.
     private var creditBytes: Int64
     private var hasOverdraft: Bool = false
+    private var phase: Phase = .writing
+    private let initialCreditBytes: Int64
+    private var reservedBytes: Int64 = 0
 
     init(_ engine: DatasetEngine, _ plan: LoadOutline) {
         (self.engine, self.plan) = (engine, plan)
@@ -54,6 +64,8 @@ final class LoadMemory {
             plan.retired.reduce(0) { $0 + (state.datasets[plan.dataset]?.epochs[$1.version]?.bytes ?? 0) }
         }
         creditBytes = max(plan.inherited.reduce(retired) { $0 - $1.bytes }, 0)
+        initialCreditBytes = creditBytes
+        engine.state.withLock { $0.countingLoads += 1 }
         let retiring: Int64 = engine.state.withLock { state in
             state.countedRetiring.reduce(0) { $0 + ($1.record.datasetKey == plan.dataset ? $1.bytes : 0) }
         }
@@ -64,6 +76,17 @@ final class LoadMemory {
 
     /// May wait for the overdraft. Throws `memoryBudget`, and `objectInUse` if another dataset keeps the overdraft.
     func reserve(_ bytes: Int64) throws(LeibrixError) {
+        try Invariant.require(phase == .writing && bytes >= 0, "a load reserves memory only while it writes")
+        try countOrWait(bytes)
+        reservedBytes += bytes
+        let credited: Int64 = initialCreditBytes - creditBytes
+        try Invariant.require(reservedBytes == countedBytes + credited, "each byte of a load is counted or credited")
+        try Invariant.require(
+            creditBytes >= 0 && (credited == 0 || hasOverdraft),
+            "only the overdraft credits bytes, and at most those replaced")
+    }
+
+    private func countOrWait(_ bytes: Int64) throws(LeibrixError) {
         let deadlineMS: Int64 = engine.steadyMS + DatasetLimits.overdraftWaitMS
         var blockingMS: Int = 0
         while true {
@@ -97,6 +120,7 @@ final class LoadMemory {
                 try engine.state.withLock { state throws(LeibrixError) in
                     try state.checkBudget(more, for: "the next row group of dataset \"\(plan.dataset.name)\"")
                     state.loadingBytes += more
+                    Invariant.audit(state.hasRoom(for: 0), "a load is counted only within the budget")
                 }
             }
             countedBytes += more
@@ -116,13 +140,28 @@ final class LoadMemory {
     /// The bytes written are the epochs' from now on, or deleted.
     func giveBack() {
         let bytes: Int64 = exchange(&countedBytes, with: 0)
-        engine.state.withLock { $0.loadingBytes -= bytes }
+        if Invariant.holds(phase != .ended, "a load gives its memory back before it ends") { phase = .givenBack }
+        engine.state.withLock { state in
+            state.loadingBytes -= bytes
+            if !Invariant.holds(state.loadingBytes >= 0, "a load gives back no more than was counted") {
+                state.loadingBytes = 0
+            }
+        }
         engine.releaseFromLoad(bytes, of: plan.dataset.tenant)
     }
 
     /// Called once, after the flip or the failure.
     func end() {
-        guard hasOverdraft else { return }
-        engine.state.withLock { $0.overdraft.endLoad(retiring: Array($0.retiring.keys)) }
+        guard Invariant.holds(phase != .ended, "a load ends once") else { return }
+        if !Invariant.holds(countedBytes == 0, "a load has given its memory back when it ends") { giveBack() }
+        phase = .ended
+        engine.state.withLock { state in
+            if hasOverdraft { state.overdraft.endLoad(retiring: Array(state.retiring.keys)) }
+            state.countingLoads -= 1
+            let isBalanced: Bool = state.countingLoads > 0 || state.loadingBytes == 0 && !state.overdraft.isHeldByLoads
+            if !Invariant.holds(isBalanced, "without a load, no bytes and no overdraft are a load's") {
+                (state.loadingBytes, state.overdraft) = (0, Overdraft())
+            }
+        }
     }
 }

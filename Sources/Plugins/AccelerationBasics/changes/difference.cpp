@@ -3,7 +3,9 @@
 // 2. The other groups are compared in pairs, row by row. That finds the old rows of an epoch that was appended to.
 // 3. The remaining rows cancel by their bytes.
 #include "difference.hpp"
+#include "Plugins/DuckDBScan/audit.hpp"
 #include "Plugins/DuckDBScan/decode_values.hpp"
+#include "checksum.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -268,7 +270,19 @@ private:
 
 std::optional<Difference> DifferenceOf(const Snapshot &before, const Snapshot &after, const vector<column_t> &columns,
                                        idx_t rows_max) {
-	return &before == &after ? Difference() : Comparison(before, after, columns, rows_max).Run();
+	if (&before == &after) {
+		return Difference();
+	}
+	auto found = Comparison(before, after, columns, rows_max).Run();
+	auto adds_up = [&] {
+		return ChecksumOf(before, columns) - ChecksumOf(before, found->went, columns) ==
+		       ChecksumOf(after, columns) - ChecksumOf(after, found->came, columns);
+	};
+	if (found && !before.is_partial && !after.is_partial && before.RowCount() <= AUDITED_ROWS_MAX &&
+	    after.RowCount() <= AUDITED_ROWS_MAX) {
+		LBX_INVARIANT(PassesAudit(adds_up), "two versions have the same rows apart from their difference");
+	}
+	return found;
 }
 
 } // namespace lbx

@@ -1,4 +1,5 @@
 // These files are compiled as one translation unit.
+#include "../changes/checksum.cpp"
 #include "../changes/difference.cpp"
 #include "../changes/key_history.cpp"
 #include "../changes/key_directory.cpp"

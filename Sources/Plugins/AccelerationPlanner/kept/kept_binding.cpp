@@ -1,4 +1,5 @@
 #include "kept_binding.hpp"
+#include "Plugins/DuckDBScan/invariant.hpp"
 #include "Plugins/DuckDBScan/named.hpp"
 #include "Plugins/DuckDBScan/reveal.hpp"
 #include "Plugins/DuckDBPostgres/rewrites/shapes.hpp"
@@ -640,6 +641,12 @@ bool KeptBinding::Restore(Binder &binder, const ShapedText &other, BoundStatemen
 		NoteDependency(context, catalog, lookup.schema, lookup.name, FindEntry(state, lookup.schema, lookup.name));
 	}
 	for (auto &[schema, name] : asked_names) {
+		// Views leave no scan in the plan, but privileges are checked for their names.
+		auto entry = RunsCostlyChecks() ? FindEntry(state, schema, name) : nullptr;
+		auto is_noted = [&](const Dependencies::Lookup &lookup) { return lookup.entry.lock() == entry; };
+		auto noted = entry ? BindLog::Of(context)->looked_up : nullptr;
+		LBX_INVARIANT(!entry || (noted && std::any_of(noted->lookups.begin(), noted->lookups.end(), is_noted)),
+		              "a copied binding depends on each relation that its statement names");
 		NoteLookup(context, EntryLookupInfo(CatalogType::TABLE_ENTRY, name), schema, name);
 	}
 	return true;

@@ -6,6 +6,7 @@
 #include "Plugins/DuckDBPostgres/functions/types/long_lists.hpp"
 #include "Plugins/DuckDBPostgres/passes/passes.hpp"
 #include "Plugins/DuckDBPostgres/passes/row_policies.hpp"
+#include "Plugins/DuckDBScan/invariant.hpp"
 #include "search.hpp"
 
 namespace lbx {
@@ -155,6 +156,12 @@ private:
 		if (ReadsOuterColumns(*plan) || LosesDigits(plan)) {
 			return;
 		}
+		EachOperator(*plan, [&](LogicalOperator &op) {
+			auto own = ScanOf(op) ? ScanOf(op)->entry->Shards() : nullptr;
+			LBX_INVARIANT(!own || own == rows.sharding ||
+			                  (own->count == rows.sharding->count && !own->is_spread && !rows.sharding->is_spread),
+			              "the scans of a part are placed alike");
+		});
 		context.FindLiveness();
 		auto before = plan->GetColumnBindings();
 		vector<Bound> outputs = ColumnsOfPlan(*plan), read;

@@ -3,10 +3,11 @@
 #include "Plugins/AccelerationRuntime/operators/operators.hpp"
 #include "Plugins/AccelerationRuntime/reruns/reruns.hpp"
 #include "Plugins/AccelerationRuntime/stages/parts.hpp"
-#include "../stored/stored.hpp"
+#include "../stored/patch.hpp"
 #include "Plugins/DuckDBPostgres/dialect.hpp"
 #include "Plugins/DuckDBPostgres/optimizer/optimizer.hpp"
 #include "Plugins/DuckDBPostgres/passes/row_policies.hpp"
+#include "Plugins/DuckDBScan/invariant.hpp"
 #include "rewrites.hpp"
 
 #include "duckdb/planner/planner_extension.hpp"
@@ -34,6 +35,22 @@ static bool IsWhole(LogicalOperator &plan) {
 	return is_whole;
 }
 
+// A plan is kept for as long as the names that its bind has noted stand for the same entries.
+static bool HasNotedScans(ClientContext &context, const FactsState &state, LogicalOperator &plan) {
+	return !AnyOperator(plan, [&](LogicalOperator &op) {
+		auto scan = ScanOf(op);
+		if (!scan) {
+			return false;
+		}
+		auto &published = *RelationTransaction::Get(context, scan->entry->catalog).state;
+		auto entry = FindEntry(published, scan->schema, scan->name);
+		auto is_noted = [&](const Dependencies::Lookup &lookup) { return lookup.entry.lock() == entry; };
+		return entry.get() == scan->entry &&
+		       (!state.looked_up ||
+		        std::none_of(state.looked_up->lookups.begin(), state.looked_up->lookups.end(), is_noted));
+	});
+}
+
 static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement) {
 	auto state = FactsState::Of(input.context);
 	// DuckDB also hands over the plan of a stage, which is optimized already.
@@ -46,6 +63,8 @@ static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement
 	state->facts = make_uniq<QueryFacts>();
 	auto &facts = *state->facts;
 	auto &plan = statement.plan;
+	LBX_INVARIANT(!RunsCostlyChecks() || HasNotedScans(input.context, *state, *plan),
+	              "a plan's dependencies have each relation that it scans");
 	AddRelations(*plan, facts);
 	facts.aggregates_tables = AggregatesTables(facts, *plan);
 	facts.is_postgres = !facts.reads_datasets || DialectState::Of(input.context)->IsPostgres(input.context);
@@ -65,6 +84,8 @@ static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement
 		Trace(context, "binding");
 		RunPhase(context, Phase::WRITTEN);
 		RunPhase(context, Phase::BOUND);
+		LBX_INVARIANT(!facts.subqueries || !state->looked_up || state->looked_up->watched,
+		              "a plan that has looked for stored subqueries depends on their changes");
 	}
 	// DuckDB may bind a build again as it starts. The whole statement's rows must not be taken for the subquery's.
 	if (state->extraction && state->extraction->was_found && !facts.extracted) {
@@ -102,6 +123,9 @@ static void BeforeOptimizer(OptimizerExtensionInput &input, LogicalPlan &plan) {
 	auto &facts = *state->facts;
 	// The dialect's passes have turned 'today' into a call.
 	facts.depends_on |= StateDependenciesOf(*plan);
+	if (RunsCostlyChecks() && facts.extracted && state->extraction->patch) {
+		state->extraction->patch->certainty = CertaintyOf(*plan);
+	}
 	if (!MayRewrite(*state, *plan) || facts.extracted) {
 		return;
 	}

@@ -2,6 +2,7 @@
 #include "../kept/reuse.hpp"
 #include "Plugins/AccelerationBasics/terms/aggregate.hpp"
 #include "Plugins/DuckDBPostgres/dialect.hpp"
+#include "Plugins/DuckDBScan/invariant.hpp"
 #include "rewrites.hpp"
 
 #include "duckdb/execution/physical_plan_generator.hpp"
@@ -126,9 +127,25 @@ lbx_dependencies *lbx_facts_dependencies(const lbx_facts *handle) {
 	return new lbx_dependencies{handle->facts->dependencies};
 }
 
+// As HoldIn. In tests each name is then looked up again, whatever that has remembered.
+static bool AuditedHold(const Dependencies &dependencies, const CatalogState &state) {
+	bool holds = dependencies.HoldIn(state);
+	for (idx_t i = 0; holds && RunsCostlyChecks() && i < dependencies.lookups.size(); i++) {
+		auto &lookup = dependencies.lookups[i];
+		auto entry = FindEntry(state, lookup.schema, lookup.name);
+		LBX_INVARIANT(lookup.was_found ? entry && entry == lookup.entry.lock() : !entry,
+		              "the names of a plan that is kept stand for the same relations");
+	}
+	return holds;
+}
+
 bool lbx_dependencies_hold(const lbx_dependencies *handle) {
 	auto &dependencies = *handle->dependencies;
-	return !dependencies.catalog || dependencies.HoldIn(*dependencies.catalog->State());
+	try {
+		return !dependencies.catalog || AuditedHold(dependencies, *dependencies.catalog->State());
+	} catch (const std::exception &) {
+		return false;
+	}
 }
 
 void lbx_dependencies_release(lbx_dependencies *handle) {
@@ -141,7 +158,7 @@ void lbx::KeepPlan(ClientContext &context, PreparedStatementData &data, const lb
 	}
 	auto &dependencies = *kept->dependencies;
 	auto &transaction = RelationTransaction::Get(context, *dependencies.catalog);
-	if (!transaction.CurrentOverlay(context) && dependencies.HoldIn(*transaction.state)) {
+	if (!transaction.CurrentOverlay(context) && AuditedHold(dependencies, *transaction.state)) {
 		data.properties.read_databases.erase(dependencies.catalog->GetName());
 		data.properties.RegisterDBRead(*dependencies.catalog, context);
 	}

@@ -7,6 +7,7 @@
 #include "patch.hpp"
 #include "Plugins/AccelerationBasics/changes/difference.hpp"
 #include "Plugins/AccelerationBasics/changes/key_directory.hpp"
+#include "Plugins/DuckDBScan/audit.hpp"
 #include "Plugins/AccelerationRuntime/reruns/own_tasks.hpp"
 
 #include "duckdb/main/capi/capi_internal.hpp"
@@ -181,9 +182,12 @@ struct lbx_patch {
 	}
 
 	bool Commit(shared_ptr<Snapshot> rows, idx_t computed, uint64_t current_at) {
-		if (rows && !(rows->Retype(source.types) && CountNewRowsWithKeys(*rows) == computed)) {
+		if (rows && !rows->Retype(source.types)) {
 			return false;
 		}
+		LBX_INVARIANT(!rows || CountNewRowsWithKeys(*rows) == computed, "a patch gives only rows of its dirty keys");
+		LBX_INVARIANT(PassesAudit([&] { return EqualsRebuild(rows ? *rows : *stored->rows); }),
+		              "patched rows equal those of a whole build");
 		shared_ptr<const StoredSubquery> patched(
 			new StoredSubquery{source, rows ? rows : stored->rows, MaxValue(current_at, stored->current_at.load())});
 		if (view.is_forward && patcher.set->Replace(*stored, patched)) {
@@ -201,6 +205,18 @@ struct lbx_patch {
 	std::map<idx_t, std::vector<uint64_t>> remaining;
 
 private:
+	bool EqualsRebuild(const Snapshot &rows) const {
+		idx_t count = 0;
+		for (auto &input : inputs) {
+			count += input->RowCount();
+		}
+		if (MaxValue(count, rows.RowCount()) > AUDITED_ROWS_MAX) {
+			return true;
+		}
+		patcher.Pin(inputs, lbx_patcher::Selection(inputs.size()));
+		return GivesRows(*patcher.plan, rows);
+	}
+
 	bool TakeTurn(uint64_t wait_nanos) {
 		constexpr std::chrono::milliseconds STEP(5);
 		for (std::chrono::nanoseconds waited(0); !turn.try_lock_for(STEP); waited += STEP) {
@@ -248,6 +264,7 @@ private:
 		for (idx_t i = paths.size(); i-- > 0;) {
 			patcher.CheckInterrupt();
 			auto &path = paths[i];
+			LBX_INVARIANT(!path.parent || *path.parent < i, "a key's path comes after its parent");
 			auto &before = *patcher.inputs[path.input], &after = *inputs[path.input];
 			auto &columns = patcher.plan->inputs[path.input].columns;
 			auto changes = DifferenceOf(before, after, {columns.begin(), columns.end()},
@@ -337,6 +354,7 @@ const char *lbx_patcher_keep_plan(lbx_patcher *patcher, duckdb_prepared_statemen
 	data.properties.read_databases.clear();
 	data.properties.always_require_rebind = false;
 	patcher->plan->is_kept = true;
+	patcher->plan->statement = statement;
 	return data.physical_plan && !patcher->plan->inputs.empty() ? patcher->plan->key_name.c_str() : nullptr;
 }
 

@@ -1,5 +1,6 @@
 // Stored rows follow their inputs by patches (docs/adr/0050). patch_plan.cpp plans them, and patch.cpp prepares each.
 #pragma once
+#include "Plugins/AccelerationRuntime/reruns/reruns.hpp"
 #include "key_paths.hpp"
 #include "stored.hpp"
 
@@ -19,6 +20,9 @@ struct PatchPlan {
 	KeyPaths keys;
 	string key_name;
 	bool is_kept = false;
+	// For audits: the kept plan, and what SQL determines of its rows.
+	duckdb_prepared_statement statement = nullptr;
+	Certainty certainty;
 };
 
 // The columns that are worth passing up to the top of a subquery, to choose its key among them.
@@ -28,5 +32,7 @@ std::optional<Digest> ChoosePatchKey(duckdb::LogicalOperator &plan, const std::m
                                      const vector<Digest> &stored, const vector<ScanBindData *> &inputs);
 // Turns the plan that gives `rows` into that of `patch`. Throws if they are not the rows that were built.
 void PlanPatches(RuleContext &context, const ExtractedRows &rows, vector<ScanBindData *> inputs, PatchPlan &patch);
+// patch_audit.cpp. Whether the plan gives these rows over the inputs that are pinned. Throws if it fails.
+bool GivesRows(const PatchPlan &patch, const Snapshot &rows);
 
 } // namespace lbx

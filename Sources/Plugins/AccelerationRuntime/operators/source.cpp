@@ -1,5 +1,6 @@
 // One operator gives the partials of all steps, so a plan does not grow with the number of epochs. No filter or limit
 // is pushed into it: a result that it leaves for the cache is complete for its key.
+#include "Plugins/DuckDBScan/invariant.hpp"
 #include "step_runner.hpp"
 
 #include "duckdb/common/serializer/deserializer.hpp"
@@ -61,6 +62,8 @@ struct SourceThread final : LocalTableFunctionState {
 void Retain(Assignment &assignment, idx_t index, const shared_ptr<Partial> &partial) {
 	std::lock_guard<std::mutex> guard(assignment.lock);
 	if (partial->bytes <= assignment.bytes_left) {
+		LBX_INVARIANT(!assignment.steps[index].cached && !assignment.steps[index].rollup,
+		              "only a step that has read the dataset leaves a partial");
 		assignment.bytes_left -= partial->bytes;
 		assignment.results[index] = partial;
 	}
@@ -99,6 +102,7 @@ unique_ptr<SourceState> StartSteps(ClientContext &context, const shared_ptr<Epoc
 			state->assignment->steps.back().is_kernel = aggregate.kernel != nullptr;
 		}
 	}
+	CheckSteps(context, aggregate, *state->dataset, state->assignment->steps);
 	state->from_kernels = state->dataset->IsSpread() ? AskHolders(context, aggregate)
 	                                                 : RunKernelSteps(context, aggregate, *state->assignment);
 	for (auto &result : state->from_kernels) {
@@ -140,6 +144,7 @@ shared_ptr<Partial> RunStep(ClientContext &context, SourceState &state, SourceTh
 
 void RetainMerged(SourceState &state, const EpochAggregate &aggregate, Partial &partial, idx_t steps) {
 	std::lock_guard<std::mutex> guard(state.assignment->lock);
+	LBX_INVARIANT(steps <= state.unmerged_steps, "each step enters a merged partial once");
 	if (!state.merged) {
 		state.merged = make_uniq<Totals>(aggregate, true);
 	}

@@ -194,7 +194,9 @@ void StepRunner::ScanGroup(idx_t group, idx_t begin, idx_t end, Totals &totals) 
 	if (!predicates->Enter(context, *source, group)) {
 		return;
 	}
-	budget->Spend(end - begin);
+	if (budget) {
+		budget->Spend(end - begin);
+	}
 	FindTimeSteps(group);
 	// Rows that pass are gathered into full vectors.
 	sel_t selected[2 * STANDARD_VECTOR_SIZE];

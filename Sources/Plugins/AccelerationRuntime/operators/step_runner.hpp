@@ -11,6 +11,8 @@ public:
 	StepRunner(ClientContext &context, const EpochAggregate &aggregate, const shared_ptr<Snapshot> &rollup);
 	// Null if there are more than `groups_max` groups.
 	shared_ptr<Partial> Run(const Step &step, idx_t groups_max = UINT32_MAX);
+	// The rows that it reads no longer count as the statement's.
+	void ReadWithoutBudget() { budget = nullptr; }
 
 	const shared_ptr<Snapshot> source;
 	const bool merges;
@@ -31,7 +33,7 @@ private:
 
 	ClientContext &context;
 	const EpochAggregate &aggregate;
-	const shared_ptr<ScanBudget> budget;
+	shared_ptr<ScanBudget> budget;
 	duckdb::optional_idx time_column;
 	// The columns of the source that are read at all, and the columns and paths that are decoded into `input`.
 	vector<column_t> read;
@@ -49,5 +51,9 @@ private:
 	duckdb::ExpressionExecutor executor, residual_executor;
 	DataChunk input, values, keys;
 };
+
+// partial_audit.cpp. The invariants of the steps that were assigned to a run.
+void CheckSteps(ClientContext &context, const EpochAggregate &aggregate, const Snapshot &dataset,
+                const vector<Step> &steps);
 
 } // namespace lbx

@@ -1,5 +1,6 @@
 // The C interface of lbx_reruns.h.
 #include "reruns.hpp"
+#include "Plugins/DuckDBScan/audit.hpp"
 #include "Plugins/DuckDBScan/rerun.hpp"
 #include "Plugins/DuckDBPostgres/functions/time/statement_start.hpp"
 #include "own_tasks.hpp"
@@ -17,12 +18,6 @@ using namespace duckdb;
 
 namespace {
 
-int64_t ReadClock(clockid_t clock) {
-	timespec time{};
-	clock_gettime(clock, &time);
-	return int64_t(time.tv_sec) * 1'000'000'000 + time.tv_nsec;
-}
-
 // A task may run those of another statement, as a recursive WITH does. Only the outermost is timed.
 thread_local int task_depth = 0;
 thread_local int64_t task_start = 0;
@@ -36,13 +31,13 @@ struct TaskTimer final : ClientContextState {
 
 	void OnTaskStart(ClientContext &) override {
 		if (task_depth++ == 0) {
-			task_start = ReadClock(CLOCK_THREAD_CPUTIME_ID);
+			task_start = WorkNanosOfThread();
 		}
 	}
 
 	void OnTaskStop(ClientContext &) override {
 		if (task_depth > 0 && --task_depth == 0) {
-			nanos += ReadClock(CLOCK_THREAD_CPUTIME_ID) - task_start;
+			nanos += WorkNanosOfThread() - task_start;
 		}
 	}
 
@@ -166,7 +161,7 @@ void SetRerunStage(ClientContext &context, bool is_rerun) {
 }
 
 int64_t TakeTaskNanos(ClientContext &context) {
-	auto now = task_depth > 0 ? ReadClock(CLOCK_THREAD_CPUTIME_ID) : task_start;
+	auto now = task_depth > 0 ? WorkNanosOfThread() : task_start;
 	return TaskTimer::Of(context)->nanos.exchange(0) + now - std::exchange(task_start, now);
 }
 
@@ -206,7 +201,7 @@ int64_t StageCost::Estimate() const {
 using namespace lbx;
 
 int64_t lbx_thread_cpu_nanos(void) {
-	return ReadClock(CLOCK_THREAD_CPUTIME_ID);
+	return WorkNanosOfThread();
 }
 
 int64_t lbx_connection_take_task_nanos(duckdb_connection connection) {

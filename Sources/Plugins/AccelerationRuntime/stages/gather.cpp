@@ -1,6 +1,7 @@
 // A stage in the plan of the worker that asks: its inputs run first, then it is dispatched, and no row goes on before every shard has answered to its end. So
 // another copy of a shard can begin again, and a statement never sees a part. It waits without a thread; what it holds counts against the memory limit.
 #include "Plugins/DuckDBPostgres/dialect.hpp"
+#include "Plugins/DuckDBScan/invariant.hpp"
 #include "../reruns/reruns.hpp"
 #include "stages.hpp"
 
@@ -131,7 +132,18 @@ struct GatherState final : public GlobalSourceState {
 		if (cost) {
 			cost->Report(answers->cpu_nanos);
 			cost.reset();
+			LBX_INVARIANT(HeldBytes() == answers->bytes, "a stage holds the pieces that count, and no others");
 		}
+	}
+
+	idx_t HeldBytes() const {
+		idx_t bytes = 0;
+		for (auto &own : answers->pieces) {
+			for (auto &held : own) {
+				bytes += held.GetSize();
+			}
+		}
+		return bytes;
 	}
 
 	// Once all shards have answered. False at the end.
@@ -144,17 +156,19 @@ struct GatherState final : public GlobalSourceState {
 					position = stream.GetPosition();
 					return true;
 				}
+				bytes_read += pieces[piece].GetSize();
 				if (auto budget = ScanBudget::Of(context)) {
 					budget->Spend(stream.Read<uint64_t>());
 				}
 			}
 		}
+		LBX_INVARIANT(bytes_read == answers->bytes, "each piece of a stage's answers is read once");
 		return false;
 	}
 
 	shared_ptr<Answers> answers;
 	std::optional<StageCost> cost;
-	idx_t shard = 0, piece = 0, position = 0;
+	idx_t shard = 0, piece = 0, position = 0, bytes_read = 0;
 	DataChunk chunk;
 };
 

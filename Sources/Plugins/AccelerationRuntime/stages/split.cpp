@@ -8,6 +8,7 @@
 #include "Plugins/AccelerationBasics/facts/facts.hpp"
 #include "Plugins/DuckDBPostgres/optimizer/optimizer.hpp"
 #include "Plugins/DuckDBPostgres/passes/passes.hpp"
+#include "Plugins/DuckDBScan/invariant.hpp"
 #include "parts.hpp"
 #include "placement.hpp"
 
@@ -39,6 +40,11 @@ public:
 	void Run(Plan &plan) {
 		auto place = Visit(*plan);
 		Gather(plan, place, "these are the statement's rows");
+		auto is_sharded = [](LogicalOperator &op) { return ScanOf(op) && ScanOf(op)->entry->Shards(); };
+		LBX_INVARIANT(!RunsCostlyChecks() || !AnyOperator(*plan, is_sharded), "each scan of shards is in a stage");
+		for (auto &[stand_in, input] : inputs) {
+			LBX_INVARIANT(!input, "each broadcast side of a join is the input of a stage");
+		}
 	}
 
 private:
@@ -259,6 +265,9 @@ private:
 			stage.steps = part->steps;
 		} else if (op.type == LogicalOperatorType::LOGICAL_GET) {
 			auto &get = op.Cast<LogicalGet>();
+			LBX_INVARIANT(ShardingOf(get) && ShardingOf(get)->count == stage.shards && !stage.is_spread &&
+			                  (!ShardingOf(get)->is_spread || stage.versions.empty()),
+			              "the scans of a stage are placed alike");
 			NoteScan(context, get, true);
 			stage.versions.push_back(ShardingOf(get)->version);
 			// Without keys no join is co-located, so this is the stage's only scan.
@@ -269,6 +278,11 @@ private:
 			}
 			stage.steps.push_back("scan " + get.bind_data->Cast<ScanBindData>().name);
 		} else if (op.children.size() == 2) {
+			auto is_whole = [&](idx_t side) {
+				return op.children[side]->type == LogicalOperatorType::LOGICAL_EMPTY_RESULT;
+			};
+			LBX_INVARIANT(has_input ? Distributes(JoinTypeOf(op), is_whole(0)) : JoinTypeOf(op) != JoinType::MARK,
+			              "a join in a stage says nothing of rows that other shards have");
 			stage.steps.push_back(has_input ? "broadcast join" : "co-located join");
 		} else if (op.type != LogicalOperatorType::LOGICAL_PROJECTION) {
 			stage.steps.push_back(Words(op));

@@ -9,6 +9,7 @@
 #include "../operators/remote.cpp"
 #include "../operators/run_stage.cpp"
 #include "../operators/sent_dimensions.cpp"
+#include "../operators/partial_audit.cpp"
 #include "../operators/source.cpp"
 #include "../operators/step_runner.cpp"
 #include "../operators/totals.cpp"

@@ -99,6 +99,19 @@ package struct AggregatePlan: Sendable {
         if uses.isEmpty { summary.withoutRollup = reason(covering.first, hasRollups: !rollups.isEmpty) }
     }
 
+    /// Before it runs.
+    func checkInvariants() {
+        InvariantWatch.audit(coversEachRowOnce(merged: reused?.slices ?? []), "each row of an aggregate is in one step")
+        InvariantWatch.holds(
+            !isWhole || summary.cachedSlices == 0 && mergedSteps.isEmpty, "an aggregate that needs all rows merges none"
+        )
+        guard Invariant.runsCostlyChecks else { return }
+        let transient: Set<UInt64> = Set(aggregate.slices.filter(\.isTransient).map(\.epoch))
+        InvariantWatch.holds(
+            !(scans.map(\.key) + mergedSlices).contains { transient.contains($0.epoch) },
+            "only rows that an epoch identifies leave a partial")
+    }
+
     /// Whether the kernels are to leave a partial for each of their steps.
     var wantsSteps: Bool {
         !isWhole && !scans.isEmpty && scans.count * aggregate.sliceGroups <= AccelerationLimits.kernelPartialGroupsMax
@@ -140,7 +153,7 @@ package struct AggregatePlan: Sendable {
         reused = cached.filter { $0.slices.isSubset(of: mergedSlices) }.max { $0.slices.count < $1.slices.count }
         guard let reused else { return }
         if reused.slices.count < mergedSlices.count { mergedSteps.append(steps.count) }
-        steps.append(.cached(reused.partial))
+        steps.append(.cached(reused.partial, rows: nil, nil))
         summary.cachedSlices += reused.slices.count
     }
 
@@ -227,7 +240,7 @@ package struct AggregatePlan: Sendable {
                 if draw % summary.cachedSlices == 0 {
                     cachedStep = CachedStep(partial: partial, rows: slice.rows, range: range)
                 }
-                steps.append(.cached(partial))
+                steps.append(.cached(partial, rows: slice.rows, range))
                 continue
             }
             if range == nil && slice.isInStatistics {

@@ -4,6 +4,7 @@
 // sixteenth of the budget has been written since the shape was last used, so small old entries cannot crowd out new ones.
 internal import DuckDBKit
 internal import Glibc
+internal import Platform
 
 struct PartialCache: Sendable {
     struct Key: Hashable, Sendable {
@@ -71,6 +72,10 @@ struct PartialCache: Sendable {
         shape.usedAt = clock
         store(shape, as: name)
         limit(to: bytesMax)
+        Invariant.audit(shapeBytes == shapes.values.reduce(0) { $0 + $1.bytes }, "the bytes of partials add up")
+        if !Invariant.holds(bytes <= bytesMax || shapes.isEmpty, "cached partials keep to their budget") {
+            (shapes, shapeBytes) = ([:], 0)
+        }
     }
 
     mutating func add(_ entry: MergedPartials.Entry) {

@@ -11,7 +11,8 @@ package struct TickRange: Sendable, Hashable {
 
 /// Who provides a part of an aggregate's input.
 package enum AggregateStep: Sendable {
-    case cached(PartialAggregate)
+    /// With what it was computed from. The union of several slices names no rows.
+    case cached(PartialAggregate, rows: Range<Int>?, TickRange?)
     case scan(rows: Range<Int>, TickRange?)
     /// A scan of whole row groups by the scan kernels.
     case kernel(rows: Range<Int>, TickRange?)
@@ -22,9 +23,11 @@ package enum AggregateStep: Sendable {
         var step = unsafe lbx_step()
         if case .rollup(let snapshot, _, _) = self { unsafe step.rollup = unsafe snapshot.handle }
         if case .kernel = self { unsafe step.is_kernel = true }
+        if case .cached(let partial, _, _) = self { unsafe step.cached = unsafe partial.handle }
         switch self {
-        case .cached(let partial): unsafe step.cached = unsafe partial.handle
-        case .scan(let rows, let range), .kernel(let rows, let range), .rollup(_, let rows, let range):
+        case .cached(_, nil, _): break
+        case .cached(_, let rows?, let range), .scan(let rows, let range), .kernel(let rows, let range),
+            .rollup(_, let rows, let range):
             unsafe step.first_row = UInt64(rows.lowerBound)
             unsafe step.rows = UInt64(rows.count)
             unsafe step.range = lbx_time_range(is_set: range != nil, low: range?.low ?? .min, high: range?.high ?? .max)

@@ -48,6 +48,8 @@ public struct SQLServerConfiguration: Sendable {
     package var choosesPlansByCost: Bool = false
     /// For tests: each read that a kept plan has served runs again from a fresh one (QueryExecution/PlanCheck.swift).
     package var checksKeptPlans: Bool = false
+    /// For tests: the name of a `PlantedFault`.
+    package var fault: String?
     package var storesSubqueries: Bool = false
 
     public init() {}

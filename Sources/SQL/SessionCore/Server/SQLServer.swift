@@ -151,6 +151,10 @@ public final class SQLServer: Sendable {
         engine.ledger.register(parsed.cache)
         publishGauges()
         metrics.beforeReading { [queries, counters] in queries.takeTally().flush(into: counters) }
+        let broken: Counter = metrics.counter("leibrix_invariant_failures_total", "Internal checks that have failed.")
+        let reading = Lock(())
+        metrics.beforeReading { reading.withLock { _ in broken.add(Invariant.failures - broken.value) } }
+        if let fault = configuration.fault.flatMap(PlantedFault.init(rawValue:)) { datasets?.accelerator?.plant(fault) }
         let scheduler: Scheduler = engine.background.scheduler
         metrics.computed("leibrix_background_jobs_running", "Background jobs that run now.") {
             scheduler.counts.running
