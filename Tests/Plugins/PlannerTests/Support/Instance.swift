@@ -62,7 +62,8 @@ final class Instance: @unchecked Sendable {
     private let accelerated: Connection
     private let reference: Connection
     private var datasets: [String: (snapshot: RelationSnapshot, status: DatasetStatus)] = [:]
-    private var lastEpoch: UInt64 = 0
+    /// The histories of dimensions' keys belong to the process, so instances must not share ids for other rows.
+    private static let lastEpoch = Lock<UInt64>(0)
     /// By dataset and query.
     private var keptEpochs: [[String]: Epoch] = [:]
 
@@ -107,8 +108,10 @@ final class Instance: @unchecked Sendable {
     }
 
     private func nextEpochID() -> UInt64 {
-        lastEpoch += 1
-        return lastEpoch
+        Self.lastEpoch.withLock { last in
+            last += 1
+            return last
+        }
     }
 
     private func rowGroups(of query: String, rows: Int) throws -> ([DataType.Field], [RowGroupImage]) {
