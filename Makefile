@@ -6,7 +6,7 @@ WIDTH ?= 8
 BUILD = SWIFT="$(SWIFT)" scripts/build-debug
 BUILD_TESTS = $(BUILD) --build-tests
 
-.PHONY: setup server debug-server build library run path test test-all check lint bench docs fmt fuzz soak sanitize examples install package clean
+.PHONY: setup server debug-server build library run path test test-all test-release check lint bench docs fmt fuzz soak sanitize examples install package clean
 
 setup:
 	@scripts/setup
@@ -51,6 +51,13 @@ test test-all:
 	@scripts/setup --tests & $(BUILD_TESTS) && wait $$!
 	scripts/test $(if $(filter test,$@),--tier 1) --width $(WIDTH) --retry
 
+# The scripts and logic files of the first tier against the release build, whose optimiser may use what a debug build
+# does not, such as a pointer's alignment. The debug build has their runner.
+test-release: library
+	@scripts/setup --tests
+	$(BUILD_TESTS)
+	LEIBRIX_EXECUTABLE=$(abspath $(or $(SCRATCH),.build))/release/leibrix scripts/test --release --tier 1 --width $(WIDTH) --retry
+
 # One script, logic file, area or Swift target, and no more built than it needs: make check T=SessionTests. F=PointTests takes a part of a target.
 check:
 	SWIFT="$(SWIFT)" scripts/test --build --width $(WIDTH) $(T) $(if $(F),--filter '^$(T)\.$(F)')
@@ -58,6 +65,7 @@ check:
 lint:
 	scripts/lint
 	scripts/layers
+	scripts/alignment
 	scripts/bench-report --check
 
 # ARGS are the benchmark's flags. NAME=applications is a program of its own, and is not among `all`.
