@@ -14,7 +14,7 @@ from pathlib import Path
 
 import duckdb
 
-from . import cluster, instructions, live, map_filters, report, small, spellings, whole_cost
+from . import cluster, instructions, live, map_filters, narrow, narrow_desk, report, small, spellings, whole_cost
 from .peers import ROOT
 from .runner import Options, PhaseResult, WorkloadRun
 from .workload import LIVE_TABLES, STORAGES, Phase, Workload
@@ -22,6 +22,30 @@ from .workloads import FACT_KEYS, GENERATED, shop
 
 SCALE_MIN, SCALE_MAX = 0.001, 100
 TENTH = "a tenth of the rows"
+
+
+def check_narrow(parser: argparse.ArgumentParser, arguments: argparse.Namespace) -> None:
+    if not arguments.narrow:
+        if arguments.key or arguments.crowded:
+            parser.error("--key and --crowded need --narrow")
+        return
+    for other in "workloads", "storage", "live", "small", "instructions", "spellings", "cluster", "growth", "check":
+        if getattr(arguments, other):
+            parser.error(f"--narrow takes no {'workload' if other == 'workloads' else '--' + other}")
+    if arguments.scale < narrow_desk.SCALE_MIN or (arguments.loads or narrow.LOADS_MIN) < narrow.LOADS_MIN:
+        parser.error(f"--narrow needs a --scale of at least {narrow_desk.SCALE_MIN}, and {narrow.LOADS_MIN} --loads")
+    if not any(map(arguments.only.search, narrow_desk.STATEMENTS)):
+        parser.error(f"no statement's name matches {arguments.only.pattern}")
+
+
+def measure_narrow(options: Options, arguments: argparse.Namespace, settings: Mapping[str, str]) -> int:
+    key, loads = arguments.key or "int", arguments.loads or narrow.DEFAULT_LOADS
+    variant = narrow.Variant(arguments.narrow, key, arguments.parameters, arguments.crowded, arguments.only)
+    figures, is_right = narrow.measure(options, variant, arguments.scale, loads)
+    if is_right:
+        path = arguments.results / f"{variant.title}.json"
+        report.save_figures(figures, options.binary, {**settings, "loads": str(loads)}, path)
+    return 0 if is_right else 1
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -38,8 +62,11 @@ def parse_arguments() -> argparse.Namespace:
     add("--growth", action="store_true", help="also run at a tenth of the scale, and compare")
     add("--check", action="store_true", help="only compare the answers of each query's first run")
     add("--live", action="store_true", help="page loads (10, or --loads) over rows that keep changing")
-    add("--parameters", action="store_true", help="with --live: send the literals that vary as parameters")
+    add("--parameters", action="store_true", help="with --live or --narrow: send the literals that vary as parameters")
     add("--small", choices=small.FORMS, help="only a page of small statements (100 --loads), beside PostgreSQL")
+    add("--narrow", choices=small.FORMS, help="only 24 joins of one firm's rows (24 --loads), beside PostgreSQL")
+    add("--key", choices=narrow_desk.KEYS, help="with --narrow: the type of the keys (default int)")
+    add("--crowded", action="store_true", help="with --narrow: all other firms have ten times the rows")
     add("--instructions", action="store_true", help="only count instructions of six requests; fails if one rose by 5%%")
     add("--spellings", action="store_true", help="only tiles with now() or parameters, beside their literals")
     add("--loads", type=int, metavar="N", help="the whole cost of N page loads, with the background's CPU time")
@@ -56,8 +83,9 @@ def parse_arguments() -> argparse.Namespace:
         parser.error("--loads needs at least 1 load")
     if (arguments.loads or arguments.live) and arguments.storage == LIVE_TABLES:
         parser.error("--loads and --live need the storage datasets or tables")
-    if arguments.parameters and not arguments.live:
-        parser.error("--parameters needs --live")
+    if arguments.parameters and not (arguments.live or arguments.narrow):
+        parser.error("--parameters needs --live or --narrow")
+    check_narrow(parser, arguments)
     if arguments.small and (arguments.workloads or arguments.live or arguments.storage or arguments.only.pattern):
         parser.error("--small takes no workload, --live, --storage or --only")
     if arguments.instructions and (arguments.workloads or arguments.small or arguments.live or arguments.loads):
@@ -159,6 +187,8 @@ def main() -> int:
     settings = {"scale": str(arguments.scale), "threads": str(options.threads), "DuckDB": duckdb.__version__}
     if arguments.only.pattern:
         settings["only"] = arguments.only.pattern
+    if arguments.narrow:
+        return measure_narrow(options, arguments, settings)
     chosen = {name: chosen_workload(name, arguments.scale, arguments) for name in arguments.workloads}
     workloads = {name: workload for name, workload in chosen.items() if workload.templates}
     if not workloads:
