@@ -36,7 +36,8 @@ final class TableRelation: AcceleratedRelation, IndexedRelation {
 
     func facts() -> RelationFacts {
         var facts = store.locked { state in
-            RelationFacts(
+            state.distinct.sampleHotRows(of: state.groups)
+            return RelationFacts(
                 rows: max(state.liveRows, 0),
                 columns: (0..<columnCount).map { place in
                     var statistics = state.bounds.statistics(place, store.types[place])
