@@ -109,6 +109,9 @@ constexpr Rewrite REWRITES[] = {
      "A struct's field is read as a column, and all spellings of a map's key or a list's entry become one."},
 	{Phase::BOUND, RULE, "null-safe join as equality", SimplifyNullSafeJoins, KEEPS,
      "`IS NOT DISTINCT FROM` between two columns becomes `=` if one of them is a dataset's column without NULLs."},
+	{Phase::BOUND, RULE, "no switched-off branch", ClearSwitchedOffParts, MOVES,
+     "A subquery does not run if a known value decides the `OR`, `AND`, `CASE` or `COALESCE` around it, as in `$2 IS "
+     "NULL OR EXISTS (…)`."},
 	// Before the next, which would spend their work on subqueries that nobody reads.
 	{Phase::BOUND, RULE, "no unread join", DropUnread, KEEPS,
      "Columns, subqueries and to-one `LEFT JOIN`s or `LATERAL`s that nobody reads are not computed."},
@@ -124,6 +127,9 @@ constexpr Rewrite REWRITES[] = {
      "An aggregate or `LIMIT 1` that compares the outer row with a relation of at most 8,192 rows, such as \"the rate "
      "that was valid then\", is computed once for each class of outer values, and looked up."},
 
+	{Phase::TRANSLATED, RULE, "zoned bound as local time", LocalizeZonedBounds, KEEPS,
+     "A `timestamptz` bound, such as `now()`, on a `timestamp` or `date` column takes the column's type, so that it "
+     "skips row groups."},
 	{Phase::TRANSLATED, FAST_PATH, "latest rows first", ReadLatestRowsFirst, KEEPS,
      "`ORDER BY` the time with a `LIMIT` reads the best row groups first, and skips the others."},
 	{Phase::TRANSLATED, FAST_PATH, "limit before joins", LimitBeforeOuterJoins, MOVES,

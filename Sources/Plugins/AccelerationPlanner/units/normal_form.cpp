@@ -14,5 +14,7 @@
 #include "../normal_form/repeated_subqueries.cpp"
 #include "../normal_form/subqueries.cpp"
 #include "../normal_form/subquery_joins.cpp"
+#include "../normal_form/switched_off.cpp"
 #include "../normal_form/unread.cpp"
 #include "../normal_form/with_items.cpp"
+#include "../normal_form/zoned_bounds.cpp"
