@@ -25,7 +25,7 @@ extension Binder {
         var made: Expression = expression
         switch expression.kind {
         case .cast(let inner, let type, false) where type.base != .boolean && !type.isNumeric:
-            made.kind = try read(inner, as: type)?.kind ?? expression.kind
+            made.kind = try read(computedText(inner, castTo: type), as: type)?.kind ?? expression.kind
         case .comparison(let comparison, let left, let right):
             let sides: [Expression] = try readAlike([left, right])
             made.kind = .comparison(comparison, sides[0], sides[1])
@@ -50,6 +50,23 @@ extension Binder {
         default: break
         }
         return made
+    }
+
+    /// A constant text that is cast to a time, such as `'20260102'::text::date`, as a literal.
+    private func computedText(_ operand: Expression, castTo type: DataType) -> Expression {
+        guard type.isTimestamp || type == .date, Self.readsNothing(operand),
+            case .constant(.string(let text), .varchar)? = try? bind(operand)
+        else { return operand }
+        return Expression(.constant(.string(text), .varchar), location: operand.location)
+    }
+
+    private static func readsNothing(_ expression: Expression) -> Bool {
+        switch expression.kind {
+        case .constant: true
+        case .cast(let inner, _, _): readsNothing(inner)
+        case .call(let call): call.arguments.allSatisfy(readsNothing)
+        default: false
+        }
     }
 
     private func readAlike(_ operands: [Expression]) throws(LeibrixError) -> [Expression] {
@@ -117,10 +134,25 @@ extension Binder {
 
     // MARK: Failures
 
-    /// Throws if a part that reads no column fails.
+    /// Throws if a part of what the library evaluates reads no column, and fails.
+    func requireValidConstants(in text: ForeignText, _ expression: Expression) throws(LeibrixError) {
+        // A stored stream must open even if a function has got a body that fails.
+        guard evaluatesConstants, let library = scope.library, !text.functions.contains(where: library.isReplaceable)
+        else { return }
+        for sql in text.constants {
+            do throws(LeibrixError) {
+                _ = try (try? library.expression(sql, [], functions: []))?.constant()
+            } catch {
+                var error: LeibrixError = error
+                error.position = expression.location.map { $0 + 1 }
+                throw error
+            }
+        }
+    }
+
+    /// The same of what the engine's own instructions evaluate.
     func requireValidConstants(in scalar: Scalar, _ expression: Expression) throws(LeibrixError) {
         guard evaluatesConstants else { return }
-        // The library's constants have their values by now, but for calls whose function may be replaced.
         let parts: [Scalar] = scalar.computedConstants.filter(\.foreignCalls.isEmpty)
         guard !parts.isEmpty else { return }
         let program: Program = ProgramCompiler.compile(parts, inputTypes: [])

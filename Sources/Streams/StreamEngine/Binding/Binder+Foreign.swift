@@ -22,6 +22,7 @@ extension Binder {
         var text = ForeignText(self)
         guard let sql = try? text.sql(expression), let made = try? library.expression(sql, text.arguments.map(\.type), functions: text.functions)
         else { return nil }
+        try requireValidConstants(in: text, expression)
         guard made.type.laneKind != nil else {
             throw Self.unsupported(
                 "a value of type \(made.type)", expression, hint: "unnest(…) makes rows of a list's elements, to_json(…) a text of any value; inside of expressions lists are there.")

@@ -7,6 +7,10 @@ struct ForeignText {
     private let binder: Binder
     private(set) var arguments: [Scalar] = []
     private(set) var functions: [String] = []
+    /// Its largest computed parts that read no column.
+    private(set) var constants: [String] = []
+    /// How often an argument or a lambda's parameter was written.
+    private var reads: Int = 0
     /// Parameters of lambdas around the place at hand.
     private var hidden: Set<String> = []
 
@@ -14,6 +18,18 @@ struct ForeignText {
 
     /// Throws for what is no scalar expression of its arguments.
     mutating func sql(_ expression: Expression) throws(LeibrixError) -> String {
+        let (readsBefore, first): (Int, Int) = (reads, constants.count)
+        let text: String = try write(expression)
+        switch expression.kind {
+        case .column: reads += 1
+        case .call, .cast, .conditional, .coalesce:
+            if reads == readsBefore { constants.replaceSubrange(first..., with: [text]) }
+        default: break
+        }
+        return text
+    }
+
+    private mutating func write(_ expression: Expression) throws(LeibrixError) -> String {
         if case .column(let names) = expression.kind, names.count == 1, hidden.contains(names[0].lowercased()) { return sqlIdentifier(names[0]) }
         if let scalar = try binder.special(expression) { return argument(scalar) }
         if case .window = expression.kind, let numbered = binder.scope.elements[expression] { return argument(numbered) }
@@ -33,8 +49,8 @@ struct ForeignText {
         case .coalesce(let parts): return "coalesce(\(try list(parts, ", ")))"
         case .conditional(let branches, let otherwise):
             var text = "(CASE"
-            for branch in branches { text += " WHEN \(try sql(branch.condition)) THEN \(try sql(branch.result))" }
-            return text + " ELSE \(try sql(otherwise)) END)"
+            for branch in branches { text += " WHEN \(try sql(branch.condition)) THEN \(try result(branch.result))" }
+            return text + " ELSE \(try result(otherwise)) END)"
         case .cast(let operand, let type, let isTry): return "\(isTry ? "TRY_CAST" : "CAST")(\(try sql(operand)) AS \(type))"
         case .array(let items): return "[\(try list(items, ", "))]"
         case .element(let base, let place): return "(\(try sql(base)))[\(try sql(place))]"
@@ -45,7 +61,16 @@ struct ForeignText {
         }
     }
 
+    /// A branch that is constant as a whole may be meant to fail for the rows that reach it.
+    private mutating func result(_ expression: Expression) throws(LeibrixError) -> String {
+        let first: Int = constants.count
+        let text: String = try sql(expression)
+        if constants.count > first, constants.last == text { constants.removeLast() }
+        return text
+    }
+
     private mutating func argument(_ scalar: Scalar) -> String {
+        reads += 1
         if let index = arguments.firstIndex(of: scalar) { return "c\(index)" }
         arguments.append(scalar)
         return "c\(arguments.count - 1)"

@@ -78,8 +78,8 @@ indirect enum Scalar: Hashable, Sendable {
 
     private static let unfailing = Set<ScalarFunction>([.and, .or, .not, .isNull, .isNotNull] + Binder.comparisons.values)
 
-    /// Its largest parts that are computed without any column. The branches of a choice with a constant condition
-    /// are left out, since some of them are never evaluated.
+    /// Its largest parts that are computed without any column. Left out are a whole branch, as in `CASE WHEN bad THEN
+    /// 1 / 0 END`, which is meant for some rows only, and all branches of a choice with a constant condition.
     var computedConstants: [Scalar] {
         var found: [Scalar] = []
         _ = findConstants(&found)
@@ -94,8 +94,10 @@ indirect enum Scalar: Hashable, Sendable {
         let isConstant: Bool = parts.reduce(true) { $1.findConstants(&found) && $0 }
         if isConstant {
             found.replaceSubrange(start..., with: [self])
-        } else if case .choose(let branches, _, _) = self, branches.contains(where: { !$0.condition.hasColumns }) {
-            found.removeSubrange(start...)
+        } else if case .choose(let branches, let otherwise, _) = self {
+            let results: [Scalar] = branches.map(\.value) + [otherwise]
+            let isDecided: Bool = branches.contains { !$0.condition.hasColumns }
+            found.replaceSubrange(start..., with: isDecided ? [] : found[start...].filter { !results.contains($0) })
         }
         return isConstant
     }
