@@ -6,19 +6,20 @@ broken_invariants.py LEIBRIX FOLDER
 import itertools
 import os
 import sys
-import time
 from contextlib import contextmanager
 from pathlib import Path
 
 import visits
 from check import checked, done, equal
-from own_server import Server, refusal
+from own_server import Server, refusal, set_stored_limits
 from visits import explain, judge, metric, value, wait_until
 
 program, folder = sys.argv[1:]
 # No cached partial can serve it, so it is worth storing.
 REPORT = "SELECT sale, sum(qty) AS qty, string_agg(md5(id::text), '' ORDER BY id) AS token FROM lines GROUP BY 1"
+READY = "SELECT count(*) FROM leibrix.stored_subqueries WHERE state = 'READY'"
 divisors = itertools.count(10**6)
+set_stored_limits()
 
 
 @contextmanager
@@ -64,21 +65,13 @@ def stored_rows():
     with faulty_server("unhidden-rows") as (_, admin, failures):
         admin.execute("CREATE TABLE lines AS SELECT i AS id, i / 6 AS sale, 1 AS qty FROM range(210000) r(i)")
         admin.execute(f"CREATE VIEW report AS {REPORT}")
-
-        def is_stored():
-            """How many tiles earn a build depends on the machine's speed, and a build waits for a pause."""
-            states = {state for (state,) in admin.execute("SELECT state FROM leibrix.stored_subqueries")}
-            if not states & {"READY", "BUILDING"}:
-                for _ in range(3):
-                    admin.execute(tile())
-                time.sleep(1)
-            return "READY" in states
-
-        wait_until(is_stored, "a stored subquery")
+        for _ in range(3):
+            admin.execute(tile())
+        wait_until(lambda: value(admin, READY), "a stored subquery")
         admin.execute("UPDATE lines SET qty = 100 WHERE id = 17")
         assert_broken(refusal(admin, tile()), "patched rows equal those of a whole build")
         equal((metric(admin, "invariant_failures_total"), len(failures())), (1, 1))
-        equal(value(admin, "SELECT count(*) FROM leibrix.stored_subqueries WHERE state = 'READY'"), 0)
+        equal(value(admin, READY), 0)
         assert "stored subquery" not in judge(admin, tile()).get("fast paths", "")
 
 
