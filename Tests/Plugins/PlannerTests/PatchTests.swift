@@ -137,6 +137,11 @@ import Testing
             try changeInputs(of: subquery, step: step)
             if step % 4 == 3 { try await instance.store.catchUp() }
             _ = try judge(subquery)
+            if step % 2 == 1 {
+                // Once the background work has ended, nothing keeps a statement from the stored rows.
+                try await instance.store.catchUp()
+                #expect(try judge(subquery), "step \(step): \(shown("rebuild_reason"))")
+            }
             let reasons = shown("rebuild_reason")
             #expect(reasons.allSatisfy { $0 == .null || $0 == "patches have replaced an eighth of its rows" })
         }
