@@ -6,7 +6,7 @@ WIDTH ?= 8
 BUILD = SWIFT="$(SWIFT)" scripts/build-debug
 BUILD_TESTS = $(BUILD) --build-tests
 
-.PHONY: setup server debug-server build library run path test test-all test-release check lint bench docs fmt fuzz soak sanitize examples install package clean
+.PHONY: setup server debug-server build library run path test test-all test-release check lint bench docs site fmt fuzz soak sanitize examples install package clean
 
 setup:
 	@scripts/setup
@@ -67,6 +67,8 @@ lint:
 	scripts/layers
 	scripts/alignment
 	scripts/bench-report --check
+	@scripts/setup --site
+	scripts/site --check
 
 # ARGS are the benchmark's flags. NAME=applications is a program of its own, and is not among `all`.
 bench: $(if $(filter applications,$(NAME)),server,build)
@@ -82,6 +84,11 @@ docs:
 	scripts/function-reference .build/debug/leibrix > docs/reference/functions.md
 	scripts/reference .build/debug/leibrix system-tables > docs/reference/system-tables.md
 	scripts/reference .build/debug/leibrix commands > docs/reference/commands.md
+
+# The manual as a site with search, which a server then offers at /manual/.
+site:
+	@scripts/setup --site
+	scripts/site
 
 fmt:
 	scripts/lint --fix
@@ -114,12 +121,12 @@ BINARY ?= .build/release/leibrix
 PREFIX ?= /usr/local
 
 # An installation that needs nothing of this checkout. DESTDIR is put before PREFIX.
-install: $(if $(filter .build/release/leibrix,$(BINARY)),library)
+install: site $(if $(filter .build/release/leibrix,$(BINARY)),library)
 	@scripts/setup --package
 	scripts/install $(BINARY) "$(DESTDIR)" $(PREFIX)
 
 # dist/: a .deb, a .tar.gz and a Python wheel for Debian 12.
-package: $(if $(filter .build/release/leibrix,$(BINARY)),library)
+package: site $(if $(filter .build/release/leibrix,$(BINARY)),library)
 	@scripts/setup --package
 	scripts/package $(BINARY)
 

@@ -5,7 +5,7 @@ internal import Reactor
 /// The console's files in each coding. Compressing its script would hold an event loop for longer than a tile takes.
 final class CompressedFiles: Sendable {
     private let pool: BlockingPool
-    /// By coding and path. The paths are a closed list.
+    /// By coding and path. The paths are those of files that exist.
     private let known: Lock<[String: (content: [UInt8], compressed: [UInt8])]> = Lock([:])
 
     init(pool: BlockingPool) { self.pool = pool }

@@ -1,4 +1,4 @@
-// What a browser asks for before it has logged in: the web console's files, and single sign-on.
+// What a browser asks for before it has logged in: the web console's files, the manual, and single sign-on.
 internal import Base
 internal import Platform
 internal import Reactor
@@ -14,6 +14,8 @@ struct ConsoleRoutes: Sendable {
     /// The only page that may be framed.
     private static let embedPath = "/embed"
     private static let embedOriginsPath = "/embed.json"
+    /// Says whether the manual is there, for the console's links to it.
+    private static let manualPath = "/manual.json"
     private static let securityPolicy = """
         default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
         base-uri 'none'; form-action 'none'
@@ -29,7 +31,8 @@ struct ConsoleRoutes: Sendable {
     }
 
     static func serves(_ path: String) -> Bool {
-        path == HTTPPaths.signIn || path == embedOriginsPath || contentTypes[path] != nil
+        path == HTTPPaths.signIn || path == embedOriginsPath || contentTypes[path] != nil || path == manualPath
+            || ManualFile(requestPath: path) != nil
     }
 
     func answer(_ request: HTTPRequest, _ body: AnswerBody) async throws(LeibrixError) {
@@ -42,6 +45,15 @@ struct ConsoleRoutes: Sendable {
             body.contentType = contentType
             body.fields += [("Content-Security-Policy", policy), ("Referrer-Policy", "same-origin")]
             return try await body.finish(with: files)
+        } else if let file = ManualFile(requestPath: request.path) {
+            body.plain.append(bytes: try await read(file))
+            body.contentType = file.contentType
+            body.fields += [("Content-Security-Policy", ManualFile.securityPolicy), ("Referrer-Policy", "same-origin")]
+            // Its pages are many and small, and so are not kept compressed.
+            return try await body.finish(with: file.isPage ? nil : files)
+        } else if request.path == Self.manualPath {
+            let answer: JSON = ["present": .bool(try await exists(ManualFile.index))]
+            body.plain.append(answer.text())
         } else if request.path == Self.embedOriginsPath {
             let answer: JSON = ["origins": .array(options.embedOrigins.map { .string($0) })]
             body.plain.append(answer.text())
@@ -49,6 +61,21 @@ struct ConsoleRoutes: Sendable {
             body.plain.append(try await signIn(request).text())
         }
         try await body.finish()
+    }
+
+    private func exists(_ name: String) async throws(LeibrixError) -> Bool {
+        try await pool.run { [directory = options.consoleDirectory] () throws(LeibrixError) in
+            directory.map { Files.exists($0 + name) } ?? false
+        }
+    }
+
+    private func read(_ file: ManualFile) async throws(LeibrixError) -> [UInt8] {
+        guard try await exists(file.path) else {
+            throw LeibrixError(
+                .undefinedObject, "there is no \(file.path)",
+                hint: "The manual begins at /manual/. In a checkout, `make site` builds it.")
+        }
+        return try await read(file.path)
     }
 
     private func read(_ name: String) async throws(LeibrixError) -> [UInt8] {
