@@ -1,7 +1,8 @@
 import { Component, ReactNode, useLayoutEffect, useState } from "react";
 import { ErrorNote } from "./components/basics";
 import { Icon, IconButton } from "./components/Icon";
-import { useSession, useWindowEvent } from "./lib/hooks";
+import { request } from "./lib/api";
+import { useLoad, useSession, useWindowEvent } from "./lib/hooks";
 import { ApiPage } from "./pages/ApiPage";
 import { DatasetsPage } from "./pages/datasets/DatasetsPage";
 import { ExplorePage } from "./pages/explore/ExplorePage";
@@ -11,13 +12,13 @@ import { StreamsPage } from "./pages/streams/StreamsPage";
 import { TenantsPage } from "./pages/TenantsPage";
 
 const PAGES = [
-  { id: "explore", title: "Explore", content: <ExplorePage /> },
-  { id: "query", title: "Query", content: null },
-  { id: "datasets", title: "Datasets", content: <DatasetsPage /> },
-  { id: "streams", title: "Streams", content: <StreamsPage /> },
-  { id: "tenants", title: "Tenants", content: <TenantsPage /> },
-  { id: "api", title: "API", content: <ApiPage /> },
-  { id: "performance", title: "Performance", content: <PerformancePage /> },
+  { id: "explore", title: "Explore", help: "guides/explore.html", content: <ExplorePage /> },
+  { id: "query", title: "Query", help: "reference/sql.html", content: null },
+  { id: "datasets", title: "Datasets", help: "reference/datasets.html", content: <DatasetsPage /> },
+  { id: "streams", title: "Streams", help: "reference/streams.html", content: <StreamsPage /> },
+  { id: "tenants", title: "Tenants", help: "operate/tenants.html", content: <TenantsPage /> },
+  { id: "api", title: "API", help: "clients/http.html", content: <ApiPage /> },
+  { id: "performance", title: "Performance", help: "guides/slow-dashboards.html", content: <PerformancePage /> },
 ] as const;
 
 /** A page that fails to render must not take the editor's text with it. */
@@ -30,11 +31,15 @@ export function Shell({ signOut, toggleTheme }: { signOut: () => void; toggleThe
   const { user } = useSession();
   const [hash, setHash] = useState(location.hash);
   const page = PAGES.find(({ id }) => hash.split("?")[0] === `#${id}`) ?? PAGES[0];
+  // Only a narrow screen has a menu.
+  const [isMenuOpen, setMenuOpen] = useState(false);
+  const manual = useLoad<{ present: boolean }>(async () => (await request("GET", "/manual.json")).json(), []);
 
   // Before the effect with which a page may set a more specific title.
   useLayoutEffect(() => { document.title = `${page.title} · Leibrix`; }, [page]);
   useWindowEvent("hashchange", () => setHash(location.hash));
   useWindowEvent("keydown", (event: KeyboardEvent) => {
+    if (event.key === "Escape") setMenuOpen(false);
     const target = event.altKey && PAGES[Number(event.key) - 1];
     if (!target) return;
     event.preventDefault();
@@ -45,7 +50,10 @@ export function Shell({ signOut, toggleTheme }: { signOut: () => void; toggleThe
     <div className="shell">
       <header className="top">
         <span className="brand"><img src="icon.svg" alt="" />Leibrix</span>
-        <nav>
+        <button className="menu" aria-label="Menu" aria-expanded={isMenuOpen} onClick={() => setMenuOpen(!isMenuOpen)}>
+          <Icon name="menu" />{page.title}
+        </button>
+        <nav onClick={() => setMenuOpen(false)}>
           {PAGES.map(({ id, title }, index) => (
             <a key={id} href={`#${id}`} title={`Alt+${index + 1}`} aria-current={id === page.id ? "page" : undefined}>
               <Icon name={id} />{title}
@@ -53,10 +61,15 @@ export function Shell({ signOut, toggleTheme }: { signOut: () => void; toggleThe
           ))}
         </nav>
         <span className="who clip">{user.name} <span className="muted">· {user.tenant}</span></span>
+        {manual.data?.present && (
+          <a className="help" href={`manual/${page.help}`} target="_blank" rel="noreferrer" aria-label="Help">
+            <Icon name="help" /><span>Help</span>
+          </a>
+        )}
         <IconButton name="theme" label="Switch between light and dark" onClick={toggleTheme} />
         <IconButton name="exit" label="Sign out" onClick={signOut} />
       </header>
-      <main>
+      <main onPointerDown={() => setMenuOpen(false)}>
         {/* Always mounted: a statement keeps running while the user looks at another page. */}
         <QueryPage isShown={page.id === "query"} />
         <ErrorBoundary key={page.id}>{page.content}</ErrorBoundary>

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { classify } from "../src/pages/explore/classify";
 import { chooseDimensions, chooseMeasures, chooseTime } from "../src/pages/explore/defaults";
-import { columnField, documentFields, labelOf, structFields } from "../src/pages/explore/fields";
+import { columnField, documentFields, labelOf, sharedPrefix, structFields } from "../src/pages/explore/fields";
 import { makeSample } from "../src/pages/explore/sample";
 import { measureKey } from "../src/pages/explore/state";
 
@@ -187,4 +187,15 @@ test("a struct's fields and a document's common keys are fields", () => {
       ["j.user.plan", false],
     ],
   );
+});
+
+test("a label leaves out the prefix that all columns share", () => {
+  const prefix = (...names) => sharedPrefix(names.map((name) => ({ name, type: "DATE" })));
+  assert.equal(prefix("l_tax", "l_ship_date", "l_comment"), "l_");
+  for (const names of [["l_tax", "l_day", "id"], ["q_1", "q_2", "q_3"], ["shop_id", "shop_name"], []]) {
+    assert.equal(prefix(...names), "");
+  }
+  const join = { name: "order.customer", parent: "order" };
+  const field = columnField({ name: "c_segment", type: "VARCHAR" }, join, "c_");
+  assert.deepEqual([field.name, field.label], ["order.customer.c_segment", "customer segment"]);
 });

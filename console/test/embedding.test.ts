@@ -66,6 +66,8 @@ test("a column has one number of decimals, and German thousands are not rounded"
   assert.deepEqual(column("EUR", 1038.2, 0.4, null), ["€1,038.20", "€0.40", "–"]);
   assert.deepEqual(column("EUR", 2_910_000, 94_407), ["€2.91M", "€94.4K"]);
   assert.deepEqual(column(undefined, 12, 3), ["12", "3"]);
+  assert.deepEqual(column(undefined, 1_230_000, 50_266), ["1.23M", "50.3K"]);
+  assert.deepEqual(column(undefined, 211.4, 140), ["211.4", "140.0"]);
   setLocale("de-DE");
   const texts = [amount(123_456, 1_000), amount(2_500_000), percent(0.025)];
   assert.deepEqual(texts, ["123.456", "2,50\xa0Mio.", "2,5\xa0%"]);

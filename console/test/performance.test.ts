@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { CLAUSES, codeOf, cureOf, CURES } from "../src/pages/performance/obstacles";
 import { atAllWorkers, mergeShapes, Statement } from "../src/pages/performance/statements";
 
 test("a query reads the tables of all workers where there are such", () => {
@@ -15,4 +16,19 @@ test("workers' totals of a shape add up, and keep the slowest text", () => {
     { ...shape("a", 4, 50), cpu_ms: 60, mean_elapsed_ms: 20 },
     shape("b", 1, 7),
   ]);
+});
+
+test("each obstacle's clause gives its own code, whatever its subject, and each cure has an obstacle", () => {
+  assert.ok(CLAUSES.length > 50);
+  for (const [code, clause] of CLAUSES) assert.equal(codeOf(clause.replaceAll("%s", "volatile_joins")), code);
+  const few = "a join or subquery cannot be looked up by a key, and without that table t has fewer than 50000 rows";
+  assert.equal(codeOf(few), "FEW_ROWS_BELOW_JOIN");
+  assert.deepEqual(Object.keys(CURES).filter((code) => !CLAUSES.some(([known]) => known === code)), []);
+});
+
+test("an obstacle gets no other's cure", () => {
+  assert.match(cureOf("mode() cannot be merged from sums and counts"), /^Build the figure/);
+  assert.match(cureOf("dataset hits has fewer than 50000 rows"), /^Its scan is fast/);
+  const ofJoin = "a join or subquery cannot be looked up by a key, and grouped by its columns it has too many groups";
+  assert.deepEqual([ofJoin, "policy_facts has too many rows", "it is new"].map(cureOf), [undefined, undefined, undefined]);
 });

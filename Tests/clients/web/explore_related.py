@@ -98,7 +98,7 @@ with server, sync_playwright() as playwright:
         visit(*WEEK)
         figure("Total amount", "1,263")
         tab.shows("−9.8% from 1,400", card("Total amount"))
-        tab.shows("1 row has no day: not in this range. 1 row has a day apart from the others", ".remarks")
+        tab.shows("1 row has no day: not in this range. 1 row has an outlying day", ".remarks")
         equal(page.title(), "sales · Leibrix")
         tab.press("Related tables")
         expect(page.locator(".related strong")).to_have_text(["shops", "shops.owner", "shops.owner.boss"])
@@ -126,7 +126,7 @@ with server, sync_playwright() as playwright:
         page.locator(".time-chart").first.hover()
         tab.look("explore-split")
         tab.press("Pivot")
-        tab.shows(re.compile(r"Oslo\s+211.4\s+211.4\s+422.8.*All\s+631.4\s+631.4\s+1,263", re.S), ".pivot")
+        tab.shows(re.compile(r"Oslo\s+211.4\s+211.4\s+422.8.*All\s+631.4\s+631.4\s+1,262.8", re.S), ".pivot")
         tab.look("explore-pivot")
 
     @checked

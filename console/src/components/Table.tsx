@@ -26,7 +26,9 @@ export function Table<Row>({ rows, columns, numeric = [], empty, selected }: Pro
         <tbody>
           {rows.slice(0, limit).map((row, index) => (
             <tr key={index} className={row === selected ? "selected" : undefined}>
-              {headings.map((heading) => <td key={heading} className={align(heading)}>{columns[heading](row)}</td>)}
+              {headings.map((heading) => (
+                <td key={heading} className={align(heading)} data-heading={heading}>{columns[heading](row)}</td>
+              ))}
             </tr>
           ))}
         </tbody>

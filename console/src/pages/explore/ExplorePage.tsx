@@ -1,10 +1,11 @@
 import { useMemo, useState } from "react";
 import { ErrorNote, Note } from "../../components/basics";
 import { relationSQL } from "../../lib/columns";
-import { attempt, useLoad, useWindowEvent } from "../../lib/hooks";
+import { attempt, useLoad, useSession, useWindowEvent } from "../../lib/hooks";
 import { listSaved } from "../../lib/saved";
 import { ExploreHome } from "./ExploreHome";
 import { RelationPage } from "./RelationPage";
+import { startPageOf } from "./startPage";
 import { ExploreState, formatState, parseState, savedPageLink } from "./state";
 
 const parameters = () => location.hash.replace(/^[^?]*\??/, "");
@@ -16,6 +17,13 @@ const parameters = () => location.hash.replace(/^[^?]*\??/, "");
 export function ExplorePage() {
   const [text, setText] = useState(parameters);
   useWindowEvent("hashchange", () => setText(parameters()));
+  const { user } = useSession();
+  const opening = useLoad(async () => {
+    const start = location.hash ? undefined : startPageOf(await listSaved("pages"), user.name);
+    // Unless the user has gone elsewhere meanwhile.
+    if (start && !location.hash) location.replace(savedPageLink(start.name));
+    setText(parameters());
+  }, []);
   const given = new URLSearchParams(text);
   const address = given.get("page");
   const name = address ?? given.get("title");
@@ -49,7 +57,7 @@ export function ExplorePage() {
       <RelationPage key={relationSQL(state.relation)} state={state} saved={saved} show={show} onSaved={showSaved} />
     );
   }
-  if (address === null) return <ExploreHome />;
+  if (address === null) return opening.isLoading && !location.hash ? null : <ExploreHome />;
   if (!lookup.error && lookup.data?.name !== name) return <Note>Loading…</Note>;
   return <ErrorNote error={lookup.error ?? `There is no saved page "${address}", or it cannot be read.`} />;
 }

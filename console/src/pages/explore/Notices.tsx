@@ -11,9 +11,7 @@ function leftOut({ bounds: { undated, earlier, later }, field, range }: TimeScop
   const outliers = later + (range === "all" ? earlier : 0);
   return [
     ...(undated ? [`${rowsHave(undated)} no ${field.label}: ${fate}.`] : []),
-    ...(outliers && !range.includes("/")
-      ? [`${rowsHave(outliers)} a ${field.label} apart from the others: ${fate}.`]
-      : []),
+    ...(outliers && !range.includes("/") ? [`${rowsHave(outliers)} an outlying ${field.label}: ${fate}.`] : []),
   ];
 }
 

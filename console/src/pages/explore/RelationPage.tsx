@@ -14,6 +14,7 @@ import { ModelEditor } from "./ModelEditor";
 import { Scope } from "./pageTypes";
 import { RelatedTables } from "./RelatedTables";
 import { pinned } from "./scope";
+import { tipOf } from "./startPage";
 import { exploreLink, ExploreState, formatState, parseState, savedPageLink } from "./state";
 import { LIVE_MS } from "./useTile";
 
@@ -39,6 +40,7 @@ export function RelationPage({ state, saved, show, onSaved }: Props) {
   const close = () => setDialog(undefined);
   const savedState = saved && attempt(() => parseState(saved.content)).value;
   const isChanged = savedState && formatState({ ...savedState, title }) !== formatState(state);
+  const tip = saved && tipOf(saved);
   useTitle(title ?? relationTitle(relation));
 
   const heading = (
@@ -99,6 +101,11 @@ export function RelationPage({ state, saved, show, onSaved }: Props) {
 
   return (
     <Dashboard state={state} show={show} origin={{ tenant: user.tenant }} heading={heading} actions={actions}>
+      {tip?.text && (
+        <p className="tip">
+          {tip.text} {tip.next && <>Then see <a href={savedPageLink(tip.next)}>{tip.next}</a>.</>}
+        </p>
+      )}
       <Warnings clauses={notices} />
       {(status.data?.stale_since || status.data?.reason) && (
         <p className="warning" role="status">

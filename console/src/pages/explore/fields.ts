@@ -24,6 +24,8 @@ export type TimeEncoding = "native" | "year" | "yyyymm" | "yyyymmdd" | "month" |
 export interface Field extends Column {
   label: string;
   column: string;
+  /** What the names of all columns of the page's relation begin with. */
+  prefix?: string;
   join?: string;
   /** Within a struct, a map or a JSON document. */
   path?: string[];
@@ -53,11 +55,21 @@ export const labelOf = (name: string) =>
     .replace(/[_ ]+/g, " ")
     .trim() || name;
 
-export function columnField({ name, type }: Column, join?: Join): Field {
+const PREFIXED_COLUMNS_MIN = 3;
+
+/** The first word of all of a table's columns, such as `l_` in `l_tax`, or else nothing. */
+export function sharedPrefix(columns: Column[]): string {
+  const prefixes = new Set(columns.map(({ name }) => /^[^_]+_(?=\p{L})/u.exec(name)?.[0] ?? ""));
+  return prefixes.size === 1 && columns.length >= PREFIXED_COLUMNS_MIN ? [...prefixes][0] : "";
+}
+
+/** Its label is without the table's `prefix`. */
+export function columnField({ name, type }: Column, join?: Join, prefix = ""): Field {
   const time = kindOf({ name, type }) === "time" ? "native" : undefined;
-  if (!join) return { name, type, label: labelOf(name), column: name, time };
+  const bare = name.slice(prefix.length);
+  if (!join) return { name, type, label: labelOf(bare), column: name, prefix, time };
   const table = join.name.slice(join.parent ? join.parent.length + 1 : 0);
-  const label = name.toLowerCase().startsWith(table.toLowerCase()) ? name : `${table} ${name}`;
+  const label = bare.toLowerCase().startsWith(table.toLowerCase()) ? bare : `${table} ${bare}`;
   return { name: `${join.name}.${name}`, type, label: labelOf(label), column: name, join: join.name, time };
 }
 

@@ -1,5 +1,4 @@
 // A measure's name in a page's state, bound to fields and to its SQL.
-import { isVisiting } from "../../lib/api";
 import { isInteger } from "../../lib/columns";
 import { amount, decimalsOf, fixed, formatted } from "../../lib/format";
 import { Field, isGroupable, isNumber, numberSQL, Reference } from "./fields";
@@ -152,13 +151,12 @@ type Figure = number | null | undefined;
 /** Writes the figures of one column alike, where each by itself would have its own decimals or short form. */
 export function columnText(measure: BoundMeasure, figures: Figure[], compactFrom = 1_000_000) {
   const { format } = measure;
-  // Analysts get the digits of each figure, unless the model gives it a format.
-  if (!format && !isVisiting()) return (figure: Figure): string => measureText(measure, figure, compactFrom);
   const sizes = figures.flatMap((figure) => (figure ? Math.abs(figure) : []));
   const least = Math.min(...sizes);
   const hasOwnDecimals = ["integer", "decimal", "percent"].includes(format ?? "") || (!format && least < 0.1);
   const isWhole = Math.max(...sizes) >= 1_000 && least >= 10;
-  const decimals = isWhole || sizes.every(Number.isInteger) ? 0 : decimalsOf(format);
+  const hasTenths = !format && sizes.every((size) => size.toFixed(2).endsWith("0"));
+  const decimals = isWhole || sizes.every(Number.isInteger) ? 0 : hasTenths ? 1 : decimalsOf(format);
   const shortFrom = Math.max(...sizes) >= compactFrom ? 1_000 : Infinity;
   return (figure: Figure): string =>
     figure == null || hasOwnDecimals || Math.abs(figure) >= shortFrom

@@ -15,6 +15,7 @@ import {
   Join,
   mapField,
   mapValueType,
+  sharedPrefix,
   structFields,
 } from "./fields";
 import { columnSettings, ParsedModel, readModel } from "./modelFile";
@@ -49,7 +50,8 @@ async function loadFields(
   visit: Visit | undefined,
   signal: AbortSignal,
 ) {
-  const own = columns.map((column) => columnField(column));
+  const prefix = sharedPrefix(columns);
+  const own = columns.map((column) => columnField(column, undefined, prefix));
   const inDocuments = own
     .filter(isDocument)
     .slice(0, DOCUMENT_COLUMNS_MAX)
@@ -73,9 +75,11 @@ async function loadFields(
     ...own,
     ...own.flatMap(structFields),
     ...(await Promise.all([...inDocuments, ...inMaps])).flat(),
-    ...related.flatMap(({ join, columns }) =>
-      columns.filter(({ name }) => !join.referenced.includes(name)).map((column) => columnField(column, join)),
-    ),
+    ...related.flatMap(({ join, columns }) => {
+      const shared = sharedPrefix(columns);
+      const others = columns.filter(({ name }) => !join.referenced.includes(name));
+      return others.map((column) => columnField(column, join, shared));
+    }),
   ];
   const [names, labels] = [new Set<string>(), new Set<string>()];
   return all.flatMap((field) => {

@@ -161,8 +161,9 @@ export function rowsSQL(scope: Scope, limit?: number): string {
   const place = fields.findIndex(({ name }) => name === time?.field.name);
   const order = place < 0 ? "" : `\nORDER BY ${place + 1} DESC NULLS LAST`;
   // Programs read the export, so a column keeps its name unless the model gives it a label.
+  const isLabelled = ({ label, column, prefix = "" }: Field) => label !== labelOf(column.slice(prefix.length));
   const item = (field: Field, reference: Reference) =>
-    reference(field) + (field.label === labelOf(field.column) ? "" : ` AS ${identifier(field.label)}`);
+    reference(field) + (isLabelled(field) ? ` AS ${identifier(field.label)}` : "");
   const tail = limit === undefined ? "" : `${order}\nLIMIT ${limit}`;
   return selectSQL({ scope }, (reference) => fields.map((field) => item(field, reference)), tail);
 }

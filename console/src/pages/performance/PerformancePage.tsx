@@ -118,21 +118,23 @@ export function PerformancePage() {
       <Page title="Performance" about={about} state={state}>
         {isCluster && <UnreachableWorkers />}
         <Card title="Statements" actions={actions}>
-          <Table rows={rows} empty={empty} numeric={["CPU", "Runs", "Mean", "Slowest"]} columns={{
-            "Tile or statement": (row) => <StatementCell {...row} onOpen={() => setOpened(row)} />,
-            CPU: (row) => <strong>{duration(row.cpu_ms)}</strong>,
-            Runs: (row) => count(row.calls),
-            Mean: (row) => duration(row.mean_elapsed_ms),
-            Slowest: (row) => duration(row.max_elapsed_ms),
-            "Page and slowest reader": (row) => (
-              <>
-                {row.page && <p className="clip">{row.page}</p>}
-                <p className="clip muted" title={row.visitor ?? undefined}>{readerText(row)}</p>
-              </>
-            ),
-            Route: (row) => <Route route={row.route} />,
-            "Cause and cure": (row) => row.query && <Cause statement={row} />,
-          }} />
+          <div className="statement-list">
+            <Table rows={rows} empty={empty} numeric={["CPU", "Runs", "Mean", "Slowest"]} columns={{
+              "Tile or statement": (row) => <StatementCell {...row} onOpen={() => setOpened(row)} />,
+              CPU: (row) => <strong>{duration(row.cpu_ms)}</strong>,
+              Runs: (row) => count(row.calls),
+              Mean: (row) => duration(row.mean_elapsed_ms),
+              Slowest: (row) => duration(row.max_elapsed_ms),
+              "Page and slowest reader": (row) => (
+                <>
+                  {row.page && <p className="clip">{row.page}</p>}
+                  <p className="clip muted" title={row.visitor ?? undefined}>{readerText(row)}</p>
+                </>
+              ),
+              Route: (row) => <Route route={row.route} />,
+              "Cause and cure": (row) => row.query && <Cause statement={row} />,
+            }} />
+          </div>
         </Card>
         <Learned />
         {systemTables.has("memory") && <Memory />}

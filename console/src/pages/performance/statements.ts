@@ -1,6 +1,7 @@
 // Logged statements in an operator's words: who sent one, which tile it is, and what would make it faster.
 import { select } from "../../lib/api";
 import { attempt } from "../../lib/hooks";
+import { cureOf } from "./obstacles";
 
 export interface Sender {
   tenant: string;
@@ -104,26 +105,6 @@ export function tileTitle(logged: string): string | undefined {
   return `${measures} by ${keys.join(" and ").replace(/["()]/g, "")}${isFollowUp ? ", for the comparison" : ""}`;
 }
 
-const CURES: [obstacle: RegExp, cure: string][] = [
-  [/volatile/, "Use now() or current_date instead of clock_timestamp(), and do not sample with random()."],
-  [/cannot be merged/, "Build the figure from sums, counts, minima and maxima, which are kept for each epoch."],
-  [/many (groups|values)/, "Group by coarser keys, such as a day instead of a timestamp."],
-  [/has fewer/, "Its scan is fast, so it needs no rollup."],
-  [
-    /could fail|policy|restricted/,
-    "Compute the expression as a column at the source. Work that could fail on other customers' rows is not shared.",
-  ],
-  [
-    /stands between|derived relation|not those of one scan|subquery|computed first/,
-    "Compute that part at the source or in a materialized view. Stored subqueries lists those that are kept.",
-  ],
-  [/join|fact/, "Join by a unique key of the smaller relation, or add its columns to the larger one at the source."],
-  [/nested value/, "Group by a field of the value instead."],
-  [/no aggregate/, "Narrow the time range, or index the column that it filters by."],
-  [/differed/, "Report this statement as a bug. It runs without acceleration so that its answers stay right."],
-  [/plain plan|as fast/, "None is needed: the server has chosen the faster plan."],
-];
-
 const WAIT_MS_MIN = 100;
 /** Plain columns take about a tenth of this. Below the least time, planning would count too much. */
 const COSTLY_ROWS = { msPerMillion: 250, msMin: 100 };
@@ -143,10 +124,7 @@ export function diagnose(statement: Statement): { cause: string; cure?: string }
     const cure = "See under Tenants what else runs, and whether a quota is used up.";
     return { cause: "it mostly waited", cure: obstacle ? `${cure} Besides, ${obstacle}.` : cure };
   }
-  if (obstacle) {
-    const cure = CURES.find(([pattern]) => pattern.test(obstacle))?.[1];
-    return { cause: obstacle, cure: cure ?? "Open the statement, and explain other spellings of it." };
-  }
+  if (obstacle) return { cause: obstacle, cure: cureOf(obstacle) };
   if (REUSING_ROUTES.includes(route)) return { cause: "its latest run reused earlier work" };
   if (/percentile_|median\(|count\(DISTINCT/i.test(query ?? "")) {
     return {

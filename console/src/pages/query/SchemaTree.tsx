@@ -12,8 +12,8 @@ const ICONS = { Datasets: "datasets", "Tables and views": "table", Streams: "str
 
 interface Actions { insert: (text: string) => void; run: (sql: string) => void }
 
-/** pg_catalog has one name for all structs, one for all lists, and calls a map json. */
-const isNested = (type: string) => /^(_|(record|ARRAY|USER-DEFINED|json)$)/.test(type);
+/** pg_catalog has generated names for structs, one name for all lists, and calls a map json. */
+const isNested = (type: string) => /^(_|struct_|(record|ARRAY|USER-DEFINED|json)$)/.test(type);
 
 function Leaves({ relation: { path, columns }, insert }: { relation: Relation; insert: Actions["insert"] }) {
   const hasNested = columns.some(({ type }) => isNested(type));
