@@ -349,7 +349,7 @@ let rooms: [Room] = [
     ]),
     Room(6, "App/EmbeddedSession", uses: ["Base", "Columnar", "DuckDBKit", "Platform", "PostgresInput", "Session"]),
     Room(6, "App/LeibrixDemo", uses: [
-        "Base", "Columnar", "DuckDBKit", "IcebergWriter", "LeibrixServer", "Platform", "PostgresClient",
+        "Base", "Columnar", "DuckDBKit", "HTTPClient", "IcebergWriter", "LeibrixServer", "Platform", "PostgresClient",
         "SampleDashboards", "ServerConfiguration",
     ]),
     Room(6, "App/LeibrixUp", uses: [

@@ -51,6 +51,18 @@ public struct Demo: Sendable {
             defer { client.close() }
             return try showDashboard(client, progress)
         }
+        let orders = LiveOrders()
+        try await pool.run { () throws(LeibrixError) in
+            let client = try DemoClient(server.postgres)
+            defer { client.close() }
+            try orders.create(client)
+            do throws(LeibrixError) {
+                try DemoPages(server: server.http).save()
+            } catch {
+                // With TLS, or where pages are embedded, HTTP wants a login.
+                progress.line("\nThe console's sample pages were not saved: \(error.message)")
+            }
+        }
         // Again beside the times, since the first line has left the screen.
         progress.line("\n" + Self.buildNote)
         let equal = comparison.lines.count(where: \.isEqual)
@@ -58,10 +70,26 @@ public struct Demo: Sendable {
             "\nTiles: \(tilesAgree ? "all equal" : "DIFFERENT"). TPC-H: \(equal) of \(comparison.lines.count) equal.")
         if !once {
             progress.line(connectText(server))
+            async let feeding: Void = feed(orders, server.postgres, progress)
             await shutdown.wait()
+            orders.stop()
+            await feeding
         }
         await server.stop()
         return comparison.allEqual && tilesAgree ? 0 : 1
+    }
+
+    /// The server stays up if this fails, as when the user drops the source.
+    private func feed(_ orders: LiveOrders, _ address: ListenAddress, _ progress: DemoProgress) async {
+        do throws(LeibrixError) {
+            try await pool.run { () throws(LeibrixError) in
+                let client = try DemoClient(address)
+                defer { client.close() }
+                try orders.run(client)
+            }
+        } catch {
+            progress.line("The live orders have stopped: \(error.message)")
+        }
     }
 
     private func makeLake(_ progress: DemoProgress) async throws(LeibrixError) {
@@ -86,7 +114,7 @@ public struct Demo: Sendable {
         let address = server.postgres
         return """
 
-            The sample dashboard is at http://\(server.http)/#explore?from=visits
+            Open http://\(server.http)/ for the sample dashboard, and a live page that a stream feeds.
             Connect with
               psql -h \(address.host) -p \(address.port) -U admin leibrix
               leibrix sql postgresql://admin@\(address)/leibrix
