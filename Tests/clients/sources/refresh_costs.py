@@ -116,7 +116,7 @@ with Server(program, f"{folder}/server") as server:
 
     @checked
     def _():
-        """a Delta checkpoint makes no file look new, and the log's statistics are still checked exactly"""
+        """a Delta checkpoint makes no file look new, and the log's statistics are still checked"""
         path = f"{lake}/checked"
         write_deltalake(path, events(100, 200, 300), partition_by=["day"])
         name = load(server, f"{source}.checked", **DAILY)
@@ -128,10 +128,10 @@ with Server(program, f"{folder}/server") as server:
         actions = [json.loads(line) for line in open(f"{path}/_delta_log/{2:020}.json")]
         for add in [action["add"] for action in actions if "add" in action]:
             statistics = json.loads(add["stats"])
-            statistics["maxValues"]["id"] = 999
+            statistics["minValues"]["id"] = statistics["maxValues"]["id"] = 0
             add["stats"] = json.dumps(statistics)
         helpers["delta_commit"]("checked", 2, actions)
-        refused(server, f"REFRESH DATASET {name}", "the largest value at the source is 999")
+        refused(server, f"REFRESH DATASET {name}", "the largest value at the source is 301")
         server.execute(f"DROP DATASET {name}")
 
     @checked

@@ -9,7 +9,10 @@ extension DeltaAdapter {
         let root = SourceAdapters.isLocal(folder) ? Files.resolved(folder) : nil
         for file in files {
             // As in a URL.
-            let path = PercentEncoding.lenientlyDecoded(file.uri)
+            var path = PercentEncoding.lenientlyDecoded(file.uri)
+            if case let whole = SourceAdapters.path(path), whole.utf8.starts(with: (folder + "/").utf8) {
+                path = String(decoding: whole.utf8.dropFirst(folder.utf8.count + 1), as: UTF8.self)
+            }
             var isOwn = !Place.isWhole(path) && !path.parts(between: "/").contains("..")
             if isOwn, let root, let real = Files.resolved(folder + "/" + path) { isOwn = TenantPlaces.isBelow(real, root) }
             guard isOwn else {

@@ -163,7 +163,11 @@ struct DeltaAdapter: SourceAdapter {
         let isShredded = reader != nil && !state.unknownReaderFeatures.isEmpty
         // delta_scan keeps the keys that it began with, and knows no vended token of Google's.
         let isVended: Bool = isNamed && reader != nil && !schema.isMappedByID
-        let avoidsScan = isAzure || isVended || hasLongTail || isShredded || schema.type?.hasVoid == true
+        // delta_scan appends even a whole path to the table's folder.
+        let hasWholePaths: Bool =
+            reader != nil && !schema.isMappedByID && state.files.contains { Place.isWhole($0.path) }
+        let avoidsScan =
+            isAzure || isVended || hasLongTail || isShredded || hasWholePaths || schema.type?.hasVoid == true
         let relation = (avoidsScan ? reader?.empty : nil) ?? scan + ")"
         var table = SourceTable(
             snapshotID: poll.snapshotID, mark: poll.mark, relation: relation,
@@ -179,6 +183,9 @@ struct DeltaAdapter: SourceAdapter {
         table.hasDeletions = live.contains { $0.0.vector != nil }
         table.partitionColumns = Set(schema.partitionColumns.map(ColumnDefinition.folded))
         table.ranges = DeltaRanges(columns: table.columns, schema: schema).ranges(live)
+        let stored: [ColumnDefinition] = table.columns.filter { !schema.isPartition($0.name) }
+        table.columnsReadByName = Set(stored.filter { schema.stored($0.name) == $0.name }.map(\.foldedName))
+        table.roundedColumns = Set(stored.filter { DeltaStatistics.mayRound($0.type) }.map(\.foldedName))
         let partitions = DeltaPartitions(folder: poll.location, columns: table.columns, schema: schema, files: live)
         if !partitions.isEmpty {
             table.partitions = try partitions.counted(connection)

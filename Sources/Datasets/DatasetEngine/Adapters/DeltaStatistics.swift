@@ -24,9 +24,7 @@ struct DeltaStatistics {
     /// What the members of `minValues`, `maxValues` and `nullCount` say of some columns, in the columns' order. By the names in `places`.
     func parts(_ places: [String: Int], _ types: [DataType]) -> [SourceRange.Part] {
         let isTight = document?["tightBounds"]?.bool != false
-        var parts = types.map {
-            SourceRange.Part(rows: rowsInFile ?? 0, isExact: isTight && !Self.isCut($0), mayCutTexts: true)
-        }
+        var parts = types.map { SourceRange.Part(rows: rowsInFile ?? 0, rounding: SourceRange.Rounding(of: $0)) }
         for member in document?["nullCount"]?.members ?? [] {
             // Beside wide bounds, only the counts "none" and "all" mean something.
             let nulls = member.value.integer
@@ -40,23 +38,22 @@ struct DeltaStatistics {
         }
         for member in document?["maxValues"]?.members ?? [] {
             guard let place = places[member.name], let bound = Self.bound(member.value, types[place]) else { continue }
-            parts[place].max = Self.isCut(types[place]) ? Self.roundedUp(bound) : bound
+            parts[place].max = bound
         }
         return parts
     }
 
-    /// Times are written with milliseconds.
-    private static func isCut(_ type: DataType) -> Bool { type.base == .timestamp || type.base == .timestampTZ }
-
-    private static func roundedUp(_ bound: ColumnBound) -> ColumnBound {
-        if case .integer(let micros) = bound { return .integer(micros + 999) }
-        return bound
+    /// deltalake passes decimals through a double, which keeps 15 digits.
+    static func mayRound(_ type: DataType) -> Bool {
+        if case .decimal(let width, _) = type.base { width > 15 } else { false }
     }
 
     private static func bound(_ value: JSON, _ type: DataType) -> ColumnBound? {
         switch (value, type.base) {
         case (.string(let text), _): return ColumnBound(text, type)
         case (.bool(let flag), _): return ColumnBound(flag ? "true" : "false", type)
+        // deltalake writes these for all decimals beyond them.
+        case (.integer(.min), .decimal), (.integer(.max), .decimal): return nil
         case (.integer(let number), _): return ColumnBound(String(number), type)
         // JSON numbers are read as DOUBLE, which keeps 15 digits of a decimal.
         case (.number(let number), .decimal(let width, let scale)) where width <= 15:

@@ -7,30 +7,49 @@ internal import Synchronization
 
 enum IcebergManifestGuard {
     private static let seenMax = 200_000
-    /// Manifests never change under their names.
-    private static let sound = Lock<Set<String>>([])
+    /// The schemas of the manifests that have passed, by their keys.
+    private static let sound = Lock<[String: IcebergManifest.Schema]>([:])
 
-    /// Looks at the manifests that were not looked at before. Throws `notSupported`.
+    /// Returns each manifest's schema, and looks only at those that were not looked at before. Throws `notSupported`.
     /// `fetched` has those that are in memory, which saves a query for each.
-    static func check(_ paths: [String], _ lake: LoaderFiles, fetched: (String) -> [UInt8]?) throws(LeibrixError) {
-        let new = sound.withLock { sound in paths.filter { !sound.contains($0) } }
+    static func schemas(of manifests: [(path: String, key: String)], _ lake: LoaderFiles, fetched: (String) -> [UInt8]?)
+        throws(LeibrixError) -> [IcebergManifest.Schema]
+    {
+        let known: [IcebergManifest.Schema?] = sound.withLock { sound in manifests.map { sound[$0.key] } }
         // A table's manifests have few schemas among them.
-        var schemas: Set<ArraySlice<UInt8>?> = []
-        for path in new {
+        var byText: [ArraySlice<UInt8>?: IcebergManifest.Schema] = [:]
+        var schemas: [IcebergManifest.Schema] = []
+        for ((path, _), seen) in zip(manifests, known) {
+            if let seen {
+                schemas.append(seen)
+                continue
+            }
             let header =
                 if let bytes = fetched(path) { AvroHeader(bytes, fileBytes: Int64(bytes.count), name: path) } else {
                     try AvroHeader(of: path, lake)
                 }
-            guard schemas.insert(header.schemaBytes).inserted, let schema = header["avro.schema"], lacksIDs(schema)
-            else { continue }
-            throw LeibrixError(
-                .notSupported, "the manifest \(path) has maps without field ids, which the format asks for",
-                hint: "Rewrite the table's manifests with another writer: Spark's rewrite_manifests, for instance.")
+            let schema = if let same = byText[header.schemaBytes] { same } else { try check(header, of: path) }
+            byText[header.schemaBytes] = schema
+            schemas.append(schema)
         }
-        sound.withLock { sound in
-            if sound.count + new.count > seenMax { sound = [] }
-            sound.formUnion(new.prefix(seenMax))
+        sound.withLock { [schemas] sound in
+            if sound.count + known.count(where: { $0 == nil }) > seenMax { sound = [:] }
+            // A file without a schema is damaged, and may be restored.
+            for (manifest, schema) in zip(manifests, schemas).prefix(seenMax) where !schema.json.isNull {
+                sound[manifest.key] = schema
+            }
         }
+        return schemas
+    }
+
+    private static func check(_ header: AvroHeader, of path: String) throws(LeibrixError) -> IcebergManifest.Schema {
+        let schema: JSON = header["avro.schema"] ?? .null
+        guard lacksIDs(schema) else {
+            return IcebergManifest.Schema(digest: MarkHash.of([schema.text()]), json: schema)
+        }
+        throw LeibrixError(
+            .notSupported, "the manifest \(path) has maps without field ids, which the format asks for",
+            hint: "Rewrite the table's manifests with another writer: Spark's rewrite_manifests, for instance.")
     }
 
     /// Whether some array of records that stands for a map has a field without an id.

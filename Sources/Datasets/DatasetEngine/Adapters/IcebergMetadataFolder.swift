@@ -5,6 +5,8 @@ internal import Platform
 
 struct IcebergMetadataFolder {
     private static let hintName: String = "version-hint.text"
+    /// Files without a number that a poll looks into, the newest first.
+    private static let unnumberedMax: Int = 100
 
     private struct Entry {
         let file: SourceFile
@@ -78,16 +80,21 @@ struct IcebergMetadataFolder {
             .max { ($0.file.age, $0.version) < ($1.file.age, $1.version) }
         let unlike: Entry? = candidates.last { $0.isCommitted != chosen.isCommitted && $0.version >= 0 }
         let higher: Entry? = candidates.last { $0.version > chosen.version }
-        for case let suspect? in [later, unlike, higher] {
-            // A Hadoop catalog writes under a bare UUID first, and commits by renaming that file.
-            if suspect.version < 0, chosen.isCommitted { continue }
+        // No order is known among these. A Hadoop catalog writes one for a moment before each commit, but only its
+        // writer can tell that from a commit of another catalog.
+        let unnumbered: [Entry?] = entries.filter { $0.version < 0 && $0.file.name != chosen.file.name }
+            .sorted { $0.file.age > $1.file.age }.prefix(Self.unnumberedMax).map { $0 }
+        for case let suspect? in [later, unlike, higher] + unnumbered {
             if !isHinted { try requireSameTable(suspect, chosen) }
             guard let own = try heads.head(of: chosen.file, lake), let other = try heads.head(of: suspect.file, lake),
                 !own.predecessors.contains(suspect.file.name)
             else { continue }
-            let hasLost: Bool =
-                other.sequenceNumber <= own.sequenceNumber && suspect.isCommitted == chosen.isCommitted
-                && own.predecessors.contains { Self.version($0) == suspect.version }
+            let isRival: Bool =
+                suspect.version < 0
+                ? other.predecessors.last.map(own.predecessors.contains) ?? false
+                : suspect.isCommitted == chosen.isCommitted
+                    && own.predecessors.contains { Self.version($0) == suspect.version }
+            let hasLost: Bool = isRival && other.sequenceNumber <= own.sequenceNumber
             guard other.predecessors.contains(chosen.file.name) || other.updatedMS > own.updatedMS && !hasLost else {
                 continue
             }
@@ -109,6 +116,7 @@ struct IcebergMetadataFolder {
     private func unknown(_ cause: String) -> LeibrixError {
         LeibrixError(
             .validationFailed, "the current metadata file in \(folder) is not known: \(cause)",
-            hint: "Read the table through its catalog (REST, Glue or SQL), which knows what was committed.")
+            hint: "Read the table through its catalog (REST, Glue or SQL), which knows what was committed, "
+                + "or delete the file of a commit that failed.")
     }
 }

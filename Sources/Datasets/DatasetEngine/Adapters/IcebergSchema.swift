@@ -16,6 +16,10 @@ enum IcebergSchema {
 
     /// Columns, and fields of structures behind the names of what they are in, by their ids.
     static func paths(_ metadata: JSON, snapshot: String?) -> [Int64: [String]] {
+        paths(fields(metadata, snapshot: snapshot))
+    }
+
+    static func paths(_ columns: [JSON]) -> [Int64: [String]] {
         var paths: [Int64: [String]] = [:]
         func add(_ fields: [JSON], below parent: [String]) {
             for field in fields {
@@ -24,7 +28,7 @@ enum IcebergSchema {
                 add(field["type"]?["fields"]?.array ?? [], below: parent + [name])
             }
         }
-        add(fields(metadata, snapshot: snapshot), below: [])
+        add(columns, below: [])
         return paths
     }
 
@@ -33,6 +37,35 @@ enum IcebergSchema {
         let paths = paths(metadata, snapshot: nil)
         let fields = (metadata["partition-specs"]?.array ?? []).flatMap { $0["fields"]?.array ?? [] }
         return Set(fields.compactMap { paths[$0["source-id"]?.integer ?? -1]?.first }.map(ColumnDefinition.folded))
+    }
+
+    /// The ids of the specs that divide files into partitions.
+    static func partitionedSpecs(_ metadata: JSON) -> Set<Int64> {
+        let specs: [JSON] = (metadata["partition-specs"]?.array ?? []).filter { spec in
+            (spec["fields"]?.array ?? []).contains { $0["transform"]?.string != "void" }
+        }
+        return Set(specs.compactMap { $0["spec-id"]?.integer })
+    }
+
+    static func nameMappingText(_ metadata: JSON) -> String? {
+        metadata["properties"]?["schema.name-mapping.default"]?.string
+    }
+
+    /// The entries by which files without field ids are read, by the ids of their columns.
+    static func nameMapping(_ metadata: JSON) -> [Int64: JSON] {
+        let entries: [JSON] = nameMappingText(metadata).flatMap { (try? JSON.parse($0))?.array } ?? []
+        return Dictionary(entries.map { ($0["field-id"]?.integer ?? -1, $0) }) { first, _ in first }
+    }
+
+    /// The same as texts, by the columns' folded names.
+    static func mappedNames(_ metadata: JSON, snapshot: String?) -> [String: String] {
+        let mapping: [Int64: JSON] = nameMapping(metadata)
+        var names: [String: String] = [:]
+        for field in fields(metadata, snapshot: snapshot) {
+            guard let name = field["name"]?.string, let id = field["id"]?.integer else { continue }
+            names[ColumnDefinition.folded(name)] = mapping[id]?.text()
+        }
+        return names
     }
 
     /// Of the schema that columns are called by.

@@ -22,11 +22,9 @@ final class KnownFooters: Sendable {
     }
 
     private struct State {
-        /// By `bytewise` mark.
-        var forms: [String: Form] = [:]
+        /// By `bytewise` mark. Each counts with its rows in the table, and one more.
+        var forms = ReadCache<Form>()
         var nextID: Int64 = 0
-        /// Of the table, with one more for each file.
-        var rows: Int64 = 0
     }
 
     static let table: String = "memory.main.__lbx_known_footers"
@@ -38,8 +36,7 @@ final class KnownFooters: Sendable {
 
     /// One for each file. Only those that are not known are opened. Ids of earlier calls may become invalid.
     func forms(of files: [SourceFile], _ connection: Connection) throws(LeibrixError) -> [Form?] {
-        if state.withLock({ $0.forms.isEmpty || $0.rows > DatasetLimits.footerRowsMax }) {
-            state.withLock { $0 = State() }
+        if state.withLock({ $0.nextID == 0 }) {
             try connection.execute(
                 """
                 CREATE OR REPLACE TABLE \(Self.table) (id BIGINT, file_name VARCHAR, column_id BIGINT, "column" VARCHAR,
@@ -47,14 +44,14 @@ final class KnownFooters: Sendable {
                   needs_rewrite BOOLEAN)
                 """)
         }
-        var found: [Form?] = state.withLock { state in files.map { state.forms[$0.mark.bytewise] } }
-        let missing: [Int] = found.indices.filter { found[$0] == nil }
-        guard !missing.isEmpty else { return found }
-        try read(SourceFiles.ordered(missing.map { files[$0] }), connection)
-        state.withLock { state in
-            for place in missing { found[place] = state.forms[files[place].mark.bytewise] }
+        let keys: [String] = files.map(\.mark.bytewise)
+        let missing: [Int] = state.withLock { $0.forms.beginUse(of: keys) }
+        if !missing.isEmpty { try read(SourceFiles.ordered(missing.map { files[$0] }), connection) }
+        if case let evicted = state.withLock({ $0.forms.endUse() }), !evicted.isEmpty {
+            let ids: String = SQLText.unnested(evicted.map { .integer($0.id) }, "BIGINT", "id")
+            try connection.execute("DELETE FROM \(Self.table) WHERE id IN (SELECT \(ids))")
         }
-        return found
+        return state.withLock { state in keys.map { state.forms[$0] } }
     }
 
     /// Of a file that has a map without values DuckDB does not even show the footer, nor say which file it is: halving
@@ -105,14 +102,17 @@ final class KnownFooters: Sendable {
             SELECT id, sum(CASE WHEN column_id = 0 THEN "rows" END)::BIGINT, bool_or(needs_rewrite), count(*)
             FROM \(Self.table) WHERE id >= \(firstID) GROUP BY id
             """)
+        var counts: [Int64] = files.map { _ in 1 }
         for row in sums {
             guard let place = row[0].int64.map({ Int($0 - firstID) }) else { continue }
             forms[place]?.rows = row[1].int64 ?? 0
+            counts[place] += row[3].int64 ?? 0
             if row[2] == .boolean(true) { forms[place]?.needsRewrite = true }
         }
         state.withLock { state in
-            for (file, form) in zip(files, forms) { state.forms[file.mark.bytewise] = form }
-            state.rows += sums.reduce(Int64(files.count)) { $0 + ($1[3].int64 ?? 0) }
+            for case (let place, let form?) in forms.enumerated() {
+                state.forms.insert(form, rows: counts[place], for: files[place].mark.bytewise)
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 // DuckDB's extension reads a table's manifests one after another, several times for one load. Those in an object store are
 // fetched here instead, side by side and once, since they never change. The extension gets a list that names local copies.
 internal import Base
+internal import Catalog
 internal import Columnar
 internal import DuckDBKit
 internal import LakeFormats
@@ -14,7 +15,7 @@ final class ManifestCopies: Sendable {
 
     /// A snapshot's list, whose manifests the extension can read. nil for a snapshot without manifests.
     func list(of snapshot: JSON, in metadata: IcebergMetadata, _ lake: LoaderFiles) throws(LeibrixError)
-        -> IcebergManifestList?
+        -> (list: IcebergManifestList, manifests: [IcebergManifest])?
     {
         var lake = lake
         // The extension resolves relative paths by itself.
@@ -24,11 +25,17 @@ final class ManifestCopies: Sendable {
             try copy(named.compactMap(\.string), of: metadata, &lake)
         }
         guard var list = try IcebergManifestList(of: snapshot, in: metadata, lake) else { return nil }
-        let manifests: [JSON] = try lake.objects("FROM \(list.relation)")
+        let manifests: [JSON] = try lake.objects("FROM \(list.relation)").filter { $0["manifest_path"]?.string != nil }
         let paths: [String] = manifests.compactMap { $0["manifest_path"]?.string }
         if !isMoved { try copy(paths, of: metadata, &lake) }
         let table = metadata.json["table-uuid"]?.string ?? ""
-        try IcebergManifestGuard.check(paths.map(metadata.location), lake) { path in
+        let keys: [(path: String, key: String)] = zip(paths.map(metadata.location), manifests).map { path, manifest in
+            let facts: [String] = ["manifest_length", "added_snapshot_id", "sequence_number"].map {
+                manifest[$0]?.text() ?? ""
+            }
+            return (path, ([table, path.bytewise] + facts).joined(separator: "|"))
+        }
+        let schemas: [IcebergManifest.Schema] = try IcebergManifestGuard.schemas(of: keys, lake) { path in
             known.withLock { $0.files[table + path] }
         }
         do throws(LeibrixError) {
@@ -47,7 +54,15 @@ final class ManifestCopies: Sendable {
         if paths.contains(where: { copies[$0] != nil }) {
             list.use(copies: Dictionary(paths.map { ($0, copies[$0] ?? $0) }) { first, _ in first })
         }
-        return list
+        let described: [IcebergManifest] = manifests.enumerated().map { place, manifest in
+            IcebergManifest(
+                listedPath: copies[paths[place]] ?? paths[place], scanPath: lake.scanPath(keys[place].path),
+                key: keys[place].key, hasDeletes: manifest["content"]?.integer == 1,
+                specID: manifest["partition_spec_id"]?.integer ?? 0,
+                sequence: manifest["sequence_number"]?.integer ?? 0,
+                snapshotID: manifest["added_snapshot_id"]?.integer ?? 0, schema: schemas[place])
+        }
+        return (list, described)
     }
 
     /// Reads only a manifest whose local file or copy is too short, since a table may have thousands.

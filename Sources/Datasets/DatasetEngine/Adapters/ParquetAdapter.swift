@@ -129,7 +129,7 @@ struct ParquetAdapter: SourceAdapter {
         var columns = (try? SourceAdapters.columns(of: open(examples), connection)) ?? []
         if columns.isEmpty { columns = try SourceAdapters.columns(of: open(footers.readable(examples)), connection) }
         let guessed = columns
-        try PartitionDates(examples.map { $0.dropFirst(rootLength) }).correct(&columns, served: use.columns)
+        try PartitionTypes(examples.map { $0.dropFirst(rootLength) }).correct(&columns, for: use)
         if let time = columns.first(where: { $0.foldedName == use.timeColumn.map(ColumnDefinition.folded) }),
             folders.contains(time.foldedName) || ![.date, .timestamp, .timestampTZ].contains(time.type)
         {

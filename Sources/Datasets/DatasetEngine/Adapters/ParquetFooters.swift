@@ -130,7 +130,8 @@ struct ParquetFooters {
         let sql = """
             SELECT file_name, min(epoch_ms(TRY_CAST(low AS TIMESTAMP))), max(epoch_ms(TRY_CAST(high AS TIMESTAMP))),
               count(*) = count(TRY_CAST(low AS TIMESTAMP)) AND count(*) = count(TRY_CAST(high AS TIMESTAMP)),
-              coalesce(sum(coalesce(nulls, 1)), 1) > 0, epoch_us(min(TRY_CAST(low AS TIMESTAMP))), epoch_us(max(TRY_CAST(high AS TIMESTAMP)))
+              coalesce(sum(coalesce(nulls, 1)), 1) > 0, epoch_us(min(TRY_CAST(low AS TIMESTAMP))), epoch_us(max(TRY_CAST(high AS TIMESTAMP))),
+              coalesce(bool_or(is_cut), false)
             FROM \(statistics) WHERE "column" = \(sqlString(column)) GROUP BY file_name
             """
         var found: [String: Bounds] = [:]
@@ -143,6 +144,8 @@ struct ParquetFooters {
             var times: ClosedRange<Int64>?
             // Infinite times are in no epoch.
             if let first = row[5].int64, let last = row[6].int64, first <= last, max(first.magnitude, last.magnitude) < 1 << 62 { times = first...last }
+            // An epoch that stays at the source answers min and max by these.
+            if row[7] == .boolean(true) { times = nil }
             found[name] = (TimeBounds(minMS: low - 1, maxMS: high + 1), times, row[4] != .boolean(false))
         }
         return found

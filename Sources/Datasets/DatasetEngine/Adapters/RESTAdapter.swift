@@ -57,8 +57,10 @@ struct RESTAdapter: VendingAdapter {
         let newest = metadata["current-schema-id"]?.integer
         let hasNewer = pinned == nil && written != nil && written != newest
         let schema = (hasNewer ? newest : written ?? newest) ?? 0
+        // So can the names by which files without field ids are read.
+        let mapping: String = IcebergSchema.nameMappingText(metadata).map { "/" + MarkHash.of([$0]) } ?? ""
         return SourcePoll(
-            mark: "snapshot \(snapshot ?? "none")/schema \(schema)/\(metadata["table-uuid"]?.string ?? "")",
+            mark: "snapshot \(snapshot ?? "none")/schema \(schema)/\(metadata["table-uuid"]?.string ?? "")" + mapping,
             snapshotID: snapshot,
             location: SQLText.names(table),
             hasNewerSchema: hasNewer, response: response)

@@ -25,6 +25,9 @@ extension ServerAdapter {
     /// A table is marked by the time of its last change, in whole seconds: while that is now, another change may still get the same.
     /// Views and some engines have none (InnoDB only until the first change), and MySQL 8 remembers it for a day unless information_schema_stats_expiry
     /// is 0: then nothing tells. By each table's place.
+    ///
+    /// An equal mark proves nothing. MariaDB records when a transaction began to write, and not when it committed.
+    /// Neither server records a TRUNCATE, and both forget the time at a restart or when they close the table.
     func mysqlPolls(_ tables: [(schema: String, name: String)], _ connection: Connection) throws(LeibrixError) -> [Int64: SourcePoll] {
         // Only with both names as constants does the server open no other table.
         let queries = tables.enumerated().map { place, table in

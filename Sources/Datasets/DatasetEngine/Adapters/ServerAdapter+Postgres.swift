@@ -58,7 +58,7 @@ private struct NumberFacts {
 }
 
 extension ServerAdapter {
-    /// Files, sizes, columns and counters of each table and all its partitions and children, by its place. A view, a replica, or a server that does not count has
+    /// Files, sizes, columns, enum labels and counters of each table and all its partitions and children, by its place. A view, a replica, or a server that does not count has
     /// none that tell: then the position of the write-ahead log, which moves with any change. What is unlogged or lies on another server has nothing at all.
     func postgresPolls(_ tables: [(schema: String, name: String)], _ connection: Connection) throws(LeibrixError) -> [Int64: SourcePoll] {
         let asked = tables.enumerated().map { "(\($0), \(sqlString($1.schema))::name, \(sqlString($1.name))::name)" }
@@ -70,7 +70,10 @@ extension ServerAdapter {
               UNION SELECT t.place, c.oid, c.relkind FROM t JOIN pg_inherits i ON i.inhparent = t.oid JOIN pg_class c ON c.oid = i.inhrelid),
             m AS (
               SELECT place, string_agg(concat_ws('/', pg_relation_filenode(t.oid), pg_relation_size(t.oid), s.n_tup_ins, s.n_tup_upd, s.n_tup_del,
-                  (SELECT sum(xmin::text::bigint) FROM pg_attribute WHERE attrelid = t.oid)), ',' ORDER BY t.oid) AS mark,
+                  (SELECT sum(xmin::text::bigint) FROM pg_attribute WHERE attrelid = t.oid),
+                  (SELECT sum(e.xmin::text::bigint) FROM pg_attribute a JOIN pg_type y ON y.oid = a.atttypid
+                    JOIN pg_enum e ON e.enumtypid = coalesce(nullif(y.typelem, 0), nullif(y.typbasetype, 0), y.oid)
+                    WHERE a.attrelid = t.oid AND a.atttypid >= 16384)), ',' ORDER BY t.oid) AS mark,
                 string_agg(concat_ws('/', t.oid, pg_relation_filenode(t.oid),
                   (SELECT string_agg(attnum || quote_ident(attname), ' ' ORDER BY attnum) FROM pg_attribute WHERE attrelid = t.oid AND attnum > 0),
                   CASE WHEN row_security_active(t.oid)
@@ -85,13 +88,17 @@ extension ServerAdapter {
                       + pg_stat_get_db_tuples_deleted(oid) || ';'
                     FROM pg_database WHERE datname = current_database() AND current_setting('track_counts')::boolean), '')
                 END AS log,
-              storage::text AS storage
+              storage::text AS storage,
+              (SELECT extract(epoch FROM greatest(stats_reset, (SELECT stats_reset FROM pg_stat_database WHERE datname = current_database())))::text
+                FROM pg_stat_bgwriter) AS reset
             FROM m
             """, connection)
         var polls: [Int64: SourcePoll] = [:]
         for row in rows {
             let isBlind = row[2] == .boolean(true)
-            let changes: String = (row[1].text ?? "") + (isBlind ? "/\(row[3].text ?? "")" : "")
+            // After a crash or a reset the counters begin again, and may reach their old values.
+            let changes: String =
+                (row[1].text ?? "") + (isBlind ? "/\(row[3].text ?? "")" : " reset \(row[5].text ?? "");")
             polls[row[0].int64 ?? 0] = SourcePoll(
                 mark: Self.mark(storage: row[4].text ?? "", changes: changes), isCertain: !isBlind)
         }
@@ -103,6 +110,12 @@ extension ServerAdapter {
     static func decisivePart(of mark: String, for spec: DatasetSpec) -> String {
         guard mark.contains(" rows ") else { return mark }
         return mark.replacing(#/([0-9A-F]+/[0-9A-F]+) rows (\d+);/#) { spec.dependsOnRowsOnly ? $0.2 : $0.1 }
+    }
+
+    /// The mark as the release that stored `earlier` would have made it. Those before 0.8 left out the last reset.
+    static func mark(_ mark: String, spelledLike earlier: String?) -> String {
+        guard mark.contains(" reset "), earlier?.contains(" reset ") == false else { return mark }
+        return mark.replacing(#/[ ]reset [\d.]*;/#, with: "")
     }
 
     func describePostgres(
@@ -155,7 +168,11 @@ extension ServerAdapter {
         for column in table.columns where ColumnBound.isStated(for: column.type) {
             guard let found = stated[column.name], let rows = table.rowsTotal else { continue }
             let bound = { (text: String?) in text.flatMap { ColumnBound($0, column.type) } }
-            table.ranges[column.foldedName] = SourceRange([.init(rows: rows, nulls: rows - found.values, min: bound(found.low), max: bound(found.high))])
+            table.ranges[column.foldedName] = SourceRange([
+                .init(
+                    rows: rows, nulls: rows - found.values, min: bound(found.low), max: bound(found.high), isExact: true
+                )
+            ])
         }
     }
 

@@ -21,6 +21,7 @@ struct ServerAdapter: SourceAdapter {
     var readsInTransaction: Bool { true }
     var mayChangeWhileReading: Bool { false }
     var marksAreExact: Bool { false }
+    var marksShowEveryChange: Bool { dialect == .postgres }
     /// The MySQL scanner ends the process when two of an instance's connections use it at once; and an attachment that waits for a
     /// server that has stopped keeps all others of its instance waiting.
     var needsOwnInstance: Bool { true }

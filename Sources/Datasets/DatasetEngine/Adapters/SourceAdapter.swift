@@ -38,6 +38,8 @@ protocol SourceAdapter: Sendable {
     var mayChangeWhileReading: Bool { get }
     /// An equal mark proves that nothing changed. Otherwise an explicit REFRESH reads everything again.
     var marksAreExact: Bool { get }
+    /// Every change moves the mark, if late. Otherwise a polled table is also compared with its source at intervals.
+    var marksShowEveryChange: Bool { get }
     /// No two connections may use the source in one instance at once.
     var needsOwnInstance: Bool { get }
 }
@@ -73,6 +75,7 @@ extension SourceAdapter {
 
     func setup(table: [String]) -> [String] { [] }
     var needsOwnInstance: Bool { false }
+    var marksShowEveryChange: Bool { true }
     func negotiated(_ connection: Connection) -> any SourceAdapter { self }
     func poll(all tables: [[String]], _ connection: Connection) throws(LeibrixError) -> [SourcePoll?] { tables.map { try? poll($0, pinned: nil, connection) } }
     func fetched(_ table: SourceTable, _ path: [String], _ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourceTable { table }
@@ -94,6 +97,9 @@ struct SourceUse: Sendable {
     /// Of the files that it serves already.
     var fileNotes: [FileNote] = []
     var sheets = SheetBindings()
+    /// Those that it filters by and does not load. They keep their types too.
+    var filterColumns: [ColumnDefinition] = []
+    var createdMS: Int64 = 0
 
     init(timeColumn: String?, columns: [ColumnDefinition] = []) {
         self.timeColumn = timeColumn
@@ -108,6 +114,7 @@ struct SourceUse: Sendable {
         spec = record.spec
         (widensColumns, fileNotes) = (record.spec.selection.widensColumns, record.fileNotes)
         sheets = record.sheets
+        (filterColumns, createdMS) = (record.filterColumns, record.createdMicros / 1_000)
     }
 }
 
@@ -153,6 +160,7 @@ struct SourceFile: Sendable, Equatable {
     /// Of the time column; nil when unknown, and then the file may touch any epoch.
     var timeBounds: TimeBounds?
     /// Smallest and largest value of the time column in microseconds, where the file's own statistics name both and every row has one.
+    /// Old writers do not say whether they are exact, so a load need only lie within them.
     var times: ClosedRange<Int64>?
     /// Whether rows without a time may be in it.
     var mayHaveNullTimes = true
@@ -162,6 +170,8 @@ struct SourceFile: Sendable, Equatable {
     var age: Int64 = 0
     /// The ETag of an object, where its store has given one.
     var entityTag: String?
+    /// Its mark in releases before 0.8, where that was another. Empty if they may have misread the file.
+    var formerMark: String?
 }
 
 /// One table at one snapshot.
@@ -177,6 +187,8 @@ struct SourceTable: Sendable {
     var part: (@Sendable ([SourceFile]) throws(LeibrixError) -> String)?
     /// How files are read depends on what is in them: `part` is asked for all of them too, and `relation` only has the columns.
     var isReadByParts = false
+    /// Reading needs requests to prepare, so here too `relation` only has the columns. Parts may have other files' rows.
+    var isReadOnDemand = false
     /// The column that the files' `times` are of, where DuckDB reads them as plain Parquet under that name.
     var prunedColumn: String?
     /// The part of all files of some ages has no rows of others.
@@ -187,7 +199,7 @@ struct SourceTable: Sendable {
     var rowsTotalOrigin = "the source's metadata"
     /// The files' `rows` come from reading them, not from metadata.
     var hasCountedRows = false
-    /// What touches every epoch: a table-wide marker, and delete files whose data files are not known.
+    /// What touches every epoch.
     var sharedMark = ""
     /// What the source knows its columns by where names can move from one to another; by folded name.
     var origins: [String: ColumnOrigin] = [:]
@@ -213,6 +225,14 @@ struct SourceTable: Sendable {
     var server: ServerTable?
     /// Columns that cannot be read right. They are not among `columns`.
     var refusedColumns: [RefusedColumn] = []
+    /// By folded name: what else decides which of a file's columns is read for it.
+    var mappedNames: [String: String] = [:]
+    /// Folded names of the columns that files may have had before the table did.
+    var columnsReadByName: Set<String> = []
+    /// Folded names of the columns whose stated bounds may be rounded, so that a scan must not skip files by them.
+    var roundedColumns: Set<String> = []
+    /// Where there is no `rowsTotal`: throws unless these files have the rows that the metadata states.
+    var checkRowCounts: (@Sendable ([SourceFile]) throws(LeibrixError) -> Void)?
 }
 
 struct RefusedColumn: Sendable {
@@ -256,7 +276,7 @@ struct ColumnOrigin: Sendable, Equatable {
 extension SourceTable {
     /// The FROM item of all rows.
     func whole() throws(LeibrixError) -> String {
-        guard isReadByParts, let part else { return relation }
+        guard isReadByParts || isReadOnDemand, let part else { return relation }
         return try part(files)
     }
 }

@@ -19,6 +19,7 @@ final class LakeContext: Sendable {
     let manifests = ManifestCopies()
     /// By the temporary folder of their instance, which no other has.
     private let footers: Lock<[String: KnownFooters]> = Lock([:])
+    private let knownManifests: Lock<[String: KnownManifests]> = Lock([:])
     let metadataHeads: IcebergMetadataHeads = IcebergMetadataHeads()
     private let metastores: Lock<[CatalogSpec: (settings: [String: String], client: any Metastore)]> = Lock([:])
     let bucketSession = BucketClient.Session()
@@ -58,6 +59,15 @@ final class LakeContext: Sendable {
             let made: KnownFooters = KnownFooters()
             footers[folder] = made
             return made
+        }
+    }
+
+    func knownManifests(in connection: Connection) throws(LeibrixError) -> KnownManifests {
+        let folder: String = try LoaderDatabase.folder(of: connection)
+        return knownManifests.withLock { all in
+            let known: KnownManifests = all[folder] ?? KnownManifests()
+            all[folder] = known
+            return known
         }
     }
 

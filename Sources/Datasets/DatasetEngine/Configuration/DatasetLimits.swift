@@ -17,6 +17,8 @@ public enum DatasetLimits {
     /// A source that fails is asked again after this long, doubling up to the maximum, with jitter.
     static let backoffFirstMS: Int64 = 1_000
     static let backoffMaxMS: Int64 = 300_000
+    /// A dataset with a short `refresh` waits at most this long, unless its failed load was costly.
+    static let polledBackoffMS: Int64 = 5_000
     /// Rows that a thread gathers for an epoch before it hands them to the epoch's writer.
     static let stageRows = 2_048
     /// FAILED records kept of one dataset.
@@ -56,7 +58,7 @@ public enum DatasetLimits {
     static let loaderGrowthBytes: Int = 32 << 20
     /// Datasets of which it is remembered which loader read them last.
     static let readersRememberedMax = 10_000
-    /// Columns of row groups that a loader remembers.
+    /// Columns of row groups that a loader remembers, unless its largest table needs more: see `ReadCache`.
     static let footerRowsMax: Int64 = 500_000
     /// A load that has waited longer since its poll lists the files again, since some may be gone.
     static let listingAgeMSMax: Int64 = 5_000

@@ -40,6 +40,8 @@ struct DatasetState: Sendable {
     var rebalanceDueMS: Int64 = 0
     /// A READY set whose files were damaged or missing: nothing is served until a load has made it whole.
     var needsReload = false
+    /// Its next refresh only checks what an earlier release has loaded: see `RefreshRun.isUpgradeCheck`.
+    var awaitsUpgradeCheck: Bool = false
     /// The definition that CREATE OR REPLACE is loading. It is stored by the flip that makes its epochs READY.
     var replacement: DatasetSpec?
     /// Of a shard: states that were replaced here while stages may still ask for them, the oldest first.

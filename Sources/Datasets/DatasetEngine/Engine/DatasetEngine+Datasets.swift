@@ -87,13 +87,17 @@ extension DatasetEngine {
     /// Throws `undefinedDataset`, `invalidOption`.
     public func alterDataset(tenant: String, name: String, options: [SpecOption]) async throws(LeibrixError) {
         let key = TenantName(tenant, name)
+        let before: String? = record(key)?.spec.loadOptions
         try await update(key) { [self] spec throws(LeibrixError) in
             let altered: DatasetSpec = try spec.altered(by: options)
-            if let catalog = catalog(spec.catalog) { try SourceProtection.checkOption(of: altered, catalog) }
+            if let catalog = catalog(spec.catalog) {
+                try SourceProtection.checkOption(of: altered, catalog)
+                try altered.checkStatisticsOption(catalog)
+            }
             return altered
         }
         try await ddlPool.run { [self] () throws(LeibrixError) in announceDescriptions(of: tenant) }
-        guard let spec = record(key)?.spec, spec.retain != nil else { return }
+        guard let spec = record(key)?.spec, spec.retain != nil || spec.loadOptions != before else { return }
         for spec in [spec] + spec.shards { request(spec.key, isForced: false, waiter: nil) }
     }
 

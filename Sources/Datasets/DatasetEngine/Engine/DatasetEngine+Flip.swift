@@ -76,6 +76,8 @@ extension DatasetEngine {
         record.columns = plan.columns
         record.fileNotes = plan.fileNotes ?? record.fileNotes
         record.sheets = plan.sheets ?? record.sheets
+        record.filterColumns = plan.filterColumns ?? record.filterColumns
+        record.loadedOptions = plan.loadedOptions ?? record.loadedOptions
         record.snapshotID = plan.snapshotID
         // The source has returned to the rows of this copy, while another worker's are READY.
         if !plan.isEviction, record.sourceMark == plan.mark, LoadMark(plan.mark).digest != nil,

@@ -117,7 +117,12 @@ extension DatasetEngine {
         if case .failure(let error) = result {
             Log.error("dataset.recover", .text("tenant", key.tenant), .text("dataset", key.name), .text("error", error.description))
         }
-        if !wasReady || !damaged.isEmpty { request(key, isForced: true, waiter: nil) }
+        if !wasReady || !damaged.isEmpty { return request(key, isForced: true, waiter: nil) }
+        guard configuration.loads(key), catalog(record.spec.catalog).map(record.needsUpgradeCheck) == true else {
+            return
+        }
+        state.withLock { $0.datasets[key]?.awaitsUpgradeCheck = true }
+        request(key, isForced: false, waiter: nil)
     }
 
     private func mapped(_ epoch: EpochRecord) throws(LeibrixError) -> [MappedSegment] {

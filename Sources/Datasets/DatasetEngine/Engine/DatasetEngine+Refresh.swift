@@ -110,27 +110,40 @@ extension DatasetEngine {
         var run = RefreshRun(
             engine: self, key: key, generation: generation, catalog: catalog, isForced: isForced,
             replacement: replacement)
+        if dataset.awaitsUpgradeCheck {
+            state.withLock { $0.datasets[key]?.awaitsUpgradeCheck = false }
+            let isBehind: Bool = configuration.readyMark(key).map { $0 != dataset.record.sourceMark } ?? false
+            run.isUpgradeCheck = !isForced && !isBehind
+        }
         switch Self.caught({ () throws(LeibrixError) in try run.needsLoad(poll) }) {
-        case .success(false): ended(key, generation, .success(()))
+        case .success(false): ended(key, generation, .success(()), keepsSnapshot: run.isUpgradeCheck)
         case .success(true):
             loadPool.start { [self, run] in
-                ended(key, generation, Self.caught { () throws(LeibrixError) in try run.load() })
+                let result: Result<Void, LeibrixError> = Self.caught { () throws(LeibrixError) in try run.load() }
+                ended(key, generation, result, keepsSnapshot: run.isUpgradeCheck, hasLoaded: true)
             }
+        case .failure(let error) where run.isUpgradeCheck:
+            run.postponeUpgradeCheck(error)
+            ended(key, generation, .success(()), keepsSnapshot: true)
         case .failure(let error):
             run.recordFailure(error, planned: [])
             ended(key, generation, .failure(error))
         }
     }
 
-    /// An eviction does not ask the source, so its success neither ends a failure nor postpones the next poll.
-    func ended(_ key: TenantName, _ generation: Int64, _ result: Result<Void, LeibrixError>, isEviction: Bool = false) {
+    /// Work that `keepsSnapshot`, such as an eviction, does not look for newer rows. So its success neither ends a
+    /// failure nor postpones the next poll.
+    func ended(
+        _ key: TenantName, _ generation: Int64, _ result: Result<Void, LeibrixError>, keepsSnapshot: Bool = false,
+        hasLoaded: Bool = false
+    ) {
         let now = steadyMS
         let jitter = Double(UInt32(truncatingIfNeeded: Random.integer(UInt64.self))) / Double(UInt32.max)
         let next = state.withLock { state -> (waiters: [RefreshLane.Waiter], startsNext: Bool, isForced: Bool)? in
             guard var dataset = state.datasets[key], dataset.generation == generation else { return nil }
             dataset.running = nil
             switch result {
-            case .success where isEviction: break
+            case .success where keepsSnapshot: break
             case .success:
                 (dataset.failure, dataset.confirmedMicros) = (nil, nowMicros)
                 dataset.schedule.succeeded(now)
@@ -138,7 +151,7 @@ extension DatasetEngine {
                 dataset.hasOnlyFailedReplacement = dataset.replacement != nil && dataset.staleSinceMicros == nil
                 dataset.failure = error
                 hasFailures.store(true, ordering: .relaxed)
-                dataset.schedule.failed(now, jitter: jitter)
+                dataset.schedule.failed(now, jitter: jitter, loadMS: hasLoaded ? dataset.loadMS : 0)
             }
             let next = dataset.lane.finished()
             state.datasets[key] = dataset

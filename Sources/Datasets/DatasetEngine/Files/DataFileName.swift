@@ -91,6 +91,8 @@ struct DataFileName {
         for var file in files {
             let name = DataFileName(file.name)
             if let format = name.format {
+                // A writer that failed, or has only begun, leaves such a file. It has no rows.
+                if format == "parquet", file.bytes == 0 { continue }
                 file.format = format
             } else {
                 guard !name.isIgnored, file.bytes != 0 else { continue }

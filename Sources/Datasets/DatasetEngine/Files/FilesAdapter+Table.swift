@@ -27,7 +27,8 @@ extension FilesAdapter {
             notes.append(FileNote(series.contains(name.series) ? .leftOut : .skipped, name.reasonToSkip, file: path))
         }
         let options = FileOptions(catalog.options).overridden(by: use.files)
-        let served = ServedTable(columns: use.columns, widens: use.widensColumns, notes: use.fileNotes)
+        let served = ServedTable(
+            columns: use.columns, filterColumns: use.filterColumns, widens: use.widensColumns, notes: use.fileNotes)
         let nowMS: Int64 = lakes.configuration.clock.wallMicros() / 1_000
         let parquet: PartitionFolders = PartitionFolders(poll: poll, use: use, nowMS: nowMS, connection: connection) {
             (poll) throws(LeibrixError) in try describeParquet(table, poll, use, options, served, connection)

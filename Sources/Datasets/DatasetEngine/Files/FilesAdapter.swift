@@ -93,7 +93,8 @@ struct FilesAdapter: SourceAdapter {
             return nil
         }
         // A file that was named outright is meant as data, whatever its suffix.
-        file.format = try DataFileName.dataFiles([file], connection).first?.format ?? "csv"
+        let found: String? = try DataFileName.dataFiles([file], connection).first?.format
+        file.format = found ?? DataFileName(file.name).format ?? "csv"
         return file
     }
 

@@ -73,7 +73,7 @@ struct PartitionFolders {
         let paths: [String] = [file.uri] + poll.files.map(\.uri)
         var columns: [ColumnDefinition] = try SourceAdapters.columns(
             of: "read_parquet(\(SQLText.files(paths)), hive_partitioning = true)", connection)
-        try PartitionDates(paths.map { $0[...] }).correct(&columns, served: use.columns)
+        try PartitionTypes(paths.map { $0[...] }).correct(&columns, for: use)
         return columns
     }
 

@@ -161,7 +161,8 @@ final class EpochLoad {
     private func disagrees(_ what: String, _ reason: String) -> LeibrixError {
         LeibrixError(
             .validationFailed, "\(what) does not agree with its source: \(reason)",
-            hint: "The epochs that were READY keep serving; the load is tried again by itself.")
+            hint: "The epochs that were READY keep serving; the load is tried again by itself. "
+                + "If a lake's writer misstates its bounds, set the dataset's option trust_statistics = false.")
     }
 
     /// The epochs as READY, mapped.

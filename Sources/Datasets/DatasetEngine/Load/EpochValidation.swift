@@ -12,10 +12,11 @@ enum EpochValidation {
             return "the source has \(planned.expected.rows) rows, \(rows) were loaded"
         }
         guard let time, planned.slot.range != nil, rows > 0, let found = bounds(segments, time.index, time.type) else { return nil }
-        if let expected = planned.expected.minMicros, found.min != expected {
+        let mayBeWide: Bool = planned.expected.hasStatedBounds
+        if let expected = planned.expected.minMicros, mayBeWide ? found.min < expected : found.min != expected {
             return "the smallest time at the source is \(spelled(expected)), of the rows loaded \(spelled(found.min))"
         }
-        if let expected = planned.expected.maxMicros, found.max != expected {
+        if let expected = planned.expected.maxMicros, mayBeWide ? found.max > expected : found.max != expected {
             return "the largest time at the source is \(spelled(expected)), of the rows loaded \(spelled(found.max))"
         }
         return nil

@@ -20,13 +20,18 @@ struct RefreshRun: Sendable {
     var replacement: DatasetSpec?
     /// What the source has said during this refresh.
     var polledMark: String?
+    /// It checks an earlier release's READY set against its own snapshot. Nobody has asked for newer rows, so it does
+    /// nothing where that snapshot cannot be read.
+    var isUpgradeCheck: Bool = false
 
     /// Whether there is something to load. `known`: what the source has said since this refresh began.
     mutating func needsLoad(_ known: Loader.Poll?) throws(LeibrixError) -> Bool {
         // Kept epochs are sound, and damaged ones are loaded again.
         _ = engine.verifyRecovered(key)
         let dataset = try engine.requireDataset(key, generation: generation)
-        if replacement != nil || dataset.record.isOutdated || dataset.needsFullRefresh { return true }
+        let awaitsLoad: Bool = replacement != nil || dataset.record.isOutdated || dataset.needsFullRefresh
+        if awaitsLoad || dataset.published == nil { isUpgradeCheck = false }
+        if awaitsLoad { return true }
         if dataset.spec.isSpread { return try needsSpreadLoad(dataset) }
         if engine.wantedEvictions(dataset) != dataset.evictedStarts { return true }
         let poll =
@@ -35,14 +40,23 @@ struct RefreshRun: Sendable {
                     dataset.spec, catalog, wanted: wantedMark(dataset), last: dataset.record.polledMark)
             }
         polledMark = poll.mark
-        engine.state.withLock { $0.datasets[key]?.isReread = !poll.isCertain }
-        func decisive(_ mark: String) -> String { ServerAdapter.decisivePart(of: mark, for: dataset.spec) }
+        let adapter: any SourceAdapter = SourceAdapters.make(catalog, engine.configuration)
+        engine.state.withLock { $0.datasets[key]?.isReread = !poll.isCertain || !adapter.marksShowEveryChange }
+        func decisive(_ mark: String) -> String {
+            ServerAdapter.decisivePart(
+                of: ServerAdapter.mark(mark, spelledLike: dataset.record.sourceMark), for: dataset.spec)
+        }
         let isSame: Bool =
             decisive(dataset.spec.recordedMark(poll.mark))
             == dataset.record.sourceMark.map { decisive(LoadMark($0).withoutDigest) }
             && dataset.published != nil
+        if isUpgradeCheck { return isSame }
         if isSame, !isForced, mustCompare(dataset, polled: poll.mark) { (isForced, isComparing) = (true, true) }
-        guard isSame, SourceAdapters.make(catalog, engine.configuration).marksAreExact || !isForced, !isPastWindow(dataset) else {
+        if dataset.record.hasOutdatedOptions(catalog) { return true }
+        if !adapter.marksShowEveryChange, dataset.spec.refreshMS != nil, engine.steadyMS >= dataset.rereadDueMS {
+            return true
+        }
+        guard isSame, adapter.marksAreExact || !isForced, !isPastWindow(dataset) else {
             // Another mark without a proof: reading takes a bounded share of the time.
             let isResting = !poll.isCertain && !isForced && dataset.published != nil && engine.steadyMS < dataset.rereadDueMS
             return !isResting
@@ -52,6 +66,7 @@ struct RefreshRun: Sendable {
     }
 
     private func wantedMark(_ dataset: DatasetState) -> String? {
+        if isUpgradeCheck { return dataset.record.polledMark }
         // Moving epochs in and out of memory is no reason to leave the snapshot.
         if !isForced, dataset.spec.refreshMS == nil, dataset.failure == nil, dataset.isPartial,
             !dataset.record.awaitsReload
@@ -111,6 +126,9 @@ struct RefreshRun: Sendable {
             }
             let asked = dataset.fullRefreshes.asked
             engine.state.withLock { $0.datasets[key]?.fullRefreshes.done = asked }
+        } catch  where isUpgradeCheck && planned.isEmpty {
+            engine.endLoad(loadID, phase: nil)
+            postponeUpgradeCheck(error)
         } catch {
             recordFailure(error, planned: planned, loadID: loadID)
             throw error
@@ -146,6 +164,7 @@ struct RefreshRun: Sendable {
         let options: JSON = [
             "partial": .bool(isPartial), "all": .bool(reloadsAll), "wanted": .optional(wantedMark(dataset)),
             "forced": .bool(isForced), "full": .bool(dataset.needsFullRefresh), "polled": .optional(polledMark),
+            "complete": .bool(!dataset.needsReload),
         ]
         return try load(dataset, loadID, ready: ready, options: options, &planned) {
             (plan, loader) throws(LeibrixError) in
@@ -176,6 +195,8 @@ struct RefreshRun: Sendable {
             }
             plan.generation = generation
             (plan.replacement, plan.mark) = (replacement, dataset.spec.recordedMark(plan.mark))
+            // A holder that follows another one's window has not applied its own options.
+            if options["followed"]?.string == nil { plan.loadedOptions = dataset.spec.loadOptions }
             planned = plan.loads
             try checkEpochs(plan)
             let epochs = plan.loads.count + plan.kept.count
@@ -266,6 +287,13 @@ struct RefreshRun: Sendable {
     private func keep(_ plan: LoadOutline, _ loadID: Int64) throws(LeibrixError) {
         try engine.revising { () throws(LeibrixError) in try engine.keep(plan) }
         engine.endLoad(loadID, phase: nil)
+    }
+
+    /// The next refresh or start checks again.
+    func postponeUpgradeCheck(_ error: LeibrixError) {
+        Log.warning(
+            "dataset.unchecked", .text("tenant", key.tenant), .text("dataset", key.name),
+            .text("error", error.description))
     }
 
     /// Keeps the reason in leibrix.epochs and leibrix.loads. The READY set is not touched.

@@ -180,6 +180,7 @@ extension Loader {
                 .invalidOption, "option \"\(name)\" needs a catalog of type files", hint: "Leave it out.")
         }
         try SourceProtection.checkOption(of: spec, catalog)
+        try spec.checkStatisticsOption(catalog)
         guard spec.selection.refreshWindow == nil || [.postgres, .mysql].contains(catalog.type) else {
             throw LeibrixError(
                 .invalidOption, "option \"refresh_window\" needs a catalog of type postgres or mysql",

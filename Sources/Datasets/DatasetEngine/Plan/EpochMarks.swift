@@ -1,6 +1,16 @@
-// An epoch's mark hashes the files that may hold its rows, what the table has for all files, and its columns' ids.
+// An epoch's mark hashes the files that may hold its rows, what the table has for all files, and the ids of the columns
+// that it has or that choose its rows.
 // Marks are stored, so another spelling makes the next refresh compare every epoch with its source.
 internal import Catalog
+internal import Columnar
+
+/// What a dataset adds to the marks of its source's files.
+struct MarkRules: Sendable {
+    /// The columns that choose rows and are not loaded.
+    var filterColumns: [ColumnDefinition] = []
+    /// The READY epochs may have marks of a release before 0.8.
+    var acceptsFormerMarks: Bool = false
+}
 
 /// The marks of some periods of one snapshot. Making it costs one binary search for each file.
 struct EpochMarks {
@@ -13,9 +23,16 @@ struct EpochMarks {
     private var touching: [TimeRange?: [Int]] = [:]
     /// Folded names of the columns that have a value in files which lack them.
     private let defaulted: Set<String>
+    private let filterMarks: [String]
+    let acceptsFormerMarks: Bool
 
-    init(_ table: SourceTable, _ keys: EpochKeys, ranges: [TimeRange?]) {
+    init(_ table: SourceTable, _ keys: EpochKeys, _ rules: MarkRules, ranges: [TimeRange?]) {
         (self.table, hasPeriods) = (table, keys.timeColumn != nil)
+        filterMarks = rules.filterColumns.sorted { $0.foldedName < $1.foldedName }.map {
+            "\($0.type)|\(table.origins[$0.foldedName]?.id ?? "")|\(table.mappedNames[$0.foldedName] ?? "")"
+        }
+        // Former marks do not show that another column has taken such a column's name.
+        acceptsFormerMarks = rules.acceptsFormerMarks && (rules.filterColumns.isEmpty || table.origins.isEmpty)
         defaulted = Set(table.columns.map(\.foldedName).filter { table.origins[$0]?.hasDefault == true })
         let periods: SortedPeriods = SortedPeriods(hasPeriods ? ranges.compactMap { $0 } : [])
         var places: [[Int]] = periods.ranges.map { _ in [] }
@@ -40,16 +57,40 @@ struct EpochMarks {
         }
     }
 
+    /// The age of the oldest file that has come since these epochs were loaded, if they have lost and changed none.
+    func firstGainedAge(ofAll epochs: [EpochRecord]) -> Int64? {
+        var unseen: Set<Int> = Set(table.files.indices)
+        var ages: [Int64] = []
+        for epoch in epochs {
+            unseen.subtract(files(of: epoch.range))
+            guard !isUnchanged(epoch) else { continue }
+            guard let age = firstGainedAge(of: epoch) else { return nil }
+            ages.append(age)
+        }
+        return (ages + unseen.map { table.files[$0].age }).min()
+    }
+
     private func files(of range: TimeRange?) -> [Int] { touching[hasPeriods ? range : nil] ?? [] }
 
     private func isLoaded(_ epoch: EpochRecord, from places: [Int]) -> Bool {
-        epoch.sourceMark == mark(of: places, epoch.columns)
-            && (defaulted.isEmpty || defaulted.isSubset(of: epoch.columns.map(\.foldedName)))
+        guard defaulted.isEmpty || defaulted.isSubset(of: epoch.columns.map(\.foldedName)) else { return false }
+        return epoch.sourceMark == mark(of: places, epoch.columns)
+            || acceptsFormerMarks && epoch.sourceMark == formerMark(of: places, epoch.columns)
     }
 
     private func mark(of places: [Int], _ columns: [ColumnDefinition]) -> String {
-        let ids: [String] = table.origins.isEmpty ? [] : columns.map { table.origins[$0.foldedName]?.id ?? "" }
-        return MarkHash.of([table.sharedMark] + places.map { table.files[$0].mark } + ids)
+        let names: [String] = table.mappedNames.isEmpty ? [] : columns.compactMap { table.mappedNames[$0.foldedName] }
+        return MarkHash.of(
+            [table.sharedMark] + places.map { table.files[$0].mark } + ids(columns) + names + filterMarks)
+    }
+
+    private func formerMark(of places: [Int], _ columns: [ColumnDefinition]) -> String {
+        let files: [String] = places.map { table.files[$0].formerMark ?? table.files[$0].mark }
+        return MarkHash.of([table.sharedMark] + files.sorted() + ids(columns))
+    }
+
+    private func ids(_ columns: [ColumnDefinition]) -> [String] {
+        table.origins.isEmpty ? [] : columns.map { table.origins[$0.foldedName]?.id ?? "" }
     }
 }
 

@@ -35,6 +35,9 @@ struct LoadOutline: Sendable {
     var sheets: SheetBindings?
     /// By epoch id: the marks of kept epochs whose rows now come from other files.
     var newMarks: [String: String] = [:]
+    /// What the record's fields of these names become; nil where they stay.
+    var filterColumns: [ColumnDefinition]?
+    var loadedOptions: String?
 
     /// Rows to write.
     var rows: Int64 { loads.reduce(0) { $0 + $1.rowsToWrite } }
@@ -50,7 +53,7 @@ extension LoadPlan {
             timeColumn: keys.timeColumn, columns: columns, loads: loads,
             kept: kept.map(\.versionKey), retired: retired.map { ($0.record.versionKey, $0.reason) }, bytes: roughBytes,
             reusesRows: !kept.isEmpty || append != nil || !bases.isEmpty, fileNotes: table.fileNotes,
-            sheets: table.sheets, newMarks: newMarks)
+            sheets: table.sheets, newMarks: newMarks, filterColumns: filterColumns)
     }
 }
 
@@ -61,6 +64,7 @@ extension LoadOutline {
             "time_column": .optional(timeColumn), "columns": .array(columns.map(\.json)), "loads": .array(loads.map(\.json)),
             "kept": .array(kept.map(\.json)), "bytes": .integer(bytes), "reuses": .bool(reusesRows),
             "file_notes": .array((fileNotes ?? []).map(\.json)), "sheets": (sheets ?? SheetBindings()).json,
+            "filter_columns": .array((filterColumns ?? []).map(\.json)),
             "new_marks": .object(newMarks.map { JSON.Member($0.key, .string($0.value)) }),
             "retired": .array(retired.map { .object([JSON.Member("epoch", $0.version.json), JSON.Member("reason", .string($0.reason))]) }),
         ]
@@ -79,6 +83,7 @@ extension LoadOutline {
             columns: columns, loads: loads, kept: kept, retired: retired, bytes: bytes, reusesRows: json["reuses"]?.bool ?? false)
         fileNotes = json["file_notes"]?.all { FileNote(json: $0) }
         sheets = json["sheets"].map { SheetBindings(json: $0) }
+        filterColumns = json["filter_columns"]?.all { ColumnDefinition(json: $0) }
         for member in json["new_marks"]?.members ?? [] { newMarks[member.name] = member.value.string }
     }
 }
@@ -107,7 +112,7 @@ extension PlannedEpoch {
             "key": .integer(key), "start_ms": .optional(slot.range?.startMS), "end_ms": .optional(slot.range?.endMS),
             "values": .array(slot.dimensionValues.map { .array([.string($0.column), .string($0.value)]) }), "mark": .string(sourceMark),
             "rows": .integer(expected.rows), "min": .optional(expected.minMicros), "max": .optional(expected.maxMicros),
-            "inherited": .array(inherited.map(\.json)),
+            "inherited": .array(inherited.map(\.json)), "stated": .bool(expected.hasStatedBounds),
         ]
     }
 
@@ -119,7 +124,9 @@ extension PlannedEpoch {
             })
         else { return nil }
         let range = json["start_ms"]?.integer.flatMap { start in json["end_ms"]?.integer.map { TimeRange(startMS: start, endMS: $0) } }
-        let expected = Survey.Epoch(rows: rows, minMicros: json["min"]?.integer, maxMicros: json["max"]?.integer)
+        let expected = Survey.Epoch(
+            rows: rows, minMicros: json["min"]?.integer, maxMicros: json["max"]?.integer,
+            hasStatedBounds: json["stated"]?.bool == true)
         self.init(key: key, slot: EpochSlot(range: range, dimensionValues: values), expected: expected, sourceMark: mark)
         inherited = json["inherited"]?.all { SegmentRecord(json: $0) } ?? []
     }

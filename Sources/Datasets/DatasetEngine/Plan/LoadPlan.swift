@@ -27,6 +27,8 @@ struct LoadPlan: Sendable {
     var bases: [Int64: EpochBase] = [:]
     /// The dataset's only epoch, where it is compared with what has been written instead of with the source.
     var comparedLater: EpochRecord?
+    /// The source's columns that choose rows, and are not among `columns`.
+    var filterColumns: [ColumnDefinition] = []
 
     /// The files of earlier loads that the dataset will still have.
     var keptSegments: [SegmentRecord] { kept.flatMap(\.segments) + loads.flatMap(\.inherited) }
@@ -104,6 +106,18 @@ extension LoadPlan {
 
     /// Older files are not read for this epoch. It is the same throughout a group.
     private func sinceAge(_ epoch: PlannedEpoch) -> Int64 { bases[epoch.key]?.sinceAge ?? .min }
+
+    /// The files that may have rows of the epochs to be written.
+    var filesToRead: [SourceFile] {
+        let written: [PlannedEpoch] = loads.filter { $0.rowsToWrite > 0 }
+        guard let oldest = written.map(sinceAge).min() else { return [] }
+        let ranges: [TimeRange] = written.compactMap(\.slot.range)
+        let periods: SortedPeriods? =
+            keys.timeColumn != nil && ranges.count == written.count ? SortedPeriods(ranges) : nil
+        return (append?.table ?? table).files.filter {
+            $0.age >= oldest && periods?.overlapping($0.timeBounds).isEmpty != true
+        }
+    }
 
     /// Whether one statement for both would have a database send a good part of its table in vain.
     private func skipsRows(_ earlier: PlannedEpoch?, _ later: PlannedEpoch) -> Bool {

@@ -6,7 +6,7 @@ internal import DuckDBKit
 
 struct LoadPlanner {
     let record: DatasetRecord
-    let ready: [EpochRecord]
+    var ready: [EpochRecord]
     let nowMS: Int64
     /// Load again what did not change.
     let reloadsAll: Bool
@@ -22,15 +22,54 @@ struct LoadPlanner {
     var followed: SpreadMark?
     /// Without it an epoch whose mark has changed is loaded again.
     var comparison: EpochComparison?
+    /// False where some of the dataset's epochs were damaged, and are not in `ready`.
+    var hasAllEpochs: Bool = false
+    /// Set by `plan`.
+    var rules = MarkRules()
 
     private var spec: DatasetSpec { record.spec }
 
     func plan(_ source: SourceTable, _ connection: Connection) throws(LeibrixError) -> LoadPlan {
         let (columns, widened) = try columns(source)
-        var keys = try EpochKeys(spec: spec, filter: spec.filter, columns: source.columns)
-        let table = keys.encodedTime == nil ? source : source.withoutTimeBounds
-        let append =
-            reloadsAll || widened || !mayAppend ? nil : Append(table, keys, ready: ready, dataDirectory: dataDirectory)
+        let keys = try EpochKeys(spec: spec, filter: spec.filter, columns: source.columns)
+        let table = (keys.encodedTime == nil ? source : source.withoutTimeBounds).withTrustedStatistics(for: spec)
+        let isUpgraded: Bool = record.loadedOptions == nil
+        var planner: LoadPlanner = self
+        planner.rules = MarkRules(
+            filterColumns: try filterColumns(of: table, connection), acceptsFormerMarks: isUpgraded)
+        var append: Append? = widened ? nil : planner.append(table, keys)
+        if !reloadsAll, !widened,
+            let added = AddedColumns(columns, of: table, checked: isUpgraded ? [] : record.columns, ready: ready)
+        {
+            let loaded: String =
+                if let append, let part = table.part { try part(append.oldFiles) } else { try table.whole() }
+            planner.ready = try added.unmarking(ready, in: loaded, keys, connection)
+            append = planner.append(table, keys)
+        }
+        return try planner.plan(table, keys, columns, widened: widened, append, connection)
+    }
+
+    private func filterColumns(of table: SourceTable, _ connection: Connection) throws(LeibrixError)
+        -> [ColumnDefinition]
+    {
+        guard !spec.selection.columns.isEmpty else { return [] }
+        var names: Set<String> = Set(spec.dimensions.map { ColumnDefinition.folded($0.column) })
+        if let filter = spec.selection.filter { names.formUnion(try RowFilter.names(readBy: filter, connection)) }
+        names.subtract(spec.selection.columns.map(ColumnDefinition.folded))
+        return table.columns.filter { names.contains($0.foldedName) }
+    }
+
+    private func append(_ table: SourceTable, _ keys: EpochKeys) -> Append? {
+        guard !reloadsAll, mayAppend else { return nil }
+        let isComplete: Bool = hasAllEpochs && spec.retain == nil && record.loadedOptions == spec.loadOptions
+        return Append(table, keys, rules, ready: ready, isComplete: isComplete, dataDirectory: dataDirectory)
+    }
+
+    private func plan(
+        _ table: SourceTable, _ allKeys: EpochKeys, _ columns: [ColumnDefinition], widened: Bool, _ append: Append?,
+        _ connection: Connection
+    ) throws(LeibrixError) -> LoadPlan {
+        var keys: EpochKeys = allKeys
         let isCompared: Bool = append == nil && (mayAppend || !table.files.isEmpty) && !reloadsAll && !widened
         var comparison: EpochComparison? = isCompared ? self.comparison : nil
         let compared: Survey? =
@@ -50,6 +89,8 @@ struct LoadPlanner {
             dataset: spec.key, table: table, keys: keys, columns: columns, loads: [], kept: [], retired: [], append: append)
         assign(wanted, widened, cutoff, &plan)
         try comparison?.keepEqual(&plan, connection)
+        try table.checkRowCounts?(plan.filesToRead)
+        plan.filterColumns = rules.filterColumns
         // Not the cutoff itself, which may move without dropping an epoch.
         if spec.isSpread, let cutoff { plan.sinceMS = wanted.first?.slot.range?.startMS ?? cutoff }
         return plan
@@ -95,7 +136,7 @@ struct LoadPlanner {
     private func known(_ table: SourceTable, _ keys: EpochKeys) -> [Int64: Survey.Epoch] {
         guard !reloadsAll, keys.granularity != nil, keys.keepsAllRows, !table.files.isEmpty else { return [:] }
         var known: [Int64: Survey.Epoch] = [:]
-        let marks: EpochMarks = EpochMarks(table, keys, ranges: ready.map(\.range))
+        let marks: EpochMarks = EpochMarks(table, keys, rules, ranges: ready.map(\.range))
         for epoch in ready where marks.isUnchanged(epoch) {
             if let key = keys.key(of: epoch) { known[key] = Survey.Epoch(rows: epoch.rows) }
         }
@@ -181,7 +222,7 @@ struct LoadPlanner {
     private func assign(_ wanted: [PlannedEpoch], _ widened: Bool, _ cutoff: Int64?, _ plan: inout LoadPlan) {
         var old = Dictionary(ready.map { ($0.epochID, $0) }, uniquingKeysWith: { $0.version > $1.version ? $0 : $1 })
         let recentMS = recentMS
-        let marks: EpochMarks = EpochMarks(plan.table, plan.keys, ranges: wanted.map(\.slot.range))
+        let marks: EpochMarks = EpochMarks(plan.table, plan.keys, rules, ranges: wanted.map(\.slot.range))
         for var epoch in wanted {
             let existing = old.removeValue(forKey: epoch.slot.epochID)
             let isOld = recentMS.map { (epoch.slot.range?.endMS ?? Int64.min) <= $0 } ?? false
@@ -189,6 +230,9 @@ struct LoadPlanner {
             if let existing, mayStay, isOld && existing.has(plan.columns) || trustsMarks && marks.isUnchanged(existing)
             {
                 plan.kept.append(existing)
+                guard marks.acceptsFormerMarks, marks.isUnchanged(existing) else { continue }
+                let mark: String = marks.mark(of: existing.range, columns: existing.columns)
+                if mark != existing.sourceMark { plan.newMarks[existing.epochID] = mark }
             } else if let existing, mayStay,
                 plan.append != nil || trustsMarks && marks.firstGainedAge(of: existing) != nil
             {

@@ -64,6 +64,15 @@ struct RowFilter {
         return found
     }
 
+    /// The folded names of the columns that a condition reads.
+    static func names(readBy condition: String, _ connection: Connection) throws(LeibrixError) -> Set<String> {
+        func names(in node: JSON) -> [String] {
+            if node["class"]?.string == "COLUMN_REF" { return [node["column_names"]?.array?.first?.string ?? ""] }
+            return (node.array ?? node.members?.map(\.value) ?? []).flatMap { names(in: $0) }
+        }
+        return Set(names(in: try tree(condition, connection) ?? .null).map(ColumnDefinition.folded))
+    }
+
     /// The syntax tree without positions; nil for a text that is no condition.
     private static func tree(_ condition: String, _ connection: Connection) throws(LeibrixError) -> JSON? {
         let serialized: String = "json_serialize_sql(\(sqlString("SELECT 1 WHERE " + condition)))::VARCHAR"

@@ -33,6 +33,22 @@ extension SourceTable {
         }
         return table
     }
+
+    /// The table as a dataset reads it: nothing is checked against, or skipped by, bounds that may be false.
+    func withTrustedStatistics(for spec: DatasetSpec) -> SourceTable {
+        var table: SourceTable = spec.trustsStatistics ? self : withoutTimeBounds
+        if !spec.trustsStatistics { (table.ranges, table.prunedColumn) = ([:], nil) }
+        // The result of `least` has no statistics, and no reader skips files or row groups by a condition on it.
+        let hidden: [(column: String, sql: String)] = columns.filter {
+            (!spec.trustsStatistics || roundedColumns.contains($0.foldedName)) && $0.storedForm == nil
+        }.map { ($0.name, "least(\(sqlIdentifier($0.name)))") }
+        guard !hidden.isEmpty else { return table }
+        table.relation = ServerAdapter.replacing(hidden, in: relation)
+        if let part {
+            table.part = { (files) throws(LeibrixError) in ServerAdapter.replacing(hidden, in: try part(files)) }
+        }
+        return table
+    }
 }
 
 extension ColumnDefinition {

@@ -12,9 +12,12 @@ struct Survey: Sendable {
         /// Microseconds since 1970; nil without rows of a finite time.
         var minMicros: Int64?
         var maxMicros: Int64?
+        /// Some of the bounds are a file's own statement, which need only enclose its rows.
+        var hasStatedBounds = false
 
         mutating func add(_ other: Epoch) {
             rows += other.rows
+            hasStatedBounds = hasStatedBounds || other.hasStatedBounds
             if let low = other.minMicros { minMicros = min(minMicros ?? low, low) }
             if let high = other.maxMicros { maxMicros = max(maxMicros ?? high, high) }
         }
@@ -79,7 +82,9 @@ struct Survey: Sendable {
                 rest.append(file)
                 continue
             }
-            if known[key] == nil { epochs[key, default: Epoch(rows: 0)].add(Epoch(rows: rows, minMicros: times.lowerBound, maxMicros: times.upperBound)) }
+            let stated = Epoch(
+                rows: rows, minMicros: times.lowerBound, maxMicros: times.upperBound, hasStatedBounds: true)
+            if known[key] == nil { epochs[key, default: Epoch(rows: 0)].add(stated) }
         }
         guard !rest.isEmpty else { return nil }
         let relation: String = try rest.count == table.files.count ? table.whole() : part(rest)

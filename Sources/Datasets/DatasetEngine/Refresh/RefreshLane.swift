@@ -83,9 +83,12 @@ struct PollSchedule: Sendable {
         dueMS = nowMS + (periodMS ?? 0)
     }
 
-    /// `jitter` from 0 to 1 spreads datasets of one source over half the wait.
-    mutating func failed(_ nowMS: Int64, jitter: Double) {
-        let backoff = Backoff(DatasetLimits.backoffFirstMS...DatasetLimits.backoffMaxMS)
+    /// `jitter` from 0 to 1 spreads datasets of one source over half the wait. The wait stops growing near the period,
+    /// so that a source is read soon after it is back. After a load that took `loadMS` to fail, it grows further.
+    mutating func failed(_ nowMS: Int64, jitter: Double, loadMS: Int64 = 0) {
+        let polledMS: Int64 = max(
+            periodMS ?? .max, DatasetLimits.polledBackoffMS, loadMS * Int64(DatasetLimits.rereadPause))
+        let backoff = Backoff(DatasetLimits.backoffFirstMS...min(polledMS, DatasetLimits.backoffMaxMS))
         dueMS = nowMS + backoff.wait(doublings: failures, jitter: jitter)
         failures += 1
     }

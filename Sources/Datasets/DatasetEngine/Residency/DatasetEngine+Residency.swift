@@ -118,7 +118,7 @@ extension DatasetEngine {
             let result = Self.caught { () throws(LeibrixError) in
                 try evict(from: other, generation: dataset.generation) { starts.containsStart(of: $0.range) }
             }
-            ended(other, dataset.generation, result, isEviction: true)
+            ended(other, dataset.generation, result, keepsSnapshot: true)
         }
     }
 }

@@ -27,6 +27,7 @@ extension RefreshRun {
         if followedMark(dataset) == nil {
             let poll = try engine.loader.poll(dataset.spec, catalog)
             if poll.mark != SpreadMark(own).source || isPastWindow(dataset) { return true }
+            if dataset.record.hasOutdatedOptions(catalog) { return true }
         }
         if dataset.failure != nil { try engine.clearFailures(key) }
         return false

@@ -1,8 +1,8 @@
 // What a source's own metadata says of a column's values, in the terms of our segments' statistics, and whether what was loaded
 // can be it.
 //
-// A source may enclose its values rather than name them: texts cut short, times without their last digits, rows that delete files
-// take away. Then what was loaded must lie within. Where the source is exact and the dataset has all its rows, both must be equal.
+// The file formats promise only that their bounds enclose the values, so what was loaded must lie within them. Only a database
+// computes the extremes of the snapshot that is read: where the dataset has all its rows, they must be equal.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -18,15 +18,41 @@ struct SourceRange: Sendable {
         var min: ColumnBound?
         var max: ColumnBound?
         /// Whether the bounds are values that are there.
-        var isExact = true
-        /// Texts may be cut to a length of the writer's choice.
-        var mayCutTexts = false
+        var isExact = false
+        var rounding: Rounding = .none
+    }
+
+    /// How known writers round a bound, also inwards.
+    enum Rounding: Sendable {
+        case none
+        /// Delta's statistics, and the Iceberg manifests that are converted from them.
+        case milliseconds
+        /// Decimals in deltalake's statistics.
+        case double
+
+        init(of type: DataType) {
+            switch type.base {
+            case .timestamp, .timestampTZ: self = .milliseconds
+            case .decimal: self = .double
+            default: self = .none
+            }
+        }
+
+        /// How far a value may lie beyond a bound.
+        func tolerance(at bound: Int128) -> UInt128 {
+            switch self {
+            case .none: 0
+            case .milliseconds: 999
+            // The conversion, the scaling and the shortest text each cost up to one part in 2^53.
+            case .double: bound.magnitude >> 50
+            }
+        }
     }
 
     private var sum = StatisticsSum()
     private var areNullsKnown = true
     private var isExact = true
-    private var mayCutTexts = false
+    private var rounding: Rounding = .none
     /// What the values take in the source's own pages, before compression; nil where it does not say.
     var bytes: Int64?
 
@@ -35,7 +61,7 @@ struct SourceRange: Sendable {
     mutating func add(_ part: Part) {
         areNullsKnown = areNullsKnown && part.nulls != nil
         isExact = isExact && part.isExact
-        mayCutTexts = mayCutTexts || part.mayCutTexts
+        if part.rounding != .none { rounding = part.rounding }
         let statistics = ColumnStatistics(nullCount: UInt64(clamping: part.nulls ?? 0), min: part.min, max: part.max)
         sum.add(statistics, rows: Int(clamping: part.rows))
     }
@@ -61,35 +87,28 @@ struct SourceRange: Sendable {
         }
         guard let low = source.min, let high = source.max else { return nil }
         guard let foundLow = loaded.min, let foundHigh = loaded.max else {
-            return isAll && rows > 0 && loaded.nullCount == UInt64(rows) ? "the source has values, only NULLs were loaded" : nil
+            let isAllNull: Bool = isAll && !areNullsKnown && rows > 0 && loaded.nullCount == UInt64(rows)
+            return isAllNull ? "the source has values, only NULLs were loaded" : nil
         }
-        if let differs = Self.differs(low, foundLow, isLeast: true, mustEqual: isAll && isValue(low, foundLow)),
-            differs
-        {
+        if differs(low, foundLow, isLeast: true, mustEqual: isAll && isExact) == true {
             return "the smallest value at the source is \(low.spelled), of the rows loaded \(foundLow.spelled)"
         }
-        if let differs = Self.differs(high, foundHigh, isLeast: false, mustEqual: isAll && isValue(high, foundHigh)),
-            differs
-        {
+        if differs(high, foundHigh, isLeast: false, mustEqual: isAll && isExact) == true {
             return "the largest value at the source is \(high.spelled), of the rows loaded \(foundHigh.spelled)"
         }
         return nil
     }
 
-    /// Whether a bound is a value that is there. A text was not cut if the value is no longer, unless a writer has
-    /// appended a high character to it. Segments cut long values themselves, so only short ones tell.
-    private func isValue(_ stated: ColumnBound, _ loaded: ColumnBound) -> Bool {
-        guard mayCutTexts, case .string(let bound) = stated, case .string(let value) = loaded else { return isExact }
-        return isExact && value.count <= bound.count && bound.count < 8 && bound.allSatisfy { $0 < 0x7F }
-    }
-
     /// nil when the two cannot be compared.
-    private static func differs(_ source: ColumnBound, _ loaded: ColumnBound, isLeast: Bool, mustEqual: Bool) -> Bool? {
+    private func differs(_ source: ColumnBound, _ loaded: ColumnBound, isLeast: Bool, mustEqual: Bool) -> Bool? {
         switch (source, loaded) {
-        case (.integer(let a), .integer(let b)): mustEqual ? a != b : isLeast ? b < a : b > a
+        case (.integer(let a), .integer(let b)):
+            mustEqual
+                ? a != b
+                : (isLeast ? b < a : b > a) && UInt128(bitPattern: max(a, b) &- min(a, b)) > rounding.tolerance(at: a)
         // A column that was widened has files whose bounds are spelled with a FLOAT's digits.
         case (.double(let a), .double(let b)): a != b && Double(Float(a)) != b && (mustEqual || (isLeast ? b < a : b > a))
-        case (.string(let a), .string(let b)): differs(a, b, isLeast: isLeast, mustEqual: mustEqual)
+        case (.string(let a), .string(let b)): Self.differs(a, b, isLeast: isLeast, mustEqual: mustEqual)
         default: nil
         }
     }

@@ -6,7 +6,7 @@ internal import Columnar
 internal import DuckDBKit
 
 struct StatedRanges {
-    /// A query of `column`, `rows`, `nulls`, `low`, `high` (texts), `is_cut` for texts that may be longer than stated, and `size` in bytes.
+    /// A query of `column`, `rows`, `nulls`, `low`, `high` (texts), and `size` in bytes.
     let statistics: String
     /// Of the snapshot.
     let rowsTotal: Int64
@@ -25,9 +25,13 @@ struct StatedRanges {
             let absent = rowsTotal - rows
             guard absent == 0 || absentIsNull else { continue }
             let bound = { (text: Value) in row[5] == .boolean(true) ? text.text.flatMap { ColumnBound($0, type) } : nil }
-            var range = SourceRange([.init(rows: rows, nulls: row[2].int64, min: bound(row[3]), max: bound(row[4]), isExact: row[6] == .boolean(false))])
+            var range = SourceRange([
+                .init(
+                    rows: rows, nulls: row[2].int64, min: bound(row[3]), max: bound(row[4]),
+                    rounding: SourceRange.Rounding(of: type))
+            ])
             if absent > 0 { range.add(.init(rows: absent, nulls: absent)) }
-            range.bytes = row[7].int64
+            range.bytes = row[6].int64
             ranges[name] = range
         }
         return ranges
@@ -35,13 +39,12 @@ struct StatedRanges {
 
     /// `sum` of NULLs is NULL where one file does not tell them; so are the bounds' worth.
     private func query(_ type: DataType, _ names: [String]) -> String {
-        let isText = type.base == .varchar
-        return """
-            SELECT lower("column"), sum("rows")::BIGINT, CASE WHEN count(*) = count(nulls) THEN sum(nulls)::BIGINT END,
-              min(TRY_CAST(low AS \(type)))::VARCHAR, max(TRY_CAST(high AS \(type)))::VARCHAR,
-              bool_and((TRY_CAST(low AS \(type)) IS NOT NULL AND TRY_CAST(high AS \(type)) IS NOT NULL) OR nulls IS NOT DISTINCT FROM "rows"),
-              \(isText ? "bool_or(coalesce(is_cut, false))" : "false"), sum(size)::BIGINT
-            FROM s WHERE lower("column") IN (\(names.map(sqlString).joined(separator: ", "))) GROUP BY 1
-            """
+        """
+        SELECT lower("column"), sum("rows")::BIGINT, CASE WHEN count(*) = count(nulls) THEN sum(nulls)::BIGINT END,
+          min(TRY_CAST(low AS \(type)))::VARCHAR, max(TRY_CAST(high AS \(type)))::VARCHAR,
+          bool_and((TRY_CAST(low AS \(type)) IS NOT NULL AND TRY_CAST(high AS \(type)) IS NOT NULL) OR nulls IS NOT DISTINCT FROM "rows"),
+          sum(size)::BIGINT
+        FROM s WHERE lower("column") IN (\(names.map(sqlString).joined(separator: ", "))) GROUP BY 1
+        """
     }
 }

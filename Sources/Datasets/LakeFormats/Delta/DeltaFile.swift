@@ -3,7 +3,7 @@ internal import Catalog
 
 /// A data file of a Delta table, as its `add` action describes it.
 package struct DeltaFile: Sendable {
-    /// As the log spells it: relative to the table's folder, with escapes.
+    /// As the log spells it: whole, or relative to the table's folder, with escapes.
     package let path: String
     package let bytes: Int64?
     package let modifiedMS: Int64?
@@ -28,6 +28,9 @@ package struct DeltaFile: Sendable {
     /// The path as files are named: whole, and without escapes.
     package func location(in folder: String) -> String {
         let name = PercentEncoding.lenientlyDecoded(path)
+        for scheme in ["file://localhost/", "file:///", "file:/"] where name.hasPrefix(scheme) {
+            return String(name.dropFirst(scheme.count - 1))
+        }
         return Place.isWhole(name) ? name : "\(folder)/\(name)"
     }
 

@@ -38,22 +38,24 @@ package struct IcebergManifestList: Sendable {
         absentFields = Self.fields.map { $0.key }.filter { name in !cells.contains { $0.hasSuffix(" AS \(name)") } }
     }
 
-    /// Names copies of the manifests, by their paths. What version 1 lacks gets the specification's default.
+    /// A FROM item with all `fields`. What version 1 lacks gets the specification's default.
+    package var completeRelation: String {
+        let defaults = absentFields.map { ", \($0.hasSuffix("_count") ? "NULL" : "0")::\(Self.type(of: $0)) AS \($0)" }
+        return defaults.isEmpty ? relation : "(SELECT *\(defaults.joined()) FROM \(relation))"
+    }
+
+    /// Names copies of the manifests, by their paths.
     package mutating func use(copies: [String: String]) {
         let pairs = JSON.array(
             copies.sorted { $0.key < $1.key }.map { ["path": .string($0.key), "copy": .string($0.value)] })
-        let cells = Self.fields.map { name, _ -> String in
-            if name == "manifest_path" { return "c.copy AS manifest_path" }
-            guard absentFields.contains(name) else { return "l.\(name)" }
-            return "\(name.hasSuffix("_count") ? "NULL" : "0")::\(Self.type(of: name)) AS \(name)"
-        }
+        let cells = Self.fields.map { name, _ in name == "manifest_path" ? "c.copy AS manifest_path" : "l.\(name)" }
         let structure = sqlString(#"[{"path": "VARCHAR", "copy": "VARCHAR"}]"#)
         relation = """
-            (SELECT \(cells.joined(separator: ", ")) FROM \(relation) l
+            (SELECT \(cells.joined(separator: ", ")) FROM \(completeRelation) l
             JOIN (SELECT unnest(from_json(\(sqlString(pairs.text())), \(structure)), recursive := true)) c
             ON c.path = l.manifest_path)
             """
-        isRewritten = true
+        (isRewritten, absentFields) = (true, [])
     }
 
     private static func type(of field: String) -> String {

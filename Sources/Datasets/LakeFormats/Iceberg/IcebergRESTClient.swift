@@ -148,6 +148,7 @@ package final class IcebergRESTClient: Sendable {
         if let known = routes.withLock({ $0 }) { return known }
         let config = try transport.request("/v1/config", query: warehouse.map { ["warehouse": $0] } ?? [:])
         func value(_ name: String) -> String? { (config?["overrides"]?[name] ?? config?["defaults"]?[name])?.string }
+        if let uri = config?["overrides"]?["uri"]?.string { transport.move(to: uri) }
         let prefix = PercentEncoding.encoded(value("prefix") ?? "", keeping: "/%")
         let storage = ((config?["defaults"] ?? [:]).merging(config?["overrides"] ?? [:]).members ?? []).filter {
             Self.addressSettings.contains($0.name) || !hasOwnKeys && $0.name.hasPrefix("s3.")

@@ -28,7 +28,8 @@ package final class RESTTransport: Sendable {
 
     /// What errors call the server.
     private let title: String
-    private let service: HTTPService
+    private let address: Lock<HTTPService>
+    private var service: HTTPService { address.withLock { $0 } }
     private let authorization: Authorization
     private let environment: HTTPEnvironment
     private let clock: Clock
@@ -41,7 +42,9 @@ package final class RESTTransport: Sendable {
         title: String = "the Iceberg catalog", wait: Wait? = nil
     ) throws(LeibrixError) {
         (self.title, self.wait) = (title, wait)
-        (service, self.environment, self.clock) = (try HTTPService(settings["uri"] ?? ""), environment, clock)
+        let service = try HTTPService(settings["uri"] ?? "")
+        address = Lock(service)
+        (self.environment, self.clock) = (environment, clock)
         if let name = settings["sigv4_service"] {
             authorization = .aws(
                 AWSSigner(
@@ -67,6 +70,18 @@ package final class RESTTransport: Sendable {
         } else {
             authorization = settings["token"].map(Authorization.bearer) ?? .none
         }
+    }
+
+    /// Sends later requests to the address that the catalog's configuration names. Catalogs also name addresses that
+    /// only their own network reaches, or that lie behind a proxy which ends TLS: then the given one stays.
+    func move(to uri: String) {
+        guard let next = try? HTTPService(uri), next.origin + next.basePath != service.origin + service.basePath else {
+            return
+        }
+        guard next.isSecure || !service.isSecure,
+            (try? exchange(next, "GET", next.basePath + "/v1/config", [], [], isRead: false)) != nil
+        else { return Log.warning("catalog.uri_ignored", .text("uri", next.origin + next.basePath)) }
+        address.withLock { $0 = next }
     }
 
     /// A GET, or a POST of `post`. Returns nil for the status `expecting`.

@@ -26,9 +26,11 @@ public struct ServedTable: Sendable {
     let notes: [FileNote]
     /// Folded.
     let names: Set<String>
+    /// Those that the dataset filters by and does not load. The ones that folders name keep their types.
+    let filterColumns: [ColumnDefinition]
 
-    public init(columns: [ColumnDefinition], widens: Bool, notes: [FileNote]) {
-        (self.columns, self.widens, self.notes) = (columns, widens, notes)
+    public init(columns: [ColumnDefinition], filterColumns: [ColumnDefinition] = [], widens: Bool, notes: [FileNote]) {
+        (self.columns, self.filterColumns, self.widens, self.notes) = (columns, filterColumns, widens, notes)
         names = Set(columns.map(\.foldedName))
     }
 }

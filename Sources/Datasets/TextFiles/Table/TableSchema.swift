@@ -37,8 +37,10 @@ struct TableSchema {
                     neighbours: neighbours[file])
             }
             let folded = ColumnDefinition.folded(name)
-            let evidence = ColumnEvidence(name: name, parts: parts, options: options, isEarlier: !served.widens)
-            let found = try ColumnType(evidence, declared: declared[folded], served: servedTypes[folded])
+            var evidence = ColumnEvidence(name: name, parts: parts, options: options, isEarlier: !served.widens)
+            evidence.isOfFolders = places.allSatisfy { $0.column >= files[$0.file].ownCount }
+            let filtered: DataType? = evidence.isOfFolders ? Self.types(served.filterColumns)[folded] : nil
+            let found = try ColumnType(evidence, declared: declared[folded], served: servedTypes[folded] ?? filtered)
             for (place, rule) in zip(places, found.rules) { readings[place.file].rules[place.column] = rule }
             columns.append(ColumnDefinition(name, found.type))
             notes += found.notes

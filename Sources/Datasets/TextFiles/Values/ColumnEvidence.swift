@@ -50,6 +50,8 @@ struct ColumnEvidence {
     /// Of a dataset from an earlier release, whose dates are read as they always were.
     let isEarlier: Bool
     let traits: Traits
+    /// All values are names of folders, where `month=01` is padded only so that it sorts.
+    var isOfFolders: Bool = false
     /// Files with another delimiter come from another program or country.
     private var traitsByDelimiter: [UInt8?: Traits] = [:]
 

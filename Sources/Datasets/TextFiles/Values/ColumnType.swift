@@ -58,7 +58,8 @@ struct ColumnType {
     private mutating func adopt(_ wanted: DataType, isDeclared: Bool) throws(LeibrixError) -> Finding? {
         (type, rules, notes) = (wanted, [], [])
         func other(than allowed: Traits, or unwanted: Traits = []) -> Finding? {
-            evidence.first(Traits.kinds.subtracting(allowed).union(unwanted).union(isDeclared ? [] : .code))
+            let readsCodes: Bool = isDeclared || evidence.isOfFolders && wanted == .bigInt
+            return evidence.first(Traits.kinds.subtracting(allowed).union(unwanted).union(readsCodes ? [] : .code))
         }
         // What an earlier release has cut off stays cut off.
         let nanoseconds: Traits = isDeclared || evidence.isEarlier ? [] : .nanoseconds

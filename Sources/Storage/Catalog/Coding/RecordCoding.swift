@@ -157,6 +157,8 @@ extension DatasetRecord: ControlRecordCoding {
         if !fileNotes.isEmpty { members.append(JSON.Member("file_notes", .array(fileNotes.map(\.json)))) }
         if !origins.ids.isEmpty { members.append(JSON.Member("origins", origins.json)) }
         if !sheets.byPath.isEmpty { members.append(JSON.Member("sheets", sheets.json)) }
+        if let loadedOptions { members.append(JSON.Member("loaded_options", .string(loadedOptions))) }
+        if !filterColumns.isEmpty { members.append(JSON.Member("filter_columns", .array(filterColumns.map(\.json)))) }
         return .object(members)
     }
 
@@ -172,6 +174,8 @@ extension DatasetRecord: ControlRecordCoding {
         fileNotes = (json["file_notes"]?.array ?? []).compactMap { FileNote(json: $0) }
         sheets = SheetBindings(json: json["sheets"] ?? .null)
         origins = ColumnOrigins(json: json["origins"] ?? .null)
+        loadedOptions = json["loaded_options"]?.string
+        filterColumns = (json["filter_columns"]?.array ?? []).compactMap { ColumnDefinition(json: $0) }
     }
 }
 

@@ -17,6 +17,10 @@ public struct DatasetRecord: Sendable, Hashable {
     package var sheets = SheetBindings()
     /// Of `columns`.
     package var origins = ColumnOrigins()
+    /// The alterable options that the READY set was planned with. nil for a set of a release before 0.8.
+    package var loadedOptions: String?
+    /// The columns that its WHERE and dimensions read and that it does not load, with the types that they had then.
+    package var filterColumns: [ColumnDefinition] = []
 
     public init(
         spec: DatasetSpec, columns: [ColumnDefinition] = [], snapshotID: String? = nil, sourceMark: String? = nil,

@@ -22,6 +22,7 @@ extension DatasetSpec {
         if let onLimit { options.append("on_limit = '\(onLimit.rawValue)'") }
         if !fallback { options.append("fallback = false") }
         if acceptsFilteredRows == true { options.append("\(Self.filteredRowsOption) = true") }
+        if !trustsStatistics { options.append("\(Self.statisticsOption) = false") }
         if access.revoked.contains(PrivilegeGrant.everybody) { options.append("private = true") }
         func list(_ names: [String], _ separator: String) -> String {
             names.map(sqlIdentifierIfNeeded).joined(separator: separator)
@@ -84,6 +85,7 @@ extension DatasetSpec {
             "widens_columns": selection.widensColumns ? .bool(true) : .null,
             "accepts_filtered_rows": acceptsFilteredRows.map { JSON.bool($0) } ?? .null,
             "rows_only": dependsOnRowsOnly ? true : .null,
+            "trusts_statistics": trustsStatistics ? .null : false,
             "comments": comments.isEmpty ? .null : CatalogSpec.json(comments),
             "revision": revision == 0 ? .null : .integer(revision), "tail": .optional(tail?.text),
             "reloaded_revision": .optional(reloadedRevision), "version": version == 1 ? .null : .integer(version),
@@ -104,6 +106,7 @@ extension DatasetSpec {
         selection.widensColumns = json["widens_columns"]?.bool ?? false
         acceptsFilteredRows = json["accepts_filtered_rows"]?.bool
         dependsOnRowsOnly = json["rows_only"]?.bool ?? false
+        trustsStatistics = json["trusts_statistics"]?.bool ?? true
         comments = CatalogSpec.strings(json["comments"])
         indexes = CatalogSpec.strings(json["indexes"])
         constraints = (json["constraints"]?.array ?? []).compactMap { DatasetConstraint(json: $0) }

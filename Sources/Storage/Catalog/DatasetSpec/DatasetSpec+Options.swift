@@ -4,13 +4,14 @@ internal import Columnar
 extension DatasetSpec {
     public static let optionNames = [
         "time_column", "granularity", "refresh", "retain", "replicas", "fallback", "start", "end", "dimensions", "snapshot", "shard_by", "shards",
-        "dialect", "on_limit", "private", "tail", "spread", filteredRowsOption,
+        "dialect", "on_limit", "private", "tail", "spread", filteredRowsOption, statisticsOption,
     ]
     /// What ALTER DATASET may set; the others decide what the epochs are, and ask for a new dataset.
     public static let alterableNames = [
-        "refresh", "retain", "replicas", "fallback", "on_limit", "tail", filteredRowsOption,
+        "refresh", "retain", "replicas", "fallback", "on_limit", "tail", filteredRowsOption, statisticsOption,
     ]
     package static let filteredRowsOption: String = "accept_filtered_rows"
+    package static let statisticsOption: String = "trust_statistics"
 
     /// The spec that a CREATE DATASET asks for. Throws `invalidOption` and `invalidName`.
     public static func make(
@@ -111,6 +112,7 @@ extension DatasetSpec {
         }
         if let flag = try reader.boolean("fallback") { fallback = flag }
         if let flag = try reader.boolean(Self.filteredRowsOption) { acceptsFilteredRows = flag }
+        if let flag = try reader.boolean(Self.statisticsOption) { trustsStatistics = flag }
         if let text = try reader.text("tail") { tail = DatasetTail(text) }
         // A source may have rows that the dataset does not serve yet, and moves on between two scans of one query.
         guard tail == nil || !fallback && sharding == nil else {
