@@ -91,6 +91,17 @@ with Server(*sys.argv[1:3]) as server:
                 equal((sql, column(sql, word)), (sql, [True]))
 
     @checked
+    def planned_types():
+        """a value arrives in the type that its statement was planned for"""
+        link.execute("CREATE TABLE shelves (sizes int[], opens time_ns)")
+        link.execute("INSERT INTO shelves VALUES ('{1}', '09:30:00.000001750')")
+        equal(column("SELECT sizes || $1 FROM shelves", "{2}"), [[1, 2]])
+        equal(column("SELECT coalesce($1, sizes) FROM shelves", "{}"), [[]])
+        equal(column("SELECT opens = $1 FROM shelves", "09:30:00.000001750"), [True])
+        equal(column("SELECT nullif($1, '1'::jsonb)", '{"a": 1}'), [{"a": 1}])
+        equal(column("SELECT $1::time", "2026-03-02 09:30"), [dt.time(9, 30)])
+
+    @checked
     def infinite_times():
         """an infinite timestamp has no time of day"""
         for value in "infinity", "-infinity":

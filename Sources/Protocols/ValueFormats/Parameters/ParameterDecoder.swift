@@ -48,6 +48,8 @@ package struct ParameterDecoder {
             }
             let text = String(copying: valid)
             if case .varchar = type { return .string(text) }
+            // No value holds a time of nanoseconds, so the engine reads a statement's parameter itself.
+            if case .timeNS = type, session != nil { return .string(text) }
             // Few texts need the clock, so it is read only for one that is no value without it.
             do throws(LeibrixError) { return try ValueInput(zone: context.zone).value(text, type) } catch {
                 guard let now = session?.transactionStartMicros() else { throw error }

@@ -20,8 +20,19 @@ extension BoundValue {
         case (.real(let number), .double): unsafe duckdb_create_double(Double(number))
         case (.decimal(let digits, _, let scale), .decimal(let width, let wanted)) where scale == wanted && digits.magnitude < power(width):
             unsafe duckdb_create_decimal(duckdb_decimal(width: width, scale: scale, value: duckdb_hugeint(digits)))
+        case (.list(let items), .list(let element)) where needsType(items, element): unsafe makeList(items, of: element)
         default: nil
         }
+    }
+
+    /// Whole numbers would make a BIGINT[], and no values at all a VARCHAR[].
+    private static func needsType(_ items: [Value], _ element: DataType) -> Bool {
+        let plain: [DataType] = [
+            .bigInt, .boolean, .real, .double, .date, .time, .timestamp, .timestampTZ, .interval, .uuid,
+        ]
+        let isNarrow: Bool = [.tinyInt, .smallInt, .integer].contains(element)
+        return (isNarrow || plain.contains(element))
+            && items.allSatisfy { item in if case .integer = item { isNarrow } else { item.isNull } }
     }
 
     private static func numeric(_ value: Value) -> duckdb_value? {

@@ -45,14 +45,15 @@ package struct BoundValue: ~Copyable {
         case .interval(let months, let days, let micros):
             unsafe duckdb_create_interval(duckdb_interval(months: months, days: days, micros: micros))
         case .uuid(let bits): unsafe duckdb_create_uuid(duckdb_uhugeint(bits))
-        case .list(let items): unsafe makeList(items)
+        case .list(let items): unsafe makeList(items, of: Value.elementType(items))
         case .structure(let fields): unsafe makeStruct(fields)
         case .map(let entries): unsafe makeMap(entries)
         }
     }
 
-    private static func makeList(_ items: [Value]) -> duckdb_value? {
-        let element = LogicalType(Value.elementType(items))
+    /// nil where an item cannot be cast to the type.
+    static func makeList(_ items: [Value], of type: DataType) -> duckdb_value? {
+        let element = LogicalType(type)
         return unsafe withHandles(items) { handles in
             unsafe duckdb_create_list_value(element.handle, handles, idx_t(items.count))
         }

@@ -166,6 +166,10 @@ extension QueryAnalyzer {
             notePlaced(values)
             // It has the type that the comparison makes of the first.
             let compared = overload("=", values)?.actual.arguments[0]
+            // A jsonb is bound as a text, which would be the result.
+            if compared == PostgresOID.jsonb, let start = values[0].parameter, start >= 0 {
+                analysis.meanings[start] = .cast("jsonb")
+            }
             return Typed(compared == nil || compared == values[0].type?.oid ? values[0].type : compared.map { SQLType($0) }, .own("nullif"))
         case .choice(let name, let items): return unified(expressions(items, scope), .own(name))
         case .grouping(let items):

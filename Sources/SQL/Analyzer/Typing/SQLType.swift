@@ -13,22 +13,25 @@ package struct SQLType: Sendable, Hashable {
         switch type.base {
         case .null, .map, .union, .other, .structure, .enumeration: return nil
         case .list(let element) where SQLType(element) == nil, .array(let element, _) where SQLType(element) == nil: return nil
-        case .timestampNanos, .list(.timestampNanos): self = SQLType(type.postgres.oid).withNanoseconds
+        case .timestampNanos, .list(.timestampNanos), .timeNS: self = SQLType(type.postgres.oid).withNanoseconds
         default: self.init(type.postgres.oid, modifier: type.postgres.modifier)
         }
     }
 
     /// The engine's type for a parameter of it; nil for those that the engine is left to find: names, numbers of objects, users' types.
     package var parameterType: DataType? {
+        if hasNanoseconds, oid == PostgresOID.time { return .timeNS }
         if hasNanoseconds { return oid == PostgresOID.timestamp ? .timestampNanos : .list(.timestampNanos) }
         guard let type = PostgresType[oid], let element = type.isArray ? PostgresType[type.elementOID] : type else { return nil }
         return element.isOfValues ? type.dataType : nil
     }
 
-    /// The engine's timestamp of nanoseconds is a `timestamp(9)` here, which PostgreSQL has not. Any other type stays as it is.
-    package var withNanoseconds: SQLType { isTimestamp ? SQLType(oid, modifier: 9) : self }
-    var hasNanoseconds: Bool { isTimestamp && modifier == 9 }
-    private var isTimestamp: Bool { oid == PostgresOID.timestamp || oid == PostgresOID.timestampArray }
+    /// The engine's timestamp of nanoseconds is a `timestamp(9)` here, and its time a `time(9)`. Other types stay.
+    package var withNanoseconds: SQLType { hasSeconds ? SQLType(oid, modifier: 9) : self }
+    var hasNanoseconds: Bool { hasSeconds && modifier == 9 }
+    private var hasSeconds: Bool {
+        [PostgresOID.timestamp, PostgresOID.timestampArray, PostgresOID.time].contains(oid)
+    }
 
     /// The name in a cast that gives a constant this type. nil for texts, which need none, and for arrays whose elements' modifiers would be lost.
     var castName: String? {
@@ -61,6 +64,7 @@ package enum PostgresOID {
     package static let varcharArray: UInt32 = 1015
     package static let bpchar: UInt32 = 1042
     package static let varchar: UInt32 = 1043
+    static let time: UInt32 = 1083
     static let timestamp: UInt32 = 1114
     static let timestampArray: UInt32 = 1115
     static let interval: UInt32 = 1186

@@ -251,7 +251,7 @@ struct DescribedRelation: Sendable {
                 dimensions: column.type.dimensions, defaultSQL: column.defaultSQL, isGenerated: column.isGenerated, collation: column.collation,
                 identity: column.identity,
                 isDeclared: column.declared != nil,
-                hasNanoseconds: column.type == .timestampNanos || column.type == .list(.timestampNanos))
+                hasNanoseconds: [.timestampNanos, .list(.timestampNanos), .timeNS].contains(column.type))
         }
         comment = relation.comment
         rows = relation.rows

@@ -97,6 +97,9 @@ package struct TemporalInput {
 
     private func time(_ text: String, _ type: String) throws(LeibrixError) -> (micros: Int64, offset: Int32?) {
         var scanner = TimeScanner(text)
+        // A date may stand before it, and is ignored.
+        var dated: TimeScanner = scanner
+        if dated.date() != nil, dated.separator() { scanner = dated }
         guard let micros = scanner.clock() else { throw .invalidText(type, text, sqlState: "22007") }
         let offset = zoneOffset(&scanner, atMicros: 0)
         guard scanner.isAtEnd else { throw .invalidText(type, text, sqlState: "22007") }

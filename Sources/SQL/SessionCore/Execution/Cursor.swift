@@ -13,6 +13,10 @@ package final class Cursor {
     let createdMicros: Int64
     let columns: [ResultColumn]
     package let isHold: Bool
+    /// Whether the transaction that declared it has committed. Later rollbacks then leave it open.
+    var isCommitted: Bool = false
+    /// The row that was last updated through it, and so has another id by now.
+    var updatedRow: RowID?
     /// Whether it can still be moved back.
     private(set) var isScroll: Bool
     let execution: SQLExecution

@@ -55,7 +55,16 @@ extension SQLSession {
             text.string(0..<range.lowerBound) + "rowid = \(row.rawValue)" + text.string(range.upperBound..<text.bytes.count))
         let prepared = try await plan(change, StatementText(sql: change.sql), [])
         guard let plan = prepared.sessionPlan else { throw LeibrixError(.internal, "the statement was prepared by another server") }
-        return try await run(plan, [])
+        let execution = try await run(plan, [])
+        let tag: String = execution.commandTag(rows: 1)
+        guard cursor.updatedRow != row || !tag.hasSuffix(" 0") else {
+            await execution.close().finished()
+            throw LeibrixError(
+                .notSupported, "the row of cursor \"\(name.name)\" has been updated through it already",
+                hint: "Assign all columns in one UPDATE, or name the row by its key.", position: name.position)
+        }
+        if tag == "UPDATE 1" { cursor.updatedRow = row }
+        return execution
     }
 
     func perform(_ statement: CursorStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
@@ -101,9 +110,14 @@ extension SQLSession {
         }
     }
 
+    /// Closes the cursors of a transaction that has failed.
+    func closeUncommittedCursors() async { await closeCursors(Set(cursors.filter { !$0.value.isCommitted }.keys)) }
+
+    func commitCursors() { for cursor in cursors.values { cursor.isCommitted = true } }
+
     /// At the end of a block: cursors WITH HOLD keep their rows in memory, the others are closed.
     func endCursors(committed: Bool) async throws(LeibrixError) {
-        for cursor in Array(cursors.values) {
+        for cursor in Array(cursors.values) where !cursor.isCommitted {
             guard committed && cursor.isHold else {
                 await closeCursors([cursor.name])
                 continue

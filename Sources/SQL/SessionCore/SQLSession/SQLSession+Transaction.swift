@@ -69,6 +69,7 @@ extension SQLSession {
         }
         rollBackTables()
         await releaseHeld()
+        commitCursors()
         settings.endTransaction(committed: committed)
         transaction.end()
         if chain { _ = try begin(modes, tag: "") } else { noteState("idle") }
@@ -77,7 +78,7 @@ extension SQLSession {
 
     /// Ends a block whose COMMIT failed: nothing of it is left.
     private func abandon() async {
-        await closeCursors(Set(cursors.keys))
+        await closeUncommittedCursors()
         rollBackTables()
         await releaseHeld()
         settings.endTransaction(committed: false)

@@ -217,6 +217,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
 
     private func endImplicitPhase(committed: Bool) {
         guard transaction.phase == .implicit else { return transaction.forgetUnusedMoment() }
+        if committed, !cursors.isEmpty { commitCursors() }
         settings.endTransaction(committed: committed)
         work.deferred = DeferredKeys()
         transaction.end()
@@ -238,6 +239,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         do throws(LeibrixError) { if failed { rollBackTables() } else { try await commitTables() } } catch {
             failure = error
         }
+        if failed || failure != nil { await closeUncommittedCursors() }
         await releaseHeld()
         if let failure { throw failure }
         isCommitted = !failed

@@ -47,6 +47,11 @@ final class EngineFunctions: FunctionLibrary {
             try self.queried(sql, types, as: type, dependency: dependency)
         }
         let made = try queried(sql, types)
+        // A macro may hide an aggregate, which would be computed of each row by itself.
+        if !functions.isEmpty, isCreating(), try made.aggregates() {
+            throw LeibrixError(
+                .streamNotSupported, "a function that aggregates is not for streams", hint: "Write out its aggregates.")
+        }
         // Other streams compute with decimals. Checkpoints hold quotients with 16 digits behind the point.
         if made.type == .numeric, !isExact { return try queried("CAST(\(sql) AS \(sql.contains("/") ? .decimal(width: 38, scale: 16) : made.type.followed))", types) }
         if carriesEnums, let type = made.type.enumAsText {
@@ -279,6 +284,11 @@ private final class QueriedExpression: ForeignExpression {
         }
         guard batches.count == 1, batches[0].rowCount == rows.rowCount else { throw LeibrixError(.internal, "an expression has not one value a row") }
         return batches[0]
+    }
+
+    /// Whether it has a value for no rows.
+    func aggregates() throws(LeibrixError) -> Bool {
+        try answer(Batch(rowCount: 0, columns: [], owner: nil)).contains { $0.rowCount > 0 }
     }
 
     func constant() throws(LeibrixError) -> Value {

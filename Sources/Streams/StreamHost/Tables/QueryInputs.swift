@@ -86,12 +86,17 @@ struct QueryInputs {
         }
         let columns = streams.flatMap { host.columns(of: $0.name) ?? [] }
         let readsNumerics = columns.contains { $0.type == .numeric && words.contains($0.name) }
-        try follow(&object, words, isExact: isOfTables || readsNumerics)
-        guard readsNumerics, !isOfTables else { return }
+        // Other streams take a range, an inet or a citext for the text that it is held as.
+        let readsOwnTypes: Bool = columns.contains { column in
+            guard case .alias(let name, .varchar) = column.type, column.type != .numeric else { return false }
+            return !name.lowercased().hasPrefix("json") && words.contains(column.name)
+        }
+        try follow(&object, words, isExact: isOfTables || readsNumerics || readsOwnTypes)
+        guard readsNumerics || readsOwnTypes, !isOfTables else { return }
         // Joins of events test one pair at a time, which is too slow with numerics of any size.
         if isPostgres, !serialized.contains("\"join_type\""), (try? host.explainUnmade(object)) != nil { return }
         try follow(&object, words, isExact: false)
-        object.meaning?.roundsNumerics = true
+        object.meaning?.roundsNumerics = readsNumerics
     }
 
     private func follow(_ object: inout StreamObject, _ words: MentionedNames, isExact: Bool) throws(LeibrixError) {

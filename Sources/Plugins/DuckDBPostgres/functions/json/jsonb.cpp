@@ -285,6 +285,10 @@ static void AddOperators(Functions &functions, const LogicalType &jsonb) {
 	}
 	functions.Replace(Each("-", {jsonb, TEXT}, jsonb, [](const Row &row) { return Without(row.Text(0), {row.Copy(1)}); }));
 	functions.Replace(Each("-", {jsonb, LogicalType::INTEGER}, jsonb, [](const Row &row) {
+		// The canonical text has no blank before its first bracket.
+		if (row.Text(0).substr(0, 1) == "{") {
+			Fail(failures::INVALID_OPTION, "22023", "cannot delete from object using integer index");
+		}
 		return Changed(row.Text(0), {std::to_string(row.Get<int32_t>(1))}, Json(), Change::REMOVE);
 	}));
 	functions.Replace(WithList("-", {jsonb, TEXTS}, jsonb, [](const Row &row, const vector<string> &keys) { return Without(row.Text(0), keys); }));

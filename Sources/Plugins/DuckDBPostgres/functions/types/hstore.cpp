@@ -125,6 +125,35 @@ bool CastHstore(Vector &source, Vector &result, idx_t count, CastParameters &par
 	});
 }
 
+// An array of keys and values in turn. The engine's own cast would give the array's text.
+bool CastPairs(Vector &source, Vector &result, idx_t count, CastParameters &) {
+	for (idx_t row = 0; row < count; row++) {
+		auto array = source.GetValue(row);
+		if (array.IsNull()) {
+			FlatVector::SetNull(result, row, true);
+			continue;
+		}
+		auto &items = ListValue::GetChildren(array);
+		if (items.size() % 2 != 0) {
+			Fail(failures::INVALID_VALUE, "2202E", "array must have even number of elements");
+		}
+		auto pairs = NoPairs();
+		// Of equal keys the first counts.
+		for (auto end = items.size(); end > 0; end -= 2) {
+			auto &key = items[end - 2], &value = items[end - 1];
+			if (key.IsNull()) {
+				Fail(failures::INVALID_VALUE, "22004", "null value not allowed for hstore key");
+			}
+			pairs.Put(StringValue::Get(key), value.IsNull() ? Json() : Json::String(StringValue::Get(value)));
+		}
+		FlatVector::GetData<string_t>(result)[row] = StringVector::AddString(result, HstoreText(pairs));
+	}
+	if (source.GetVectorType() == VectorType::CONSTANT_VECTOR) {
+		result.SetVectorType(VectorType::CONSTANT_VECTOR);
+	}
+	return true;
+}
+
 string JsonText(const Json &pairs) {
 	return pairs.ToText();
 }
@@ -181,6 +210,7 @@ void AddHstore(ClientContext &context, Functions &functions) {
 	auto hstore = HstoreType();
 	auto &casts = DBConfig::GetConfig(context).GetCastFunctions();
 	casts.RegisterCastFunction(TEXT, hstore, BoundCastInfo(CastHstore<HstoreText>));
+	casts.RegisterCastFunction(TEXTS, hstore, BoundCastInfo(CastPairs));
 	casts.RegisterCastFunction(hstore, TEXT, BoundCastInfo(DefaultCasts::ReinterpretCast), 20);
 	for (auto &type : {JsonbType(), LogicalType::JSON()}) {
 		casts.RegisterCastFunction(hstore, type, BoundCastInfo(CastHstore<JsonText>));
