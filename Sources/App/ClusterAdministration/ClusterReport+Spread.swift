@@ -8,7 +8,7 @@ extension ClusterReport {
 
     /// One table with a row for each holder, or none if no dataset is spread.
     static func spreadTables(_ view: ClusterView) -> [(title: String, columns: [String], rows: [[String]])] {
-        let rows = view.datasets.keys.sorted().flatMap { shard -> [[String]] in
+        let rows = view.listedDatasets.flatMap { shard -> [[String]] in
             let byWorker = Dictionary(grouping: view.copies(ofSpread: shard), by: \.worker)
             return byWorker.sorted { $0.key < $1.key }.map { worker, copies -> [String] in
                 let newest = copies.prefix(listedPeriodsMax).map(\.label)

@@ -32,10 +32,10 @@ extension ClusterReport {
         ]
         return SystemTable(schema: "leibrix", name: "assignments", columns: columns) {
             let view = cluster.view
-            return view.datasets.keys.sorted().flatMap { dataset -> [[Value]] in
+            return view.listedDatasets.flatMap { dataset -> [[Value]] in
                 if view.isSpreadShard(dataset) { return view.copies(ofSpread: dataset).map(\.row) }
                 let (holders, names) = (
-                    view.holders(of: dataset), [Value.string(dataset.tenant), .string(dataset.name)]
+                    view.holders(of: dataset), [Value.string(dataset.tenant), .string(view.label(dataset))]
                 )
                 return view.assigned(dataset).map {
                     names + [.string($0), .boolean(holders.contains($0)), .null, .null, .null]

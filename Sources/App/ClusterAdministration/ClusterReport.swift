@@ -94,10 +94,12 @@ public struct ClusterReport: Sendable {
             ),
             (
                 "datasets", ["tenant", "dataset", "state", "epochs", "rows", "copies", "workers"],
-                view.datasets.filter { !view.isSpreadShard($0.key) }.sorted { $0.key < $1.key }.map { dataset, ready in
+                view.listedDatasets.filter { !view.isSpreadShard($0) }.compactMap { dataset -> [String]? in
+                    guard let ready = view.datasets[dataset] else { return nil }
                     let holders = view.holders(of: dataset)
                     return [
-                        dataset.tenant, dataset.name, ready.token == 0 ? "LOADING" : "READY", String(ready.epochs), String(ready.rows), String(holders.count),
+                        dataset.tenant, view.label(dataset), ready.token == 0 ? "LOADING" : "READY",
+                        String(ready.epochs), String(ready.rows), String(holders.count),
                         view.assigned(dataset).joined(separator: " "),
                     ]
                 }

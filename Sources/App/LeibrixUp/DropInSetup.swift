@@ -47,8 +47,10 @@ struct DropInSetup: Sendable {
 
     /// With the datasets that have failed, and the columns that mirrors lack.
     mutating func summary(address: String) async throws(LeibrixError) -> String {
-        for record in parts.datasets.datasets(tenant: Self.tenant) where record.flippedMicros == nil {
-            report.leftOut[record.spec.qualifiedName.description] = parts.datasets.failure(of: record.spec.key)?.message
+        for record in parts.datasets.datasets(tenant: Self.tenant) {
+            guard let failure = parts.datasets.failure(of: record.spec.key) else { continue }
+            report.leftOut[record.spec.qualifiedName.description] =
+                (record.flippedMicros == nil ? "" : "its newer rows: ") + failure.message
         }
         let columns: String = "SELECT source, column_name, reason FROM leibrix.unmirrored WHERE column_name IS NOT NULL"
         for row in try await run(columns) { report.caveats["\(row[0]).\(row[1])"] = row[2] }

@@ -60,10 +60,8 @@ struct LoadReport {
 
     /// Shows each dataset when it is READY or has failed.
     func awaitLoads(of specs: [DatasetSpec], refreshing earlier: [DatasetSpec]) async {
-        // A failure is kept with its dataset.
-        for spec in earlier where !Task.isCancelled {
-            try? await engine.refreshDataset(tenant: spec.tenant, name: spec.name)
-        }
+        // A restart forgets failures, so only the source can tell whether these still follow it.
+        for spec in earlier where !Task.isCancelled { await engine.poll(spec.key) }
         var pending = specs
         let width = specs.map(\.qualifiedName.description.count).max() ?? 0
         while !pending.isEmpty {

@@ -160,8 +160,7 @@ public struct QuickStart: Sendable {
                     + "tables.")
         }
         if !isServing { try announce(server, once: once) }
-        // A database would be read again in full, but files tell at once whether they still load.
-        await report.awaitLoads(of: datasets(server), refreshing: source.options["type"] == "files" ? earlier : [])
+        await report.awaitLoads(of: datasets(server), refreshing: earlier)
         if !isDropIn, ["postgres", "mysql"].contains(source.options["type"]) { report.showAccess() }
         return report.showSummary() + unapplied + (hasFailed ? 1 : 0)
     }
@@ -207,6 +206,7 @@ public struct QuickStart: Sendable {
                 .undefinedSourceTable, "\(source.identity) has no table that could be mirrored",
                 hint: "Without --live, any table or view is loaded as a dataset.")
         }
+        for spec in datasets(server) where isServing { await server.parts.datasets.poll(spec.key) }
         failures += try await report.showMirrors(awaitsSource: failures == 0 || !isServing)
         if !isServing { try announce(server, once: once) }
         return failures
@@ -220,6 +220,7 @@ public struct QuickStart: Sendable {
         report.marksPrivate = !isDropIn
         report.markShown()
         while (try? await Task.sleep(for: .milliseconds(max(periodMS, watch.pauseMS)))) != nil {
+            watch.forget(server.parts.home.mirrors?.takeDroppedViews(of: Self.catalog) ?? [])
             guard let due = try? await watch.tablesToImport(), !due.isEmpty else { continue }
             let before = Set(datasets(server).map(\.name))
             let names = due.map { $0.map(sqlIdentifier).joined(separator: ".") }.joined(separator: ", ")
@@ -236,7 +237,7 @@ public struct QuickStart: Sendable {
 
     private var importedName: String { Self.catalog + (source.namespace.map { "." + sqlIdentifier($0) } ?? "") }
 
-    private var datasetOptions: String { "refresh = \(sqlString(refresh))\(importOption)" }
+    private var datasetOptions: String { "refresh = \(sqlString(refresh)), on_schema_change = 'follow'\(importOption)" }
 
     private func importStatement(_ limit: String = "") -> String {
         let more: String = isDropIn ? ", keep_definitions = true, private = true" : ""
@@ -256,6 +257,11 @@ public struct QuickStart: Sendable {
         let options = source.optionList(isAlteration: verb == "ALTER")
         _ = try await rows("\(verb) CATALOG \(Self.catalog) WITH \(options)", server)
         try Files.replace(marker, with: Array(served.utf8))
+        // The datasets of an earlier release's import follow too, unless somebody has chosen otherwise.
+        for spec in datasets(server)
+        where spec.catalog.name == Self.catalog && spec.onSchemaChange == nil && spec.refreshMS != nil {
+            _ = try await rows("ALTER DATASET \(spec.qualifiedName.sql) SET (on_schema_change = 'follow')", server)
+        }
     }
 
     private func importTables(_ server: Server, _ watch: inout SourceWatch, _ dropIn: inout DropInSetup?)

@@ -4,7 +4,8 @@ internal import Catalog
 internal import DatasetEngine
 internal import Platform
 
-/// Finds the tables that a source has gained. A table is new once, so a dataset that was dropped does not come back.
+/// Finds the tables that a source has gained. A table is new once for as long as the source has it, so a dataset that
+/// was dropped here does not come back.
 struct SourceWatch {
     /// A failed import is tried again after 1, 2, 4 and so on looks, since it may read a large file.
     private static let retryLooksMax = 32
@@ -16,6 +17,8 @@ struct SourceWatch {
     private let namespace: [String]
     private var imported: Set<[String]> = []
     private var listed: Set<[String]> = []
+    /// Of the datasets, by their tables. A new version may need new types, which an import creates.
+    private var versions: [[String]: Int64] = [:]
     private var retries: [[String]: (looksLeft: Int, wait: Int)] = [:]
     private(set) var pauseMS: Int64 = 0
 
@@ -41,6 +44,17 @@ struct SourceWatch {
         let (failing, known) = (Self.prefixes(retried), Self.prefixes((served + failed).map { $0.dropLast() }))
         retries = retries.filter { failing.contains($0.key) }
         let tried = Set((served + failed).map { Array($0.dropFirst()) })
+        let present = Set(tables)
+        listed = listed.filter { path in
+            path.isEmpty || path.indices.contains { present.contains(Array(path[...$0])) }
+        }
+        imported.formIntersection(listed)
+        for record in engine.datasets(tenant: catalog.tenant) where record.spec.catalog == catalog {
+            let table = Array(record.spec.source.dropFirst())
+            if versions.updateValue(record.spec.version, forKey: table) ?? 1 != record.spec.version {
+                imported.remove(table)
+            }
+        }
         var due: [[String]] = []
         for table in tables {
             // A folder that has turned out to be several tables is new when it has another.
@@ -52,6 +66,12 @@ struct SourceWatch {
             if !unseen.isSubset(of: imported) || failing.contains(table) && isRetryDue(table) { due.append(table) }
         }
         return due
+    }
+
+    /// Views that were dropped here because the source had. They may be back before the next look.
+    mutating func forget(_ paths: [[String]]) {
+        // The listing leaves out the schema public.
+        imported.subtract(paths + paths.filter { $0.first == "public" }.map { Array($0.dropFirst()) })
     }
 
     /// After the tables that `tablesToImport` gave were tried.

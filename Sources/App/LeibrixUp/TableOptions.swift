@@ -61,7 +61,10 @@ struct TableOptions: Sendable {
             } else if let problem = problems.first(where: { $0.dataset?.description == table }),
                 let dataset = problem.dataset, problem.error.code != .duplicateRelation
             {
-                let usual = [SpecOption("refresh", .string(refresh)), SpecOption("dialect", "postgres")]
+                let usual = [
+                    SpecOption("refresh", .string(refresh)), SpecOption("dialect", "postgres"),
+                    SpecOption(DatasetSpec.schemaChangeOption, "follow"),
+                ]
                 do throws(LeibrixError) {
                     try await engine.createDataset(
                         tenant: tenant, name: dataset.key, source: problem.source,

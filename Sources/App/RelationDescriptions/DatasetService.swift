@@ -77,35 +77,36 @@ package final class DatasetService: DatasetDefinitions {
     }
 
     func replaceDataset(_ name: String, source: [String], options: [SpecOption]) async throws(LeibrixError) {
-        var options = options
-        // Queries keep their meaning unless the statement says otherwise.
-        if let old = definition(of: name), !options.contains(where: { $0.name.lowercased() == "dialect" }) {
-            options.append(SpecOption("dialect", .string((old.dialect ?? .duckDB).rawValue)))
-        }
-        if let old = definition(of: name), old.isSpread {
-            return try await replaceSpread(old, source: source, options: completed(options))
-        }
-        try await engine.replaceDataset(
-            tenant: tenant, name: name, source: source, options: completed(options), check: check)
+        try await replace(key(name), source: source, options: completed(options), isAlteration: false)
     }
 
-    /// Returns when statements read the new definition. If it cannot be loaded, the old one is put back.
-    private func replaceSpread(_ old: DatasetSpec, source: [String], options: [SpecOption]) async throws(LeibrixError) {
-        try await engine.redefineSpread(old.key, source: source, options: options, check: check)
-        do throws(LeibrixError) {
-            try await refreshToCurrentRevision(old.key)
-        } catch {
-            try? await engine.redefineSpread(as: old)
-            throw error
-        }
+    /// Returns when statements read the new version. If it cannot be loaded, the old one serves on.
+    private func replace(_ key: TenantName, source: [String], options: [SpecOption], isAlteration: Bool)
+        async throws(LeibrixError)
+    {
+        let next: NextVersion = try await engine.nextVersion(
+            of: key, source: source, options: options, isAlteration: isAlteration, check: check)
+        if let shards, next.needsOwnKey { return try await shards.versions.replace(by: next, check: check) }
+        try await engine.replaceInPlace(next, check: check)
+        await engine.renewTypes(for: next)
+        try await awaitReplicas(of: key)
     }
+
+    /// Throws `undefinedDataset`.
+    private func key(_ name: String) throws(LeibrixError) -> TenantName {
+        try engine.requireKey(named: name, tenant: tenant)
+    }
+
+    private func keyIfAny(_ name: String) -> TenantName? { engine.key(named: name, tenant: tenant) }
+
+    private func record(_ name: String) -> DatasetRecord? { keyIfAny(name).flatMap(engine.record) }
 
     /// A holder that has not heard of the revision yet refreshes the one before.
     private func refreshToCurrentRevision(_ key: TenantName) async throws(LeibrixError) {
         let revision: Int64 = engine.record(key)?.spec.revision ?? 0
         repeat {
             try check()
-            try await refreshDataset(key.name)
+            try await refresh(key)
         } while !isServed(key, atLeastAt: revision)
     }
 
@@ -121,35 +122,39 @@ package final class DatasetService: DatasetDefinitions {
     }
 
     func fileNotice(of name: String) -> LeibrixError? {
-        engine.record(TenantName(tenant, name)).flatMap { $0.spec.droppedKeyNotice ?? $0.fileNotice }
+        record(name).flatMap { $0.spec.droppedKeyNotice ?? $0.fileNotice }
     }
 
     func renameDataset(_ name: String, to new: String) async throws(LeibrixError) {
-        try await engine.renameDataset(TenantName(tenant, name), to: new, keepsEpochs: cluster == nil, check: check)
+        if let shards, shards.versions.outdatedWorker == nil {
+            try await engine.rebind(key(name), to: new)
+        } else {
+            try await engine.renameDataset(key(name), to: new, keepsEpochs: cluster == nil, check: check)
+        }
         await DatasetConstraints(engine).follow(TenantName(tenant, name), to: new)
     }
 
     func addConstraint(_ constraint: DatasetConstraint, to dataset: String) async throws(LeibrixError) {
-        try await DatasetConstraints(engine, check: check).add(constraint, to: TenantName(tenant, dataset))
+        try await DatasetConstraints(engine, check: check).add(constraint, to: key(dataset))
     }
 
     func dropConstraint(_ name: String, of dataset: String) async throws(LeibrixError) {
-        try await DatasetConstraints(engine).drop(name, of: TenantName(tenant, dataset))
+        try await DatasetConstraints(engine).drop(name, of: key(dataset))
     }
 
     package func comment(on name: String, column: String?, text: String?) async throws(LeibrixError) {
-        try await engine.comment(on: TenantName(tenant, name), column: column, text: text, check: check)
+        try await engine.comment(on: key(name), column: column, text: text, check: check)
     }
 
     func createIndex(_ name: String, on dataset: String, column: String) async throws(LeibrixError) {
-        try await engine.createIndex(name, on: TenantName(tenant, dataset), column: column, check: check)
+        try await engine.createIndex(name, on: key(dataset), column: column, check: check)
     }
 
     func dropIndex(_ name: String, of dataset: String) async throws(LeibrixError) {
-        try await engine.dropIndex(name, of: TenantName(tenant, dataset))
+        try await engine.dropIndex(name, of: key(dataset))
     }
 
-    func definition(of name: String) -> DatasetSpec? { engine.record(TenantName(tenant, name))?.spec }
+    func definition(of name: String) -> DatasetSpec? { record(name)?.spec }
 
     private func checkCount() throws(LeibrixError) {
         if let most = principals.tenant(tenant)?.maxDatasets, engine.datasets(tenant: tenant).count >= most {
@@ -161,7 +166,7 @@ package final class DatasetService: DatasetDefinitions {
 
     /// The options of a definition, with this server's defaults.
     private func completed(_ options: [SpecOption]) throws(LeibrixError) -> [SpecOption] {
-        try checkReplicas(options)
+        try checkUpkeep(options)
         if shards == nil, options.contains(where: { $0.name == "shards" || $0.name == "shard_by" }) {
             throw LeibrixError(.notSupported, "shards need workers, and one process serves this server's datasets", hint: "Leave shard_by and shards out.")
         }
@@ -186,26 +191,58 @@ package final class DatasetService: DatasetDefinitions {
     }
 
     func alterDataset(_ name: String, options: [SpecOption]) async throws(LeibrixError) {
-        try checkReplicas(options)
-        try await engine.alterDataset(tenant: tenant, name: name, options: options)
+        guard DatasetSpec.needsNewVersion(options), let old = definition(of: name) else {
+            try checkUpkeep(options)
+            return try await engine.alterDataset(tenant: tenant, name: key(name).name, options: options)
+        }
+        // The new definition would not show a NULL for an option that is unknown, or needs a value.
+        _ = try old.altered(by: options.filter { $0.value.isNull && !DatasetSpec.needsNewVersion([$0]) })
+        try await replace(
+            old.key, source: old.source, options: completed(old.options(after: options)), isAlteration: true)
     }
 
-    private func checkReplicas(_ options: [SpecOption]) throws(LeibrixError) {
-        let count = try DatasetSpec(tenant: tenant, name: "", source: []).altered(by: options.filter { $0.name == "replicas" }).replicas
-        guard cluster == nil, count > 1 else { return }
+    private func checkUpkeep(_ options: [SpecOption]) throws(LeibrixError) {
+        let named: [SpecOption] = options.filter { ["replicas", DatasetSpec.schemaChangeOption].contains($0.name) }
+        let asked: DatasetSpec = try DatasetSpec(tenant: tenant, name: "", source: []).altered(by: named)
+        if asked.isOnAllWorkers { try shards?.versions.requireUpgraded(for: "replicas = 'all'") }
+        if asked.onSchemaChange == .follow { try shards?.versions.requireUpgraded(for: DatasetSpec.schemaChangeOption) }
+        let count: Int = asked.replicas
+        guard cluster == nil, count > 1, !asked.isOnAllWorkers else { return }
         throw LeibrixError(
             .notSupported, "replicas = \(count) needs workers, and one process serves this server's datasets", hint: "Leave replicas out, or set it to 1.")
     }
 
-    func dropDataset(_ name: String) async throws(LeibrixError) { try await engine.dropDataset(tenant: tenant, name: name) }
+    func dropDataset(_ name: String) async throws(LeibrixError) {
+        try await engine.dropDataset(tenant: tenant, name: key(name).name)
+    }
 
     package func refreshDataset(_ name: String) async throws(LeibrixError) {
-        let key = TenantName(tenant, name)
+        let key: TenantName = try self.key(name)
+        do throws(LeibrixError) { try await refresh(key) } catch {
+            guard error.asksForNewVersion, let shards, isSharded(name) else { throw error }
+            // The workers follow by themselves too. Whichever is first, the statement ends with a new version.
+            while keyIfAny(name) == key {
+                do throws(LeibrixError) { try await shards.versions.followMigration(of: key, check: check) } catch {
+                    guard [.objectInUse, .serializationFailure].contains(error.code) || keyIfAny(name) != key else {
+                        throw error
+                    }
+                    try? await Task.sleep(for: .milliseconds(100))
+                    try check()
+                }
+            }
+        }
+    }
+
+    private func refresh(_ key: TenantName) async throws(LeibrixError) {
         if let shards, let record = engine.record(key), record.spec.isSharded {
             try await untilStopped { () async throws(LeibrixError) in try await shards.refresh(record) }
         } else {
-            try await refreshOwnCopy(name)
+            try await refreshOwnCopy(key.name)
         }
+        try await awaitReplicas(of: key)
+    }
+
+    private func awaitReplicas(of key: TenantName) async throws(LeibrixError) {
         guard let cluster else { return }
         try await untilStopped { await cluster.awaitReplicas(of: key) }
     }
@@ -223,11 +260,11 @@ package final class DatasetService: DatasetDefinitions {
 
     func refreshFully(_ name: String) async throws(LeibrixError) {
         guard cluster != nil else {
-            try engine.requireFullRefresh(tenant: tenant, name: name)
+            try engine.requireFullRefresh(tenant: tenant, name: key(name).name)
             return try await refreshDataset(name)
         }
-        try await engine.requireFullRefreshOfAllCopies(TenantName(tenant, name))
-        try await refreshToCurrentRevision(TenantName(tenant, name))
+        try await engine.requireFullRefreshOfAllCopies(key(name))
+        try await refreshToCurrentRevision(key(name))
     }
 
     /// The leader refuses a load that another replica has overtaken.
@@ -238,14 +275,17 @@ package final class DatasetService: DatasetDefinitions {
         }
     }
 
-    package func isSharded(_ name: @autoclosure () -> String) -> Bool { shards != nil && engine.record(TenantName(tenant, name()))?.spec.isSharded == true }
+    package func isSharded(_ name: @autoclosure () -> String) -> Bool {
+        shards != nil && record(name())?.spec.isSharded == true
+    }
 
     package func notReady(_ name: String) -> LeibrixError? {
-        guard case .notReady(let error, _) = engine.readiness(tenant: tenant, name: name) else { return nil }
+        guard let key = keyIfAny(name), case .notReady(let error, _) = engine.readiness(tenant: tenant, name: key.name)
+        else { return nil }
         return error
     }
 
-    func staleDataset(_ name: DatasetName) -> StaleDataset? { engine.staleDataset(TenantName(tenant, name.key)) }
+    func staleDataset(_ name: DatasetName) -> StaleDataset? { engine.staleDataset(keyIfAny(name.key)) }
 
     var directoryVersion: UInt64 { relations.version }
 
@@ -261,7 +301,7 @@ package final class DatasetService: DatasetDefinitions {
     func changeAccess(_ name: String, _ change: @escaping @Sendable (inout DatasetAccess) throws(LeibrixError) -> Void)
         async throws(LeibrixError)
     {
-        try await engine.changeAccess(tenant: tenant, name: name, change)
+        try await engine.changeAccess(tenant: tenant, name: key(name).name, change)
     }
 
     package var accelerator: Accelerator? { engine.accelerator }
@@ -271,21 +311,26 @@ package final class DatasetService: DatasetDefinitions {
     }
 
     func setRollup(_ rollup: DatasetSpec.Rollup?, named name: String, on dataset: String) async throws(LeibrixError) {
-        try await engine.setRollup(rollup, named: name, on: TenantName(tenant, dataset))
+        try await engine.setRollup(rollup, named: name, on: key(dataset))
     }
 
     func recentRows(_ name: String, rowsMax: Int) -> String? {
-        engine.recentRows(of: TenantName(tenant, name), rowsMax: Int64(rowsMax))
+        keyIfAny(name).flatMap { engine.recentRows(of: $0, rowsMax: Int64(rowsMax)) }
     }
-    func limitAction(_ name: String) -> LimitAction? { engine.record(TenantName(tenant, name))?.spec.onLimit }
+    func limitAction(_ name: String) -> LimitAction? { record(name)?.spec.onLimit }
     package func places(_ name: String, in micros: ClosedRange<Int64>, heats: Bool) -> EpochPlaces? {
-        engine.places(of: TenantName(tenant, name), in: micros, heats: heats)
+        keyIfAny(name).map { engine.places(of: $0, in: micros, heats: heats) } ?? EpochPlaces()
     }
-    func hasEngine(_ name: String) -> Bool { engine.hasEngine(tenant: tenant, name: name) }
-    func hasFallback(_ name: String) -> Bool { engine.hasFallback(tenant: tenant, name: name) }
+    func hasEngine(_ name: String) -> Bool {
+        keyIfAny(name).map { engine.hasEngine(tenant: tenant, name: $0.name) } ?? false
+    }
+    func hasFallback(_ name: String) -> Bool {
+        keyIfAny(name).map { engine.hasFallback(tenant: tenant, name: $0.name) } ?? false
+    }
 
     func openSource(_ names: [String]) async throws(LeibrixError) -> SourceLease {
-        try await engine.openSource(tenant: tenant, datasets: names)
+        let keys: [String] = try names.map { (name) throws(LeibrixError) in try key(name).name }
+        return try await engine.openSource(tenant: tenant, datasets: keys)
     }
 
     var datasetNames: [String] { engine.datasets(tenant: tenant).map(\.spec.name) }

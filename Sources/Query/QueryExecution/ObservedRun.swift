@@ -89,7 +89,9 @@ final class ObservedRun: @unchecked Sendable {
     func finished() {
         guard exchange(&isExecuting, with: false), routed.cached == nil else { return }
         let (nanos, elapsed) = (planningNanos + taskNanos, Int(Clock.system.monotonicNanos() - beganAt))
-        let obstacle = run.plan.reason ?? routed.query?.declined
+        // A missing replica goes first, since one statement cures it.
+        let replica: String? = routed.query?.rewrites.compactMap(\.obstacle).first { $0.hasPrefix("a holder has no") }
+        let obstacle = run.plan.reason ?? replica ?? routed.query?.declined
         reruns.count(.init(cpuNanos: nanos, elapsedNanos: elapsed, route: route, obstacle: obstacle), of: run)
         let input = forLearner.take()
         guard run.plan == .accelerated else {

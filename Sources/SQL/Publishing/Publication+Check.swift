@@ -68,3 +68,12 @@ extension Publication {
             hint: "An administrator must check the page, and publish it again.")
     }
 }
+
+extension Publication {
+    /// The columns of a relation that locks and joins rely on, and those that visitors read.
+    package func columns(schema: String, name: String) -> (relied: [String], open: [String]) {
+        func isOwn(_ join: String?) -> Bool { page.relation(of: join) == RelationName(schema: schema, name: name) }
+        let keys: [String] = locks.isEmpty ? [] : page.keys.filter { isOwn($0.join) }.map(\.column)
+        return (locks.filter { isOwn($0.join) }.map(\.column.name) + keys, open.filter { isOwn($0.join) }.map(\.column))
+    }
+}

@@ -6,8 +6,8 @@
 //
 // A page without one was saved by such a release, and opens to no token until `adoptEarlierPages` has decided.
 public import Base
-internal import Catalog
-internal import ControlStore
+package import Catalog
+package import ControlStore
 public import ExploreSQL
 public import Publishing
 public import Visitors
@@ -209,5 +209,18 @@ extension SavedItems {
 
     private func write(_ publication: JSON, of name: String) -> ControlWrite {
         .put(.setting(name: key(.publication, name), value: publication.text()))
+    }
+}
+
+extension SavedItems {
+    /// For each of a tenant's published pages, what `Publication.columns` says of a relation.
+    package static func publishedColumns(of relation: DatasetName, tenant: String, _ store: any ControlStore)
+        throws(LeibrixError) -> [(page: String, relied: [String], open: [String])]
+    {
+        let items = SavedItems(store: store, user: UserRecord(name: Visitor.userName(in: tenant), tenant: tenant))
+        return items.publishedPages(try items.load()).map { name, page in
+            let (relied, open) = page.publication.columns(schema: relation.schema, name: relation.name)
+            return (name, relied, open)
+        }
     }
 }

@@ -80,6 +80,11 @@ extension MirrorEngine {
             local.views.filter { $0.mirror?.catalog == catalog }.compactMap { ImportedView($0) })
     }
 
+    /// The views over datasets that were dropped since the last call, because their source had dropped them.
+    package func takeDroppedViews(of catalog: String) -> [[String]] {
+        Array(state(of: catalog)?.withViews(overDatasets: true) { exchange(&$0.dropped, with: []) } ?? [])
+    }
+
     /// Needs none of the source's setup for mirrors.
     package func sourceTables(of catalog: String, check: @escaping CancellationCheck) async throws(LeibrixError)
         -> [ListedTable]

@@ -383,7 +383,6 @@ def run_checks():
         spread.execute(define("WHERE v <> 'v0'", options))
         equal(rows(spread, "SELECT count(*), min(v) FROM changing"), [(5, "v1")])
         equal(value(spread, "SELECT obj_description('changing'::regclass)"), "stays")
-        equal(refusal(spread, define("", options.replace("'day'", "'week'"))).sqlstate, "0A000")
         refusal(spread, define("WHERE v::int > 0", options))
         add_file(f"{cluster.lake}/changing", f"SELECT d + 3 AS d, 'w' AS v {days}")
         spread.execute("REFRESH DATASET changing")

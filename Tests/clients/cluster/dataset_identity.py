@@ -8,7 +8,7 @@ import threading
 from collections.abc import Iterator
 
 from check import checked, done, equal
-from own_cluster import Cluster, add_file, children, failure, one, psycopg, until
+from own_cluster import Cluster, add_file, children, failure, one, psycopg, read, until
 from source_servers import postgres
 
 SHARDS = "shard_by = 'id', replicas = 1, fallback = false, shards = "
@@ -100,16 +100,23 @@ with Cluster(*sys.argv[1:3]) as cluster, postgres() as (source, catalog):
         """a join waits for a copy that is still loading, for as long as statement_timeout allows"""
         create("few FROM lake.visits WHERE id < 2 WITH (replicas = 1)")
         slow = one(admin, "SELECT worker FROM leibrix.assignments WHERE dataset = 'few'")
-        add_file(f"{cluster.lake}/many", "SELECT id, md5(id::TEXT) AS note FROM range(500000) r(id)")
+        at_slow, at_other = (
+            psycopg.connect(
+                f"host=127.0.0.1 port={node.ports['pg']} user=admin dbname=leibrix",
+                password=read(f"{node.folder}/data/cluster.secret"),
+                autocommit=True,
+            )
+            for node in sorted(cluster.workers, key=lambda node: node.name != slow)
+        )
         join = "SELECT count(*) FROM few JOIN many USING (id)"
-        admin.execute("CREATE DATASET many FROM lake.many WITH (replicas = 2, fallback = false)")
         with frozen_loaders(slow):
-            until(lambda: answer("SELECT bool_or(serving) FROM leibrix.assignments WHERE dataset = 'many'"))
-            admin.execute("SET statement_timeout = '300ms'")
-            # Its worker hears of the READY set a moment later.
-            until(lambda: (error := failure(admin.execute, join)) is None or error.sqlstate == "57014", 20)
-        admin.execute("RESET statement_timeout")
-        equal(one(admin, join), 2)
+            at_other.execute("CREATE DATASET many FROM lake.visits WITH (replicas = 2, fallback = false)")
+            until(lambda: not failure(at_other.execute, "REFRESH DATASET many"))
+            at_slow.execute("SET statement_timeout = '300ms'")
+            # It hears of the READY set a moment later.
+            until(lambda: failure(at_slow.execute, join).sqlstate == "57014", 20)
+        at_slow.execute("RESET statement_timeout")
+        equal(one(at_slow, join), 2)
         admin.execute("DROP DATASET few; DROP DATASET many")
 
     @checked

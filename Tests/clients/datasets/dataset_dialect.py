@@ -58,7 +58,7 @@ def defaults():
     equal(rows(fallback, sql), [("duckdb",), ("postgres",)])
     equal(["dialect = 'postgres'" in notice for notice in notices], [True])
     assert "dialect" in str(refusal(memory, f"CREATE CATALOG odd WITH ({catalog}, dialect = 'mysql')"))
-    assert "altered" in str(refusal(memory, "ALTER DATASET duck SET (dialect = 'postgres')"))
+    assert "dialect" in str(refusal(memory, "ALTER DATASET duck SET (dialect = 'mysql')"))
     memory.execute("REFRESH DATASET duck")
 
 

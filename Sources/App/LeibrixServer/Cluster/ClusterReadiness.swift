@@ -40,7 +40,9 @@ package final class GatewayReadiness: Sendable {
         if isDraining.withLock({ $0 }) { return ["the gateway is shutting down"] }
         if view.workers.isEmpty { return ["no worker is known"] }
         return gate.reasons {
-            let unserved = view.datasets.count { $0.value.token > 0 && view.holders(of: $0.key).isEmpty }
+            let unserved = view.listedDatasets.count {
+                view.datasets[$0]?.token ?? 0 > 0 && view.holders(of: $0).isEmpty
+            }
             let closed = HomeStatus.all(in: view).count { ["opening", "away", "unconfirmed"].contains($0.state) }
             return StartupGate.reason("datasets that no worker serves yet", count: unserved)
                 + StartupGate.reason("homes that no worker serves yet", count: closed)

@@ -11,7 +11,7 @@ struct ClusterTables: Sendable {
     /// Tables of which each database's engine has its own rows.
     private static let ofEngines: Set<String> = ["query_shapes", "stored_subqueries", "memory"]
     private static let gathered: Set<String> = ofEngines.union([
-        "sessions", "queries", "audit", "archive", "rollups", "dataset_indexes", "epochs",
+        "sessions", "queries", "audit", "archive", "rollups", "dataset_indexes", "epochs", "loads",
     ])
 
     let homes: HomeKeeper
@@ -91,8 +91,9 @@ struct ClusterTables: Sendable {
             let view = homes.view
             var holders: [TenantName: String] = [:]
             for dataset in view.wholeDatasets(of: tenant) {
-                guard found[dataset] == nil || !homes.member.mayLoad(dataset) else { continue }
-                holders[dataset] = (view.holders(of: dataset) + view.assigned(dataset)).first {
+                let name = TenantName(dataset.tenant, DatasetName(key: view.label(dataset)).description)
+                guard found[name] == nil || !homes.member.mayLoad(dataset) else { continue }
+                holders[name] = (view.holders(of: dataset) + view.assigned(dataset)).first {
                     view.map.workers[$0] != nil
                 }
             }

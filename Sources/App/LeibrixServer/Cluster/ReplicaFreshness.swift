@@ -47,17 +47,17 @@ final class ReplicaFreshness: Sendable {
         if let known = state.withLock({ $0.currentAt }), known == versions { return [] }
         let stale = staleCopies()
         if stale.isEmpty { state.withLock { $0.currentAt = versions } }
-        return Array(stale.keys)
+        return stale.keys.compactMap { engine.record(TenantName(tenant, $0))?.spec.name }
     }
 
-    /// Their marks, by name.
+    /// Their marks, by the names in their keys.
     private func staleCopies() -> [String: String?] {
         let known = state.withLock { $0 }
         var stale: [String: String?] = [:]
         for (dataset, mark) in engine.published where dataset.tenant == tenant {
             let ready = member.assignment(of: dataset)
             guard ready.mark != mark, ready.token > known.confirmed[dataset.name] ?? 0,
-                engine.record(dataset)?.spec.isShard == false
+                engine.record(dataset)?.spec.isNamed == true
             else { continue }
             if known.staleAtTakeover.map({ $0[dataset.name] == .some(mark) }) ?? true {
                 stale[dataset.name] = .some(mark)
@@ -66,7 +66,9 @@ final class ReplicaFreshness: Sendable {
         return stale
     }
 
-    var arrivingDatasets: [String] { engine.datasets(tenant: tenant).map(\.spec.name).filter(isArriving) }
+    var arrivingDatasets: [String] {
+        engine.datasets(tenant: tenant).map(\.spec).filter { isArriving($0.key.name) }.map(\.name)
+    }
 
     private func isArriving(_ name: String) -> Bool {
         let key = TenantName(tenant, name)
@@ -74,12 +76,13 @@ final class ReplicaFreshness: Sendable {
         guard assignment.isHeld, assignment.token > 0, case .notReady = engine.readiness(tenant: tenant, name: name)
         else { return false }
         // A load that another worker has overtaken is tried again.
-        return engine.failure(of: key).map { $0.code == .serializationFailure } ?? true
+        return engine.isRefreshing(key) || engine.failure(of: key).map { $0.code == .serializationFailure } ?? true
     }
 
     /// Any newer copy will do: the leader accepts none that is older than what was READY. A load of this worker's own
     /// is awaited for as long as `check` allows. Shards may be out of reach for good, so that wait has a limit.
-    func catchUp(_ name: String, check: () throws(LeibrixError) -> Void) async throws(LeibrixError) {
+    func catchUp(_ dataset: String, check: () throws(LeibrixError) -> Void) async throws(LeibrixError) {
+        guard let name = engine.key(named: dataset, tenant: tenant)?.name else { return }
         let mark: String?? = staleCopies()[name]
         let isSharded: Bool = engine.record(TenantName(tenant, name))?.spec.isSharded == true
         let deadline: UInt64 = isSharded ? Clock.system.monotonicNanos() + Self.waitNanos : .max
@@ -91,7 +94,7 @@ final class ReplicaFreshness: Sendable {
             guard failure != nil || Clock.system.monotonicNanos() > deadline else { continue }
             throw LeibrixError(
                 .notReady,
-                "worker \(member.name) has \(mark == nil ? "no" : "only an outdated") copy of dataset \"\(name)\"",
+                "worker \(member.name) has \(mark == nil ? "no" : "only an outdated") copy of dataset \"\(dataset)\"",
                 detail: failure?.message ?? "It is still loading the newest.",
                 hint: "Try again; leibrix status shows which workers have the newest.")
         }

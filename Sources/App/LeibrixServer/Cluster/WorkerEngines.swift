@@ -66,7 +66,12 @@ package struct WorkerEngines: Sendable {
         parts.shards?.tick()
         var report = WorkerReport(name: "", address: "")
         homes.describe(in: &report)
-        let published = Dictionary(uniqueKeysWithValues: parts.datasets.published.map { ($0.dataset, $0.mark) })
+        // A replacement returns when no worker reports the old version any more.
+        let outgoing: Set<TenantName> = parts.datasets.outgoing
+        let published = Dictionary(
+            uniqueKeysWithValues: parts.datasets.published.filter { !outgoing.contains($0.dataset) }.map {
+                ($0.dataset, $0.mark)
+            })
         return Holdings(
             published: published, homes: report.homes, copies: report.copies, parts: report.parts, marks: report.marks)
     }

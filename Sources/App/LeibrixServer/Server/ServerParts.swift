@@ -155,6 +155,9 @@ package final class ServerParts: Sendable {
         }
         for tenant in principals.tenants where serves(tenant.name) { try tenants.removeForeignDatabases(of: tenant) }
         if let processes { home.include { [weak processes] in processes?.rows(of: $0) ?? [] } }
+        datasets.setObserver(
+            DatasetDependents(
+                tenants: tenants, engine: datasets, store: principals.store, isFollower: archiving?.isFollower == true))
         try tenants.start()
         sql.setKeeper(tenants)
         // Not a weak reference to `sql`, which would put each of its retains on the runtime's slow path.
@@ -325,7 +328,9 @@ package final class ServerParts: Sendable {
                 {
                     return "dataset \(dataset.spec.name): the copy is outdated: \(failure.message)"
                 }
-                guard case .notReady(let error, _) = datasets.readiness(tenant: tenant.name, name: dataset.spec.name) else { return nil }
+                guard
+                    case .notReady(let error, _) = datasets.readiness(tenant: tenant.name, name: dataset.spec.key.name)
+                else { return nil }
                 return "dataset \(dataset.spec.name): \(error.message)"
             }
         }

@@ -111,8 +111,8 @@ struct TenantMetrics: NamedMetrics {
 
     private func addReplication(of tenant: String, to metrics: MetricsRegistry) {
         guard let view = parts.tenants.homes?.view else { return }
-        for dataset in view.datasets.keys where dataset.tenant == tenant {
-            let labels: Labels = [("tenant", tenant), ("dataset", dataset.name)]
+        for dataset in view.listedDatasets where dataset.tenant == tenant {
+            let labels: Labels = [("tenant", tenant), ("dataset", view.label(dataset))]
             metrics.computed("leibrix_dataset_copies", "Workers that serve its READY set.", labels: labels) {
                 view.holders(of: dataset).count
             }

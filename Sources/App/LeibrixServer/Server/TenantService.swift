@@ -138,6 +138,9 @@ package final class TenantService: TenantKeeper {
     /// The same without waiting: nil while they are made.
     package func ready(_ place: TenantPlace) -> TenantParts? { slots.withLock { $0[place] }?.readyParts }
 
+    /// The same, with the first tenant's own parts.
+    func running(_ place: TenantPlace) -> TenantParts? { place == TenantPlace(first) ? home : ready(place) }
+
     /// Of the databases that are open in this process.
     package var damagedTableCount: Int {
         let others = slots.withLock { Array($0.values) }.compactMap(\.readyParts).filter { $0 !== home }

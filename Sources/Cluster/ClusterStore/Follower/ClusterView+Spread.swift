@@ -48,7 +48,7 @@ extension ClusterView {
     public func copies(ofSpread shard: TenantName) -> [PeriodCopy] {
         guard let placement = spreadPlacements[shard], let granularity = spreadGranularities[shard] else { return [] }
         let (name, current) = (LeaderRecords.name(shard), Set(holders(of: shard)))
-        let dataset = TenantName(shard.tenant, String(shard.name.dropLast("#0".count)))
+        let dataset = TenantName(shard.tenant, String(label(shard).dropLast("#0".count)))
         return placement.holders.keys.sorted(by: >).flatMap { period in
             placement.copies(of: period).map { worker in
                 PeriodCopy(

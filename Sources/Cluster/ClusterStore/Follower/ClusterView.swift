@@ -22,6 +22,8 @@ public struct ClusterView: Sendable {
     public private(set) var replicas = 1
     /// Each tenant's datasets as workers' reports name them, with their own names in lower case.
     private var names: [String: [String: String]] = [:]
+    /// Of each dataset and shard: the key of its version, and of a version also its label and whether it was replaced.
+    private var versions: [TenantName: (whole: TenantName, label: String, isOutgoing: Bool)] = [:]
     /// By tenant, the views that all workers serve, in lower case.
     private var viewNames: [String: Set<String>] = [:]
     /// What gateways prove to workers; nil until a first master has led.
@@ -114,7 +116,7 @@ public struct ClusterView: Sendable {
             tenants = tenants.filter { ControlKey.tenant($0.key).path != path }
             for dataset in datasets.keys where ControlKey.dataset(dataset).path == path {
                 datasets[dataset] = nil
-                spreadGranularities[dataset] = nil
+                (spreadGranularities[dataset], versions[dataset]) = (nil, nil)
                 names[dataset.tenant]?[LeaderRecords.name(dataset)] = nil
                 map.ready(ControlKey.part(dataset.tenant), dataset: LeaderRecords.name(dataset), token: nil)
             }
@@ -124,15 +126,27 @@ public struct ClusterView: Sendable {
         case .user(let user): users[user.name] = user
         case .tenant(let tenant): tenants[tenant.name] = tenant
         case .dataset(let dataset):
-            if !dataset.spec.isShard {
-                names[dataset.spec.tenant, default: [:]][LeaderRecords.name(dataset.spec.key)] = dataset.spec
-                    .qualifiedName.name.lowercased()
-            }
+            let spec: DatasetSpec = dataset.spec
+            names[spec.tenant, default: [:]][LeaderRecords.name(spec.key)] =
+                spec.isNamed ? spec.qualifiedName.name.lowercased() : nil
+            versions[spec.key] = (spec.wholeKey ?? spec.key, spec.label, spec.binding.standing == .outgoing)
             let isSpreadShard = dataset.spec.isSpread && dataset.spec.isShard
             spreadGranularities[dataset.spec.key] = isSpreadShard ? dataset.spec.granularity : nil
             if datasets[dataset.spec.key] == nil { datasets[dataset.spec.key] = ReadySummary() }
         default: break
         }
+    }
+
+    /// What people know a key by: `sales`, a shard `sales#0`, and one of a version that loads `sales@3#0`.
+    package func label(_ key: TenantName) -> String {
+        guard let whole = versions[key]?.whole, let version = versions[whole] else { return key.name }
+        return version.label + key.name.dropFirst(whole.name.count)
+    }
+
+    /// `datasets` in the order of their labels, without the versions that were replaced and are about to go.
+    package var listedDatasets: [TenantName] {
+        let kept = datasets.keys.filter { versions[versions[$0]?.whole ?? $0]?.isOutgoing != true }
+        return kept.map { (TenantName($0.tenant, label($0)), $0) }.sorted { $0.0 < $1.0 }.map(\.1)
     }
 
     private mutating func tell(_ name: String) {
@@ -240,7 +254,7 @@ extension ClusterView {
 
     /// Assigned copies of datasets and shards that do not serve the READY set.
     public var missingCopies: Int {
-        datasets.keys.reduce(0) { $0 + Set(assigned($1)).subtracting(holders(of: $1)).count }
+        listedDatasets.reduce(0) { $0 + Set(assigned($1)).subtracting(holders(of: $1)).count }
     }
 
     /// Workers that serve the newest READY set of a dataset.

@@ -61,6 +61,17 @@ struct WorkerRecords: Sendable {
                 throw LeibrixError(.cancelled, "dataset \"\(record.spec.name)\" was dropped meanwhile")
             }
             if changesEpochs, record.spec.revision <= defined.spec.revision { record.spec = defined.spec }
+            guard record.spec.binding.changes >= defined.spec.binding.changes else {
+                throw LeibrixError(
+                    .serializationFailure, "dataset \"\(record.spec.name)\" was renamed or replaced meanwhile",
+                    hint: "Run the statement again.")
+            }
+            // Half of a switch must not be committed, and `definitions` would leave this half out.
+            guard record.spec.binding == defined.spec.binding || !hasNewerAccess(than: record) else {
+                throw LeibrixError(
+                    .serializationFailure, "the privileges of dataset \"\(record.spec.name)\" were changed meanwhile",
+                    hint: "Run the statement again.")
+            }
             if record.spec.definitionRevision == defined.spec.definitionRevision,
                 record.spec.revision < defined.spec.revision
             {

@@ -79,10 +79,31 @@ struct LeaderRecords: Sendable {
             guard let record = ControlRecord(etcdValue: value), record.key.path == definition.path else {
                 throw LeibrixError(.invalidValue, "the record for \(definition.path) cannot be read", hint: "Bring all masters and workers to one version.")
             }
-            if definition.was == nil, case .dataset(let dataset) = record, !dataset.spec.isShard { try admit(dataset.spec.key) }
+            if definition.was == nil, case .dataset(let dataset) = record, dataset.spec.isNamed {
+                try admit(dataset.spec.key)
+            }
             change.operations.append(.put(keys.records + definition.path, value))
         }
+        try requireUniqueNames(after: change)
         return change
+    }
+
+    /// Keys do not show that two workers have given one name to two datasets.
+    private func requireUniqueNames(after change: Change) throws(LeibrixError) {
+        var names: Set<TenantName> = []
+        var specs: [DatasetSpec] = []
+        for case .dataset(let record)? in change.values.values.map({ $0.flatMap { ControlRecord(etcdValue: $0) } }) {
+            specs.append(record.spec)
+        }
+        guard !specs.isEmpty else { return }
+        for case (let path, .dataset(let record)) in parsed where change.values[path] == nil && record.spec.isNamed {
+            names.insert(TenantName(record.spec.tenant, record.spec.name))
+        }
+        for spec in specs where spec.isNamed && !names.insert(TenantName(spec.tenant, spec.name)).inserted {
+            throw LeibrixError(
+                .serializationFailure, "the name \"\(spec.name)\" was taken through another worker meanwhile",
+                hint: "Run the statement again.")
+        }
     }
 
     private func tenant(_ name: String) -> TenantRecord? {
@@ -93,7 +114,13 @@ struct LeaderRecords: Sendable {
     /// Counted over all that the tenant has, through whichever worker it came.
     private func admit(_ dataset: TenantName) throws(LeibrixError) {
         guard let most = tenant(dataset.tenant)?.maxDatasets else { return }
-        let count = parsed.values.count { if case .dataset(let record) = $0 { record.spec.tenant == dataset.tenant && !record.spec.isShard } else { false } }
+        let count = parsed.values.count {
+            if case .dataset(let record) = $0 {
+                record.spec.tenant == dataset.tenant && record.spec.isNamed
+            } else {
+                false
+            }
+        }
         guard count >= Int(most) else { return }
         throw LeibrixError(
             .limitExceeded, "tenant \"\(dataset.tenant)\" has its \(most) datasets already", hint: "Drop one, or ask an administrator to raise max_datasets.")
@@ -188,7 +215,8 @@ struct LeaderRecords: Sendable {
             case .dataset(let dataset):
                 let (name, set) = (Self.name(dataset.spec.key), sets[dataset.spec.key])
                 units[name] = .init(
-                    copies: dataset.spec.replicas, bytes: dataset.spec.isSharded ? 0 : set?.epochs.reduce(0) { $0 + $1.bytes } ?? 0,
+                    copies: dataset.spec.isOnAllWorkers ? Int(Int32.max) : dataset.spec.replicas,
+                    bytes: dataset.spec.isSharded ? 0 : set?.epochs.reduce(0) { $0 + $1.bytes } ?? 0,
                     ready: set.map { [name: $0.token] } ?? [:], parent: ControlKey.part(dataset.spec.tenant))
                 if dataset.spec.isSpread {
                     units[name]?.spread(dataset.spec, over: placements)

@@ -57,10 +57,10 @@ final class ShardService: Sendable {
     func replicas(of version: ShardedVersion) throws(LeibrixError) -> [String: StageRun.Relation] {
         var relations: [String: StageRun.Relation] = [:]
         for replica in version.replicas {
-            guard let served = datasets.servedRows(TenantName(version.dataset.tenant, replica.name)),
+            guard let served = datasets.servedRows(TenantName(version.dataset.tenant, replica.key)),
                 served.version == replica.version
             else { throw .stalePlan }
-            relations[replica.name] = StageRun.Relation(listedName: replica.name, rows: served.rows)
+            relations[replica.name] = StageRun.Relation(listedName: replica.key, rows: served.rows)
         }
         return relations
     }
@@ -70,7 +70,7 @@ final class ShardService: Sendable {
             patienceNanos: UInt64(configuration.patienceMS) * 1_000_000, bytesMax: ShardLimits.frameBytesMax)
         var found: StageRows = StageRows(relations: try replicas(of: request.versions[0]))
         for (version, shard) in zip(request.versions, request.shards) {
-            found.relations[version.dataset.name] = StageRun.Relation(
+            found.relations[version.name] = StageRun.Relation(
                 listedName: shard.name, rows: try snapshot(version, request.index))
         }
         let rows = { @Sendable [found] in found }

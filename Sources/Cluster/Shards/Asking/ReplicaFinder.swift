@@ -20,8 +20,9 @@ final class ReplicaFinder: Sendable {
 
     /// See `ReplicaLookup`.
     func version(of name: String, loadedMicros: Int64, beside sharded: ShardedVersion) -> String? {
-        let (key, view): (TenantName, ClusterView) = (TenantName(sharded.dataset.tenant, name), configuration.view())
-        guard let shards = datasets.record(sharded.dataset)?.spec.shards, let served = datasets.servedRows(key),
+        let view: ClusterView = configuration.view()
+        guard let key = datasets.key(named: name, tenant: sharded.dataset.tenant),
+            let shards = datasets.record(sharded.dataset)?.spec.shards, let served = datasets.servedRows(key),
             let version = served.version
         else { return nil }
         let holders: Set<String> = Set(shards.flatMap { view.assigned($0.key) }.filter { view.map.workers[$0] != nil })
@@ -29,7 +30,7 @@ final class ReplicaFinder: Sendable {
         let isAvoided: Bool = avoidedUntilNanos.withLock { $0[key] ?? 0 } > Clock.system.monotonicNanos()
         let agree: Bool = holders.union([worker]).isSubset(of: view.holders(of: key))
         guard agree, !isAvoided, served.loadedMicros == loadedMicros else { return "" }
-        return ReplicaVersion(name: name, version: version).json.text()
+        return ReplicaVersion(name: name, key: key.name, version: version).json.text()
     }
 
     /// After a stage has failed.
@@ -39,7 +40,7 @@ final class ReplicaFinder: Sendable {
         avoidedUntilNanos.withLock { avoided in
             avoided = avoided.filter { $0.value > now }
             for replica in version.replicas {
-                avoided[TenantName(version.dataset.tenant, replica.name)] = now + ShardLimits.avoidedReplicaNanos
+                avoided[TenantName(version.dataset.tenant, replica.key)] = now + ShardLimits.avoidedReplicaNanos
             }
         }
     }

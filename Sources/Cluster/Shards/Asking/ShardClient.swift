@@ -89,6 +89,16 @@ final class ShardClient: @unchecked Sendable {
         return answers
     }
 
+    /// Why one worker's last load of a dataset has failed. nil also if the worker does not answer.
+    func failure(of version: ShardedVersion, at worker: WorkerReport) async -> LeibrixError? {
+        await Task(executorPreference: loop) { [self] () -> LeibrixError? in
+            do throws(LeibrixError) {
+                try await ask(worker, ShardRequest(.check, [version], index: ShardRequest.whole), nil, Links()) { _ in }
+            } catch { return error.isOfOneCopy ? nil : error }
+            return nil
+        }.value
+    }
+
     /// `receive` gets the pieces, and nil when those so far do not count. Throws `outOfReach` when no copy answers.
     private func ask(_ request: ShardRequest, _ body: [UInt8]?, _ links: Links, turn: Int, receive: (ArraySlice<UInt8>?) -> Void) async throws(LeibrixError) {
         var tried: Set<String> = []
@@ -106,7 +116,9 @@ final class ShardClient: @unchecked Sendable {
                 receive(nil)
             }
         }
-        throw LeibrixError(.outOfReach, "shard \"\(request.shards[0].name)\" does not answer: \(reason)", hint: "Try again; leibrix status tells where its copies are.")
+        throw LeibrixError(
+            .outOfReach, "shard \"\(request.versions[0].name)#\(request.index)\" does not answer: \(reason)",
+            hint: "Try again; leibrix status tells where its copies are.")
     }
 
     private func candidates(_ request: ShardRequest, _ turn: Int) -> [WorkerReport] {

@@ -17,6 +17,7 @@ public final class ShardKeeper: Sendable {
     private let service: ShardService
     private let spread: SpreadKeeper
     private let replicas: ReplicaFinder
+    package let versions: VersionSwitch
     private let pool = BlockingPool(name: "shards", threads: 2)
     /// Datasets that are being looked at. One look at a time keeps an older state from being published after a newer one.
     private let busy = Lock<Set<TenantName>>([])
@@ -31,6 +32,7 @@ public final class ShardKeeper: Sendable {
         client = try ShardClient(configuration, secret: store.secret)
         service = ShardService(configuration, datasets)
         replicas = ReplicaFinder(configuration, datasets, worker: store.name)
+        versions = VersionSwitch(configuration, store, datasets, client)
         spread = SpreadKeeper(configuration, store, datasets, service, on: client.loop, pool)
     }
 
@@ -77,7 +79,10 @@ public final class ShardKeeper: Sendable {
             defer { if due <= now { due = now + ShardLimits.catchUpNanos } }
             return due <= now
         }
-        if isDue { service.tidy(on: pool) }
+        if isDue {
+            service.tidy(on: pool)
+            versions.tick()
+        }
         spread.tick()
         for (record, published) in datasets.shardedDatasets where !record.spec.isSpread {
             let key = record.spec.key
@@ -129,9 +134,11 @@ public final class ShardKeeper: Sendable {
         try await pool.run { [datasets] () throws(LeibrixError) in
             var record = record
             record.columns = columns
-            let layout = RelationShards(count: sharding.count, key: key, version: version.json.text())
-            let snapshot = try RelationSnapshot(columns: columns.map { RelationColumn($0.name, $0.type) }, rows: Int(rows), distinct: distinct, shards: layout)
-            datasets.publish(sharded: record, mark: mark, epochs: epochs, snapshot)
+            try datasets.publish(sharded: record, mark: mark, epochs: epochs) { (name) throws(LeibrixError) in
+                try RelationSnapshot(
+                    columns: columns.map { RelationColumn($0.name, $0.type) }, rows: Int(rows), distinct: distinct,
+                    shards: RelationShards(count: sharding.count, key: key, version: version.text(named: name)))
+            }
         }
     }
 
@@ -159,7 +166,7 @@ public final class ShardKeeper: Sendable {
             deadline = deadline ?? client.loop.nowNanos + ShardLimits.refreshNanos
         } while client.loop.nowNanos < deadline ?? 0 && datasets.record(key)?.createdMicros == record.createdMicros
         throw LeibrixError(
-            .notReady, "the shards of \"\(key.name)\" are not READY together: \(reason ?? obstacle(record))",
+            .notReady, "the shards of \"\(record.spec.name)\" are not READY together: \(reason ?? obstacle(record))",
             hint: "They go on trying; leibrix status shows them.")
     }
 

@@ -43,23 +43,28 @@ package enum StageVersion: Int, Sendable {
 
 /// A dataset that a stage reads from its holders' own replicas.
 struct ReplicaVersion: Sendable {
+    /// As the plan names it.
     let name: String
+    /// The name in its key.
+    let key: String
     /// As `DatasetEngine.servedRows` gives it.
     let version: String
 
-    var json: JSON { ["replica": .string(name), "version": .string(version)] }
+    var json: JSON { ["replica": .string(name), "key": .string(key), "version": .string(version)] }
 }
 
 extension ReplicaVersion {
     init?(json: JSON) {
         guard let name = json["replica"]?.string, let version = json["version"]?.string else { return nil }
-        self.init(name: name, version: version)
+        self.init(name: name, key: json["key"]?.string ?? name, version: version)
     }
 }
 
 /// A sharded dataset at one state of its source.
 struct ShardedVersion: Sendable {
     let dataset: TenantName
+    /// As plans name it.
+    var name: String
     /// Tells it from an earlier dataset of its name.
     let createdMicros: Int64
     let mark: String
@@ -68,13 +73,22 @@ struct ShardedVersion: Sendable {
     /// In a request: those that the stage joins to it.
     var replicas: [ReplicaVersion] = []
 
-    init(_ record: DatasetRecord, mark: String = "") { (dataset, createdMicros, self.mark) = (record.spec.key, record.createdMicros, mark) }
+    init(_ record: DatasetRecord, mark: String = "") {
+        (dataset, name, createdMicros, self.mark) = (record.spec.key, record.spec.name, record.id, mark)
+    }
+
+    /// What a snapshot of this name carries.
+    func text(named name: String) -> String {
+        var version = self
+        version.name = name
+        return version.json.text()
+    }
 
     var json: JSON {
         [
             "tenant": .string(dataset.tenant), "dataset": .string(dataset.name), "created": .integer(createdMicros),
             "mark": .string(mark), "workers": workers.map { .array($0.map { .string($0) }) } ?? .null,
-            "replicas": .array(replicas.map(\.json)),
+            "replicas": .array(replicas.map(\.json)), "name": .string(name),
         ]
     }
 
@@ -83,6 +97,7 @@ struct ShardedVersion: Sendable {
             return nil
         }
         (dataset, createdMicros, self.mark) = (TenantName(tenant, name), created, mark)
+        self.name = json["name"]?.string ?? name
         workers = json["workers"]?.array?.compactMap(\.string)
         replicas = json["replicas"]?.array?.compactMap { ReplicaVersion(json: $0) } ?? []
     }
@@ -98,7 +113,10 @@ struct ShardRequest: Sendable {
 
     init(_ action: Action, _ versions: [ShardedVersion], index: Int) { (self.action, self.versions, self.index) = (action, versions, index) }
 
-    var shards: [TenantName] { versions.map { $0.dataset.shard(index) } }
+    /// In the place of a shard's index: the dataset itself.
+    static let whole: Int = -1
+
+    var shards: [TenantName] { versions.map { index == Self.whole ? $0.dataset : $0.dataset.shard(index) } }
 
     func json(_ stages: StageVersion) -> JSON {
         [

@@ -207,7 +207,7 @@ final class SpreadClient: @unchecked Sendable {
     private static func unserved(_ period: String?, _ version: ShardedVersion, _ reason: String) -> LeibrixError {
         let what = period.map { "period \"\($0)\" of " } ?? ""
         return LeibrixError(
-            .outOfReach, "\(what)dataset \"\(version.dataset.name)\" does not answer: \(reason)",
+            .outOfReach, "\(what)dataset \"\(version.name)\" does not answer: \(reason)",
             hint: "Try again; leibrix.assignments tells where its copies are. With replicas = 2 one worker may be lost."
         )
     }

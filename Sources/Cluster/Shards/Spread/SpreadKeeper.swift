@@ -99,14 +99,15 @@ final class SpreadKeeper: Sendable {
             let sum = counts.reduce(0, &+)
             return column == time || sum > total / 2 ? sum : counts.max() ?? 0
         }
-        let layout = RelationShards(count: max(workers.count, 1), key: time, version: version.json.text())
-        try await pool.run { [datasets] () throws(LeibrixError) in
+        try await pool.run { [datasets, version] () throws(LeibrixError) in
             var record = record
             record.columns = columns
-            let snapshot = try RelationSnapshot(
-                columns: columns.map { RelationColumn($0.name, $0.type) }, rows: Int(total), distinct: distinct,
-                bounds: bounds, times: times, shards: layout)
-            datasets.publish(sharded: record, mark: mark, epochs: epochs, snapshot)
+            try datasets.publish(sharded: record, mark: mark, epochs: epochs) { (name) throws(LeibrixError) in
+                let layout = RelationShards(count: max(workers.count, 1), key: time, version: version.text(named: name))
+                return try RelationSnapshot(
+                    columns: columns.map { RelationColumn($0.name, $0.type) }, rows: Int(total), distinct: distinct,
+                    bounds: bounds, times: times, shards: layout)
+            }
         }
     }
 
@@ -139,7 +140,7 @@ final class SpreadKeeper: Sendable {
             if await isServed(key, atOneOf: marks) { return }
         }
         throw LeibrixError(
-            .notReady, "the periods of \"\(key.name)\" are not READY together: \(reason)",
+            .notReady, "the periods of \"\(record.spec.name)\" are not READY together: \(reason)",
             hint: "Its workers go on trying; leibrix status shows them.")
     }
 

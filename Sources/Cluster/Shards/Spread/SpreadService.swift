@@ -65,7 +65,7 @@ struct SpreadService: Sendable {
         }
         let rows = { @Sendable [stages] () throws(LeibrixError) -> StageRows in
             var rows: StageRows = StageRows(relations: try stages.replicas(of: version), isShare: true)
-            rows.relations[dataset.name] = StageRun.Relation(listedName: dataset.shard(0).name, rows: try share.rows())
+            rows.relations[version.name] = StageRun.Relation(listedName: dataset.shard(0).name, rows: try share.rows())
             return rows
         }
         try await stages.run(request.body, of: dataset.tenant, slot, over: rows) {

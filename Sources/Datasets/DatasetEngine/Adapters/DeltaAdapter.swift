@@ -172,7 +172,8 @@ struct DeltaAdapter: SourceAdapter {
         var table = SourceTable(
             snapshotID: poll.snapshotID, mark: poll.mark, relation: relation,
             columns: try Self.columns(of: relation, state, connection), rowsTotalOrigin: "the table's log",
-            sharedMark: (state.metadata["id"]?.string ?? "") + (isNamed ? root : ""), origins: schema.origins)
+            sharedMark: (state.metadata["id"]?.string ?? "") + (isNamed ? root : ""), origins: schema.origins,
+            identity: state.metadata["id"]?.string ?? "")
         table.refuse(schema.refusedColumns)
         let live = state.files.map { ($0, $0.readStatistics()) }
         table.files = live.map { file, statistics in

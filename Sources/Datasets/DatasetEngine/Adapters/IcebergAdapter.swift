@@ -73,6 +73,7 @@ struct IcebergAdapter: SourceAdapter {
         table.origins = IcebergSchema.origins(metadata, snapshot: poll.snapshotID)
         table.mappedNames = IcebergSchema.mappedNames(metadata, snapshot: poll.snapshotID)
         table.columnsReadByName = Set(table.mappedNames.keys)
+        table.identity = metadata["table-uuid"]?.string ?? ""
         table.partitionColumns = IcebergSchema.partitionColumns(metadata)
         table.identifierColumns = IcebergSchema.identifierColumns(metadata, snapshot: poll.snapshotID)
         table.sharedMark = metadata["table-uuid"]?.string ?? ""

@@ -135,7 +135,10 @@ struct ParquetAdapter: SourceAdapter {
         {
             for index in files.indices { files[index].times = nil }
         }
-        if !isUniform { try footers.refuseRounding(to: columns) }
+        if !isUniform {
+            try footers.refuseRounding(to: columns)
+            try footers.refuseStrayTypes(in: columns, served: use.columns)
+        }
         let reader = ParquetReader(
             footers: footers, columns: columns, folders: folders, isUniform: isUniform, isRetyped: columns != guessed,
             contradicted: try footers.contradicted(folders))

@@ -71,6 +71,46 @@ struct ParquetFooters {
         }
     }
 
+    /// Throws where some files still have a column in the served type, and another file would turn it into a type that
+    /// has other values.
+    func refuseStrayTypes(in columns: [ColumnDefinition], served: [ColumnDefinition]) throws(LeibrixError) {
+        let retyped: [ColumnDefinition] = served.filter { old in
+            columns.contains { $0.foldedName == old.foldedName && !Self.keepsValues(of: old, as: $0) }
+        }
+        guard !retyped.isEmpty else { return }
+        let bySchema = Dictionary(grouping: forms.values.map(\.path).sorted()) { forms[$0.bytewise]?.schema }
+        let examples = bySchema.values.map { $0[0] }.sorted().map { (path: $0, columns: self.columns(of: $0)) }
+        for old in retyped {
+            let types = examples.compactMap { example in
+                example.columns.first { $0.foldedName == old.foldedName }.map { (path: example.path, column: $0) }
+            }
+            guard types.contains(where: { $0.column.type == old.type }),
+                let stray = types.first(where: { !Self.keepsValues(of: old, as: $0.column) })
+            else { continue }
+            throw LeibrixError(
+                .incompatibleSchema,
+                "\(stray.path): column \(sqlIdentifier(old.name)) changed from \(old.type) to \(stray.column.type), but not in all files",
+                hint: "Write the column with one type in all files, or accept it with CREATE OR REPLACE DATASET.")
+        }
+    }
+
+    /// `refuseRounding` has looked at the integers that become floating-point numbers.
+    private static func keepsValues(of old: ColumnDefinition, as new: ColumnDefinition) -> Bool {
+        let integers: [DataType] = [
+            .tinyInt, .smallInt, .integer, .bigInt, .unsignedTinyInt, .unsignedSmallInt, .unsignedInteger,
+            .unsignedBigInt,
+        ]
+        switch (old.type, new.type) {
+        case (.date, .timestamp): return true
+        case (.decimal(let width, let scale), .decimal(let newWidth, let newScale)):
+            return newScale >= scale && newWidth - newScale >= width - scale || newScale == scale
+        case (_, .double), (_, .real): if integers.contains(old.type) { return true }
+        default: break
+        }
+        if case .incompatible = SchemaChange.between(dataset: [old], source: [new]) { return false }
+        return true
+    }
+
     /// Rows, and time bounds, of each file. With `readsFolders`, a folder's name may tell the time.
     func fill(_ files: inout [SourceFile], timeColumn: String?, readsFolders: Bool = true) throws(LeibrixError) {
         let bounds = try timeColumn.map { column throws(LeibrixError) in try self.bounds(column) } ?? [:]

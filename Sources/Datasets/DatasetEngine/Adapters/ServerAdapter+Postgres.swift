@@ -22,6 +22,8 @@ struct PostgresColumn {
     let modifier: Int32
     /// By the catalog's user.
     var isReadable: Bool = true
+    /// pg_attribute's attrelid and attnum.
+    var origin: (table: String, number: String) = ("", "")
 
     /// numeric that a decimal of 38 digits may not hold.
     var isLoose: Bool { type == "numeric" && (precision.map { $0 > 38 } ?? true) }
@@ -124,6 +126,8 @@ extension ServerAdapter {
         table.fileNotes = try checkRowSecurity(schema, name, use, connection)
         let described: [PostgresColumn] = try postgresColumns(schema, name, connection)
         let columns: [PostgresColumn] = Self.keepGranted(described, of: &table, use)
+        table.identity = columns.first?.origin.table ?? ""
+        for column in columns { table.columnNumbers[ColumnDefinition.folded(column.name)] = column.origin.number }
         let keeps = { (column: PostgresColumn) in use.dialect == .postgres && column.keptType != nil }
         let isDelegated = try use.delegates ? canDelegate(columns, table, connection) : false
         // A delegated query needs no scan of the table, unless a column's type depends on its values.
@@ -214,19 +218,19 @@ extension ServerAdapter {
     private func postgresColumns(_ schema: String, _ name: String, _ connection: Connection) throws(LeibrixError) -> [PostgresColumn] {
         let rows = try remote(
             """
-            WITH RECURSIVE c(num, name, type, mod, is_array, depth, is_readable) AS (
-              SELECT a.attnum, a.attname, a.atttypid, a.atttypmod, false, 0,
+            WITH RECURSIVE c(rel, num, name, type, mod, is_array, depth, is_readable) AS (
+              SELECT a.attrelid, a.attnum, a.attname, a.atttypid, a.atttypmod, false, 0,
                 has_column_privilege(r.oid, a.attnum, 'SELECT')
               FROM pg_attribute a JOIN pg_class r ON r.oid = a.attrelid JOIN pg_namespace n ON n.oid = r.relnamespace
               WHERE n.nspname = \(sqlString(schema)) AND r.relname = \(sqlString(name)) AND a.attnum > 0 AND NOT a.attisdropped
               UNION ALL
-              SELECT c.num, c.name, CASE WHEN t.typtype = 'd' THEN t.typbasetype ELSE t.typelem END,
+              SELECT c.rel, c.num, c.name, CASE WHEN t.typtype = 'd' THEN t.typbasetype ELSE t.typelem END,
                 CASE WHEN t.typtype = 'd' THEN t.typtypmod ELSE c.mod END, c.is_array OR t.typtype <> 'd', c.depth + 1,
                 c.is_readable
               FROM c JOIN pg_type t ON t.oid = c.type AND (t.typtype = 'd' OR (t.typcategory = 'A' AND t.typelem <> 0)))
             SELECT DISTINCT ON (num) name::text AS name, format_type(type, NULL) AS type, is_array, depth > is_array::int AS is_domain,
               information_schema._pg_numeric_precision(type, mod)::bigint AS p, information_schema._pg_numeric_scale(type, mod)::bigint AS s,
-              mod::bigint AS modifier, is_readable
+              mod::bigint AS modifier, is_readable, rel::text AS relation, num::text AS number
             FROM c ORDER BY num, depth DESC
             """, connection)
         return rows.compactMap { row in
@@ -234,7 +238,7 @@ extension ServerAdapter {
             return PostgresColumn(
                 name: name, type: type, isArray: row[2] == .boolean(true), isDomain: row[3] == .boolean(true),
                 precision: row[4].int64, scale: row[5].int64, modifier: Int32(clamping: row[6].int64 ?? -1),
-                isReadable: row[7] == .boolean(true))
+                isReadable: row[7] == .boolean(true), origin: (row[8].text ?? "", row[9].text ?? ""))
         }
     }
 

@@ -203,6 +203,10 @@ struct SourceTable: Sendable {
     var sharedMark = ""
     /// What the source knows its columns by where names can move from one to another; by folded name.
     var origins: [String: ColumnOrigin] = [:]
+    /// PostgreSQL's attribute numbers, by folded name.
+    var columnNumbers: [String: String] = [:]
+    /// Of the table within which `origins` and `columnNumbers` count. One that is made again has another.
+    var identity: String = ""
     /// What the source's statistics say of the values; by folded name. Columns that it has none of are left out.
     var ranges: [String: SourceRange] = [:]
     /// `ranges` and the files' rows count rows that are deleted.

@@ -48,6 +48,8 @@ struct DatasetState: Sendable {
     var earlier: [(mark: String, snapshot: RelationSnapshot, untilMS: Int64, periods: HeldPeriods?)] = []
     /// Of a sharded dataset: the epochs that its shards have together.
     var shardedEpochs: [EpochRecord] = []
+    /// Of a sharded dataset: makes `published` again, for another name.
+    var makeShardedSnapshot: (@Sendable (_ name: String) throws(LeibrixError) -> RelationSnapshot)?
 
     init(record: DatasetRecord, generation: Int64, nowMS: Int64) {
         self.record = record

@@ -41,7 +41,9 @@ extension DatasetEngine {
     {
         try ObjectName.check(name, kind: "rollup")
         try await ddlPool.run { [self] () throws(LeibrixError) in
-            try committing { () throws(LeibrixError) in try commitRollup(rollup, named: name, on: key) }
+            try revising { () throws(LeibrixError) in
+                try committing { () throws(LeibrixError) in try commitRollup(rollup, named: name, on: key) }
+            }
             updateAccelerator()
         }
         let id = try requireDataset(key).record.accelerationID
@@ -78,7 +80,8 @@ extension EngineState {
     fileprivate var statuses: [DatasetStatus] {
         datasets.values.map { dataset in
             var status = DatasetStatus(
-                id: dataset.record.accelerationID, tenant: dataset.spec.tenant, name: "\(dataset.spec.qualifiedName)")
+                id: dataset.record.accelerationID, tenant: dataset.spec.tenant,
+                name: DatasetName(key: label(dataset.spec.key)).description)
             status.snapshot = dataset.published
             status.bytes = Int(dataset.residentBytes) + dataset.totals.bytesSavedByPacking
             status.declared = dataset.spec.rollups.mapValues(\.definition)
@@ -91,7 +94,7 @@ extension EngineState {
 extension DatasetRecord {
     /// Differs from that of an earlier dataset with the same name.
     var accelerationID: String {
-        stableDigest([spec.tenant, spec.name, String(max(createdMicros, spec.definitionRevision))])
+        stableDigest([spec.tenant, spec.key.name, String(max(createdMicros, spec.definitionRevision))])
     }
 
     var identity: DatasetIdentity {

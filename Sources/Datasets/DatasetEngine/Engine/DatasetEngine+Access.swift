@@ -12,15 +12,17 @@ extension DatasetEngine {
     ) async throws(LeibrixError) {
         let key = TenantName(tenant, name)
         try await ddlPool.run { [self] () throws(LeibrixError) in
-            try committing { () throws(LeibrixError) in
-                guard try requireDataset(key).replacement == nil else { throw Self.beingReplaced(key) }
-                var record = try requireDataset(key).record
-                let before = record.spec.access
-                try change(&record.spec.access)
-                guard record.spec.access != before else { return }
-                record.spec.access.version += 1
-                try store.commit([.put(.dataset(record))])
-                redefine(in: tenant) { $0.datasets[key]?.record.spec.access = record.spec.access }
+            try revising { () throws(LeibrixError) in
+                try committing { () throws(LeibrixError) in
+                    guard try requireDataset(key).replacement == nil else { throw Self.beingReplaced(key) }
+                    var record = try requireDataset(key).record
+                    let before = record.spec.access
+                    try change(&record.spec.access)
+                    guard record.spec.access != before else { return }
+                    record.spec.access.version += 1
+                    try store.commit([.put(.dataset(record))])
+                    redefine(in: tenant) { $0.datasets[key]?.record.spec.access = record.spec.access }
+                }
             }
         }
     }
@@ -66,7 +68,7 @@ extension DatasetEngine {
         let columns: [DataType.Field] = [.init("tenant", .varchar), .init("dataset", .varchar)] + fields
         return SystemTable(schema: "leibrix", name: name, columns: columns) { [self] () throws(LeibrixError) in
             let specs = state.withLock { $0.datasets.values.map(\.spec) }.filter {
-                !$0.isShard && (tenant == nil || $0.tenant == tenant)
+                $0.isNamed && (tenant == nil || $0.tenant == tenant)
             }
             return specs.sorted { $0.key < $1.key }.flatMap { spec in
                 rows(spec.access).map { [.string(spec.tenant), .string(spec.qualifiedName.description)] + $0 }

@@ -18,35 +18,50 @@ extension DatasetEngine {
         check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
     ) async throws(LeibrixError) {
         let spec = try DatasetSpec.make(tenant: tenant, name: name, source: source, options: options)
-        guard readiness(tenant: tenant, name: name) == .unknown else {
+        guard self.key(named: name, tenant: tenant) == nil else {
             throw Self.duplicate(name)
         }
         let catalog = try requireCatalog(spec.catalog)
-        guard spec.sharding == nil || SourceAdapters.make(catalog, configuration).marksAreExact else {
-            throw LeibrixError(
-                .notSupported, "several workers cannot read one snapshot of a \(catalog.type.rawValue) catalog",
-                hint: "Shard or spread tables of iceberg, delta and parquet catalogs.")
-        }
+        try requireSnapshots(for: spec, catalog)
         let asked = withDialect(spec, catalog)
         let found = try await loader.call(check: check) { [loader] (call) throws(LeibrixError) in
             try loader.check(asked, catalog, suggestsEpochs: picksEpochs && spec.timeColumn == nil, call)
         }
         // Only imports pick epochs.
         if picksEpochs { try found.protection.requireSameRowsForAll() }
-        try await ddlPool.run { [self] () throws(LeibrixError) in
+        let key: TenantName = try await ddlPool.run { [self] () throws(LeibrixError) -> TenantName in
             var complete = try DatasetSpec.make(
                 tenant: tenant, name: name, source: source, options: options + found.epochOptions)
             complete.dialect = asked.dialect
             complete.adopt(found.schema)
+            if complete.onSchemaChange == .follow { complete.checkedColumns = found.columns }
             complete.acceptsFilteredRows = asked.acceptsFilteredRows
             complete.dependsOnRowsOnly = dependsOnRowsOnly
             found.protection.apply(to: &complete, options: options)
             complete.selection.widensColumns = asked.selection.widensColumns
+            // A dataset that was renamed or replaced may have kept this key.
+            if record(complete.key)?.spec.binding.changes ?? 0 > 0 {
+                complete.binding.storageName = makeStorageName(name)
+            }
             try committing { () throws(LeibrixError) in try admit(complete) }
             announceDescriptions(of: tenant)
+            return complete.key
         }
-        guard wait else { return request(spec.key, isForced: false, waiter: nil) }
-        try await refreshDataset(tenant: tenant, name: name, check: check)
+        guard wait else { return request(key, isForced: false, waiter: nil) }
+        try await refreshDataset(tenant: tenant, name: key.name, check: check)
+    }
+
+    func requireSnapshots(for spec: DatasetSpec, _ catalog: CatalogSpec) throws(LeibrixError) {
+        guard spec.sharding != nil, !SourceAdapters.make(catalog, configuration).marksAreExact else { return }
+        throw LeibrixError(
+            .notSupported, "several workers cannot read one snapshot of a \(catalog.type.rawValue) catalog",
+            hint: "Shard or spread tables of iceberg, delta and parquet catalogs.")
+    }
+
+    /// For a key that no dataset has had.
+    func makeStorageName(_ name: String) -> String {
+        let now: Int64 = nowMicros
+        return "\(name)@\(state.withLock { $0.makeID(nowMicros: now) })"
     }
 
     private func withDialect(_ spec: DatasetSpec, _ catalog: CatalogSpec) -> DatasetSpec {
@@ -63,11 +78,13 @@ extension DatasetEngine {
             hint: "DROP DATASET takes it away, CREATE OR REPLACE DATASET redefines it.")
     }
 
-    func admit(_ spec: DatasetSpec) throws(LeibrixError) {
+    /// With `id`, as another version of that dataset.
+    func admit(_ spec: DatasetSpec, id: Int64? = nil) throws(LeibrixError) {
         let now = nowMicros
-        let id: Int64 = state.withLock { $0.makeID(nowMicros: now) }
+        let id: Int64 = id ?? state.withLock { $0.makeID(nowMicros: now) }
         let records = ([spec] + spec.shards).map { DatasetRecord(spec: $0, createdMicros: id) }
         let refused = state.withLock { state -> String? in
+            if spec.isNamed, state.key(named: TenantName(spec.tenant, spec.name)) != nil { return spec.name }
             if let taken = records.first(where: { state.datasets[$0.spec.key] != nil || state.catalogs[spec.catalog] == nil }) { return taken.spec.name }
             for record in records { state.add(record, nowMS: steadyMS) }
             return nil
@@ -89,7 +106,8 @@ extension DatasetEngine {
         let key = TenantName(tenant, name)
         let before: String? = record(key)?.spec.loadOptions
         try await update(key) { [self] spec throws(LeibrixError) in
-            let altered: DatasetSpec = try spec.altered(by: options)
+            var altered: DatasetSpec = try spec.altered(by: options)
+            if altered.onSchemaChange != .follow { altered.checkedColumns = nil }
             if let catalog = catalog(spec.catalog) {
                 try SourceProtection.checkOption(of: altered, catalog)
                 try altered.checkStatisticsOption(catalog)
@@ -97,7 +115,9 @@ extension DatasetEngine {
             return altered
         }
         try await ddlPool.run { [self] () throws(LeibrixError) in announceDescriptions(of: tenant) }
-        guard let spec = record(key)?.spec, spec.retain != nil || spec.loadOptions != before else { return }
+        guard let spec = record(key)?.spec,
+            spec.retain != nil || spec.loadOptions != before || failure(of: key)?.code == .incompatibleSchema
+        else { return }
         for spec in [spec] + spec.shards { request(spec.key, isForced: false, waiter: nil) }
     }
 
@@ -105,8 +125,12 @@ extension DatasetEngine {
     /// Throws `undefinedDataset`.
     public func dropDataset(tenant: String, name: String) async throws(LeibrixError) {
         let key = TenantName(tenant, name)
-        _ = try requireWhole(key)
-        try await ddlPool.run { [self] () throws(LeibrixError) in try drop(key) }
+        let others: [DatasetRecord] = try requireWhole(key).isNamed ? otherVersions(of: key) : []
+        try await ddlPool.run { [self] () throws(LeibrixError) in
+            try drop(key)
+            // One that is left is dropped by the workers, as after a failed statement.
+            for other in others { try? drop(other.spec.key) }
+        }
     }
 
     /// Asks the source now and waits until the dataset is what the source has, or the error why it is not.
@@ -124,6 +148,16 @@ extension DatasetEngine {
         }
     }
 
+    /// Asks the source as a scheduled refresh does, and waits for the outcome, which `failure` then has.
+    package func poll(_ key: TenantName) async {
+        let never: StopCheck = {}
+        try? await RemoteCall.wait(check: never) { (finish: @escaping RefreshLane.Waiter) in
+            request(key, isForced: false, waiter: finish)
+        }
+    }
+
+    package func isRefreshing(_ key: TenantName) -> Bool { state.withLock { $0.datasets[key]?.lane.isRunning == true } }
+
     /// Waits for the refresh that is running, if there is one.
     public func waitForRefresh(
         tenant: String, name: String, check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
@@ -136,7 +170,9 @@ extension DatasetEngine {
 
     /// Datasets of a tenant by name.
     public func datasets(tenant: String) -> [DatasetRecord] {
-        let found = state.withLock { $0.datasets.values.filter { $0.spec.tenant == tenant && !$0.spec.isShard }.map(\.record) }
+        let found = state.withLock {
+            $0.datasets.values.filter { $0.spec.tenant == tenant && $0.spec.isNamed }.map(\.record)
+        }
         return found.sorted { $0.spec.name < $1.spec.name }
     }
 
@@ -155,7 +191,8 @@ extension DatasetEngine {
             let load = state.loads.last { $0.dataset == dataset.spec.key && $0.finishedMicros == nil }
             let progress = load.map { "\($0.phase.rawValue), \(Int($0.progress * 100)) % of \($0.rowsTotal) rows" } ?? "waiting for a load"
             let error = LeibrixError(
-                .notReady, "dataset \"\(name)\" is not READY yet: \(dataset.failure.map { "its load failed: \($0.message)" } ?? progress)",
+                .notReady,
+                "dataset \"\(dataset.spec.name)\" is not READY yet: \(dataset.failure.map { "its load failed: \($0.message)" } ?? progress)",
                 // A violated key's detail has a row's values, and whoever names the dataset gets this error.
                 detail: dataset.failure?.code == .constraint ? nil : dataset.failure?.detail,
                 hint: "SHOW EPOCHS FROM \(dataset.spec.qualifiedName) and leibrix.loads tell how far it is.")
@@ -171,8 +208,12 @@ extension DatasetEngine {
 
     func requireDataset(_ key: TenantName) throws(LeibrixError) -> DatasetState {
         if let dataset = state.withLock({ $0.datasets[key] }) { return dataset }
+        throw undefined(key)
+    }
+
+    func undefined(_ key: TenantName) -> LeibrixError {
         let known = datasets(tenant: key.tenant).map(\.spec.qualifiedName.description)
-        throw LeibrixError(
+        return LeibrixError(
             .undefinedDataset, "dataset \"\(key.name)\" does not exist",
             hint: known.isEmpty ? "Make one with CREATE DATASET." : "Datasets are: \(known.prefix(20).joined(separator: ", ")).")
     }

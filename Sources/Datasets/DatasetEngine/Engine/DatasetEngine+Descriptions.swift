@@ -9,14 +9,14 @@ extension DatasetEngine {
     package func readySizes(tenant: String) -> [String: (rows: Int64, bytes: Int64)] {
         shown { state in
             var sizes: [String: (rows: Int64, bytes: Int64)] = [:]
-            for (key, dataset) in state.datasets where key.tenant == tenant {
+            for (key, dataset) in state.datasets where key.tenant == tenant && dataset.spec.isNamed {
                 var size: (rows: Int64, bytes: Int64) = (0, 0)
                 func add(_ epoch: EpochRecord) {
                     if epoch.state == .ready { size = (size.rows + epoch.rows, size.bytes + epoch.bytes) }
                 }
                 for epoch in dataset.epochs.values { add(epoch.record) }
                 for epoch in dataset.shardedEpochs { add(epoch) }
-                sizes[key.name] = size
+                sizes[dataset.spec.name] = size
             }
             return sizes
         }

@@ -44,18 +44,13 @@ extension DatasetEngine {
         var gone: DatasetState?
         var unpinned: [EpochVersion] = []
         publishing.withLock { _ in
-            let executors = state.withLock { state in
+            state.withLock { state in
                 gone = state.datasets.removeValue(forKey: key)
                 for (version, epoch) in gone?.epochs ?? [:] where epoch.machine.state == .ready {
                     if Self.retire(version, epoch, "its dataset was dropped", &state) { unpinned.append(version) }
                 }
-                return state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
             }
-            for executor in executors {
-                _ = Self.caught { () throws(LeibrixError) in
-                    _ = try executor.catalog.publish([.drop(dataset: key.name)])
-                }
-            }
+            announce(nil, of: gone?.spec)
         }
         startDeleting(unpinned)
         return gone

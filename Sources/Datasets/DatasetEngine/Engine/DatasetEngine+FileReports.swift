@@ -46,7 +46,7 @@ extension DatasetEngine {
             let all = shown { Dictionary(uniqueKeysWithValues: $0.datasets.map { ($0, $1.record) }) }
             let records = all.values.filter { tenant == nil || $0.spec.tenant == tenant }
             // A sharded dataset has the notes of its first shard.
-            return records.filter { !$0.spec.isShard }.sorted { $0.spec.key < $1.spec.key }.flatMap { record in
+            return records.filter(\.spec.isNamed).sorted { $0.spec.key < $1.spec.key }.flatMap { record in
                 let notes = (record.spec.shards.first.flatMap { all[$0.key] } ?? record).fileNotes
                 return notes.map { Self.row($0, of: record.spec) }
             }

@@ -74,6 +74,7 @@ extension DatasetEngine {
         record.spec = state.withLock { $0.datasets[plan.dataset]?.spec } ?? record.spec
         if let next = plan.replacement { record.spec = record.spec.replaced(by: next, revision: next.revision) }
         record.columns = plan.columns
+        record.origins = plan.origins ?? record.origins
         record.fileNotes = plan.fileNotes ?? record.fileNotes
         record.sheets = plan.sheets ?? record.sheets
         record.filterColumns = plan.filterColumns ?? record.filterColumns
@@ -128,8 +129,8 @@ extension DatasetEngine {
         var unpinned: [EpochVersion] = []
         let inherited: Set<SegmentRecord> = plan.inherited
         publishing.withLock { _ in
-            let executors = state.withLock { state -> [EngineState.Executor] in
-                guard var dataset = state.datasets[key], dataset.generation == plan.generation else { return [] }
+            let shownSpec = state.withLock { state -> DatasetSpec? in
+                guard var dataset = state.datasets[key], dataset.generation == plan.generation else { return nil }
                 isThere = true
                 // Periods that a worker gives away at one state are served by others already.
                 if !record.spec.isSpread || record.sourceMark != dataset.record.sourceMark {
@@ -158,12 +159,11 @@ extension DatasetEngine {
                     dataset.published = snapshot
                 }
                 state.datasets[key] = dataset
-                return snapshot == nil || record.spec.isShard ? [] : state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
+                return dataset.spec
             }
-            guard let snapshot, isThere else { return }
-            for executor in executors {
-                let version: UInt64? = publish(.put(dataset: key.name, snapshot), to: executor)
-                if let version, !isRedefined { recordNewRows(in: executor.catalog, version: version) }
+            guard let snapshot else { return }
+            for (catalog, version) in announce(snapshot, of: shownSpec) where !isRedefined {
+                recordNewRows(in: catalog, version: version)
             }
         }
         updateAccelerator()
@@ -179,9 +179,9 @@ extension DatasetEngine {
 
     /// Returns the catalog's new version.
     @discardableResult
-    func publish(_ change: RelationChange, to executor: EngineState.Executor) -> UInt64? {
+    func publish(_ changes: [RelationChange], to executor: EngineState.Executor) -> UInt64? {
         do throws(LeibrixError) {
-            return try executor.catalog.publish([change])
+            return try executor.catalog.publish(changes)
         } catch {
             Log.error("dataset.publish", .text("error", error.description))
             return nil

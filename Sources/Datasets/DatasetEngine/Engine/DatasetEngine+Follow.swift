@@ -8,6 +8,7 @@ internal import Platform
 extension DatasetEngine {
     /// Brings the engine to records that others changed and that are in the store already. Blocks.
     public func follow(_ writes: [ControlWrite]) {
+        followBindings(writes)
         for write in writes {
             switch write {
             case .put(.catalog(let spec)): follow(spec.key, spec)
@@ -23,6 +24,26 @@ extension DatasetEngine {
         }
     }
 
+    /// All changes of names come first and at once, since one version may take the name that another gives up.
+    private func followBindings(_ writes: [ControlWrite]) {
+        var (rebound, dropped): ([DatasetSpec], [DatasetSpec]) = ([], [])
+        for write in writes {
+            switch write {
+            case .put(.dataset(let new)):
+                guard let old = record(new.spec.key), old.id == new.id, old.spec.binding != new.spec.binding else {
+                    break
+                }
+                rebound.append(new.spec)
+            case .delete(.dataset(let key)):
+                guard var spec = record(key)?.spec else { break }
+                spec.binding.standing = .outgoing
+                dropped.append(spec)
+            default: break
+            }
+        }
+        if !rebound.isEmpty { rebind(dropped + rebound) }
+    }
+
     private func follow(_ key: TenantName, _ spec: CatalogSpec?) {
         let old = state.withLock { state in
             defer { state.catalogs[key] = spec }
@@ -35,7 +56,7 @@ extension DatasetEngine {
         let key = record.spec.key
         redefine(in: key.tenant) { state in
             guard let known = state.datasets[key], known.record.createdMicros == record.createdMicros else { return state.add(record, nowMS: steadyMS) }
-            guard known.spec != record.spec else { return }
+            guard known.spec != record.spec || known.schedule.periodMS != record.spec.refreshMS else { return }
             // What failed was the old definition.
             if known.spec.revision != record.spec.revision { state.datasets[key]?.failure = nil }
             state.datasets[key]?.record.spec = record.spec
@@ -56,8 +77,10 @@ extension DatasetEngine {
         var retired: [ControlWrite] = []
         var unpinned: [EpochVersion] = []
         publishing.withLock { _ in
-            let executors = state.withLock { state -> [EngineState.Executor] in
-                guard var dataset = state.datasets[key], !dataset.epochs.isEmpty || dataset.record.flippedMicros != nil || dataset.published != nil else { return [] }
+            let spec = state.withLock { state -> DatasetSpec? in
+                guard var dataset = state.datasets[key],
+                    !dataset.epochs.isEmpty || dataset.record.flippedMicros != nil || dataset.published != nil
+                else { return nil }
                 dataset.keepForStages(nowMS: steadyMS)
                 for (version, epoch) in dataset.epochs where epoch.machine.state == .ready {
                     retired.append(.put(.epoch(Self.retired(epoch.record, "other workers hold it"))))
@@ -69,13 +92,9 @@ extension DatasetEngine {
                 dataset.record = DatasetRecord(spec: dataset.spec, createdMicros: dataset.record.createdMicros)
                 state.datasets[key] = dataset
                 retired.append(.put(.dataset(dataset.record)))
-                return old == nil ? [] : state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
+                return old == nil ? nil : dataset.spec
             }
-            for executor in executors {
-                _ = Self.caught { () throws(LeibrixError) in
-                    _ = try executor.catalog.publish([.drop(dataset: key.name)])
-                }
-            }
+            announce(nil, of: spec)
         }
         guard !retired.isEmpty else { return }
         if case .failure(let error) = Self.caught({ () throws(LeibrixError) in _ = try store.commit(retired) }) {
@@ -90,6 +109,11 @@ extension DatasetEngine {
     /// Datasets that can be read here, each with the source's mark of what is read.
     public var published: [(dataset: TenantName, mark: String?)] {
         shown { $0.datasets.values.filter { $0.published != nil }.map { ($0.spec.key, $0.record.sourceMark) } }
+    }
+
+    /// Versions that were replaced. No new statement reads them.
+    package var outgoing: Set<TenantName> {
+        shown { Set($0.datasets.filter { $1.record.spec.binding.standing == .outgoing }.keys) }
     }
 
     /// All datasets there are, of every tenant.

@@ -12,7 +12,9 @@ extension DatasetEngine {
         return state.withLock { state in
             let id = state.nextLoadID
             state.nextLoadID += 1
-            state.addLoad(LoadRecord(loadID: id, dataset: key, startedMicros: now))
+            var load = LoadRecord(loadID: id, dataset: key, startedMicros: now)
+            load.version = (state.datasets[key]?.replacement ?? state.datasets[key]?.spec)?.version ?? 1
+            state.addLoad(load)
             return id
         }
     }
@@ -110,7 +112,7 @@ extension DatasetEngine {
             let datasets: [DatasetState] = (key.map { [$0] } ?? Array(state.datasets.keys)).compactMap {
                 state.datasets[$0]
             }
-            return datasets.flatMap { $0.spec.isShard ? [] : $0.epochs.values.map(\.record) + $0.shardedEpochs }
+            return datasets.flatMap { $0.spec.isNamed ? $0.epochs.values.map(\.record) + $0.shardedEpochs : [] }
                 + state.retiring.values.map(\.record)
         }
         return all.filter(isWanted).sorted { a, b in

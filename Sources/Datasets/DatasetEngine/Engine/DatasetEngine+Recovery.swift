@@ -154,8 +154,8 @@ extension DatasetEngine {
         let ready = epochs.filter { $0.machine.state == .ready }
         let snapshot = isWhole ? try makeSnapshot(record, ready) : nil
         publishing.withLock { _ in
-            let executors = state.withLock { state -> [EngineState.Executor] in
-                guard var dataset = state.datasets[key] else { return [] }
+            let spec = state.withLock { state -> DatasetSpec? in
+                guard var dataset = state.datasets[key] else { return nil }
                 for var epoch in epochs {
                     if snapshot != nil, epoch.machine.state == .ready { epoch.pins = 1 }
                     dataset.epochs[epoch.record.versionKey] = epoch
@@ -163,10 +163,9 @@ extension DatasetEngine {
                 dataset.needsReload = !isWhole
                 dataset.published = snapshot
                 state.datasets[key] = dataset
-                return state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
+                return dataset.spec
             }
-            guard let snapshot, !record.spec.isShard else { return }
-            for executor in executors { publish(.put(dataset: key.name, snapshot), to: executor) }
+            if let snapshot { announce(snapshot, of: spec) }
         }
         if isWhole { Log.info("dataset.mapped", .text("tenant", key.tenant), .text("dataset", key.name), .number("epochs", ready.count)) }
     }

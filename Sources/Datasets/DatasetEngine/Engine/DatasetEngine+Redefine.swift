@@ -1,10 +1,10 @@
-// Changes to a dataset that keep it serving: options, comments, a new name, a new definition.
+// Changes to a dataset that keep its rows: options, comments and a new name.
 public import Base
 public import Catalog
 internal import ControlStore
 internal import DuckDBKit
 internal import Platform
-internal import RemoteCalls
+
 
 extension DatasetEngine {
     /// Changes what the epochs do not depend on.
@@ -65,65 +65,12 @@ extension DatasetEngine {
         for executor in state.withLock({ $0.executors(of: tenant) }) { _ = try? executor.catalog.publish([]) }
     }
 
-    /// Loads a new definition beside the old one, and returns when one flip has put it in its place. After an error or
-    /// a crash the dataset is what it was.
-    public func replaceDataset(
-        tenant: String, name: String, source: [String], options: [SpecOption],
-        check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
-    ) async throws(LeibrixError) {
-        var definition = try DatasetSpec.make(tenant: tenant, name: name, source: source, options: options)
-        definition.selection.widensColumns = catalog(definition.catalog)?.type == .files
-        let (key, old) = (definition.key, try requireWhole(definition.key))
-        guard old.sharding == nil, definition.sharding == nil else {
-            throw LeibrixError(
-                .notSupported, "a dataset cannot be replaced in place if it has shards, or is to get shards or spread",
-                hint: DatasetSpec.layoutHint)
-        }
-        let keepsWarning: Bool = old.acceptsFilteredRows == nil && old.source == source
-        if catalog(definition.catalog)?.type == .postgres, !keepsWarning {
-            definition.acceptsFilteredRows = definition.acceptsFilteredRows ?? false
-        }
-        let spec = old.replaced(by: definition, revision: max(nowMicros, old.revision + 1))
-        let (checked, protection) = try await loader.call(check: check) {
-            [self] (call) throws(LeibrixError) -> (DatasetSpec, SourceProtection) in
-            var spec = spec
-            spec.dialect = spec.dialect ?? old.dialect
-            let found = try loader.check(spec, requireCatalog(spec.catalog), call)
-            spec.adopt(found.schema)
-            return (spec, found.protection)
-        }
-        if old.source != source { protection.apply(to: &definition, options: options) }
-        try await ddlPool.run { [self, definition] () throws(LeibrixError) in
-            var spec = checked
-            try committing { () throws(LeibrixError) in
-                guard try requireDataset(key).replacement == nil else { throw Self.beingReplaced(key) }
-                spec.access = try requireDataset(key).spec.replaced(by: definition, revision: spec.revision).access
-                state.withLock { $0.datasets[key]?.replacement = spec }
-            }
-        }
-        // The load may have flipped already, so a cancelled statement ends its loader and waits for the outcome.
-        let endLoad: StopCheck = { [self] in
-            if (try? check()) == nil { state.withLock { $0.datasets[key]?.running }?.interrupt() }
-        }
-        try await RemoteCall.wait(check: endLoad) { (finish: @escaping RefreshLane.Waiter) in
-            request(key, isForced: false) { [self] result in
-                let isReplaced = state.withLock { state in
-                    state.datasets[key]?.replacement = nil
-                    guard state.datasets[key]?.spec.revision == spec.revision else { return false }
-                    state.datasets[key]?.schedule = PollSchedule(periodMS: spec.refreshMS, nowMS: steadyMS)
-                    return true
-                }
-                let stop = Self.caught(check)
-                finish(isReplaced ? .success(()) : stop.flatMap { result })
-            }
-        }
-    }
-
     static func beingReplaced(_ key: TenantName) -> LeibrixError {
         LeibrixError(.objectInUse, "dataset \"\(key.name)\" is being replaced", hint: "Wait for that statement to end.")
     }
 
-    /// Waits for a refresh that runs. In a cluster, placement goes by name, so the dataset is loaded again.
+    /// Gives it the key of its new name. That waits for a refresh that runs. Workers of releases before 0.8 know no
+    /// other rename, and load the dataset again.
     public func renameDataset(
         _ key: TenantName, to name: String, keepsEpochs: Bool,
         check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
@@ -132,7 +79,7 @@ extension DatasetEngine {
         guard keepsEpochs else {
             try await ddlPool.run { [self] () throws(LeibrixError) in
                 var spec = try requireWhole(key)
-                spec.name = name
+                (spec.name, spec.binding) = (name, DatasetBinding())
                 try admit(spec)
                 try drop(key)
             }
@@ -229,8 +176,6 @@ extension DatasetState {
 }
 
 extension EngineState {
-    fileprivate func executors(of tenant: String) -> [Executor] { executors.filter { $0.tenant ?? tenant == tenant } }
-
     /// A snapshot knows the name that its dataset had when it was made.
     func dataset(holding version: EpochVersion, formerly key: TenantName) -> TenantName {
         guard datasets[key]?.epochs[version] == nil, retiring[version] == nil else { return key }

@@ -138,6 +138,11 @@ extension DatasetEngine {
         hasLoaded: Bool = false
     ) {
         let now = steadyMS
+        let result: Result<Void, LeibrixError> = result.mapError { error in
+            var error = error
+            error.message.replace("dataset \"\(key.name)\"", with: "dataset \"\(state.withLock { $0.label(key) })\"")
+            return error
+        }
         let jitter = Double(UInt32(truncatingIfNeeded: Random.integer(UInt64.self))) / Double(UInt32.max)
         let next = state.withLock { state -> (waiters: [RefreshLane.Waiter], startsNext: Bool, isForced: Bool)? in
             guard var dataset = state.datasets[key], dataset.generation == generation else { return nil }
@@ -151,7 +156,14 @@ extension DatasetEngine {
                 dataset.hasOnlyFailedReplacement = dataset.replacement != nil && dataset.staleSinceMicros == nil
                 dataset.failure = error
                 hasFailures.store(true, ordering: .relaxed)
-                dataset.schedule.failed(now, jitter: jitter, loadMS: hasLoaded ? dataset.loadMS : 0)
+                // A table that is being made again is looked for at each period.
+                if error.code == .undefinedSourceTable, dataset.spec.onSchemaChange == .follow,
+                    dataset.spec.refreshMS != nil
+                {
+                    dataset.schedule.succeeded(now)
+                } else {
+                    dataset.schedule.failed(now, jitter: jitter, loadMS: hasLoaded ? dataset.loadMS : 0)
+                }
             }
             let next = dataset.lane.finished()
             state.datasets[key] = dataset

@@ -6,7 +6,7 @@ internal import Platform
 extension DatasetEngine {
     /// A tenant's datasets. Two workers have the same version of one only if they give the same answers from it.
     package func versions(tenant: String) -> [(spec: DatasetSpec, version: String)] {
-        let all = shown { $0.datasets.values.filter { $0.spec.tenant == tenant && !$0.spec.isShard } }
+        let all = shown { $0.datasets.values.filter { $0.spec.tenant == tenant && $0.spec.isNamed } }
         return all.map { dataset in
             let (spec, record) = (dataset.spec, dataset.record)
             let epochs =

@@ -41,27 +41,37 @@ extension DatasetEngine {
     /// Shows a shard's failure as its dataset's.
     public func setFailure(_ error: LeibrixError?, ofSharded key: TenantName) { state.withLock { $0.datasets[key]?.failure = error } }
 
-    /// Has statements read a sharded dataset at another state of its source.
-    public func publish(sharded record: DatasetRecord, mark: String, epochs: [EpochRecord], _ snapshot: RelationSnapshot) {
+    /// Has statements read a sharded dataset at another state of its source. `make` gives its snapshot for a name.
+    package func publish(
+        sharded record: DatasetRecord, mark: String, epochs: [EpochRecord],
+        _ make: @escaping @Sendable (_ name: String) throws(LeibrixError) -> RelationSnapshot
+    ) throws(LeibrixError) {
         let key = record.spec.key
-        var identity = record.identity
         let newest = epochs.max { $0.createdMicros < $1.createdMicros }
-        (identity.sourceSnapshot, identity.loadedMicros) = (newest?.snapshotID ?? "", newest?.readyMicros ?? 0)
-        snapshot.identify(as: identity)
-        if record.spec.dialect == .postgres { snapshot.setPostgresDialect() }
-        var old: DatasetState?
-        publishing.withLock { _ in
-            let executors = state.withLock { state -> [EngineState.Executor] in
-                guard var dataset = state.datasets[key], dataset.record.createdMicros == record.createdMicros else { return [] }
-                (dataset.published, dataset.shardedEpochs, dataset.failure) = (snapshot, epochs, nil)
-                (dataset.record.columns, dataset.record.sourceMark) = (record.columns, mark)
-                dataset.record.snapshotID = newest?.snapshotID
-                old = state.datasets.updateValue(dataset, forKey: key)
-                return state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
-            }
-            for executor in executors { publish(.put(dataset: key.name, snapshot), to: executor) }
+        let identified = { @Sendable (name: String) throws(LeibrixError) -> RelationSnapshot in
+            var identity = record.identity
+            (identity.sourceSnapshot, identity.loadedMicros) = (newest?.snapshotID ?? "", newest?.readyMicros ?? 0)
+            let snapshot: RelationSnapshot = try make(name)
+            snapshot.identify(as: identity)
+            if record.spec.dialect == .postgres { snapshot.setPostgresDialect() }
+            return snapshot
         }
-        withExtendedLifetime(old) {}
+        var old: DatasetState?
+        defer { withExtendedLifetime(old) {} }
+        try publishing.withLock { _ in
+            Self.caught { () throws(LeibrixError) in
+                guard let current = self.record(key), current.id == record.id else { return }
+                let snapshot: RelationSnapshot = try identified(current.spec.name)
+                old = state.withLock { state in
+                    guard var dataset = state.datasets[key] else { return nil }
+                    (dataset.published, dataset.shardedEpochs, dataset.failure) = (snapshot, epochs, nil)
+                    (dataset.record.columns, dataset.record.sourceMark) = (record.columns, mark)
+                    (dataset.record.snapshotID, dataset.makeShardedSnapshot) = (newest?.snapshotID, identified)
+                    return state.datasets.updateValue(dataset, forKey: key)
+                }
+                announce(snapshot, of: current.spec)
+            }
+        }.get()
     }
 
     func requireWhole(_ key: TenantName) throws(LeibrixError) -> DatasetSpec {

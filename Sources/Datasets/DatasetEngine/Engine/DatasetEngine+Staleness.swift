@@ -14,9 +14,9 @@ public struct StaleDataset: Sendable {
 
 extension DatasetEngine {
     /// Every query asks this, so it costs one atomic read while no refresh fails.
-    package func staleDataset(_ key: @autoclosure () -> TenantName) -> StaleDataset? {
-        guard hasFailures.load(ordering: .relaxed) else { return nil }
-        let (key, now): (TenantName, Int64) = (key(), nowMicros)
+    package func staleDataset(_ key: @autoclosure () -> TenantName?) -> StaleDataset? {
+        guard hasFailures.load(ordering: .relaxed), let key = key() else { return nil }
+        let now: Int64 = nowMicros
         return state.withLock { state in
             guard let dataset = state.datasets[key], let since = dataset.staleSinceMicros, let failure = dataset.failure
             else { return nil }

@@ -36,11 +36,14 @@ extension DatasetEngine {
             .init("bytes", .bigInt), .init("snapshot_id", .varchar), .init("created_at", .timestampTZ),
             .init("refreshed_at", .timestampTZ), .init("reason", .varchar), .init("reread", .boolean), .init("shard_by", .varchar), .init("shards", .bigInt),
             .init("dialect", .varchar), .init("on_limit", .varchar), .init("spread", .varchar),
-            .init("stale_since", .timestampTZ),
+            .init("stale_since", .timestampTZ), .init("dataset_id", .bigInt), .init("version", .bigInt),
+            .init("on_schema_change", .varchar),
         ]
         return SystemTable(schema: "leibrix", name: "datasets", columns: columns) { [self] () throws(LeibrixError) in
-            let found = shown { $0.datasets.values.filter { (tenant == nil || $0.spec.tenant == tenant) && !$0.spec.isShard } }
-            return found.sorted { $0.spec.key < $1.spec.key }.map(Self.row)
+            let found = shown {
+                $0.datasets.values.filter { (tenant == nil || $0.spec.tenant == tenant) && $0.spec.isNamed }
+            }
+            return found.sorted { ($0.spec.tenant, $0.spec.name) < ($1.spec.tenant, $1.spec.name) }.map(Self.row)
         }
     }
 
@@ -52,7 +55,8 @@ extension DatasetEngine {
             .string(spec.tenant), .string(spec.qualifiedName.description), .string(spec.sourceName),
             .string(state.rawValue),
             .optional(spec.timeColumn), .optional(spec.granularity?.description), .optional(spec.refreshMS),
-            .optional(spec.retain?.description), .integer(Int64(spec.replicas)), .boolean(spec.fallback),
+            .optional(spec.retain?.description), spec.isOnAllWorkers ? .null : .integer(Int64(spec.replicas)),
+            .boolean(spec.fallback),
             .integer(Int64(ready.count)), .integer(ready.reduce(0) { $0 + $1.rows }), .integer(ready.reduce(0) { $0 + $1.bytes }),
             .optional(dataset.record.snapshotID), .timestampTZ(dataset.record.createdMicros),
             .optional(micros: dataset.record.flippedMicros ?? dataset.shardedEpochs.compactMap(\.readyMicros).max()),
@@ -62,7 +66,8 @@ extension DatasetEngine {
             .boolean(dataset.isReread), .optional(spec.hashSharding?.column),
             .optional(spec.hashSharding.map { Int64($0.count) }),
             .string((spec.dialect ?? .duckDB).rawValue), .optional(spec.onLimit?.rawValue),
-            .optional(spec.sharding?.spread), .optional(micros: dataset.staleSinceMicros),
+            .optional(spec.sharding?.spread), .optional(micros: dataset.staleSinceMicros), .integer(dataset.record.id),
+            .integer(spec.version), .string((spec.onSchemaChange ?? .stop).rawValue),
         ]
     }
 
@@ -77,9 +82,12 @@ extension DatasetEngine {
         ]
         return SystemTable(schema: "leibrix", name: "epochs", columns: columns) { [self] () throws(LeibrixError) in
             let scores = state.withLock { $0.datasets.mapValues(\.scores) }
+            let labels = state.withLock { state in state.datasets.mapValues { state.label($0.spec.key) } }
             return epochRecords { tenant == nil || $0.tenant == tenant }.map { epoch in
                 let score = epoch.range.flatMap { scores[epoch.datasetKey]?[$0.startMS] }
                 let isResident = epoch.state == .ready && epoch.eviction == nil
+                var epoch = epoch
+                epoch.dataset = labels[epoch.datasetKey] ?? epoch.dataset
                 return Self.row(epoch) + [.boolean(isResident), score.map(Value.double) ?? .null]
             }
         }
@@ -108,16 +116,22 @@ extension DatasetEngine {
             .init("snapshot_id", .varchar), .init("epochs", .bigInt), .init("epochs_done", .bigInt), .init("rows", .bigInt),
             .init("rows_done", .bigInt), .init("bytes_done", .bigInt), .init("progress", .double),
             .init("started_at", .timestampTZ), .init("finished_at", .timestampTZ), .init("error", .varchar),
+            .init("version", .bigInt), .init("columns_before", .varchar), .init("columns_after", .varchar),
         ]
         return SystemTable(schema: "leibrix", name: "loads", columns: columns) { [self] () throws(LeibrixError) in
-            let found = state.withLock { $0.loads.filter { tenant == nil || $0.dataset.tenant == tenant } }
-            return found.map { load in
+            let found = state.withLock { state in
+                state.loads.filter { tenant == nil || $0.dataset.tenant == tenant }.map {
+                    ($0, state.label($0.dataset))
+                }
+            }
+            return found.map { load, label -> [Value] in
                 [
                     .integer(load.loadID), .string(load.dataset.tenant),
-                    .string(DatasetName(key: load.dataset.name).description), .string(load.phase.rawValue),
+                    .string(DatasetName(key: label).description), .string(load.phase.rawValue),
                     .optional(load.snapshotID), .integer(Int64(load.epochsTotal)), .integer(Int64(load.epochsDone)),
                     .integer(load.rowsTotal), .integer(load.rowsDone), .integer(load.bytesDone), .double(load.progress),
                     .timestampTZ(load.startedMicros), .optional(micros: load.finishedMicros), .optional(load.error),
+                    .integer(load.version), .optional(load.columnsBefore), .optional(load.columnsAfter),
                 ]
             }
         }

@@ -5,8 +5,10 @@ extension DatasetEngine {
     /// A tenant's READY datasets that have a tail table.
     package func datasetsWithTails(tenant: String) -> [DatasetRecord] {
         shown { state in
-            state.datasets.values.filter { $0.spec.tail != nil && $0.spec.tenant == tenant && $0.published != nil }
-                .map(\.record)
+            state.datasets.values.filter {
+                $0.spec.tail != nil && $0.spec.tenant == tenant && $0.spec.isNamed && $0.published != nil
+            }
+            .map(\.record)
         }
     }
 

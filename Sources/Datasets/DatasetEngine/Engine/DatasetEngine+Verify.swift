@@ -58,16 +58,18 @@ extension DatasetEngine {
     private func withdraw(_ key: TenantName, _ versions: [EpochVersion]) {
         var old: RelationSnapshot?
         publishing.withLock { _ in
-            let executors = state.withLock { state -> [EngineState.Executor] in
-                guard var dataset = state.datasets[key], versions.contains(where: { dataset.epochs[$0] != nil }) else { return [] }
+            let spec = state.withLock { state -> DatasetSpec? in
+                guard var dataset = state.datasets[key], versions.contains(where: { dataset.epochs[$0] != nil }) else {
+                    return nil
+                }
                 for version in versions { dataset.epochs[version] = nil }
                 old = dataset.published
                 dataset.published = nil
                 dataset.needsReload = true
                 state.datasets[key] = dataset
-                return state.executors.filter { $0.tenant == nil || $0.tenant == key.tenant }
+                return dataset.spec
             }
-            for executor in executors { publish(.drop(dataset: key.name), to: executor) }
+            announce(nil, of: spec)
         }
         withExtendedLifetime(old) {}
     }

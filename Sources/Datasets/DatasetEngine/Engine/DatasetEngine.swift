@@ -30,6 +30,7 @@ public final class DatasetEngine: Sendable {
     /// Held from reading a record to showing its next version, so that a flip does not undo an ALTER, nor the reverse.
     let recordVersions = Lock(())
     let sharedBudget = Lock(SharedBudget())
+    let observer = Lock<(any VersionObserver)?>(nil)
     /// Whether the last refresh of any dataset has failed. It is written under the lock of `state`.
     let hasFailures: Atomic<Bool> = Atomic(false)
     /// Asks sources whether they changed.
@@ -100,7 +101,9 @@ public final class DatasetEngine: Sendable {
             let changes = state.withLock { state in
                 state.executors.append(EngineState.Executor(catalog: catalog, tenant: tenant))
                 return state.datasets.values.compactMap { dataset -> RelationChange? in
-                    guard let snapshot = dataset.published, !dataset.spec.isShard, tenant == nil || tenant == dataset.spec.tenant else { return nil }
+                    guard let snapshot = dataset.published, dataset.spec.isNamed,
+                        tenant == nil || tenant == dataset.spec.tenant
+                    else { return nil }
                     return .put(dataset: dataset.spec.name, snapshot)
                 }
             }

@@ -29,6 +29,8 @@ struct EngineState: Sendable {
     var countingLoads: Int = 0
     var overdraft: Overdraft = Overdraft()
     var isStopping = false
+    /// The incoming versions for which a statement of this process waits.
+    var awaitedVersions: Set<TenantName> = []
 
     mutating func add(_ record: DatasetRecord, nowMS: Int64) {
         lastGeneration += 1

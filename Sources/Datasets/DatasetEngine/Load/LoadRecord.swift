@@ -22,6 +22,11 @@ struct LoadRecord: Sendable {
     var startedMicros: Int64
     var finishedMicros: Int64?
     var error: String?
+    /// Of the dataset, once the load is done.
+    var version: Int64 = 1
+    /// Of a load that has changed them.
+    var columnsBefore: String?
+    var columnsAfter: String?
 
     var progress: Double { rowsTotal == 0 ? (phase == .done ? 1 : 0) : Double(min(rowsDone, rowsTotal)) / Double(rowsTotal) }
 }

@@ -18,6 +18,8 @@ struct RefreshRun: Sendable {
     var isComparing: Bool = false
     /// The definition to load in place of the dataset's.
     var replacement: DatasetSpec?
+    /// Where `replacement` follows a migration: the version that it replaces.
+    var migratedVersion: Int64?
     /// What the source has said during this refresh.
     var polledMark: String?
     /// It checks an earlier release's READY set against its own snapshot. Nobody has asked for newer rows, so it does
@@ -130,8 +132,16 @@ struct RefreshRun: Sendable {
             engine.endLoad(loadID, phase: nil)
             postponeUpgradeCheck(error)
         } catch {
-            recordFailure(error, planned: planned, loadID: loadID)
-            throw error
+            let next: Result<RefreshRun?, LeibrixError> = DatasetEngine.caught { () throws(LeibrixError) in
+                try following(error)
+            }
+            if case .success(let run?) = next {
+                engine.endLoad(loadID, phase: nil)
+                return try run.load()
+            }
+            let failure: LeibrixError = if case .failure(let refusal) = next { refusal } else { error }
+            recordFailure(failure, planned: planned, loadID: loadID)
+            throw failure
         }
     }
 
@@ -186,7 +196,7 @@ struct RefreshRun: Sendable {
         ]
         let members: [JSON.Member] = (common.members ?? []) + (options.members ?? [])
         try engine.configuration.check(catalog)
-        return try engine.loader.use(key.tenant, dataset: key.name) { loader throws(LeibrixError) in
+        return try engine.loader.use(key.tenant, dataset: dataset.spec.name) { loader throws(LeibrixError) in
             try engine.setRunning(key, generation, loader)
             let epochChanges: JSON = loader.sentEpochs.withLock { $0.send(ready, of: dataset.spec.key) }
             let answer = try loader.ask(.object(members + [JSON.Member("ready", epochChanges)]))
@@ -197,12 +207,16 @@ struct RefreshRun: Sendable {
             (plan.replacement, plan.mark) = (replacement, dataset.spec.recordedMark(plan.mark))
             // A holder that follows another one's window has not applied its own options.
             if options["followed"]?.string == nil { plan.loadedOptions = dataset.spec.loadOptions }
+            try checkColumns(of: plan, loading: dataset.record)
             planned = plan.loads
             try checkEpochs(plan)
             let epochs = plan.loads.count + plan.kept.count
             if epochs > dataset.readyCount { try engine.configuration.admitEpochs?(key, epochs) }
             try cut(&plan, loader)
-            return try perform(plan, loadID, loader, primaryKey: dataset.spec.primaryKey)
+            let before: [ColumnDefinition] = try unpinnedDataset().record.columns
+            guard try perform(plan, loadID, loader, primaryKey: dataset.spec.primaryKey) else { return false }
+            engine.noteColumns(of: loadID, dataset.spec, before: before, after: plan.columns)
+            return true
         }
     }
 
@@ -210,8 +224,14 @@ struct RefreshRun: Sendable {
     private func checkEpochs(_ plan: LoadOutline) throws(LeibrixError) {
         guard let most = engine.configuration.epochsMax(key.tenant) else { return }
         let others = engine.state.withLock { state in
-            state.datasets.values.filter { $0.spec.tenant == key.tenant && $0.spec.key != key }
-                .reduce(0) { $0 + $1.readyCount }
+            // Versions that do not have the name are there only for the time of a replacement.
+            let current: DatasetSpec? =
+                state.datasets[key]?.spec.wholeKey.flatMap { state.datasets[$0]?.spec } ?? state.datasets[key]?.spec
+            let id: Int64? = current?.isNamed == false ? state.datasets[key]?.record.id : nil
+            return state.datasets.values.filter {
+                $0.spec.tenant == key.tenant && $0.spec.key != key && $0.record.id != id
+            }
+            .reduce(0) { $0 + $1.readyCount }
         }
         let wanted = plan.loads.count + plan.kept.count
         guard Int64(others + wanted) > most else { return }
@@ -269,6 +289,7 @@ struct RefreshRun: Sendable {
             let marked: LoadOutline = try digested(plan, written: load.records, loader)
             try engine.revising { () throws(LeibrixError) in
                 var plan = marked
+                try settleMigration(&plan)
                 try settlePrimaryKey(primaryKey, violation: load.keyViolation, &plan)
                 try engine.flip(plan, fresh: load.resident() + load.skipped(), committed: load.handOver)
             }
@@ -285,8 +306,13 @@ struct RefreshRun: Sendable {
 
     /// Ends a load that changes no epoch.
     private func keep(_ plan: LoadOutline, _ loadID: Int64) throws(LeibrixError) {
-        try engine.revising { () throws(LeibrixError) in try engine.keep(plan) }
-        engine.endLoad(loadID, phase: nil)
+        let hasNewColumns: Bool = try ![[], plan.columns].contains(unpinnedDataset().record.columns)
+        try engine.revising { () throws(LeibrixError) in
+            var plan: LoadOutline = plan
+            try settleMigration(&plan)
+            try engine.keep(plan)
+        }
+        engine.endLoad(loadID, phase: hasNewColumns ? .done : nil)
     }
 
     /// The next refresh or start checks again.

@@ -172,7 +172,9 @@ extension Loader {
     /// With `suggestsEpochs`, returns the options that cut a large table into epochs.
     /// Only a dataset in PostgreSQL's dialect gets a schema.
     func check(_ spec: DatasetSpec, _ catalog: CatalogSpec, suggestsEpochs: Bool = false, _ call: LoaderCall)
-        throws(LeibrixError) -> (epochOptions: [SpecOption], schema: SourceSchema?, protection: SourceProtection)
+        throws(LeibrixError) -> (
+            epochOptions: [SpecOption], schema: SourceSchema?, protection: SourceProtection, columns: SourceColumns
+        )
     {
         try configuration.check(catalog)
         if let name = spec.selection.files.values.keys.min(), catalog.type != .files {
@@ -197,8 +199,12 @@ extension Loader {
         let options = ["time_column", "granularity"].compactMap { name in
             answer[name]?.string.map { SpecOption(name, .string($0)) }
         }
+        guard let columns = answer["columns"].flatMap({ SourceColumns(json: $0) }) else {
+            throw LeibrixError(.internal, "the loader told of no columns")
+        }
         return (
-            options, answer["schema"].flatMap { SourceSchema(json: $0) }, SourceProtection(json: answer["protection"])
+            options, answer["schema"].flatMap { SourceSchema(json: $0) }, SourceProtection(json: answer["protection"]),
+            columns
         )
     }
 

@@ -8,7 +8,7 @@
 //   tables   catalog, probes                          tables; of files also skipped. Neither for a probe of a bucket
 //   poll     catalog, table, snapshot, last, spec     mark, certain
 //   polls    catalog, tables                          polls: the same of each, or null
-//   check    catalog, spec, suggests                  schema, protection; time_column and granularity, for a large table
+//   check    catalog, spec, suggests                  schema, protection, columns; time_column and granularity, for a large table
 //   load     catalog, dataset, ready, now_ms, all     plan; bytes if the engine says `estimate`; then it says `write` with a folder, or ends the request;
 //                                                     rows and reserve while it writes; written, disagreement,
 //                                                     violation and unchanged
@@ -165,12 +165,13 @@ final class LoaderService: Sendable {
             schema = SourceSchema(columns: columns, keys: sourceKeys).json
         }
         let protection: JSON = try (adapter as? ServerAdapter)?.protection(of: table, connection).json ?? .null
+        let checked: JSON = SourceColumns(columns, origins: found.columnOrigins(of: columns)).json
         guard request["suggests"]?.bool == true, let advice = try EpochAdvice(found, columns, connection) else {
-            return ["schema": schema, "protection": protection]
+            return ["schema": schema, "protection": protection, "columns": checked]
         }
         return [
             "schema": schema, "protection": protection, "time_column": .string(advice.column),
-            "granularity": .string(advice.granularity),
+            "granularity": .string(advice.granularity), "columns": checked,
         ]
     }
 }

@@ -33,6 +33,7 @@ struct LoadOutline: Sendable {
     /// nil where the source was not read.
     var fileNotes: [FileNote]?
     var sheets: SheetBindings?
+    var origins: ColumnOrigins?
     /// By epoch id: the marks of kept epochs whose rows now come from other files.
     var newMarks: [String: String] = [:]
     /// What the record's fields of these names become; nil where they stay.
@@ -53,7 +54,8 @@ extension LoadPlan {
             timeColumn: keys.timeColumn, columns: columns, loads: loads,
             kept: kept.map(\.versionKey), retired: retired.map { ($0.record.versionKey, $0.reason) }, bytes: roughBytes,
             reusesRows: !kept.isEmpty || append != nil || !bases.isEmpty, fileNotes: table.fileNotes,
-            sheets: table.sheets, newMarks: newMarks, filterColumns: filterColumns)
+            sheets: table.sheets, origins: table.columnOrigins(of: columns), newMarks: newMarks,
+            filterColumns: filterColumns)
     }
 }
 
@@ -65,6 +67,7 @@ extension LoadOutline {
             "kept": .array(kept.map(\.json)), "bytes": .integer(bytes), "reuses": .bool(reusesRows),
             "file_notes": .array((fileNotes ?? []).map(\.json)), "sheets": (sheets ?? SheetBindings()).json,
             "filter_columns": .array((filterColumns ?? []).map(\.json)),
+            "origins": origins?.json ?? .null,
             "new_marks": .object(newMarks.map { JSON.Member($0.key, .string($0.value)) }),
             "retired": .array(retired.map { .object([JSON.Member("epoch", $0.version.json), JSON.Member("reason", .string($0.reason))]) }),
         ]
@@ -82,6 +85,7 @@ extension LoadOutline {
             dataset: TenantName(tenant, name), snapshotID: json["snapshot"]?.string, mark: mark, timeColumn: json["time_column"]?.string,
             columns: columns, loads: loads, kept: kept, retired: retired, bytes: bytes, reusesRows: json["reuses"]?.bool ?? false)
         fileNotes = json["file_notes"]?.all { FileNote(json: $0) }
+        origins = json["origins"].map { ColumnOrigins(json: $0) }
         sheets = json["sheets"].map { SheetBindings(json: $0) }
         filterColumns = json["filter_columns"]?.all { ColumnDefinition(json: $0) }
         for member in json["new_marks"]?.members ?? [] { newMarks[member.name] = member.value.string }

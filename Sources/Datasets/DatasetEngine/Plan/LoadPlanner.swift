@@ -154,17 +154,19 @@ struct LoadPlanner {
             for index in served.indices { served[index].type = types[served[index].foldedName] ?? served[index].type }
         }
         let isRetyped = served != record.columns
-        switch SchemaChange.between(dataset: served, source: table.columns) {
-        // All shards must have the same columns, whichever earlier schemas each has seen.
-        case .none: return (spec.isShard ? table.columns : served, isRetyped)
-        case .compatible(let columns, _, let widened):
-            return (spec.isShard ? table.columns : columns, isRetyped || !widened.isEmpty)
-        case .incompatible(let reason):
-            throw LeibrixError(
-                .incompatibleSchema, "the schema of \(spec.sourceName) changed incompatibly: \(reason)",
-                hint: "The epochs that are READY keep serving. "
-                    + "CREATE OR REPLACE DATASET loads a new dataset in this one's place.")
+        let change: SchemaChange = SchemaChange.between(dataset: served, source: table.columns)
+        if case .incompatible(let reason) = change { throw .migrated(spec, reason) }
+        if spec.onSchemaChange == .follow {
+            let migration = SourceMigration(
+                before: SourceColumns(record.columns, origins: record.origins),
+                after: SourceColumns(table.columns, origins: table.columnOrigins(of: table.columns)))
+            if let reason = migration.rearrangement { throw .migrated(spec, reason) }
         }
+        // All shards must have the same columns, whichever earlier schemas each has seen.
+        guard case .compatible(let columns, _, let widened) = change else {
+            return (spec.isShard ? table.columns : served, isRetyped)
+        }
+        return (spec.isShard ? table.columns : columns, isRetyped || !widened.isEmpty)
     }
 
     /// Where the window begins: `retain` before the end of the newest epoch with rows, or before now if that is earlier, as

@@ -61,6 +61,7 @@ struct SystemColumns: Sendable {
             all: """
                 tenant dataset source state time_column granularity refresh_ms retain replicas fallback epochs rows
                 bytes snapshot_id created_at refreshed_at reread shard_by shards dialect on_limit spread stale_since
+                dataset_id version on_schema_change
                 """,
             owner: "reason"),
         "epochs": .init(
@@ -83,9 +84,9 @@ struct SystemColumns: Sendable {
             .dataset,
             all: """
                 load_id tenant dataset state snapshot_id epochs epochs_done rows rows_done bytes_done progress
-                started_at finished_at
+                started_at finished_at version
                 """,
-            owner: "error"),
+            owner: "error columns_before columns_after"),
         "locks": .init(all: "session kind schema relation relation_id transaction key key2 mode granted waits_for"),
         "lookups": .init(
             .role,

@@ -76,7 +76,10 @@ struct AdministrationHandler: StatementWork {
             return created?.privacyNotice(options: options) ?? context.planner.dialectNotice(forNew: name.name)
         case .alterDataset(let name, let options):
             try context.names.requireTail(options)
-            try await datasets.alterDataset(context.names.requireDataset(name).key, options: options.map(\.spec))
+            try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
+                try await datasets.stoppable(by: check)
+                    .alterDataset(context.names.requireDataset(name).key, options: options.map(\.spec))
+            }
         case .dropDataset(let name, let ifExists):
             if ifExists, try context.names.dataset(name) == nil { return missing("dataset", name.last) }
             let dataset = try context.names.requireDataset(name)

@@ -116,8 +116,9 @@ struct DatasetImport {
 
     private func importTable(_ item: ImportPlan.Item) async throws(LeibrixError) -> ImportRow {
         var row: ImportRow = ImportRow(catalog, item, exists(item) ? .exists : .created)
-        if row.status == .created {
-            try await create(item.dataset, from: item.table)
+        if row.status == .created { try await create(item.dataset, from: item.table) }
+        // One that follows its source may have gained a column of a new type.
+        if row.status == .created || datasets.definition(of: item.dataset.key)?.onSchemaChange == .follow {
             for type in enums[DefinitionImport.path(item.table)] ?? [] { try await create(type, beside: item.dataset) }
         }
         row.dataset = datasets.definition(of: item.dataset.key)

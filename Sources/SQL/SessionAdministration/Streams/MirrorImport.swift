@@ -10,7 +10,9 @@ internal import TableEngine
 /// One IMPORT MIRRORS. The tables that can be mirrored are loaded from one snapshot, and appear together.
 struct MirrorImport {
     private static let tablesMax = 1_000
-    private static let copyOptions: [String] = ["refresh", DatasetSpec.filteredRowsOption]
+    private static let copyOptions: [String] = [
+        "refresh", DatasetSpec.filteredRowsOption, DatasetSpec.schemaChangeOption,
+    ]
 
     let context: StatementContext
     let datasets: any DatasetDefinitions

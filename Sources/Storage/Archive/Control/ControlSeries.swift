@@ -22,7 +22,7 @@ package struct ControlSnapshot: Sendable {
         var all: [ControlRecord] = state.tenants.values.map { .tenant($0.onOneServer) }
         all += state.users.values.map { .user($0) }
         all += state.catalogs.values.map { .catalog($0) }
-        all += state.datasets.values.filter { !$0.spec.isShard }.map {
+        all += state.datasets.values.filter(\.spec.isNamed).map {
             .dataset(DatasetRecord(spec: $0.spec.onOneServer, createdMicros: $0.createdMicros))
         }
         all += state.settings.filter { !$0.key.hasPrefix(Self.streamsPrefix) }.map {
@@ -110,7 +110,7 @@ extension DatasetSpec {
     /// Followers and restored directories are single servers, which hold a dataset whole.
     fileprivate var onOneServer: DatasetSpec {
         var spec = self
-        spec.sharding = nil
+        (spec.sharding, spec.binding) = (nil, DatasetBinding())
         return spec
     }
 }

@@ -170,7 +170,10 @@ package final class ControlUploader: Sendable {
     private static func sourceMarks(_ state: ControlState) -> [String: String] {
         // Followers hold datasets whole, and know no shard's name.
         state.datasets.values.sorted { $0.spec.name < $1.spec.name }.reduce(into: [:]) { marks, record in
-            let path = ControlKey.dataset(record.spec.wholeKey ?? record.spec.key).path
+            guard let whole = state.datasets[record.spec.wholeKey ?? record.spec.key]?.spec, whole.isNamed else {
+                return
+            }
+            let path = ControlKey.dataset(TenantName(whole.tenant, whole.name)).path
             if let mark = record.sourceMark, marks[path] == nil { marks[path] = mark }
         }
     }

@@ -48,3 +48,8 @@ extension DatasetSpec {
         return [JSON.Member("bound_name", .string(name)), JSON.Member("binding", binding.json)]
     }
 }
+
+extension DatasetSpec {
+    /// Its name, and the number of a version that does not have the name.
+    package var label: String { binding.standing == .current ? name : "\(name)@\(version)" }
+}

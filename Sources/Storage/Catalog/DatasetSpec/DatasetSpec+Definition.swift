@@ -1,9 +1,10 @@
 // A definition as a whole: as a statement, and replaced by another.
 internal import Base
+internal import Columnar
 
 extension DatasetSpec {
-    /// The statement that creates an equal dataset.
-    public var createStatement: String {
+    /// The options of its definition that are texts.
+    private var textOptions: [(name: String, text: String)] {
         let lists = dimensions.map { JSON.Member($0.column, .array($0.values.map { .string($0) })) }
         let texts: [(String, String?)] = [
             ("dialect", (dialect ?? .duckDB).rawValue), ("time_column", timeColumn),
@@ -13,12 +14,50 @@ extension DatasetSpec {
             ("refresh", refreshMS.map { CalendarDuration(months: 0, milliseconds: $0).description }),
             ("retain", retain?.description), ("shard_by", hashSharding?.column), ("tail", tail?.text),
             ("spread", sharding?.spread), ("refresh_window", selection.refreshWindow?.description),
+            (Self.schemaChangeOption, onSchemaChange?.rawValue),
         ]
-        var options = (texts + FileOptions.names.map { ($0, selection.files.values[$0]) }).compactMap { name, text in
-            text.map { "\(name) = \(sqlString($0))" }
+        return (texts + FileOptions.names.map { ($0, selection.files.values[$0]) }).compactMap { name, text in
+            text.map { (name, $0) }
         }
+    }
+
+    /// Whether ALTER DATASET … SET of these options needs a new version.
+    package static func needsNewVersion(_ options: [SpecOption]) -> Bool {
+        let fixed = Set(optionNames + SourceSelection.optionNames).subtracting(alterableNames)
+        return options.contains { fixed.contains($0.name) } && !options.contains { $0.name == "private" }
+    }
+
+    /// The options of its definition, after ALTER DATASET … SET. NULL removes an option, with those that need it, and a
+    /// new layout takes the place of the old one.
+    package func options(after changes: [SpecOption]) -> [SpecOption] {
+        let others: [(String, Value?)] = [
+            ("shards", hashSharding.map { .integer(Int64($0.count)) }), ("fallback", .boolean(fallback)),
+            ("replicas", isOnAllWorkers ? .string("all") : .integer(Int64(replicas))),
+            ("on_limit", onLimit.map { .string($0.rawValue) }), ("where", selection.filter.map { .string($0) }),
+            (Self.filteredRowsOption, acceptsFilteredRows.map { .boolean($0) }),
+            (Self.statisticsOption, trustsStatistics ? nil : .boolean(false)),
+            ("columns", selection.columns.isEmpty ? nil : .list(selection.columns.map { .string($0) })),
+        ]
+        var replaced = Set(changes.map(\.name))
+        for change in changes {
+            switch (change.name, change.value.isNull) {
+            case ("shard_by", true), ("shards", true), ("spread", false): replaced.formUnion(["shard_by", "shards"])
+            case ("shard_by", false), ("shards", false): replaced.insert("spread")
+            case ("time_column", true): replaced.formUnion(["granularity", "time_format"])
+            default: break
+            }
+        }
+        let own: [SpecOption] =
+            textOptions.map { SpecOption($0.name, .string($0.text)) }
+            + others.compactMap { name, value in value.map { SpecOption(name, $0) } }
+        return own.filter { !replaced.contains($0.name) } + changes.filter { !$0.value.isNull }
+    }
+
+    /// The statement that creates an equal dataset.
+    public var createStatement: String {
+        var options: [String] = textOptions.map { "\($0.name) = \(sqlString($0.text))" }
         if let hashSharding { options.append("shards = \(hashSharding.count)") }
-        if replicas != 1 { options.append("replicas = \(replicas)") }
+        if replicas != 1 { options.append("replicas = \(isOnAllWorkers ? "'all'" : String(replicas))") }
         if let onLimit { options.append("on_limit = '\(onLimit.rawValue)'") }
         if !fallback { options.append("fallback = false") }
         if acceptsFilteredRows == true { options.append("\(Self.filteredRowsOption) = true") }

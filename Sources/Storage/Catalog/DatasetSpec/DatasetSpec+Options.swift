@@ -4,14 +4,16 @@ internal import Columnar
 extension DatasetSpec {
     public static let optionNames = [
         "time_column", "granularity", "refresh", "retain", "replicas", "fallback", "start", "end", "dimensions", "snapshot", "shard_by", "shards",
-        "dialect", "on_limit", "private", "tail", "spread", filteredRowsOption, statisticsOption,
+        "dialect", "on_limit", "private", "tail", "spread", filteredRowsOption, statisticsOption, schemaChangeOption,
     ]
-    /// What ALTER DATASET may set; the others decide what the epochs are, and ask for a new dataset.
+    /// What ALTER DATASET sets in place. The others decide what the epochs are, and need a new version.
     public static let alterableNames = [
         "refresh", "retain", "replicas", "fallback", "on_limit", "tail", filteredRowsOption, statisticsOption,
+        schemaChangeOption,
     ]
     package static let filteredRowsOption: String = "accept_filtered_rows"
     package static let statisticsOption: String = "trust_statistics"
+    package static let schemaChangeOption: String = "on_schema_change"
 
     /// The spec that a CREATE DATASET asks for. Throws `invalidOption` and `invalidName`.
     public static func make(
@@ -44,16 +46,6 @@ extension DatasetSpec {
                 .invalidOption, "option \"private\" of a dataset cannot be altered",
                 hint: "Use GRANT and REVOKE with PUBLIC.", position: option.position)
         }
-        if let fixed = options.first(where: { Self.optionNames.contains($0.name) && !Self.alterableNames.contains($0.name) }) {
-            let layout: [String] = ["shard_by", "shards", "spread"] + (isSpread ? ["time_column", "granularity"] : [])
-            let isReplaceable: Bool = hashSharding == nil && !options.contains { layout.contains($0.name) }
-            let advice: String =
-                isReplaceable ? "Its epochs depend on it: use CREATE OR REPLACE DATASET." : Self.layoutHint
-            throw LeibrixError(
-                .invalidOption, "option \"\(fixed.name)\" of a dataset cannot be altered",
-                hint: "\(advice) Alterable are: \(Self.alterableNames.joined(separator: ", ")).",
-                position: fixed.position)
-        }
         var spec = self
         for option in options where option.value.isNull {
             switch option.name {
@@ -61,12 +53,13 @@ extension DatasetSpec {
             case "on_limit": spec.onLimit = nil
             case "retain": spec.retain = nil
             case "tail": spec.tail = nil
+            case Self.schemaChangeOption: spec.onSchemaChange = nil
             default: throw OptionReader.invalid(option, takes: "a value")
             }
         }
         var reader = try OptionReader(options.filter { !$0.value.isNull }, subject: "dataset")
         try spec.takeUpkeep(&reader)
-        try reader.finish(allowed: Self.alterableNames)
+        try reader.finish(allowed: Self.optionNames + SourceSelection.optionNames)
         return spec
     }
 
@@ -106,9 +99,11 @@ extension DatasetSpec {
             }
             retain = try reader.duration("retain")
         }
-        if let count = try reader.integer("replicas", in: 1...Int64(CatalogLimits.replicasMax)) {
-            guard count == 1 || selection.refreshWindow == nil else { throw SourceSelection.refreshWindowRefusal }
-            replicas = Int(count)
+        try takeReplicas(&reader)
+        if let option = reader.take(Self.schemaChangeOption) {
+            guard case .string(let text) = option.value, let action = SchemaChangeAction(rawValue: text.lowercased())
+            else { throw OptionReader.invalid(option, takes: "'follow' or 'stop'") }
+            onSchemaChange = action
         }
         if let flag = try reader.boolean("fallback") { fallback = flag }
         if let flag = try reader.boolean(Self.filteredRowsOption) { acceptsFilteredRows = flag }
@@ -125,6 +120,25 @@ extension DatasetSpec {
             throw LeibrixError(
                 .invalidOption, "on_limit = 'source' needs fallback = true", hint: "Set on_limit = 'error' too.")
         }
+    }
+
+    private mutating func takeReplicas(_ reader: inout OptionReader) throws(LeibrixError) {
+        guard let option = reader.take("replicas") else { return }
+        var count: Int64?
+        isOnAllWorkers = false
+        if case .integer(let number) = option.value { count = number }
+        if case .string(let text) = option.value { (count, isOnAllWorkers) = (Int64(text), text.lowercased() == "all") }
+        if isOnAllWorkers { count = Int64(CatalogLimits.replicasMax) }
+        guard let count, (1...Int64(CatalogLimits.replicasMax)).contains(count) else {
+            throw OptionReader.invalid(option, takes: "a whole number from 1 to \(CatalogLimits.replicasMax), or 'all'")
+        }
+        guard count == 1 || selection.refreshWindow == nil else { throw SourceSelection.refreshWindowRefusal }
+        guard !isOnAllWorkers || sharding == nil else {
+            throw LeibrixError(
+                .invalidOption, "replicas = 'all' needs a dataset without shards or spread",
+                hint: "Give the number of copies of each part.", position: option.position)
+        }
+        replicas = Int(count)
     }
 
     private func takeRefresh(_ reader: inout OptionReader) throws(LeibrixError) -> Int64? {

@@ -11,11 +11,6 @@ extension DatasetSpec {
         public var spread: String?
     }
 
-    /// For a change that no statement makes in place.
-    package static let layoutHint: String =
-        "Create a private dataset beside it, repeat its policies and grants, and give that one its name: "
-        + "see \"A dataset that outgrows its worker\" in docs/operate/cluster.md."
-
     public var isSharded: Bool { sharding != nil && !isShard }
     public var isShard: Bool { sharding?.index != nil }
 
@@ -30,6 +25,7 @@ extension DatasetSpec {
             shard.name = key.shard(index).name
             shard.sharding?.index = index
             (shard.sourceSchema, shard.access, shard.binding) = (nil, DatasetAccess(), DatasetBinding())
+            shard.checkedColumns = nil
             return shard
         }
     }

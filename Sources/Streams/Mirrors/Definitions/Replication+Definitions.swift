@@ -22,6 +22,8 @@ struct ViewProgress: Sendable {
     var caveats: [[String]: String] = [:]
     /// Why functions are left out, or how they can differ.
     var functionNotes: [[String]: String] = [:]
+    /// Views over datasets that have gone with their source's, until `takeDroppedViews`.
+    var dropped: Set<[String]> = []
 }
 
 extension Replication {

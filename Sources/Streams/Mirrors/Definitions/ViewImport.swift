@@ -304,6 +304,8 @@ final class ViewImport {
             }
             try transaction.commit()
         }
+        let paths: [[String]] = isOverDatasets ? unread.map(\.path) : []
+        replication.shared.withViews(overDatasets: true) { $0.dropped.formUnion(paths) }
     }
 }
 

@@ -71,7 +71,8 @@ extension Replication {
         }
         // A table that was renamed must not be taken for a new one.
         guard !schemas.isIncomplete, schemas.explainedBy.isEmpty, !engine.isPaused(all) else { return }
-        try discover(beside: all)
+        try followRenames(of: all)
+        try discover(beside: mirrors)
         try checkViews(tableVersions: versions)
         if !isSettling { try SourceTypes(self).dropUnused() }
     }

@@ -4,7 +4,7 @@ import { ColumnProfiles } from "../../components/ColumnProfiles";
 import { Table } from "../../components/Table";
 import { query, select } from "../../lib/api";
 import { datasetName, relationSQL } from "../../lib/columns";
-import { bytes, count, duration, sum } from "../../lib/format";
+import { bytes, count, duration, moment, sum } from "../../lib/format";
 import { openInEditor, useAction, useLoad, useSession } from "../../lib/hooks";
 import { exploreLink } from "../explore/state";
 import { FileNotes, loadFileNotes } from "./FileNotes";
@@ -93,6 +93,28 @@ function Indexes({ dataset: { tenant, dataset } }: { dataset: Dataset }) {
   );
 }
 
+interface ColumnChange { version: number; finished_at: string; columns_before: string; columns_after: string }
+
+/** Nothing until a load has changed the dataset's columns. */
+function ColumnChanges({ dataset: { tenant, dataset } }: { dataset: Dataset }) {
+  const sql = "SELECT * FROM leibrix.loads WHERE tenant = $1 AND dataset = $2 AND columns_after IS NOT NULL ORDER BY load_id DESC";
+  const { data: rows = [] } = useLoad(() => select<ColumnChange>(sql, tenant, dataset), [], 3_000);
+  if (!rows.length) return null;
+  return (
+    <Card title="Changes of its columns">
+      <Table
+        rows={rows} numeric={["Version"]} empty="None."
+        columns={{
+          Version: (row) => count(row.version),
+          "Loaded (UTC)": (row) => moment(row.finished_at),
+          Before: (row) => <code title={row.columns_before}>{row.columns_before}</code>,
+          After: (row) => <code title={row.columns_after}>{row.columns_after}</code>,
+        }}
+      />
+    </Card>
+  );
+}
+
 export function DatasetDetails({ dataset, onChange }: { dataset: Dataset; onChange: () => void }) {
   const { user, systemTables } = useSession();
   const sql = "SELECT * FROM leibrix.epochs WHERE tenant = $1 AND dataset = $2 ORDER BY range_start, epoch_id";
@@ -135,6 +157,7 @@ export function DatasetDetails({ dataset, onChange }: { dataset: Dataset; onChan
           <ColumnProfiles relation={relation} />
         </Dialog>
       )}
+      {systemTables.has("loads") && <ColumnChanges dataset={dataset} />}
       {systemTables.has("rollups") && <Rollups dataset={dataset} />}
       {systemTables.has("dataset_indexes") && <Indexes dataset={dataset} />}
       {isDropping && (

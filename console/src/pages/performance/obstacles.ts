@@ -3,9 +3,10 @@ import definitions from "../../../../Sources/Plugins/AccelerationBasics/plan/obs
 
 const listed = [...definitions.matchAll(/^OBSTACLE\((\w+),\s*"(.*)"\)$/gm)].map(([, code, clause]) => [code, clause]);
 
-/** With `%s` for a subject. Two codes are only a subject in that list, and `ShapePlan` has the last three. */
+/** With `%s` for a subject. Three codes are only a subject in that list, and `ShapePlan` has the last three. */
 export const CLAUSES = [
   ...listed.filter(([, clause]) => clause !== "%s"),
+  ["NO_REPLICA", "a holder has no current replica of %s"],
   ["FEW_ROWS", "%s has fewer than %s rows"],
   ["MANY_GROUPS", "it has nearly as many groups as rows"],
   ["MANY_GROUPS", "it has too many groups"],
@@ -43,6 +44,7 @@ export const CURES: Record<string, string | undefined> = {
   JOIN_KEY_REPEATS: UNIQUE_KEY,
   READS_PARTNERS: UNIQUE_KEY,
   NESTED_KEY: "Group by a field of the value instead.",
+  NO_REPLICA: "Give the smaller dataset a copy at each worker: ALTER DATASET … SET (replicas = 'all').",
   NO_AGGREGATE: "Narrow the time range, or index the column that it filters by.",
   TURNED_OFF: "Take it out of disabled_rewrites.",
   ANSWER_DIFFERED: "Report this statement as a bug. It runs without acceleration so that its answers stay right.",

@@ -1,0 +1,123 @@
+// What a tenant has built on a dataset's columns, for the engine that is about to give it others.
+internal import Base
+internal import Catalog
+internal import ClusterStore
+internal import Columnar
+internal import ControlStore
+internal import DatasetEngine
+internal import Platform
+internal import Session
+internal import TableEngine
+internal import Workspace
+
+struct DatasetDependents: VersionObserver {
+    /// Both hold the engine, which holds this.
+    weak var tenants: TenantService?
+    weak var engine: DatasetEngine?
+    let store: any ControlStore
+    /// A follower of an archive gets its definitions from there.
+    let isFollower: Bool
+
+    /// Only a home knows the tenant's tables, and so their policies.
+    func followsSources(of tenant: String) -> Bool {
+        guard let homes = tenants?.homes, let home = homes.view.home(of: tenant) else { return !isFollower }
+        return home == homes.member.name
+    }
+
+    func columnUses(of spec: DatasetSpec) throws(LeibrixError) -> [ColumnUse] {
+        let name: DatasetName = spec.qualifiedName
+        let pages = try SavedItems.publishedColumns(of: name, tenant: spec.tenant, store)
+        var uses: [ColumnUse] = pages.flatMap { page, relied, open in
+            [
+                ColumnUse("page \"\(page)\"", columns: relied),
+                ColumnUse("page \"\(page)\"", columns: open, onlyShows: true),
+            ]
+        }
+        guard let catalog = try parts(of: spec.tenant)?.tables.catalog else { return uses }
+        var others: [ColumnUse] = catalog.tables.flatMap { table in
+            table.rowSecurity.policies.flatMap { name, policy in
+                policy.conditions.map { ColumnUse("policy \(name) on \(table.name)", sql: $0.text) }
+            }
+        }
+        // A view passes a column on under another name. Imported ones change with their source.
+        if spec.access.isRestricted || !pages.isEmpty {
+            others += catalog.views.filter { $0.mirror == nil }.map {
+                ColumnUse("view \($0.name)", sql: $0.sql, onlyShows: true)
+            }
+        }
+        uses += others.filter { $0.mentions(name.name) }
+        return uses
+    }
+
+    /// A worker opens a tenant only as its home. Blocks.
+    private func parts(of tenant: String) throws(LeibrixError) -> TenantParts? {
+        guard let tenants else { return nil }
+        return tenants.homes == nil ? try tenants.open(TenantPlace(tenant)) : tenants.opened(TenantPlace(tenant))
+    }
+
+    func renewTypes(of spec: DatasetSpec, formerColumns: [ColumnDefinition]) async {
+        guard let parts = tenants?.running(TenantPlace(spec.tenant)), !parts.tables.catalog.types.isEmpty, let engine
+        else {
+            return
+        }
+        do throws(LeibrixError) {
+            let enums: [SourceEnum] = try await engine.enums(tenant: spec.tenant, catalog: spec.catalog.name) {}
+            for source in enums where source.table == spec.postgresPath {
+                let catalog: TableCatalog = parts.tables.catalog
+                let schema: String =
+                    source.schema != source.table[0] && catalog.hasSchema(source.schema)
+                    ? source.schema : spec.qualifiedName.schema
+                guard let type = catalog.type(schema: schema, name: source.name), type.mirror == nil else { continue }
+                let change = EnumChange(type, to: source.labels)
+                // Other labels make it a type of the user's own. A table's rows would change with a renamed one.
+                let mayRename: Bool =
+                    formerColumns.contains { $0.type == type.storedType || $0.type == .list(type.storedType) }
+                    && !catalog.tables.contains { $0.columns.contains { $0.namedType == type.id } }
+                let statements: [String] = change.additions ?? (mayRename ? change.replacement : [])
+                guard !statements.isEmpty else { continue }
+                try await parts.sql.runInBackground(statements, as: type.owner, named: "follow schema")
+            }
+        } catch {
+            Log.warning(
+                "dataset.types", .text("tenant", spec.tenant), .text("dataset", spec.name),
+                .text("error", error.description))
+        }
+    }
+}
+
+/// The statements that give an enum type other labels.
+private struct EnumChange {
+    private let name: String
+    private let old: [String]
+    private let new: [String]
+
+    init(_ type: TypeDefinition, to labels: [String]) {
+        (name, old, new) = (sqlIdentifier(type.schema) + "." + sqlIdentifier(type.name), type.labels, labels)
+    }
+
+    /// nil unless all old labels stay, in their order.
+    var additions: [String]? {
+        guard !old.isEmpty, new.filter(old.contains) == old else { return nil }
+        return new.indices.filter { !old.contains(new[$0]) }.map { place in
+            let next: String? = new[place...].first(where: old.contains)
+            return "ALTER TYPE \(name) ADD VALUE \(sqlString(new[place]))"
+                + (next.map { " BEFORE \(sqlString($0))" } ?? "")
+        }
+    }
+
+    /// Labels are renamed where possible, since views and functions may depend on the type.
+    var replacement: [String] {
+        guard new.count >= old.count else {
+            return ["DROP TYPE \(name)", "CREATE TYPE \(name) AS ENUM (\(new.map(sqlString).joined(separator: ", ")))"]
+        }
+        func rename(_ from: String, _ to: String) -> String {
+            "ALTER TYPE \(name) RENAME VALUE \(sqlString(from)) TO \(sqlString(to))"
+        }
+        // In two steps, since labels may exchange places.
+        let changed: [(place: Int, spare: String)] = old.indices.filter { old[$0] != new[$0] }.map {
+            ($0, "renamed label \($0)")
+        }
+        return changed.map { rename(old[$0.place], $0.spare) } + changed.map { rename($0.spare, new[$0.place]) }
+            + new.dropFirst(old.count).map { "ALTER TYPE \(name) ADD VALUE \(sqlString($0))" }
+    }
+}

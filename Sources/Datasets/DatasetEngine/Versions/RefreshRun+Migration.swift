@@ -1,0 +1,54 @@
+internal import Base
+internal import Catalog
+internal import Platform
+
+extension RefreshRun {
+    /// After a load has failed: the run that loads the next version instead, if the failure asks for one and this is
+    /// the copy to make it. Throws why the dataset must not follow.
+    func following(_ error: LeibrixError) throws(LeibrixError) -> RefreshRun? {
+        guard error.asksForNewVersion, replacement == nil else { return nil }
+        // Of a shard only the verdict is needed: its dataset's version is replaced as a whole.
+        let next: NextVersion = try engine.migratedVersion(of: key, LoaderCall())
+        guard !next.needsOwnKey, next.old.isNamed, engine.followsSources(of: key.tenant) else { return nil }
+        engine.awaitTypes(for: next)
+        var run: RefreshRun = self
+        (run.replacement, run.migratedVersion) = (next.spec, next.old.version)
+        return run
+    }
+
+    /// When a plan is known. `loading` is the record that the loader was given.
+    func checkColumns(of plan: LoadOutline, loading: DatasetRecord) throws(LeibrixError) {
+        let record: DatasetRecord = try migratedVersion == nil ? loading : unpinnedDataset().record
+        try engine.requireSafeColumns(
+            SourceColumns(plan.columns, origins: plan.origins ?? record.origins), after: record)
+    }
+
+    /// Just before the commit, while the definition cannot change. Nobody waits for a migration, so grants, policies
+    /// and options may have changed during its load.
+    func settleMigration(_ plan: inout LoadOutline) throws(LeibrixError) {
+        guard let migratedVersion, let next = plan.replacement else { return }
+        let record: DatasetRecord = try unpinnedDataset().record
+        guard record.spec.version == migratedVersion, record.spec.revision < next.revision else {
+            throw LeibrixError(
+                .serializationFailure, "dataset \"\(record.spec.name)\" got another version while this one loaded",
+                hint: "It is loaded again by itself.")
+        }
+        try checkColumns(of: plan, loading: record)
+        var spec: DatasetSpec = record.spec
+        spec.advance(revision: next.revision, schema: next.sourceSchema, columns: next.checkedColumns)
+        plan.replacement = spec
+    }
+}
+
+extension SourceTable {
+    /// Without the ids of nested fields, which may come and go within one column.
+    func columnOrigins(of columns: [ColumnDefinition]) -> ColumnOrigins {
+        var found = ColumnOrigins()
+        found.table = identity
+        for name in columns.map(\.foldedName) {
+            found.ids[name] =
+                columnNumbers[name] ?? origins[name].map { String($0.id.prefix { $0 != "{" && $0 != "[" }) }
+        }
+        return found.ids.isEmpty ? ColumnOrigins() : found
+    }
+}
