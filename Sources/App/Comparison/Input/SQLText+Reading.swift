@@ -53,6 +53,16 @@ extension SQLText {
         }
     }
 
+    /// The command of an INSERT, UPDATE or DELETE, and its table as it is written.
+    var writeTarget: (command: String, table: String)? {
+        guard ["insert", "update", "delete"].contains(word(at: 0)) else { return nil }
+        var first: Int = word(at: 0) == "update" ? 1 : 2
+        if word(at: first) == "only" { first += 1 }
+        var last: Int = first
+        while token(at: last + 1).kind == .dot { last += 2 }
+        return token(at: last).isName ? (lowered(tokens[0]), string(span(first, last + 1))) : nil
+    }
+
     /// The name that a CREATE TABLE or CREATE VIEW defines, without its schema.
     var createdRelation: String? {
         guard word(at: 0) == "create", var place = (1...4).first(where: { ["table", "view"].contains(word(at: $0)) })

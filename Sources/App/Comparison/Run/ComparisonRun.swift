@@ -63,6 +63,10 @@ package final class ComparisonRun {
                 trial.finding = Finding(
                     .refused, "it was not run, and cannot be prepared: \(error.summary)",
                     cure: advice.cure(for: error, trial.sample))
+            } else if let (command, table) = try deniedWrite(trial.sample) {
+                trial.finding = Finding(
+                    .refused, "it was not run, and the user may not \(command) rows of \(table)",
+                    cure: "Send writes to PostgreSQL: imported relations are read-only.")
             }
         }
         let answered: [Trial] = all.filter { !$0.times.isEmpty }
@@ -146,6 +150,14 @@ package final class ComparisonRun {
         let namesCreated: Bool = text.tokens.contains { text.name($0).map(created.contains) == true }
         // The transaction in which it is prepared is read-only, and no cursor or prepared statement exists there.
         return state == "42P01" && namesCreated || ["25006", "25001", "26000", "34000"].contains(state) ? nil : error
+    }
+
+    /// Preparing checks no privileges.
+    private func deniedWrite(_ sample: Sample) throws -> (command: String, table: String)? {
+        guard let target = try SQLText(sample.sql).writeTarget else { return nil }
+        let sql: String = "SELECT has_table_privilege(\(sqlString(target.table)), \(sqlString(target.command)))"
+        let answer: Result<TextAnswer, ClientError> = try leibrix.run(Sample(sql: sql, settings: sample.settings))
+        return (try? answer.get())?.texts == [["f"]] ? target : nil
     }
 
     private func compare(_ trial: Trial, _ advice: Advice) throws -> Finding {
