@@ -15,7 +15,7 @@ COPY dist/leibrix_${VERSION}_amd64.deb /tmp/leibrix.deb
 RUN groupadd --system --gid 999 leibrix \
   && useradd --system --uid 999 --gid 999 --home-dir /var/lib/leibrix --shell /usr/sbin/nologin leibrix \
   && apt-get update \
-  && apt-get install -y --no-install-recommends /tmp/leibrix.deb ca-certificates curl etcd-server tini \
+  && apt-get install -y --no-install-recommends /tmp/leibrix.deb ca-certificates curl etcd-server libicu72 tini \
   && rm -rf /var/lib/apt/lists/* /tmp/leibrix.deb
 COPY scripts/packaging/container /usr/local/bin/leibrix-container
 USER 999:999

@@ -113,6 +113,7 @@ let rooms: [Room] = [
     Room(2, "Query/ScanKernels", uses: ["CPacking", "CScanKernels", "Platform"]),
     Room(2, "Tables/LearnedIndex", uses: ["CLinux", "Base", "Columnar"]),
     Room(2, "Storage/Catalog", uses: ["Base", "Columnar", "Platform"]),
+    Room(2, "SQL/Collations", uses: ["Base", "SQLSyntax", "Catalog"]),
     Room(2, "SQL/SQLPlanning", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
     Room(2, "SQL/Analyzer", uses: ["CPostgresGrammar", "Base", "Platform", "Columnar", "SQLSyntax", "PostgresInput", "Catalog", "SQLPlanning"]),
     Room(2, "SQL/ExploreSQL", uses: ["Base", "SQLSyntax"]),
@@ -215,12 +216,13 @@ let rooms: [Room] = [
         "QueryRouter", "Recipes", "Scheduling", "StoredSubqueries",
     ]),
     Room(4, "SQL/SessionBasics", uses: [
+        "Collations",
         "Acceleration", "Analyzer", "Base", "Caching", "Catalog", "Columnar", "ControlStore", "DatasetEngine",
         "Doorway", "DuckDBKit", "Platform", "PostgresInput", "QueryExecution", "QueryRouter", "SQLPlanning",
         "SQLSyntax", "StreamHost", "TableEngine",
     ]),
     Room(4, "SQL/SessionCore", uses: [
-        "Visitors",
+        "Visitors", "Collations",
         "Acceleration", "Analyzer", "Audit", "Base", "Caching", "Catalog", "Columnar", "ControlStore", "Coordination",
         "DatasetEngine", "DuckDBKit", "Platform", "PostgresCatalog", "PostgresInput", "QueryChecks", "QueryExecution",
         "Reactor", "SQLPlanning", "SQLSyntax", "SessionBasics", "StreamEngine", "StreamHost", "TableEngine", "Tracing",
@@ -295,7 +297,7 @@ let rooms: [Room] = [
     Room(6, "App/Comparison", uses: [
         "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "QueryChecks", "PostgresClient",
     ]),
-    Room(6, "App/DropIn", uses: ["Base", "Reactor", "SQLSyntax", "Catalog"]),
+    Room(6, "App/DropIn", uses: ["Base", "Reactor", "SQLSyntax", "Catalog", "Collations"]),
     Room(6, "App/SampleDashboards", uses: ["Base", "Platform", "DuckDBKit"]),
     Room(6, "App/ServerConfiguration", uses: [
         "Archive", "Base", "CYAML", "Catalog", "Columnar", "Connectors", "Coordination", "DatasetEngine", "DuckDBKit",
@@ -329,6 +331,7 @@ let rooms: [Room] = [
         "Platform", "ServerConfiguration", "StreamHost", "TableEngine", "Workspace", "WriteAheadLog",
     ]),
     Room(6, "App/LeibrixServer", uses: [
+        "Collations",
         "Acceleration", "Archive", "Backoff", "Backups", "Base", "Catalog", "ClusterAdministration", "ClusterStore",
         "Columnar", "Confinement", "ControlStore", "Coordination", "DatasetEngine", "Doorway", "DuckDBKit",
         "EtcdClient", "ExternalAccess", "HTTPDoor", "ManagementRPC", "Mirrors", "MySQLDoor", "Platform",
@@ -353,6 +356,7 @@ let rooms: [Room] = [
         "SampleDashboards", "ServerConfiguration",
     ]),
     Room(6, "App/LeibrixUp", uses: [
+        "Collations",
         "Backoff", "Base", "Catalog", "Columnar", "ControlStore", "DatasetEngine", "Doorway", "DropIn",
         "EmbeddedSession", "LeibrixServer", "Mirrors", "Platform", "PostgresConnector", "ServerConfiguration",
         "Session", "TableEngine",
@@ -450,6 +454,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Cluster/GatewayTests", ["Gateway", "Base"]),
     ("Protocols/RPCDoorTests", ["RPCDoor", "Base"]),
     ("App/ComparisonTests", ["Comparison", "SQLSyntax", "Base"]),
+    ("SQL/CollationsTests", ["Collations", "SQLSyntax", "Catalog"]),
     ("App/DropInTests", ["DropIn", "Catalog", "Base"]),
     ("App/EmbeddedTests", [
         "Leibrix", "DuckDBKit", "Connectors", "Catalog", "Columnar", "Base", "Platform", "ConnectorTestKit",

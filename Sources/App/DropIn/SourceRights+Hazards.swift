@@ -1,6 +1,7 @@
 // Rules that can be repeated here word for word, and would still show other rows than at the source.
 internal import Base
 internal import Catalog
+internal import Collations
 internal import SQLSyntax
 
 extension SourceRights {
@@ -13,10 +14,6 @@ extension SourceRights {
         /// Whether the database, or any column, has a collation that orders otherwise than by bytes.
         var hasCollations: Bool = false
     }
-
-    private static let comparisons: Set<String> = ["<", "<=", ">", ">=", "between"]
-    private static let extremes: Set<String> = ["min", "max", "least", "greatest"]
-    private static let clockWords: Set<String> = ["now", "current_date", "current_timestamp", "localtimestamp"]
 
     /// Why a grant on the relation would show other rows, because of a collation or of its name.
     func hazard(of relation: Relation, _ imported: ImportedObjects) -> String? {
@@ -73,49 +70,11 @@ extension SourceRights {
         guard let definition = try? SQLText(function.definition) else { return true }
         let bodies: [SQLText] = definition.tokens.filter { $0.kind == .dollarString }
             .compactMap { definition.stringValue($0) }.compactMap { try? SQLText($0) }
-        return ([definition] + bodies).contains { text in text.tokens.indices.contains { mayUseCollation(at: $0, text) }
+        return ([definition] + bodies).contains { text in
+            let names: [String] = text.tokens.compactMap { text.name($0) }
+            return names.contains("collate") || !columns.nondeterministic.isDisjoint(with: names)
+                || text.mayOrderText(plain: columns.plain)
         }
-    }
-
-    private func mayUseCollation(at place: Int, _ text: SQLText) -> Bool {
-        let token: Token = text.tokens[place]
-        let word: String = token.kind == .symbol ? text.string(token) : text.name(token) ?? ""
-        if word == "collate" || columns.nondeterministic.contains(word) { return true }
-        if Self.comparisons.contains(word) {
-            let isJoined: Bool = text.string(text.token(at: place - 2)) == "||"
-            return !(isPlain(at: place - 1, text) && !isJoined) && !beginsPlainOperand(at: place + 1, text)
-        }
-        if Self.extremes.contains(word), text.token(at: place + 1).kind == .leftParen {
-            return !beginsPlainOperand(at: place + 2, text)
-        }
-        guard word == "order", text.isWord(text.token(at: place + 1), "by") else { return false }
-        // Only a single column is evident: a number is a position in the select list.
-        let last: Int = Self.endOfName(at: place + 2, text)
-        let next: Int = last + (["asc", "desc"].contains(text.name(text.token(at: last + 1))) ? 2 : 1)
-        let isAlone: Bool =
-            [.rightParen, .semicolon, .end].contains(text.token(at: next).kind)
-            || text.isWord(text.token(at: next), "limit")
-        return !isAlone || !columns.plain.contains(text.name(text.token(at: last)) ?? "")
-    }
-
-    private static func endOfName(at place: Int, _ text: SQLText) -> Int {
-        var last: Int = place
-        while text.token(at: last + 1).kind == .dot { last += 2 }
-        return last
-    }
-
-    private func isPlain(at place: Int, _ text: SQLText) -> Bool {
-        let token: Token = text.token(at: place)
-        guard let name = text.name(token) else { return token.kind == .integer || token.kind == .number }
-        return text.token(at: place - 1).kind != .cast
-            && (Self.clockWords.contains(name) || columns.plain.contains(name))
-    }
-
-    private func beginsPlainOperand(at place: Int, _ text: SQLText) -> Bool {
-        let last: Int = Self.endOfName(at: place, text)
-        let next: Token = text.token(at: last + 1)
-        let isCall: Bool = next.kind == .leftParen && !text.isWord(text.token(at: last), "now")
-        return isPlain(at: last, text) && !isCall && next.kind != .cast && !["||", "->>"].contains(text.string(next))
     }
 
     static func readColumnKinds(_ query: SourceQuery) throws(LeibrixError) -> ColumnKinds {

@@ -163,7 +163,7 @@ extension SourceRights {
         }
     }
 
-    /// A text that changes with any right. It reads only the catalog, and waits for no table's lock.
+    /// A text that changes with any right or collation. It reads only the catalog, and waits for no table's lock.
     package static func version(_ query: SourceQuery) throws(LeibrixError) -> String {
         let parts: [String] = [
             """
@@ -171,7 +171,9 @@ extension SourceRights {
             WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND relpersistence <> 't' AND oid >= 16384
             """,
             "(attrelid, attname, attacl) FROM pg_attribute WHERE attacl IS NOT NULL AND attrelid >= 16384",
-            "(oid, xmin) FROM pg_policy", "(oid, xmin) FROM pg_rewrite WHERE oid >= 16384",
+            "(attrelid, attname, attcollation) FROM pg_attribute WHERE attcollation NOT IN (0, 100) AND attrelid >= 16384",
+            "(oid, xmin) FROM pg_collation WHERE oid >= 16384", "(oid, xmin) FROM pg_policy",
+            "(oid, xmin) FROM pg_rewrite WHERE oid >= 16384",
             "(oid, xmin) FROM pg_proc WHERE oid >= 16384", "(roleid, member, xmin) FROM pg_auth_members",
             "(oid, rolname, rolsuper, rolinherit, rolcanlogin, rolbypassrls) FROM pg_roles",
             "(nspname, nspowner, nspacl) FROM pg_namespace WHERE \(ownSchemas)",

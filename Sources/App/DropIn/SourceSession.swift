@@ -15,18 +15,9 @@ package struct SourceSession: Sendable {
     package let alias: DatabaseAlias
     /// ALTER ROLE … SET, by role. They may name a customer, so they are nobody else's defaults.
     package let roleSettings: [String: [String: String]]
-    /// The database's, if it orders text otherwise than by its bytes.
-    package let collation: String?
 
     package init(_ query: SourceQuery) throws(LeibrixError) {
-        let row: [String] =
-            try query(
-                """
-                SELECT session_user, datname,
-                  coalesce(to_jsonb(d) ->> 'datlocale', to_jsonb(d) ->> 'daticulocale', datcollate::text)
-                FROM pg_database d WHERE datname = current_database()
-                """, 3
-            ).first ?? ["", "", ""]
+        let row: [String] = try query("SELECT session_user, current_database()", 2).first ?? ["", ""]
         let stored: [[String]] = try query(
             """
             SELECT rolname, lower(split_part(item, '=', 1)), substr(item, strpos(item, '=') + 1)
@@ -44,12 +35,12 @@ package struct SourceSession: Sendable {
               UNION ALL SELECT pg_get_viewdef(oid) FROM pg_class WHERE oid >= 16384 AND relkind = 'v'
             ) t(text), regexp_matches(text, $$current_setting\s*\(\s*'(\w+\.[\w.]+)'$$, 'gi') m
             """#, 2)
-        self.init(user: row[0], database: row[1], collation: row[2], stored: stored, current: current)
+        self.init(user: row[0], database: row[1], stored: stored, current: current)
     }
 
     /// `stored` has a role (empty for all), a name and a value, the more specific ones last. `current` has the names
     /// and values of the user's session.
-    init(user: String, database: String, collation: String, stored: [[String]], current: [[String]]) {
+    init(user: String, database: String, stored: [[String]], current: [[String]]) {
         var byRole: [String: [String: String]] = [:]
         for row in stored {
             // Policies ask for the role that a login takes. The URI's user gets that role's grants instead.
@@ -66,7 +57,6 @@ package struct SourceSession: Sendable {
             if common[row[0]] == nil, !isCustom { common[row[0]] = row[1] }
         }
         (self.user, alias, roleSettings) = (user, DatabaseAlias(name: database, settings: common), byRole)
-        self.collation = ["C", "POSIX"].contains(collation.prefix { $0 != "." }) ? nil : collation
     }
 
     /// ALTER ROLE … SET. A search path is stored as the list of quoted names that the statement takes.

@@ -14,6 +14,7 @@ struct DropInSetup: Sendable {
     var report: DropInReport
     let rights: RightsFollower
     private let server: DropInServer
+    private let collations: CollationImport
     private let login: (user: String?, password: String?)
     private let run: RightsFollower.Run
     private var parts: ServerParts { server.parts }
@@ -24,7 +25,8 @@ struct DropInSetup: Sendable {
     ) {
         (self.server, self.login, self.run) = (server, login, run)
         report = DropInReport(scriptPath: directory + "/access.sql")
-        rights = RightsFollower(server, directory: directory, periodMS: periodMS, run: run, say: say)
+        collations = CollationImport(server, run: run)
+        rights = RightsFollower(server, collations, directory: directory, periodMS: periodMS, run: run, say: say)
     }
 
     mutating func complete() async throws(LeibrixError) {
@@ -40,9 +42,7 @@ struct DropInSetup: Sendable {
         if parts.principals.tenant(Self.tenant)?.database(alias.name) != nil {
             report.warnings.append("This server has a database \(alias.name) of its own, which clients reach instead.")
         }
-        if let collation = session.collation {
-            report.warnings.append("The source sorts text by \(collation). Here it sorts by its bytes.")
-        }
+        report.warnings += await collations.warnings
     }
 
     /// With the datasets that have failed, and the columns that mirrors lack.
@@ -52,6 +52,13 @@ struct DropInSetup: Sendable {
             report.leftOut[record.spec.qualifiedName.description] =
                 (record.flippedMicros == nil ? "" : "its newer rows: ") + failure.message
         }
+        for record in parts.datasets.datasets(tenant: Self.tenant) {
+            let (name, notes): (String, [FileNote]) = (record.spec.qualifiedName.description, record.fileNotes)
+            let texts: [String] = notes.filter { $0.kind == .warning }.map(\.message)
+            if !texts.isEmpty {
+                report.caveats[name] = ([report.caveats[name]].compactMap(\.self) + texts).joined(separator: " ")
+            }
+        }
         let columns: String = "SELECT source, column_name, reason FROM leibrix.unmirrored WHERE column_name IS NOT NULL"
         for row in try await run(columns) { report.caveats["\(row[0]).\(row[1])"] = row[2] }
         let objects: ImportedObjects = server.imported.objects
@@ -59,12 +66,10 @@ struct DropInSetup: Sendable {
             address: address, views: objects.relations.values.count { $0 == .view }, functions: objects.functions.count)
     }
 
-    /// Before the import, whose functions may then take the calls of built-in ones, as they do at the source.
+    /// Before the import, whose functions may then take the calls of built-in ones, as they do at the source, and whose
+    /// views may rely on the collations.
     func nameDatabase() async throws(LeibrixError) {
-        let alias: DatabaseAlias = try await server.sourceSession().alias
-        try await server.pool.run { [parts] () throws(LeibrixError) in
-            try parts.principals.setDatabaseAlias(of: Self.tenant, alias)
-        }
+        try await collations.update(with: try await server.sourceSession().alias)
     }
 
     private mutating func attempt(_ sql: String, for subject: String) async {

@@ -32,6 +32,7 @@ actor RightsFollower {
     private(set) var withheld: [String: String] = [:]
     private(set) var ungranted: [String: String] = [:]
     private let server: DropInServer
+    private let collations: CollationImport
     private let run: Run
     private let say: @Sendable (String) -> Void
     private let directory: String
@@ -45,11 +46,11 @@ actor RightsFollower {
     private var ledgerPath: String { directory + "/up.rights" }
 
     init(
-        _ server: DropInServer, directory: String, periodMS: Int64, run: @escaping Run,
+        _ server: DropInServer, _ collations: CollationImport, directory: String, periodMS: Int64, run: @escaping Run,
         say: @escaping @Sendable (String) -> Void
     ) {
         (self.server, self.directory, self.periodMS) = (server, directory, periodMS)
-        (self.run, self.say) = (run, say)
+        (self.collations, self.run, self.say) = (collations, run, say)
     }
 
     /// Until the task is cancelled.
@@ -60,7 +61,7 @@ actor RightsFollower {
             guard Files.exists(directory + "/access.sql") else { continue }
             do throws(LeibrixError) { try await check() } catch {
                 Log.warning("up.rights_unread", .text("error", error.message))
-                server.parts.home.sql.rightsCheck.withLock { $0?.failure = error.message }
+                server.parts.home.sql.dropIn.rightsCheck.withLock { $0?.failure = error.message }
             }
         } while (try? await Task.sleep(for: .milliseconds(periodMS))) != nil
     }
@@ -99,6 +100,8 @@ actor RightsFollower {
         script.ledger = ledger
         try Files.replace(directory + "/access.sql", with: Array(script.text.utf8))
         ungranted = Dictionary(script.ungranted.map { ($0.key.description, $0.value) }) { $1 }
+        // Before a new table is granted.
+        try await collations.update()
         // An administrator's REVOKE from the user stands until the relation, or the user's right to it, changes.
         let changed: [DatasetName: SourceRights.Reading] = found.readings.filter { name, reading in
             versions[name] != decided?.versions[name] || reading != decided?.found.readings[name]
@@ -183,7 +186,7 @@ actor RightsFollower {
     private func noteSuccess() {
         let patienceMS: Int64 = max(Self.periodsUntilWarning * periodMS, Self.warningMSMin)
         let check = RightsCheck(atNanos: Clock.system.monotonicNanos(), patienceMS: patienceMS)
-        server.parts.home.sql.rightsCheck.withLock { $0 = check }
+        server.parts.home.sql.dropIn.rightsCheck.withLock { $0 = check }
     }
 
     private func loadLedger() throws(LeibrixError) {

@@ -1,6 +1,7 @@
 #include "dialect.hpp"
 #include "views.hpp"
 #include "Plugins/DuckDBScan/named.hpp"
+#include "functions/text/collation_keys.hpp"
 #include "optimizer/optimizer.hpp"
 #include "rewrites/expansion.hpp"
 #include "rewrites/setting_calls.hpp"
@@ -9,6 +10,7 @@
 #include "duckdb/catalog/catalog_entry/view_catalog_entry.hpp"
 #include "duckdb/function/table_macro_function.hpp"
 #include "duckdb/parser/expression/cast_expression.hpp"
+#include "duckdb/parser/expression/collate_expression.hpp"
 #include "duckdb/parser/expression/columnref_expression.hpp"
 #include "duckdb/parser/expression/function_expression.hpp"
 #include "duckdb/parser/expression/operator_expression.hpp"
@@ -137,6 +139,7 @@ private:
 			FailExpansion();
 		}
 		ShapeLongList(expression, folds_lists);
+		ShapeCollate(expression);
 		Unqualify(*expression);
 		if (expression->GetExpressionClass() == ExpressionClass::FUNCTION) {
 			ShapeSymmetric(expression);
@@ -279,6 +282,20 @@ private:
 		} else if (catalog.GetCatalogType() == "lbx" &&
 		           catalog.GetSchema(*context, call->schema, OnEntryNotFound::RETURN_NULL)) {
 			call->schema.clear();
+		}
+	}
+
+	// x COLLATE "lbx:C" becomes lbx_collate(x, 'C'), since the engine knows only its own collations.
+	static void ShapeCollate(unique_ptr<ParsedExpression> &expression) {
+		if (expression->GetExpressionClass() != ExpressionClass::COLLATE) {
+			return;
+		}
+		auto &clause = expression->Cast<CollateExpression>();
+		if (clause.collation.rfind(COLLATE_PREFIX, 0) == 0) {
+			auto call = Wrapped(COLLATE_MARKER, std::move(clause.child));
+			call->Cast<FunctionExpression>().children.push_back(Text(clause.collation.substr(COLLATE_PREFIX.size())));
+			call->SetAlias(clause.GetAlias());
+			expression = std::move(call);
 		}
 	}
 

@@ -2,6 +2,7 @@
 #include "dialect.hpp"
 #include "functions/functions.hpp"
 #include "functions/long_calls.hpp"
+#include "functions/text/collation_keys.hpp"
 #include "functions/text/like.hpp"
 #include "functions/text/wildcards.hpp"
 #include "functions/time/zone_shifts.hpp"
@@ -42,6 +43,7 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	AddArithmetic(context, functions);
 	AddDivision(functions);
 	AddOrders(context, functions);
+	AddCollationKeys(functions);
 	AddIntervalChoices(functions);
 	AddSeries(functions);
 	AddSubscripts(functions);

@@ -23,6 +23,8 @@ package protocol MirrorStatements: Sendable {
     func isAdministrator(_ user: String) -> Bool
     /// Whether `leibrix up --drop-in` has set the database up.
     var standsInForSource: Bool { get }
+    /// The OIDs of the source's collations that order text here as they do there.
+    func collations(of catalog: String) -> Set<String>
     /// Lets queries cast to the types of a catalog that is about to be committed. Blocks.
     func announceTypes(of new: TableCatalog, after old: TableCatalog) throws(LeibrixError)
 }

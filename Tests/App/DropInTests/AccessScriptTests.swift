@@ -14,7 +14,7 @@ struct AccessScriptTests {
         rights.roles = [.init(name: "admin"), .init(name: "ana", inherited: ["admin", "pg_monitor"])]
         (rights.relations, rights.functions, imported.relations) = ([relation], functions, [relation.name: kind])
         let session: SourceSession = SourceSession(
-            user: "bi", database: "shop", collation: "C", stored: [], current: [])
+            user: "bi", database: "shop", stored: [], current: [])
         return AccessScript(rights, session, imported, login: "bi").text.split(separator: "\n")
     }
 

@@ -6,12 +6,11 @@ import Testing
 struct SourceSessionTests {
     @Test func aUsersSettingsAreNoDefaultsOfOthers() {
         let session: SourceSession = SourceSession(
-            user: "bi", database: "shop", collation: "C.UTF-8",
+            user: "bi", database: "shop",
             stored: [["", "app.lang", "en"], ["", "work_mem", "1GB"], ["bi", "app.firm", "7"]],
             current: [["timezone", "Asia/Tokyo"], ["app.firm", "7"], ["app.unset", ""], ["app.site", "2"]])
         #expect(session.alias.settings == ["app.lang": "en", "timezone": "Asia/Tokyo"])
         #expect(session.roleSettings == ["bi": ["app.firm": "7", "app.site": "2"]])
-        #expect(session.collation == nil)
     }
 
     @Test func aSearchPathIsAList() {

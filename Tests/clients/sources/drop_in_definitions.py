@@ -65,8 +65,8 @@ with postgres("wal_level=logical") as (source, _):
             same("SELECT state::text, count(*), sum(id) FROM orders GROUP BY state ORDER BY orders.state",
                  "SELECT id, name FROM staff")
             refused(server, "SELECT salary FROM staff", "42703")
-            assert "columns: salary" in str(rows(server, "SELECT message FROM leibrix.file_notes"))
-            assert "books\n      it shows the current rows" in server.output(), server.output()
+            for text in "may not read these columns: salary", "books\n      it shows the current rows":
+                assert text in server.output(), server.output()
 
         @checked
         def limits():
@@ -92,7 +92,7 @@ with postgres("wal_level=logical") as (source, _):
 
             equal(run("CREATE TEMP TABLE own (id int)", "INSERT INTO own VALUES (1)"), (0, ["equal"] + ["skipped"] * 3))
             assert "<h1>1 of 4 query shapes" in page.read_text()
-            for sql in "TABLE numbered", "INSERT INTO staff (id) VALUES (0)", "SELECT $1::int FROM numbered":
+            for sql in "TABLE numbered", "DELETE FROM staff", "DELETE FROM orders", "SELECT $1::int FROM numbered":
                 equal((sql, run(sql)), (sql, (1, ["equal", "skipped", "refused"])))
 
 done()

@@ -1,5 +1,6 @@
 internal import Base
 internal import Catalog
+internal import Collations
 internal import Columnar
 internal import ControlStore
 internal import DatasetEngine
@@ -56,6 +57,10 @@ struct ServerStatements: MirrorStatements {
     func isAdministrator(_ user: String) -> Bool { sql?.principals.user(user)?.isAdministrator == true }
 
     var standsInForSource: Bool { sql?.databaseAlias != nil }
+
+    func collations(of catalog: String) -> Set<String> {
+        sql?.dropIn.collations.flatMap { $0.catalog == catalog ? $0.verified : nil } ?? []
+    }
 
     func announceTypes(of new: TableCatalog, after old: TableCatalog) throws(LeibrixError) {
         try server().announce(new, after: old, on: try engine.connect())

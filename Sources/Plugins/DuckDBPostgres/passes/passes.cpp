@@ -1,5 +1,6 @@
 // Every plan pass, in the order in which it runs. A pass is named after the file that defines it.
 #include "passes.hpp"
+#include "collations.hpp"
 #include "pending_operators.hpp"
 #include "range_bounds.hpp"
 #include "../optimizer/optimizer.hpp"
@@ -34,7 +35,9 @@ void AttachPendingOperators(OptimizerExtensionInput &input, unique_ptr<LogicalOp
 }
 
 const Pass PASSES[] = {
-	// First: no other pass may see a scan without its policy.
+	// It moves nothing, and precedes the policies so that they compare bytes wherever they run, also at a source.
+	{"collations", ApplyCollations, nullptr, nullptr},
+	// No other pass may see a scan without its policy.
 	{"row_policies", ApplyRowPolicies, nullptr, nullptr},
 	{"right_joins", ReplaceRightJoins, nullptr, nullptr},
 	{"series_order", KeepSeriesOrder, nullptr, nullptr},

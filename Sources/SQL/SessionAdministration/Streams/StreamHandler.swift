@@ -68,6 +68,7 @@ package struct StreamHandler: StatementWork {
             let hasLostEvents = try await host.pool.run { () throws(LeibrixError) in
                 create.isView && host.object(name.name).map(ViewMaintenance(host).readsEvents) == true
             }
+            try await context.planner.requireByteOrder(parsed, range: create.query)
             do throws(LeibrixError) { try await made(object, create.name, create.orReplace, query, host) } catch {
                 return try await ComputedViewHandler(context).computed(create, object, parsed, host, instead: error)
             }
@@ -78,6 +79,9 @@ package struct StreamHandler: StatementWork {
             let name = try context.names.streamName(create.name)
             if create.ifNotExists, let notice = existing(name, host) { return [notice] }
             let (object, query) = try sink(create, name, parsed)
+            if case .query(let range, _) = create.input {
+                try await context.planner.requireByteOrder(parsed, range: range)
+            }
             let backlogs = SinkBacklogs(host)
             try await made(object, create.name, create.orReplace, query, host)
             var options = create.options

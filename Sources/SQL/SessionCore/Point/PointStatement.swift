@@ -3,6 +3,7 @@
 // turns out to hold more rows than an index should fetch.
 internal import Base
 internal import Catalog
+internal import Collations
 internal import Columnar
 package import SQLPlanning
 internal import SQLSyntax
@@ -33,6 +34,8 @@ package final class PointStatement: Sendable {
     let tagOfOneRow: String
     package let layout: PointLayout
     let usesLocalTime: Bool
+    /// Whether it may order a mirror's text, which the evaluator can do only by its bytes.
+    let mayNeedCollation: Bool
     package let readsAllRows: Bool
     /// The general plan that was made when it was first needed, and the settings that it was made with.
     let lateQuery = Lock<(profile: ExecutionProfile, plan: EnginePlan)?>(nil)
@@ -55,7 +58,17 @@ package final class PointStatement: Sendable {
         hasFixedLengths = tables.contains(where: \.definition.hasFixedLengths)
         tagOfOneRow = if case .change(let change) = general { Self.tag(change, rows: 1) } else { "" }
         usesLocalTime = plan.usesLocalTime
+        mayNeedCollation = Self.mayOrderMirroredText(parsed.text, tables, columns)
         readsAllRows = if case .select(let select) = plan, case .all = select.source.access { true } else { false }
+    }
+
+    private static func mayOrderMirroredText(_ text: SQLText, _ tables: [PointTable], _ results: [ResultColumn]) -> Bool
+    {
+        guard tables.contains(where: { $0.definition.mirror != nil }) else { return false }
+        var columns: [(name: String, type: DataType)] = results.map { (name: $0.name, type: $0.type) }
+        for table in tables { columns += table.definition.columns.map { (name: $0.name, type: $0.type) } }
+        let texts: [String] = columns.filter { $0.type.base == .varchar }.map { $0.name }
+        return text.mayOrderText(plain: Set(columns.map { $0.name }).subtracting(texts))
     }
 
     static func tag(_ change: GeneralChange, rows: Int) -> String {

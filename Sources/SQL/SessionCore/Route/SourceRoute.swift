@@ -5,6 +5,7 @@
 // walked: it reads common table expressions, datasets, views of them, and functions that make rows of their arguments.
 internal import Base
 internal import Catalog
+internal import Collations
 internal import Columnar
 internal import DatasetEngine
 internal import DuckDBKit
@@ -48,6 +49,11 @@ struct SourceRoute: StatementWork {
         guard context.session.token?.hidesRows != true else { return nil }
         var profile = context.profile
         let found = try await reads(of: text, profile, control)
+        // The source's instance has no collations, and by the order of bytes a view may show rows that it hides here.
+        if let views = found?.scope.views, !views.isEmpty, context.server.dropIn.collations != nil {
+            let plain: Set<String> = context.namesWithoutText
+            if views.contains(where: { (try? SQLText($0.query))?.mayOrderText(plain: plain) != false }) { return nil }
+        }
         let portable = PortablePolicies(context: context, control: control, readsRows: !isDescribing)
         guard let filtered = found?.scope.policies.keys, !filtered.isEmpty,
             let policies = try await portable.policies(of: Set(filtered))

@@ -1,6 +1,7 @@
 internal import Analyzer
 public import Base
 internal import Catalog
+internal import Collations
 public import Columnar
 package import SQLSyntax
 internal import Platform
@@ -83,6 +84,7 @@ extension SQLSession {
         if case .prepared(.prepare) = parsed.statement { return try await plannedOnce(parsed, text, types) }
         if let missing = context.names.qualifiedCalls.firstMissing(in: parsed.text) { throw missing }
         var parsed = try server.databaseAlias?.removed(from: parsed, tableCatalog).map(server.parsed.parse) ?? parsed
+        parsed = try server.dropIn.collations?.rewritten(parsed.text).map(server.parsed.parse) ?? parsed
         parsed = try context.names.withNamesakes(parsed.text, in: searchSchemas).map(server.parsed.parse) ?? parsed
         return try await context.planner.correcting(parsed) { (parsed) async throws(LeibrixError) in try await plannedOnce(parsed, text, types) }
     }

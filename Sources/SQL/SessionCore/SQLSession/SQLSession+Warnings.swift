@@ -1,8 +1,10 @@
 internal import Base
 internal import Catalog
+internal import Collations
 internal import DuckDBKit
 internal import Platform
 internal import SQLPlanning
+internal import SQLSyntax
 
 /// Warnings that what a statement reads may no longer be what its source has.
 extension SQLSession {
@@ -22,6 +24,16 @@ extension SQLSession {
         return ofDatasets + warnings(ofMirrors: mirrors)
     }
 
+    /// The instance that reads sources has no collations.
+    func warnings(ofSourceAnswer plan: EnginePlan) -> [LeibrixError] {
+        guard server.dropIn.collations != nil, plan.parsed.text.mayOrderText(plain: context.namesWithoutText) else {
+            return []
+        }
+        let message: String = "a dataset's source has answered, so text was ordered and compared by its bytes"
+        let hint: String = "The collation applies when all datasets of the query are READY."
+        return [LeibrixError(.notReady, message, hint: hint, sqlState: "01000")]
+    }
+
     func warnings(_ statement: PointStatement) -> [LeibrixError] {
         guard statement.tables.contains(where: { $0.definition.mirror != nil }) else { return [] }
         return warnings(ofMirrors: statement.tables.map { $0.definition }.filter { $0.mirror != nil })
@@ -33,7 +45,7 @@ extension SQLSession {
         if !tables.isEmpty, let mirrors = server.mirrors.withLock({ $0 }) {
             found = tables.map { staleReads.sourceWarnings.take(of: $0, mirrors, showsCause: user.isAdministrator) }
         }
-        if let check = server.rightsCheck.withLock({ $0 }) {
+        if let check = server.dropIn.rightsCheck.withLock({ $0 }) {
             found.append(staleReads.sourceWarnings.take(of: check, showsCause: user.isAdministrator))
         }
         return found.compactMap(\.self)

@@ -10,6 +10,7 @@ internal import Scheduling
 package import StreamHost
 package import TableEngine
 internal import Catalog
+internal import Collations
 internal import Columnar
 package import Platform
 internal import Synchronization
@@ -26,8 +27,7 @@ public final class SQLServer: Sendable {
     package let tables: TableEngine?
     package let streams: StreamHost?
     package let mirrors = Lock<(any MirrorAdministration)?>(nil)
-    /// nil unless `leibrix up --drop-in` runs.
-    package let rightsCheck = Lock<RightsCheck?>(nil)
+    package let dropIn: DropInState
     package let parsed: ParsedQueries
     let tablePolicies = TablePolicies.makeCache()
     /// Numbers of relations and columns for result columns.
@@ -71,6 +71,7 @@ public final class SQLServer: Sendable {
         tenant: String?
     ) throws(LeibrixError) {
         self.families = families
+        dropIn = DropInState(database)
         self.configuration = configuration
         self.metrics = metrics
         self.principals = principals
@@ -127,6 +128,7 @@ public final class SQLServer: Sendable {
         var parts = (engine, results)
         if self.tenant == nil { measured.parts.withLock { swap(&$0, &parts) } }
         registerCachesAndMetrics()
+        try dropIn.use(databaseAlias?.collations)
         let authority = StreamAuthority(principals: principals, datasets: datasets, tables: tables, host: streams)
         streams?.checkOwners { authority.missingPrivilege(of: $0, inputs: $1) }
     }

@@ -109,6 +109,7 @@ package struct ComputedViewHandler: StatementWork {
     private func defineComputed(_ create: CreateStream, _ parsed: ParsedQuery) async throws(LeibrixError)
         -> [LeibrixError]
     {
+        try await context.planner.requireByteOrder(parsed, range: create.query)
         var view = CreateView(name: create.name, orReplace: create.orReplace, query: create.query)
         (view.isMaterialized, view.columns) = (true, create.columns)
         let isStandalone: Bool =

@@ -81,6 +81,7 @@ final class FunctionImport {
             shapes += try requireReferences(of: overload, by: importer, importView) + [String(overload.isPublic)]
             definitions.append(try overload.localDefinition(type: scope.type))
         }
+        shapes += definitions.flatMap(scope.collationMark)
         let layout: JSON = [
             "signature": .string(ImportScope.signature(of: definitions + shapes)),
             "base": .string(importer.base.rawValue),

@@ -33,6 +33,8 @@ final class ImportScope {
 
     /// The views that are imported so far.
     var views: [[String]: DatasetName] = [:]
+    /// The OIDs of the source's collations that this server has.
+    let collations: Set<String>
     private let replication: Replication
     private let types: SourceTypeNames
     private let datasets: [[String]: [LocalDataset]]
@@ -41,6 +43,7 @@ final class ImportScope {
 
     init(_ replication: Replication) throws(LeibrixError) {
         (self.replication, types) = (replication, try replication.source.types())
+        collations = replication.statements.base?.collations(of: replication.catalog) ?? []
         let loaded: [LocalDataset] = replication.datasets.filter { !$0.record.columns.isEmpty }
         datasets = Dictionary(grouping: loaded, by: \.record.spec.postgresPath)
         for mirror in replication.mirrors where !mirror.isDroppedAtSource {
@@ -102,6 +105,9 @@ final class ImportScope {
         }
         return found.map { DatasetName(schema: $0.schema, name: $0.name).sql } ?? types.domains[path]
     }
+
+    /// For a signature: what a COLLATE clause is stored as depends on the collations that the server has.
+    func collationMark(of sql: String) -> [String] { sql.lowercased().contains("collate") ? collations.sorted() : [] }
 
     static func signature(of parts: [String]) -> String {
         "\(TableID.derived(from: parts)) \(TableID.derived(from: parts.reversed()))"

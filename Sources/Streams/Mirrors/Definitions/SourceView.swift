@@ -26,11 +26,24 @@ package struct SourceView: Sendable {
     /// Why its owner's policies filter its rows at the source. A view here would show them all.
     package var bypassedPolicies: String?
     package var collations = CollationUse()
+    /// The same on a server that has the collations with these OIDs, and can order single texts by them.
+    package var collationsIfPresent: (oids: Set<String>, use: CollationUse) = ([], CollationUse())
+    /// One of the source's own collations that it names.
+    package var namedCollation: String?
 
     package init() {}
 }
 
 extension SourceView {
+    /// Settles what its collations mean on a server that has those with these OIDs.
+    mutating func use(collations present: Set<String>) {
+        if !present.isEmpty, collationsIfPresent.oids.isSubset(of: present) {
+            collations = collationsIfPresent.use
+        } else if let namedCollation, refusal == nil {
+            refusal = "it uses the source's collation \(namedCollation)"
+        }
+    }
+
     /// Its query with the names that things have here. Throws `notSupported` with the reason why there is none.
     func localQuery(relation: ([String]) throws(LeibrixError) -> DatasetName, type: ([String]) -> String?)
         throws(LeibrixError) -> String

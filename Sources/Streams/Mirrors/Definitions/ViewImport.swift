@@ -146,6 +146,7 @@ final class ViewImport {
     private func importView(_ path: [String]) throws {
         guard let view = wanted.removeValue(forKey: path), var described = try replication.source.describeView(path)
         else { return }
+        described.use(collations: scope.collations)
         for relation in described.relations { try importView(relation) }
         for function in described.functions where described.refusal == nil {
             if try functions.importFunction(function, by: (view.owner, view.base), importView) { continue }
@@ -173,6 +174,7 @@ final class ViewImport {
             let called: [String] = described.functions.flatMap(functions.local).map { "\($0.id) \($0.macro)" }
             let parts: [[String]] = [
                 [query], described.columns, read.flatMap(scope.shape), called, described.isInvoker ? ["invoker"] : [],
+                scope.collationMark(of: query),
             ]
             let current: String = ImportScope.signature(of: Array(parts.joined()))
             if old?.signature != current {

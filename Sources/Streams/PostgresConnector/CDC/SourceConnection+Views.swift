@@ -43,7 +43,7 @@ extension SourceConnection {
         var view = SourceView()
         (view.query, view.moneyScale) = (row[1], Int(row[2]) ?? 2)
         view.columns = (try? JSON.parse(row[3]))?.array?.compactMap(\.string) ?? []
-        view.collations = try collationUse(ofView: oid)
+        (view.collations, view.collationsIfPresent) = try collationUse(ofView: oid)
         let security: SourceRowSecurity = try rowSecurity(of: path)
         (view.isInvoker, view.invokerReason) = (row[4] == "t", security.invokerReason)
         (view.securedTable, view.typeLostInDatasets) = (security.securedTable, row[5].isEmpty ? nil : row[5])
@@ -57,11 +57,15 @@ extension SourceConnection {
                 view.builtIns.insert(name)
             } else if kind == "function" {
                 view.functions.append(name)
+            } else if kind == "collation" {
+                view.namedCollation = name.joined(separator: ".")
             } else if kind != "type", view.refusal == nil {
                 // One of the same name here would be another.
                 view.refusal = "it uses the source's \(kind) \(name.joined(separator: "."))"
             }
         }
+        // The engine orders by a collation only in a statement that reads a relation of the source.
+        if view.relations.isEmpty { view.collationsIfPresent.use = view.collations }
         return view
     }
 

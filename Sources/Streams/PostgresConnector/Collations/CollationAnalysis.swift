@@ -18,6 +18,14 @@ struct CollationAnalysis {
     private static let collecting: Set = ["array_agg", "json_agg", "jsonb_agg", "string_agg"]
     /// The OIDs of `<` and `>`.
     private static let sortedTypes = ["3242": "jsonb", "3243": "jsonb", "2990": "record", "2991": "record"]
+    /// The OIDs of `<` and `>` of text and char(n), of their `min` and `max`, and of the types of single texts.
+    private static let textOperators: Set<String> = ["664", "666", "1058", "1060"]
+    private static let textExtremes: Set<String> = ["2129", "2145", "2244", "2245"]
+    private static let textTypes: Set<String> = ["25", "1042", "1043"]
+    private static let textComparisons: Set<String> = Set(
+        ["lt", "le", "gt", "ge"].flatMap { ["text_" + $0, "bpchar" + $0] })
+    /// The default, C and POSIX.
+    private static let builtInCollations: Set<String> = ["100", "950", "951"]
     private static let defaultCollation = "100"
     private static let caseless = ["iclike", "icnlike", "icregex"]
     private static let characterClasses = ["\\w", "\\W", "\\m", "\\M", "\\y", "\\Y", "[:"]
@@ -25,6 +33,9 @@ struct CollationAnalysis {
     private let collations: [String: SourceCollation]
     private let functions: [String: String]
     private(set) var use = CollationUse()
+    /// Whether single texts are taken to be ordered here as at the source. `needed` gets the OIDs that this relies on.
+    var ordersTexts: Bool = false
+    private(set) var needed: Set<String> = []
 
     /// Collations and the names of functions are by OID.
     init(collations: [String: SourceCollation], functions: [String: String]) {
@@ -46,6 +57,13 @@ struct CollationAnalysis {
                 || node["hasDistinctOn"] == "true"
         }
         if ranksRows, let order = use.order { use.rows = use.rows ?? order }
+        // ALL and ANY over a subquery, unless they only test for equality.
+        let hasAny: Bool = tree.nodes.contains { node in
+            node.kind == "SUBLINK"
+                && tree.children("testexpr", of: node).contains {
+                    Self.textComparisons.contains(functions[$0["opfuncid"]] ?? "")
+                }
+        }
         var foldings: [SourceCollation?] = []
         var grouped: [Int: Set<String>] = [:]
         for (place, node) in tree.nodes.enumerated() {
@@ -55,15 +73,22 @@ struct CollationAnalysis {
                 if let (subquery, references) = Self.groupedKeys(of: node, tree) { grouped[subquery] = references }
             case "AGGREF":
                 let arguments = tree.children("args", of: node)
-                for key in keys("aggorder", of: node, among: arguments, tree) { noteOrder(key.collation) }
                 let showsOrder = Self.collecting.contains(functions[node["aggfnoid"]] ?? "")
+                for key in keys("aggorder", of: node, among: arguments, tree) {
+                    noteOrder(key.collation, isOfText: key.isOfText && showsOrder)
+                }
                 for key in keys("aggdistinct", of: node, among: arguments, tree) {
-                    if showsOrder { noteOrder(key.collation) } else { noteEquality(key.collation) }
+                    if showsOrder {
+                        noteOrder(key.collation, isOfText: key.isOfText)
+                    } else {
+                        noteEquality(key.collation)
+                    }
                 }
             case "MINMAXEXPR", "ROWCOMPAREEXPR":
                 for id in (node.words["inputcollid"] ?? []) + (node.words["inputcollids"] ?? []) {
-                    noteOrder(collations[id])
+                    noteOrder(collations[id], isOfText: Self.textTypes.contains(node["minmaxtype"]))
                 }
+            case "COLLATEEXPR" where !Self.builtInCollations.contains(node["collOid"]): needed.insert(node["collOid"])
             case "SETOPERATIONSTMT" where node.children["groupClauses"] != nil:
                 for id in node.words["colCollations"] ?? [] { noteEquality(collations[id]) }
             default: break
@@ -76,7 +101,13 @@ struct CollationAnalysis {
                 if parts[1] == "eq" || parts[1] == "ne" { noteEquality(inner) }
             }
             if name == "lower" || name == "upper" { foldings.append(collation) }
-            if let collation { addCall(name, collation, constants: tree.constantArguments(of: node)) }
+            guard let collation else { continue }
+            let isComparison: Bool = node.kind == "OPEXPR" && Self.textComparisons.contains(name) && !hasAny
+            if isComparison || Self.textExtremes.contains(node["aggfnoid"] + node["winfnoid"]) {
+                noteOrder(collation, isOfText: true)
+            } else {
+                addCall(name, collation, constants: tree.constantArguments(of: node))
+            }
         }
         // The calls are rewritten by their names, which those for ranges and for other collations share.
         let ascii = foldings.compactMap(\.self).filter { $0.letterCase == .ascii }
@@ -114,10 +145,13 @@ struct CollationAnalysis {
         for key in distinct + keys("groupClause", of: query, among: targets, tree) { noteEquality(key.collation) }
         for window in tree.children("windowClause", of: query) {
             for key in keys("partitionClause", of: window, among: targets, tree) { noteEquality(key.collation) }
-            for key in keys("orderClause", of: window, among: targets, tree) { noteOrder(key.collation) }
+            for key in keys("orderClause", of: window, among: targets, tree) {
+                noteOrder(key.collation, isOfText: key.isOfText)
+            }
         }
         for key in keys("sortClause", of: query, among: targets, tree) where !groupedAbove.contains(key.reference) {
-            guard let collation = key.collation, !collation.ordersBytes else { continue }
+            guard let collation = key.collation, !collation.ordersBytes, !isOrdered(collation, isOfText: key.isOfText)
+            else { continue }
             // DISTINCT ON chooses each group's row by the other keys.
             let choosesRow = query["hasDistinctOn"] == "true" && !distinct.contains { $0.reference == key.reference }
             if isOutermost, !choosesRow, !Self.isLimited(query) {
@@ -155,12 +189,15 @@ struct CollationAnalysis {
 
     /// The entries of a sort or grouping clause, which refer to a list of targets.
     private func keys(_ clause: String, of node: NodeTree.Node, among targets: [NodeTree.Node], _ tree: NodeTree)
-        -> [(reference: String, collation: SourceCollation?)]
+        -> [(reference: String, collation: SourceCollation?, isOfText: Bool)]
     {
         tree.children(clause, of: node).map { key in
             let reference = key["tleSortGroupRef"]
             let own = targets.first { $0["ressortgroupref"] == reference }.flatMap { collation(of: $0, tree) }
-            return (reference, own ?? innerCollation(ofType: Self.sortedTypes[key["sortop"]]))
+            return (
+                reference, own ?? innerCollation(ofType: Self.sortedTypes[key["sortop"]]),
+                Self.textOperators.contains(key["sortop"])
+            )
         }
     }
 
@@ -187,8 +224,16 @@ struct CollationAnalysis {
         return field?.value.first.flatMap { collations[$0] }
     }
 
-    private mutating func noteOrder(_ collation: SourceCollation?) {
-        if let collation, !collation.ordersBytes { note("orders text", collation) }
+    private mutating func noteOrder(_ collation: SourceCollation?, isOfText: Bool = false) {
+        guard let collation, !collation.ordersBytes, !isOrdered(collation, isOfText: isOfText) else { return }
+        note("orders text", collation)
+    }
+
+    /// Not under a nondeterministic collation, whose ties are broken here.
+    private mutating func isOrdered(_ collation: SourceCollation, isOfText: Bool) -> Bool {
+        guard ordersTexts, isOfText, collation.equatesBytes else { return false }
+        needed.insert(collation.oid)
+        return true
     }
 
     private mutating func noteEquality(_ collation: SourceCollation?) {

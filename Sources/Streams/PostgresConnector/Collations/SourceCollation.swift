@@ -6,6 +6,7 @@ struct SourceCollation {
     /// The order of their bytes is that of code points.
     private static let orderedEncodings = ["UTF8", "SQL_ASCII", "LATIN1"]
 
+    var oid: String = ""
     let name: String
     let ordersBytes: Bool
     let equatesBytes: Bool

@@ -2,8 +2,9 @@ internal import Base
 internal import Mirrors
 
 extension SourceConnection {
-    /// Of a view, with the views that it reads.
-    func collationUse(ofView oid: UInt32) throws(LeibrixError) -> CollationUse {
+    /// Of a view, with the views that it reads. See `SourceView.collationsIfPresent` for the second.
+    func collationUse(ofView oid: UInt32) throws(LeibrixError) -> (CollationUse, (oids: Set<String>, use: CollationUse))
+    {
         // The longest way to a view puts it before all that read it. Views can form a cycle, which nobody can read.
         let trees = try rows(
             """
@@ -16,8 +17,13 @@ extension SourceConnection {
             """
         ).map { NodeTree($0[0]) }
         var analysis = try collationAnalysis(for: trees)
-        for tree in trees { analysis.add(tree) }
-        return analysis.use
+        var collated: CollationAnalysis = analysis
+        collated.ordersTexts = true
+        for tree in trees {
+            analysis.add(tree)
+            collated.add(tree)
+        }
+        return (analysis.use, (collated.needed, collated.use))
     }
 
     /// Of a table's generated columns, by number.
@@ -67,6 +73,7 @@ extension SourceConnection {
         for row in found {
             collations[row[0]] = SourceCollation(
                 provider: row[1], order: row[2], characters: row[3], isDeterministic: row[4] == "t", encoding: row[5])
+            collations[row[0]]?.oid = row[0]
         }
         let called = list(trees.flatMap(CollationAnalysis.functions))
         let names = try rows("SELECT oid, proname FROM pg_proc WHERE oid = ANY (\(called))", width: 2)

@@ -1,0 +1,8 @@
+#pragma once
+#include "passes.hpp"
+
+namespace lbx {
+
+BindPass ApplyCollations;
+
+} // namespace lbx

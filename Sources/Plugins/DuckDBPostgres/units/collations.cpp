@@ -1,0 +1,3 @@
+// One translation unit for collations.
+#include "../functions/text/collation_keys.cpp"
+#include "../passes/collations.cpp"

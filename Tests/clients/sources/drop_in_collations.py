@@ -1,0 +1,157 @@
+"""`up --drop-in` orders text as its source does, under glibc and ICU, before and after it has learned."""
+import os
+import subprocess
+import sys
+
+from check import checked, done, equal
+from imports import Up, refused, rows
+from lakes import psycopg
+from own_server import Server
+from source_servers import eventually, postgres
+
+PROGRAM, FOLDER = sys.argv[1:3]
+os.environ["LBX_CHECK_KEPT_PLANS"] = "1"
+SCHEMA = """
+    ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO bi; CREATE EXTENSION citext;
+    CREATE COLLATION natural_order (provider = icu, locale = '@colCaseFirst=upper;colNumeric=yes');
+    CREATE COLLATION caseless (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+    CREATE TYPE stage AS ENUM ('sent', 'New', 'done');
+    CREATE TABLE firms (id int PRIMARY KEY, name text, code text COLLATE "C", title varchar(40) COLLATE natural_order,
+        short char(6), login citext, doc jsonb, state stage, amount numeric, email text COLLATE caseless);
+    INSERT INTO firms SELECT n, w, w, w, left(w, 6), w || '.' || n, jsonb_build_object('w', w),
+        (enum_range(NULL::stage))[1 + n % 3], n % 13 * 9.5, w
+    FROM generate_series(1, 600) n, LATERAL (SELECT CASE WHEN n % 97 > 0 THEN
+        ('{de la,Dean,Évora,eve,Zürich,_x,a-b,ab,A B,ångström,O''Neil,10,9,Ölmühle,zoo,b}'::text[])[1 + n % 16]
+        || ('{"", " ", -, É}'::text[])[1 + n % 7 % 4] || n % 23 END) t(w);
+    CREATE INDEX ON firms (name);
+    CREATE TABLE sales AS SELECT n AS id, f.id AS firm, f.name, n % 5 AS shop, date '2026-01-01' + n / 500 AS day
+    FROM generate_series(1, 60000) n JOIN firms f ON f.id = 1 + n * 7 % 600; ALTER TABLE sales ADD PRIMARY KEY (id);
+    CREATE VIEW ranked AS SELECT id, rank() OVER (ORDER BY name) AS place, now() > '2020-01-01' AS is_late FROM firms;
+    CREATE VIEW by_own AS SELECT max(name COLLATE natural_order), min(name COLLATE "C") FROM firms;
+    CREATE VIEW by_array AS SELECT id FROM firms ORDER BY ARRAY[name], id LIMIT 5;
+    CREATE FUNCTION first_code() RETURNS text STABLE LANGUAGE sql AS 'SELECT min(name COLLATE "C") FROM firms';
+    CREATE PUBLICATION leibrix FOR ALL TABLES"""
+KEYS = ["name", "code", "title", "short", "login", "doc ->> 'w'", "lower(name)", "name || code", "state", "state::text",
+        "amount", 'name COLLATE "C"', "name COLLATE natural_order", "CASE WHEN id > 300 THEN 'b' ELSE 'C' END",
+        "(SELECT g.code FROM firms g WHERE g.id = firms.id)"]
+QUERIES = [sql.format(key) for key in KEYS for sql in (
+    "SELECT id FROM firms ORDER BY {} DESC, id LIMIT 20 OFFSET 30",
+    "SELECT min({0})::text, max({0})::text FROM firms WHERE id % 16 NOT IN (5, 11, 12)",
+)] + [
+    "SELECT name FROM sales ORDER BY name LIMIT 10",
+    "SELECT name, count(*) FROM sales WHERE shop = 1 GROUP BY 1 ORDER BY 1 LIMIT 20",
+    "SELECT shop, min(name), max(name) FROM sales GROUP BY 1 HAVING max(name) > 'a' ORDER BY 2, 1",
+    "SELECT shop, count(*) FROM sales WHERE name >= 'N' AND name < 'zz' GROUP BY 1 ORDER BY 1",
+    "SELECT f.title, count(*) FROM sales s JOIN firms f ON f.id = s.firm GROUP BY 1 ORDER BY 1 LIMIT 20",
+    "SELECT DISTINCT name FROM sales WHERE name BETWEEN 'b' AND 'F' ORDER BY name",
+    "SELECT DISTINCT ON (shop) shop, name FROM sales ORDER BY shop, name",
+    "SELECT * FROM (SELECT id, row_number() OVER (PARTITION BY shop ORDER BY name, id) n FROM sales) t"
+    " WHERE n < 3 ORDER BY 1",
+    "SELECT max(name) OVER (ORDER BY id ROWS 3 PRECEDING), lag(id) OVER (ORDER BY title, id) FROM firms ORDER BY id",
+    "SELECT string_agg(name, ',' ORDER BY name), array_agg(DISTINCT name), jsonb_agg(id ORDER BY title, id) FROM firms",
+    "SELECT percentile_disc(0.3) WITHIN GROUP (ORDER BY name) FROM firms",
+    "SELECT greatest(name, 'Nut', NULL), least(code, 'a') FROM firms ORDER BY id",
+    "SELECT id FROM firms WHERE (name, id) > ('eve9', 5) ORDER BY name, id LIMIT 20",
+    "SELECT count(*) FROM firms WHERE state > 'sent' AND short < 'e' AND amount > 9",
+    "SELECT count(*) FROM firms a JOIN firms b ON a.name < b.name AND a.id % 50 = b.id % 50",
+    "SELECT count(b.id) FROM firms a LEFT JOIN firms b ON a.id = b.id + 1 AND (a.name < b.name OR a.id = 7)",
+    "SELECT count(*) FROM firms a WHERE EXISTS (SELECT FROM firms b WHERE b.id = a.id + 1 AND b.name > a.name)",
+    "SELECT count(*) FROM firms WHERE name < ALL (SELECT name FROM firms WHERE id IN (2, 4))",
+    "SELECT a.id, l.name FROM firms a, LATERAL (SELECT name FROM firms WHERE name > a.name ORDER BY 1 LIMIT 1) l"
+    " WHERE a.id < 20 ORDER BY 1",
+    "WITH t AS MATERIALIZED (SELECT code FROM firms) SELECT a.code FROM t a JOIN t b USING (code) ORDER BY 1 LIMIT 40",
+    "SELECT name FROM firms WHERE id < 30 UNION SELECT 'M' ORDER BY 1",
+    "SELECT name FROM firms WHERE id < 30 UNION ALL SELECT code FROM firms WHERE id = 40 ORDER BY 1",
+    "SELECT w FROM firms, unnest(ARRAY[name, 'M']) w WHERE id < 20 ORDER BY w",
+    "SELECT name FROM firms WHERE id IN (1, 2, 3, 4, 5, 15) ORDER BY name",
+    "SELECT name < 'F' FROM firms WHERE id = 2",
+    "SELECT count(*) FROM firms a JOIN LATERAL (SELECT name FROM firms WHERE id = a.id + 1) l ON a.name < l.name",
+    "SELECT shop, (SELECT count(*) FROM firms WHERE name < max(s.name)) FROM sales s WHERE id < 9"
+    " GROUP BY 1 ORDER BY 1",
+    "TABLE ranked ORDER BY id", "TABLE by_own", "TABLE by_array ORDER BY 1", "SELECT first_code()",
+]
+
+
+def move(cluster, database, locale, *flags):
+    cluster.execute(f"CREATE DATABASE {database} TEMPLATE template0 LOCALE 'en_US.UTF-8' {locale}")
+    against = f"postgresql://bi:p@127.0.0.1:{cluster.info.port}/{database}"
+    source = psycopg.connect(against, user="admin", autocommit=True)
+    source.execute(SCHEMA)
+
+    def same(server, *queries, parameters=None):
+        with psycopg.connect(against, port=server.port, autocommit=True) as here:
+            def answer(connection, sql):
+                try:
+                    return connection.execute(sql, parameters).fetchall()
+                except psycopg.Error as error:
+                    return [str(error)]
+
+            pairs = [(sql, answer(here, sql), source.execute(sql, parameters).fetchall()) for sql in queries]
+            equal([(sql, ours[:3], theirs[:3]) for sql, ours, theirs in pairs if ours != theirs], [])
+
+    with Up(PROGRAM, f"{FOLDER}/{database}", against, "--drop-in", "--refresh", "1s", *flags) as server:
+        eventually(lambda: server.output().index("Try your own queries"), ValueError)
+
+        @checked
+        def answers():
+            """sorts, windows, aggregates and comparisons follow the database's, a column's or a clause's collation"""
+            server.execute("CREATE INDEX by_name ON firms (name)")
+            same(server, *QUERIES)
+            same(server, *[sql for sql in QUERIES if "sales" in sql] * 3)
+            for bound in "a", "Dean", "é", "N", "Z", "_", "9":
+                same(server, "SELECT id FROM firms WHERE name > %s ORDER BY name, id LIMIT 5",
+                     "SELECT shop, count(*) FROM sales WHERE name <= %s GROUP BY 1 ORDER BY 1", parameters=[bound])
+                same(server, f"SELECT shop, count(*) FROM sales WHERE name <= '{bound}' GROUP BY 1 ORDER BY 1")
+
+        @checked
+        def limits():
+            """what keeps the order of bytes is copied, refused or reported, and the server's own tables keep it"""
+            copies = {name for (name,) in rows(server, "SELECT dataset FROM leibrix.datasets")}
+            equal(copies - {"firms", "sales"}, {"by_array"})
+            assert "also under the collation caseless: firms.email" in server.output(), server.output()
+            refused(server, "SELECT id FROM firms a WHERE name > ALL (SELECT name FROM firms WHERE id < a.id)", "0A000")
+            refused(server, "SELECT lbx_collation_key('a', 'libc:xx_XX.UTF-8')", "42704", "locales-all")
+            with server.connect("bi") as other:
+                other.execute("SET sql_dialect = 'duckdb'")
+                equal(rows(other, "TABLE ranked ORDER BY id"), rows(source, "TABLE ranked ORDER BY id"))
+            server.execute("CREATE TABLE own AS SELECT unnest('{a,B}'::text[]) AS w")
+            equal(rows(server, "SELECT w FROM own ORDER BY w"), [("B",), ("a",)])
+
+        @checked
+        def changes():
+            """new rows, new tables and a column's new collation are followed"""
+            source.execute("""INSERT INTO firms (id, name) VALUES (0, 'Žilina');
+                CREATE TABLE later (w text PRIMARY KEY); INSERT INTO later VALUES ('a'), ('B');
+                SELECT pg_stat_force_next_flush()""")
+            eventually(lambda: same(server, "SELECT max(name) FROM firms", "TABLE later ORDER BY 1"), AssertionError)
+            source.execute('ALTER TABLE later ALTER w TYPE text COLLATE "C"')
+            eventually(lambda: same(server, "TABLE later ORDER BY 1"), AssertionError)
+
+        if flags:
+
+            @checked
+            def streams():
+                """streams and materialized views refuse a collated order, and take the order of bytes"""
+                query = "SELECT id, name FROM firms WHERE name {} >= 'N'"
+                by_bytes = query.format('COLLATE "C"')
+                for subject in "STREAM late", "MATERIALIZED VIEW kept", "MATERIALIZED VIEW named (a, b)":
+                    refused(server, f"CREATE {subject} AS {query.format('')}", "ordered by the collation")
+                    server.execute(f"CREATE {subject} AS {by_bytes}")
+                equal(set(rows(server, "TABLE kept")) ^ set(rows(source, by_bytes)), set())
+
+    with Server(PROGRAM, f"{FOLDER}/{database}") as server:
+
+        @checked
+        def served():
+            """leibrix serve keeps the collations, and psql's description of a table"""
+            same(server, *QUERIES[:6], "TABLE by_own")
+            address = f"postgresql://admin@127.0.0.1:{server.port}/{database}"
+            subprocess.run(["psql", "-Xq", "-c", r"\d firms", address], check=True, stdout=subprocess.DEVNULL)
+
+
+with postgres("wal_level=logical") as (cluster, _):
+    cluster.execute("CREATE USER bi REPLICATION")
+    move(cluster, "glibc", "")
+    move(cluster, "icu", "LOCALE_PROVIDER icu ICU_LOCALE 'sv'", "--live")
+
+done()
