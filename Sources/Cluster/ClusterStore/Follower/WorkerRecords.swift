@@ -13,8 +13,9 @@ struct WorkerRecords: Sendable {
     /// This worker's changes of datasets that the leader has not answered yet. Engines must not hear them as news,
     /// which could reach a tenant's process after its next change.
     var pending: [LeaderRequest.Definition] = []
-    /// By path, the creation time of the dataset whose record was last deleted, or changed elsewhere.
-    private var superseded: [String: Int64] = [:]
+    /// By path, the ids of the datasets whose records were deleted, or changed elsewhere. A key may be used and given up
+    /// again before an engine hears of the first change.
+    private var superseded: [String: Set<Int64>] = [:]
     private(set) var datasets: [TenantName: DatasetRecord] = [:]
     private var epochs: [TenantName: [EpochKey: EpochRecord]] = [:]
     /// The READY set that was known when a refresh began.
@@ -50,18 +51,18 @@ struct WorkerRecords: Sendable {
     /// moment after this store. Such a write must undo no ALTER, DROP or REFRESH … FULL.
     mutating func reconciled(_ writes: [ControlWrite]) throws(LeibrixError) -> [ControlWrite] {
         for case .delete(.dataset(let key)) in writes {
-            if let dropped = datasets[key] { superseded[ControlKey.dataset(key).path] = dropped.createdMicros }
+            if let dropped = datasets[key] { superseded[ControlKey.dataset(key).path, default: []].insert(dropped.id) }
         }
         let changesEpochs = writes.contains { if case .put(.epoch) = $0 { true } else { false } }
         return try writes.map { (write) throws(LeibrixError) in
             guard case .put(.dataset(var record)) = write else { return write }
             let current = known[write.key.path].flatMap { ControlRecord(etcdValue: $0) }
             guard case .dataset(let defined)? = current, defined.createdMicros == record.createdMicros else {
-                guard superseded[write.key.path] == record.createdMicros else { return write }
+                guard superseded[write.key.path]?.contains(record.id) == true else { return write }
                 throw LeibrixError(.cancelled, "dataset \"\(record.spec.name)\" was dropped meanwhile")
             }
             if changesEpochs, record.spec.revision <= defined.spec.revision { record.spec = defined.spec }
-            guard record.spec.binding.changes >= defined.spec.binding.changes else {
+            guard Self.follows(record, defined, among: writes) else {
                 throw LeibrixError(
                     .serializationFailure, "dataset \"\(record.spec.name)\" was renamed or replaced meanwhile",
                     hint: "Run the statement again.")
@@ -80,6 +81,19 @@ struct WorkerRecords: Sendable {
             }
             return .put(.dataset(record))
         }
+    }
+
+    /// Whether the writer of `record` has heard of every rename and switch that `defined` has been through.
+    private static func follows(_ record: DatasetRecord, _ defined: DatasetRecord, among writes: [ControlWrite]) -> Bool
+    {
+        if record.spec.binding.changes > defined.spec.binding.changes { return true }
+        // An equal count may be that of another worker's change.
+        guard record.spec.binding == defined.spec.binding, record.spec.name == defined.spec.name else { return false }
+        // A version gives up its name only once.
+        return record.spec.binding.standing != .outgoing
+            || !writes.contains {
+                if case .put(.dataset(let next)) = $0 { next.id == record.id && next.spec.isNamed } else { false }
+            }
     }
 
     /// What only the leader may write. A definition that the cluster has already is none.
@@ -179,7 +193,7 @@ struct WorkerRecords: Sendable {
                 continue
             }
             let old = known[path].flatMap { ControlRecord(etcdValue: $0) }
-            if case .dataset(let dataset)? = old { superseded[path] = dataset.createdMicros }
+            if case .dataset(let dataset)? = old { superseded[path, default: []].insert(dataset.id) }
             guard let value else {
                 known[path] = nil
                 if let old { writes.append(.delete(old.key)) }
