@@ -43,9 +43,10 @@ struct RecipeReplay: Sendable {
             for sample in recipe.samples {
                 _ = withPlan(of: sample, recipe, job) { statement, _, facts in
                     guard !facts.readsStoredSubquery else { return .complete }
-                    let use: SubqueryUse = SubqueryUse(
+                    var use: SubqueryUse = SubqueryUse(
                         facts.subqueries, shape: recipe.name.shape.hashValue, constants: sample.hashValue,
                         nanos: recipe.nanos)
+                    use.weight = Double(recipe.runs) / Double(runs * recipe.samples.count)
                     uses += Array(repeating: (use, statement), count: runs)
                     return .complete
                 }

@@ -18,7 +18,6 @@ extension StoredLimits {
             case ("creditNanosMin"?, let value?): creditNanosMin = value
             case ("quietSeconds"?, let value?): quietSeconds = Double(value)
             case ("freeBuildNanos"?, let value?): freeBuildNanos = value
-            case ("repayingLoads"?, let value?): repayingLoads = value
             case ("dropsUnprofitable"?, let value?): dropsUnprofitable = value != 0
             default: preconditionFailure("LBX_TEST_STORED_LIMITS cannot set \(pair)")
             }

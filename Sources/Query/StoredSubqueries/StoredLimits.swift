@@ -8,12 +8,8 @@ package struct StoredLimits: Sendable {
     /// A page's other tiles may want more columns, so a build waits for a pause, but not for ever.
     package var quietSeconds: Double = 0.5
     package var patienceSeconds: Double = 30
-    /// A build is stopped when it has cost so many times what statements have spent on the subquery, and at least this.
-    package var buildCostPerCredit: Int = 25
-    package var buildNanosMin: Int = 2_000_000_000
-    /// One that is estimated to take longer than this must be repaid by so many loads, or by what they have spent already.
+    /// All builds of a subquery together may take the CPU time of its statements, and this much more.
     package var freeBuildNanos: Int = 1_000_000_000
-    package var repayingLoads: Int = 12
     static let sampledShare: Double = 0.02
     /// A small row group may take so many times the bytes for each row.
     static let sampleErrorFactor: Int = 2

@@ -23,6 +23,8 @@ package struct SubqueryUse: Sendable {
     package var nanos: Int
     /// How old an answer it accepted.
     var maxStalenessSeconds: Double = 0
+    /// The runs that it stands for in the allowance of builds. A recipe reports fewer than it has seen.
+    package var weight: Double = 1
 
     package init(_ subqueries: [Subquery], shape: Int, constants: Int, nanos: Int) {
         (self.subqueries, self.shape, self.constants, self.nanos) = (subqueries, shape, constants, nanos)
@@ -34,13 +36,14 @@ struct BuildOrder<Statement: Sendable>: Sendable {
     let statement: Statement
     let inputs: [String]
     let extraction: Extraction
+    /// It is stopped beyond this.
     let nanosMax: Int
     /// Of the inputs that are tables.
     let tableBytes: Int
     /// Sessions read the stale rows that it replaces, and those will soon be too old for them.
     let isUrgent: Bool
-    /// The longest estimate with which it starts. nil if it has been built before.
-    var repaidNanos: Int?
+    /// A first build starts only if its estimate is within `nanosMax`.
+    let isFirst: Bool
 }
 
 enum BuildOutcome: Sendable, Equatable {
@@ -81,6 +84,8 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
             } else if nanos >= limits.statementNanosMin {
                 noteDemand(index, use, nanos: nanos, statement, at: now)
             }
+            let baseline: Int? = subquery.isServed ? records[subquery.key]?.baselines[use.shape] : nil
+            records[subquery.key]?.cost.earnedNanos += Int(Double(baseline ?? use.nanos) * use.weight)
         }
         return useless
     }
@@ -192,15 +197,16 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         running = (now, record.state == .outdated || record.state == .stale || isFragmented)
         if isFragmented { records[key]?.rebuildReason = "patches have replaced an eighth of its rows" }
         records[key]?.state = .building
-        let invested = max(
-            limits.buildNanosMin, record.creditNanos * limits.buildCostPerCredit, 2 * record.cost.buildNanos)
-        // Its share of the work is too low a guess of the saving: flat rows also bring rollups to the rest.
-        let loads: Int = limits.repayingLoads * record.baselines.values.reduce(0, +)
         return BuildOrder(
             number: record.number, statement: record.statement, inputs: Array(record.inputs.keys),
-            extraction: record.demand.extraction(of: key), nanosMax: invested,
+            extraction: record.demand.extraction(of: key), nanosMax: allowance(of: record),
             tableBytes: record.tableBytes.values.reduce(0, +), isUrgent: record.state == .stale && record.isOutdated,
-            repaidNanos: record.cost.buildNanos > 0 ? nil : max(limits.freeBuildNanos, loads, record.creditNanos))
+            isFirst: record.cost.buildNanos == 0)
+    }
+
+    /// What its builds may still take.
+    private func allowance(of record: Record) -> Int {
+        limits.freeBuildNanos + record.cost.earnedNanos - record.cost.spentNanos
     }
 
     /// Of those in use whose inputs have changed. No statement has to miss them first, and no pause is waited for.
@@ -228,13 +234,15 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
 
     private func isDue(_ record: Record, at now: Double) -> Bool {
         record.statements.count >= limits.statementsMin && record.creditNanos >= record.neededCreditNanos
-            && now >= record.pausedUntil
+            && now >= record.pausedUntil && allowance(of: record) > record.cost.buildNanos
             && (record.state != .outdated && record.state != .stale || isAffordable(record))
     }
 
     func hasBuilds(at now: Double) -> Bool { records.values.contains { $0.state == .building || isDue($0, at: now) } }
 
-    private func isAffordable(_ record: Record) -> Bool { upkeepNanos >= record.cost.buildNanos }
+    private func isAffordable(_ record: Record) -> Bool {
+        min(upkeepNanos, allowance(of: record)) >= record.cost.buildNanos
+    }
 
     mutating func describe(_ key: Subquery.Digest, sql: String) { records[key]?.sql = sql }
 

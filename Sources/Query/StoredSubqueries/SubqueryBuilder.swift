@@ -71,12 +71,12 @@ struct SubqueryBuilder {
             guard obstacle == nil else { throw Self.stopped }
             let plan: PatchPlan? = try? PatchPlan(
                 Patcher(following: facts, inputs: order.inputs, builtOn: connection), order.statement, admission)
-            if let repaid = order.repaidNanos, let estimate = plan?.estimateBuild(on: connection, bytesMax: bytesMax) {
+            if order.isFirst, let estimate = plan?.estimateBuild(on: connection, bytesMax: bytesMax) {
                 Log.debug(
                     "stored_subquery.estimated", .text("subquery", "\(order.number)"),
                     .text("estimate", "\(estimate.nanos / 1_000_000) ms, \(estimate.bytes) bytes"),
-                    .text("repaid", "\(repaid / 1_000_000) ms"))
-                obstacle = self.obstacle(of: estimate, repaidNanos: repaid)
+                    .text("allowed", "\(order.nanosMax / 1_000_000) ms"))
+                obstacle = self.obstacle(of: estimate, nanosMax: order.nanosMax)
                 guard obstacle == nil else { throw Self.stopped }
             }
             var result: QueryResult = try query.execute()
@@ -103,9 +103,9 @@ struct SubqueryBuilder {
         bytes > bytesMax ? "it is much larger than its inputs" : bytes > spareBytes ? "there is no room for it" : nil
     }
 
-    private func obstacle(of estimate: BuildEstimate, repaidNanos: Int) -> String? {
+    private func obstacle(of estimate: BuildEstimate, nanosMax: Int) -> String? {
         if let reason = obstacle(ofBytes: estimate.bytes / StoredLimits.sampleErrorFactor) { return reason }
-        return estimate.nanos > repaidNanos ? "a dozen loads like those seen would not repay its build" : nil
+        return estimate.nanos > nanosMax ? "its build would cost more than its statements have spent" : nil
     }
 
     /// Pins its tables if there is none.

@@ -18,6 +18,8 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
         var buildNanos: Int = 0
         var buildSeconds: Double = 0
         var spentNanos: Int = 0
+        /// The CPU time of its statements. One that has read the rows counts as it took without them.
+        var earnedNanos: Int = 0
         /// The part of it whose rows no statement has read, and the part of that whose rows one still may read.
         var unreadNanos: Int = 0
         var awaitedNanos: Int = 0

@@ -211,7 +211,7 @@ package final class SubqueryStore: StoredRelations {
             return nil
         }
         if run.gaveWay { reason = "there was too little working memory to build it" }
-        if run.nanos > order.nanosMax { reason = "building it costs far more than its statements have spent on it" }
+        if run.nanos > order.nanosMax { reason = "building it costs more than its statements have spent" }
         let held: Held? = run.result.map { built in
             let status = DatasetStatus(
                 id: built.rows.layout.id, tenant: order.statement.tenant, name: "stored subquery \(order.number)")

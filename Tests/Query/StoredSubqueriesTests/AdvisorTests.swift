@@ -39,10 +39,28 @@ import Testing
         #expect(key == nil)
     }
 
-    @Test mutating func aFirstBuildMayCostADozenLoads() {
-        for _ in 0..<2 { observe(subquery(1), ms: 200) }
+    @Test mutating func buildsNeverCostMoreThanTheirStatements() {
+        var (spent, builds) = (0, 0)
+        for second in 1...400 {
+            observe(subquery(1), ms: 50, at: Double(second))
+            guard let order = advisor.nextBuild(at: Double(second) + 0.9) else { continue }
+            // It would take seven seconds, and is stopped at its limit.
+            let nanos = min(order.nanosMax, 7_000_000_000)
+            (spent, builds) = (spent + nanos, builds + 1)
+            #expect(spent <= advisor.limits.freeBuildNanos + second * 50_000_000)
+            advisor.buildEnded(1, .failed(reason: "stopped"), nanos: nanos, at: Double(second) + 0.9)
+        }
+        #expect((2...6).contains(builds))
+    }
+
+    @Test mutating func aRecipeBringsTheCreditOfAllItsRuns() {
+        for constants in 0..<2 {
+            var use = SubqueryUse([subquery(1)], shape: 1, constants: constants, nanos: 200_000_000)
+            use.weight = 50
+            _ = advisor.observe(use, of: "recipe", at: 0)
+        }
         let order = advisor.nextBuild(at: 1)
-        #expect(order?.repaidNanos == 2_400_000_000)
+        #expect(order?.nanosMax == advisor.limits.freeBuildNanos + 20_000_000_000)
     }
 
     @Test func anEstimateLeavesOutFixedCosts() {

@@ -19,7 +19,7 @@ RECENT = """SELECT count(DISTINCT token) FROM (
     SELECT visit, max(md5(id::text)) AS token FROM events GROUP BY 1
 ) v WHERE visit > {}"""
 
-set_stored_limits(freeBuildNanos=0, repayingLoads=1)
+set_stored_limits(freeBuildNanos=0)
 with Server(program, f"{folder}/server", "--plan-by-cost=false", "--result-cache=0") as server:
     admin = server.connect()
     visits.write(f"{folder}/lake/events.parquet", EVENTS)
@@ -41,7 +41,8 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false", "--result-cache
 
         def is_declined():
             admin.execute(RECENT.format(next(bounds)))
-            return visits.value(admin, "SELECT count(*) FROM leibrix.stored_subqueries WHERE reason LIKE 'a dozen%'")
+            declined = "SELECT count(*) FROM leibrix.stored_subqueries WHERE reason LIKE '%more than its statements%'"
+            return visits.value(admin, declined)
 
         visits.wait_until(is_declined, "a declined build")
 

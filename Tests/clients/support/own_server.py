@@ -29,6 +29,7 @@ def parquet_lake(folder):
 def set_stored_limits(**limits):
     """Servers that start from now on store any subquery that two statements share, however quick, and keep it."""
     limits = {"statementNanosMin": 0, "creditNanosMin": 0, "quietSeconds": 0, "dropsUnprofitable": 0} | limits
+    limits.setdefault("freeBuildNanos", 600 * 10**9)
     os.environ["LBX_TEST_STORED_LIMITS"] = " ".join(f"{name}={value}" for name, value in limits.items())
 
 

@@ -23,7 +23,7 @@ final class Instance: @unchecked Sendable {
     /// Every statement counts as slow, and a build neither waits nor is stopped.
     private static func eagerLimits(patchesInBackground: Bool) -> StoredLimits {
         var limits = StoredLimits()
-        (limits.quietSeconds, limits.buildNanosMin) = (0, 600_000_000_000)
+        (limits.quietSeconds, limits.freeBuildNanos) = (0, 600_000_000_000)
         limits.datasetPatchSeconds = patchesInBackground ? 0 : .infinity
         return limits
     }
