@@ -213,7 +213,7 @@ let rooms: [Room] = [
     Room(4, "Query/Recipes", uses: ["Base", "Platform", "Columnar", "Catalog", "ColumnStore", "QueryChecks"]),
     Room(4, "Query/QueryExecution", uses: [
         "Doorway", "Base", "Platform", "Columnar", "Caching", "SQLSyntax", "DuckDBKit", "Acceleration", "QueryChecks",
-        "QueryRouter", "Recipes", "Scheduling", "StoredSubqueries",
+        "PostgresInput", "QueryRouter", "Recipes", "Scheduling", "StoredSubqueries",
     ]),
     Room(4, "SQL/SessionBasics", uses: [
         "Collations",

@@ -6,6 +6,7 @@
 
 namespace lbx {
 
+class JoinKeySet;
 struct ScanBindData;
 
 // By row group. No other row of such a group passes the filters.
@@ -25,6 +26,9 @@ struct Layers {
 	FoundRows (*find_rows_by_index)(ClientContext &, const ScanBindData &, const shared_ptr<Snapshot> &rows,
 	                                const vector<column_t> &columns, const duckdb::TableFilterSet &,
 	                                const vector<idx_t> &groups);
+	// The same for the rows that may have one of the keys in a column.
+	FoundRows (*find_rows_by_keys)(ClientContext &, const ScanBindData &, const shared_ptr<Snapshot> &rows, column_t,
+	                               const JoinKeySet &, const vector<idx_t> &groups);
 };
 
 } // namespace lbx

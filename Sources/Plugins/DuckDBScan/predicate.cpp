@@ -3,13 +3,11 @@
 #include "decode_values.hpp"
 #include "mask.hpp"
 
-#include "duckdb/common/vector_operations/vector_operations.hpp"
 #include "duckdb/planner/filter/bloom_filter.hpp"
 #include "duckdb/planner/filter/conjunction_filter.hpp"
 #include "duckdb/planner/filter/constant_filter.hpp"
 #include "duckdb/planner/filter/dynamic_filter.hpp"
 #include "duckdb/planner/filter/expression_filter.hpp"
-#include "duckdb/planner/filter/in_filter.hpp"
 #include "duckdb/planner/filter/optional_filter.hpp"
 #include "duckdb/planner/filter/selectivity_optional_filter.hpp"
 #include "duckdb/storage/table/column_segment.hpp"
@@ -41,10 +39,13 @@ static int CostOf(const TableFilter &filter) {
 	}
 }
 
-void Predicates::Initialize(ClientContext &context, const vector<column_t> &columns_p, TableFilterSet &filters) {
+void Predicates::Initialize(ClientContext &context, const vector<column_t> &columns_p,
+                            optional_ptr<TableFilterSet> filters) {
 	columns = columns_p;
-	for (auto &entry : filters.filters) {
-		AddLeaves(context, entry.first, *entry.second, false);
+	if (filters) {
+		for (auto &entry : filters->filters) {
+			AddLeaves(context, entry.first, *entry.second, false);
+		}
 	}
 	std::stable_sort(leaves.begin(), leaves.end(), [](const Leaf &a, const Leaf &b) { return a.cost < b.cost; });
 }
@@ -169,7 +170,7 @@ static bool StoredRange(const lbx_column &column, Interval interval, column_t in
 
 bool Predicates::Enter(ClientContext &context, const Snapshot &snapshot, idx_t group, bool is_listed) {
 	ranges.clear();
-	always_true = true;
+	always_true = key_filters.empty();
 	for (auto &leaf : leaves) {
 		if (is_listed && !leaf.moving) {
 			leaf.way = leaf.state && !leaf.optional ? Way::GENERAL : Way::DROPPED;
@@ -189,6 +190,9 @@ bool Predicates::Enter(ClientContext &context, const Snapshot &snapshot, idx_t g
 			return false;
 		}
 		always_true = always_true && leaf.way == Way::DROPPED;
+	}
+	for (auto &filter : key_filters) {
+		filter.Enter(snapshot, group, is_listed);
 	}
 	return true;
 }
@@ -255,12 +259,8 @@ bool Predicates::Settle(ClientContext &context, const Snapshot &snapshot, idx_t 
 		leaf.way = usable ? Way::RANGE : Way::DROPPED;
 		return true;
 	}
-	if (snapshot.is_sparse) {
-		leaf.way = leaf.state ? Way::GENERAL : Way::DROPPED;
-		return true;
-	}
 	if (!leaf.state) {
-		return !is_real || SettleIn(snapshot, group, leaf); // others are for zone maps alone
+		return true; // for zone maps alone
 	}
 	auto type = leaf.filter->filter_type;
 	if (is_real && (type == TableFilterType::IS_NULL || type == TableFilterType::IS_NOT_NULL)) {
@@ -368,69 +368,7 @@ static bool MovingInterval(const TableFilter &filter, PhysicalType type, Interva
 	return true;
 }
 
-// 4. IN lists
-
-static constexpr idx_t MEMBER_BITS = 1 << 16, MEMBERS_MAX = 1024;
-
-// Empty if the list is not worth it. A collation would have kept it out of the scan.
-static std::vector<bool> HashesOf(const vector<Value> &values, const LogicalType &type) {
-	auto has_type = [&](const Value &value) { return value.type() == type; };
-	bool is_key = type.IsIntegral() || type.id() == LogicalTypeId::UUID || type.id() == LogicalTypeId::VARCHAR;
-	if (!is_key || type.HasAlias() || values.size() > MEMBERS_MAX ||
-	    !std::all_of(values.begin(), values.end(), has_type)) {
-		return {};
-	}
-	std::vector<bool> hashes(MEMBER_BITS);
-	for (auto &value : values) {
-		hashes[value.Hash() % MEMBER_BITS] = true;
-	}
-	return hashes;
-}
-
-// An IN list, which DuckDB pushes as optional, where it costs one look-up a row: strings of a dictionary, and integers
-// stored in one byte.
-bool Predicates::SettleIn(const Snapshot &snapshot, idx_t group, Leaf &leaf) {
-	if (leaf.filter->filter_type != TableFilterType::OPTIONAL_FILTER) {
-		return true;
-	}
-	auto &child = *leaf.filter->Cast<OptionalFilter>().child_filter;
-	auto index = columns[leaf.slot];
-	auto &column = snapshot.Group(group).columns[index];
-	bool strings = column.encoding == LBX_DICTIONARY;
-	bool bytes = column.width == 1 && HasIntervals(snapshot.types[index], column);
-	if (child.filter_type != TableFilterType::IN_FILTER) {
-		return true;
-	} else if (!strings && !bytes) {
-		if (leaf.hashes.empty()) {
-			leaf.hashes = HashesOf(child.Cast<InFilter>().values, snapshot.types[index]);
-		}
-		leaf.way = leaf.hashes.empty() ? Way::DROPPED : Way::MEMBERS;
-		return true;
-	}
-	leaf.codes = column;
-	leaf.table.assign(strings ? column.dictionary_count + 1 : 257, 0);
-	idx_t passing = 0;
-	auto &values = child.Cast<InFilter>().values;
-	for (auto &value : values) {
-		if (bytes) {
-			auto stored = BitsOf(value) - uint64_t(column.encoding == LBX_FRAME ? column.base : 0);
-			bool fits = column.encoding == LBX_PLAIN || stored < 256;
-			passing += fits ? (leaf.table[stored & 255] = 1) : 0;
-			continue;
-		}
-		auto wanted = string_t(StringValue::Get(value));
-		auto entries = FlatVector::GetData<string_t>(snapshot.Dictionary(group, index)->data);
-		for (idx_t code = 0; code < column.dictionary_count; code++) {
-			if (entries[code] == wanted) {
-				passing += leaf.table[code] = 1;
-			}
-		}
-	}
-	leaf.way = Way::TABLE;
-	return passing > 0;
-}
-
-// 5. Evaluation
+// 4. Evaluation
 
 void Predicates::MaskStored(const Snapshot &snapshot, idx_t group, const Range &range, idx_t start, idx_t count,
                             bool and_it) {
@@ -480,6 +418,11 @@ bool Predicates::FillMask(const Snapshot &snapshot, idx_t group, idx_t start, id
 		}
 		filled = true;
 	}
+	for (auto &filter : key_filters) {
+		if (filter.HasTable()) {
+			filter.Mask(snapshot, group, start, count, std::exchange(filled, true), mask);
+		}
+	}
 	return filled;
 }
 
@@ -493,25 +436,6 @@ Vector &Predicates::DecodeFor(Leaf &leaf, const Snapshot &snapshot, idx_t group,
 	leaf.values->ResetFromCache(*leaf.cache);
 	Decode(snapshot, group, index, slice, *leaf.values);
 	return *leaf.values;
-}
-
-idx_t Predicates::SelectMembers(const Snapshot &snapshot, idx_t group, Leaf &leaf, const Slice &slice,
-                                sel_t *selected) {
-	hash_t room[STANDARD_VECTOR_SIZE];
-	Vector hashed(LogicalType::HASH, data_ptr_cast(room));
-	VectorOperations::Hash(DecodeFor(leaf, snapshot, group, slice), hashed, slice.count);
-	hashed.Flatten(slice.count);
-	auto hashes = FlatVector::GetData<hash_t>(hashed);
-	idx_t kept = 0;
-	for (idx_t i = 0; i < slice.count; i++) {
-		selected[kept] = selected[i];
-		kept += leaf.hashes[hashes[i] % MEMBER_BITS];
-	}
-	// Where many rows pass, gathering them costs more than it saves.
-	if (kept > STANDARD_VECTOR_SIZE / 8) {
-		leaf.way = Way::DROPPED;
-	}
-	return kept;
 }
 
 // DuckDB's evaluation on the `count` rows in `selected` (or all from `start`, when `dense`), decoded densely.
@@ -566,14 +490,20 @@ idx_t Predicates::Select(const Snapshot &snapshot, idx_t group, idx_t start, idx
 		found = KeepVisible(visible, selected, found);
 		dense = false;
 	}
+	for (auto &filter : key_filters) {
+		if (found > 0 && !filter.HasTable() && !filter.is_dropped) {
+			found = filter.Select(snapshot, group, {start, dense ? nullptr : selected, found}, selected);
+			// Where many rows pass, gathering them costs more than it saves.
+			filter.is_dropped = filter.membership.is_pushed && found > STANDARD_VECTOR_SIZE / 8;
+			dense = dense && found == count;
+		}
+	}
 	for (auto &leaf : leaves) {
 		if (found == 0) {
 			break;
 		}
 		if (leaf.way == Way::GENERAL) {
 			found = SelectGeneral(snapshot, group, leaf, start, selected, found, dense);
-		} else if (leaf.way == Way::MEMBERS) {
-			found = SelectMembers(snapshot, group, leaf, {start, dense ? nullptr : selected, found}, selected);
 		}
 		dense = dense && found == count;
 	}
@@ -583,6 +513,11 @@ idx_t Predicates::Select(const Snapshot &snapshot, idx_t group, idx_t start, idx
 idx_t Predicates::SelectAmong(const Snapshot &snapshot, idx_t group, sel_t *selected, idx_t count) {
 	if (auto visible = snapshot.Group(group).visible) {
 		count = KeepVisible(visible, selected, count);
+	}
+	for (auto &filter : key_filters) {
+		if (count > 0 && !filter.membership.is_pushed) {
+			count = filter.Select(snapshot, group, {0, selected, count}, selected);
+		}
 	}
 	for (auto &leaf : leaves) {
 		if (count > 0 && leaf.way == Way::GENERAL) {

@@ -6,14 +6,13 @@
 // column's encoding allows:
 //   RANGE    comparisons of integers with constants, joined to one interval a column, on the stored narrow values,
 //            or on the decoded ones of a packed column
-//   TABLE    any deterministic filter of a dictionary-encoded column: evaluated once on the dictionary, then looked up;
-//            and IN lists over integers stored in one byte
+//   TABLE    any deterministic filter of a dictionary-encoded column: evaluated once on the dictionary, then looked up
 //   NULLS    IS NULL and IS NOT NULL from the validity bits
-//   MEMBERS  an optional IN list of other integers, texts or UUIDs: a table by hash drops most rows that lack its
-//   values GENERAL  DuckDB's own evaluation on the decoded values of the rows that are left
-// RANGE, TABLE and NULLS write one byte a row, which is what compilers turn into vector instructions.
+//   GENERAL  DuckDB's own evaluation on the decoded values of the rows that are left
+// RANGE, TABLE and NULLS write one byte a row, which is what compilers turn into vector instructions. Key sets, IN
+// lists among them, come before GENERAL (key_filter.hpp).
 #pragma once
-#include "decode.hpp"
+#include "key_filter.hpp"
 
 #include "duckdb/common/types/vector_cache.hpp"
 #include "duckdb/planner/table_filter.hpp"
@@ -22,7 +21,7 @@
 namespace lbx {
 
 struct Predicates {
-	enum class Way : uint8_t { DROPPED, RANGE, TABLE, NULLS, MEMBERS, GENERAL };
+	enum class Way : uint8_t { DROPPED, RANGE, TABLE, NULLS, GENERAL };
 
 	struct Leaf {
 		idx_t slot = 0; // index into the scan's columns
@@ -33,7 +32,6 @@ struct Predicates {
 		int cost = 0;               // order of GENERAL leaves
 		bool optional = false;      // a join's bound: rows that fail may be dropped, and need not be
 		bool moving = false;        // the constant may change while the scan runs (the boundary of a Top-N)
-		std::vector<bool> hashes;   // MEMBERS
 		// For the current row group:
 		Way way = Way::DROPPED;
 		vector<uint8_t> table; // TABLE: one byte a code, and one for NULL
@@ -47,7 +45,9 @@ struct Predicates {
 		uint64_t span;
 	};
 
-	void Initialize(ClientContext &context, const vector<column_t> &columns, duckdb::TableFilterSet &filters);
+	void Initialize(ClientContext &context, const vector<column_t> &columns,
+	                duckdb::optional_ptr<duckdb::TableFilterSet> filters);
+	void Add(const KeyMembership &membership) { key_filters.emplace_back(membership); }
 	// Settles the leaves for a row group; false when none of its rows can pass.
 	// `is_listed`: only `SelectAmong` follows, so nothing is prepared for the other rows.
 	bool Enter(ClientContext &context, const Snapshot &snapshot, idx_t group, bool is_listed = false);
@@ -66,17 +66,16 @@ private:
 	void AddLeaves(ClientContext &context, idx_t slot, const duckdb::TableFilter &filter, bool optional);
 	bool Settle(ClientContext &context, const Snapshot &snapshot, idx_t group, Leaf &leaf);
 	bool SettleTable(ClientContext &context, const lbx_column &codes, Vector &values, Leaf &leaf);
-	bool SettleIn(const Snapshot &snapshot, idx_t group, Leaf &leaf);
 	bool AddRange(const Snapshot &snapshot, idx_t group, const Leaf &leaf);
 	void MaskStored(const Snapshot &snapshot, idx_t group, const Range &range, idx_t start, idx_t count, bool and_it);
 	bool FillMask(const Snapshot &snapshot, idx_t group, idx_t start, idx_t count);
 	Vector &DecodeFor(Leaf &leaf, const Snapshot &snapshot, idx_t group, const Slice &slice);
-	idx_t SelectMembers(const Snapshot &snapshot, idx_t group, Leaf &leaf, const Slice &slice, sel_t *selected);
 	idx_t SelectGeneral(const Snapshot &snapshot, idx_t group, Leaf &leaf, idx_t start, sel_t *selected, idx_t count,
 	                    bool dense);
 
 	vector<column_t> columns;
 	vector<Leaf> leaves;
+	std::vector<KeyFilter> key_filters;
 	vector<Range> ranges;
 	bool always_true = true;
 	uint8_t mask[STANDARD_VECTOR_SIZE];

@@ -113,25 +113,47 @@ shared_ptr<Snapshot> ScanBindData::Rows(ClientContext &context) const {
 	return result;
 }
 
+// Of a sparse snapshot, whose few rows are fetched as those of an automatic index are.
+static FoundRows ListVisibleRows(const Snapshot &rows) {
+	FoundRows found;
+	for (idx_t group = 0; group < rows.GroupCount(); group++) {
+		auto &own = rows.Group(group);
+		auto &listed = found[group];
+		for (idx_t first = 0; first < own.rows; first += 64) {
+			for (auto word = own.visible ? own.visible[first / 64] : UINT64_MAX; word != 0; word &= word - 1) {
+				if (auto row = first + idx_t(__builtin_ctzll(word)); row < own.rows) {
+					listed.push_back(uint32_t(row));
+				}
+			}
+		}
+	}
+	return found;
+}
+
+// Key sets come first. Pushed filters may find the rows of the other groups, also among the selections of other tiles.
+static FoundRows FindByAutomaticIndexes(ClientContext &context, const ScanBindData &bind, ScanGlobalState &state) {
+	auto found = state.conditions->FindByIndex(context, state.snapshot, state.groups);
+	if (auto filters = state.conditions->Filters(); filters && found.size() < state.groups.size()) {
+		vector<idx_t> others;
+		std::copy_if(state.groups.begin(), state.groups.end(), std::back_inserter(others),
+		             [&](idx_t group) { return !found.count(group); });
+		found.merge(Layers::Get().find_rows_by_index(context, bind, state.snapshot, state.columns, *filters, others));
+	}
+	return found;
+}
+
 static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, TableFunctionInitInput &input) {
 	auto &bind = input.bind_data->Cast<ScanBindData>();
 	auto state = make_uniq<ScanGlobalState>();
-	auto keys = EvaluateKeys(context, bind);
-	auto found = FindByKeys(context, bind, keys, input.column_ids, input.filters);
+	auto &conditions = state->conditions.emplace(context, bind, input.column_ids, input.filters);
+	auto found = FindByKeys(context, bind, input.column_ids, conditions);
 	state->snapshot = found ? found : bind.Rows(context);
 	if (state->snapshot->sharding) {
 		throw InvalidInputException("LBX-5005: the rows of \"%s\" are on other workers, and this statement has no stages", bind.name);
 	}
-	state->budget = bind.is_virtual || found ? nullptr : ScanBudget::Of(context);
+	state->budget = bind.is_virtual ? nullptr : ScanBudget::Of(context);
 	state->columns = input.column_ids;
-	state->filters = input.filters;
-	if (IsGeneric(bind)) {
-		state->allowance = RowAllowance::Of(context);
-		state->own_filters = FiltersWithKeys(bind, std::move(keys), input.column_ids, input.filters);
-		if (!(state->filters = state->own_filters.get())) {
-			return std::move(state);
-		}
-	}
+	state->allowance = IsGeneric(bind) ? RowAllowance::Of(context) : nullptr;
 	state->is_newest_first = bind.order && bind.order->order_type == OrderType::DESCENDING &&
 	                         bind.IsTimeColumn(bind.order->column_idx.GetPrimaryIndex());
 	if (input.projection_ids.empty()) {
@@ -142,18 +164,25 @@ static unique_ptr<GlobalTableFunctionState> InitGlobal(ClientContext &context, T
 		state->outputs = input.projection_ids;
 	}
 	for (auto group : ScanOrder(*state->snapshot, bind)) {
-		if (!state->filters || MayPass(*state->snapshot, group, state->columns, *state->filters)) {
+		if (conditions.MayPass(*state->snapshot, group)) {
 			state->groups.push_back(group);
 		}
 	}
-	if (state->filters && !found) {
-		state->found_rows = Layers::Get().find_rows_by_index(context, bind, state->snapshot, state->columns,
-		                                                     *state->filters, state->groups);
+	state->found_rows =
+		state->snapshot->is_sparse ? ListVisibleRows(*state->snapshot) : FindByAutomaticIndexes(context, bind, *state);
+	if (found) {
+		conditions.NoteDeclaredIndex();
 	}
 	if (auto replay = state->groups.size() > 1 ? Replay::Of(context) : nullptr) {
 		state->is_serial = !replay->AllowsThreads();
 	}
-	state->is_serial |= found || IsRerun(context);
+	idx_t listed = 0;
+	for (auto &[group, rows] : state->found_rows) {
+		listed += rows.size();
+	}
+	// Waking another thread takes longer than fetching so few rows.
+	bool is_short = state->found_rows.size() >= state->groups.size() && listed <= LBX_ROW_GROUP_ROWS / 8;
+	state->is_serial |= is_short || IsRerun(context);
 	return std::move(state);
 }
 
@@ -161,8 +190,9 @@ static unique_ptr<LocalTableFunctionState> InitLocal(ExecutionContext &context, 
                                                      GlobalTableFunctionState *global) {
 	auto &shared = global->Cast<ScanGlobalState>();
 	auto state = make_uniq<ScanLocalState>();
-	if (shared.filters) {
-		state->predicates.Initialize(context.client, shared.columns, *shared.filters);
+	state->predicates.Initialize(context.client, shared.columns, shared.conditions->Filters());
+	for (auto &membership : shared.conditions->memberships) {
+		state->predicates.Add(membership);
 	}
 	return std::move(state);
 }
@@ -182,13 +212,12 @@ static bool NextGroup(ClientContext &context, ScanGlobalState &shared, ScanLocal
 		}
 		local.ordinal = ordinal;
 		local.group = shared.groups[ordinal];
-		if (shared.filters && shared.snapshot->IsAbsent(local.group) &&
-		    !MayPass(*shared.snapshot, local.group, shared.columns, *shared.filters)) {
+		if (shared.snapshot->IsAbsent(local.group) && !shared.conditions->MayPass(*shared.snapshot, local.group)) {
 			continue;
 		}
 		auto found = shared.found_rows.find(local.group);
-		bool is_found = found != shared.found_rows.end();
-		if (is_found && found->second.empty()) {
+		local.listed = found == shared.found_rows.end() ? nullptr : &found->second;
+		if (local.listed && local.listed->empty()) {
 			continue;
 		}
 		// The timer that stops a rerun does not see the memory of the workers that run its stages.
@@ -197,30 +226,18 @@ static bool NextGroup(ClientContext &context, ScanGlobalState &shared, ScanLocal
 		}
 		shared.snapshot->Verify(local.group, shared.columns);
 		// The filters of a Top-N move while the scan runs: the zone map is asked again here.
-		bool is_listed = is_found && found->second.size() <= STANDARD_VECTOR_SIZE;
-		if (!local.predicates.Enter(context, *shared.snapshot, local.group, is_listed)) {
+		if (!local.predicates.Enter(context, *shared.snapshot, local.group, local.listed)) {
 			continue;
 		}
-		local.rows = shared.snapshot->Group(local.group).rows;
+		local.rows = local.listed ? local.listed->size() : shared.snapshot->Group(local.group).rows;
 		local.visible = shared.snapshot->Group(local.group).visible;
 		local.position = 0;
 		local.pending = 0;
-		if (is_listed) {
-			std::copy(found->second.begin(), found->second.end(), local.selected);
-			local.pending =
-				local.predicates.SelectAmong(*shared.snapshot, local.group, local.selected, found->second.size());
-			local.position = local.rows;
-		} else if (is_found) {
-			local.found_bits.assign((local.rows + 63) / 64, 0);
-			for (auto row : found->second) {
-				local.found_bits[row / 64] |= uint64_t(1) << row % 64;
-			}
-			for (idx_t word = 0; local.visible && word < local.found_bits.size(); word++) {
-				local.found_bits[word] &= local.visible[word];
-			}
-			local.visible = local.found_bits.data();
-		} else if (shared.budget) {
-			shared.budget->Spend(local.rows);
+		// An automatic index has counted the rows that it found.
+		if (shared.budget && shared.snapshot->is_sparse) {
+			shared.budget->Note(local.rows);
+		} else if (shared.budget && !local.listed) {
+			shared.conditions->awaits_index ? shared.budget->Note(local.rows) : shared.budget->Spend(local.rows);
 			if (shared.allowance) {
 				shared.allowance->Spend(local.rows);
 			}
@@ -279,6 +296,13 @@ static idx_t SelectVisible(const uint64_t *visible, idx_t start, idx_t count, se
 
 // Fills `output` from the current group; leaves it empty when the group has no more rows to give.
 static void ScanGroup(ScanGlobalState &shared, ScanLocalState &local, DataChunk &output) {
+	while (local.listed && local.position < local.rows && local.pending < ScanLocalState::ENOUGH) {
+		auto count = MinValue<idx_t>(STANDARD_VECTOR_SIZE, local.rows - local.position);
+		auto target = local.selected + local.pending;
+		std::copy_n(local.listed->data() + local.position, count, target);
+		local.pending += local.predicates.SelectAmong(*shared.snapshot, local.group, target, count);
+		local.position += count;
+	}
 	while (local.position < local.rows && local.pending < ScanLocalState::ENOUGH) {
 		auto last = (local.rows - local.position - 1) / STANDARD_VECTOR_SIZE * STANDARD_VECTOR_SIZE;
 		auto start = shared.is_newest_first ? last : local.position;
@@ -317,6 +341,9 @@ static void Scan(ClientContext &context, TableFunctionInput &input, DataChunk &o
 		if (local.in_group) {
 			ScanGroup(shared, local, output);
 			shared.snapshot->CheckMemory(local.group);
+			if (shared.budget && !local.listed && shared.conditions->awaits_index) {
+				shared.budget->SpendNoted(output.size());
+			}
 			if (shared.allowance) {
 				shared.allowance->Spend(output.size() * RowAllowance::EMITTED_ROW_COST);
 			}
@@ -367,8 +394,11 @@ static InsertionOrderPreservingMap<string> ToTextAfter(TableFunctionDynamicToStr
 	InsertionOrderPreservingMap<string> result;
 	if (input.global_state) {
 		auto &shared = input.global_state->Cast<ScanGlobalState>();
+		if (auto uses = shared.conditions->Describe(*shared.snapshot); !uses.empty()) {
+			result["Key Sets"] = uses;
+		}
 		if (shared.snapshot->is_sparse) {
-			result["Rows Found by Index"] = std::to_string(shared.rows_read - shared.rows_hidden);
+			result["Rows Found by Index"] = std::to_string(shared.rows_read);
 			return result;
 		}
 		auto total = shared.snapshot->GroupCount();

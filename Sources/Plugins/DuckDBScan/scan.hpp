@@ -49,6 +49,8 @@ struct ScanBindData final : public duckdb::TableFunctionData {
 	unique_ptr<duckdb::RowGroupOrderOptions> order;
 	// Set if the scan may ask the table's indexes for its rows (scan_keys.hpp).
 	shared_ptr<ScanKeys> keys;
+	// Set by the last rewrite of a plan. A copy has none.
+	vector<KeyCondition> key_conditions;
 };
 
 // On a connection that runs a stage: what the names in its plan stand for.
@@ -69,12 +71,21 @@ public:
 	// Counts rows that are about to be read; throws when they pass the bound.
 	void Spend(idx_t rows);
 	idx_t Spent() const { return spent; }
+	idx_t Bound() const { return most; }
+	// Counts rows that do not count against the bound: those that a table's index finds, or that planning reads.
+	void Note(idx_t rows) { noted += rows; }
+	void SpendNoted(idx_t rows) {
+		noted -= rows;
+		Spend(rows);
+	}
+	// All rows of the statement, its planning included. The next statement's count begins here.
+	idx_t TakeRead() { return spent + noted.exchange(0); }
 	void QueryBegin(ClientContext &context) override {
 		spent = 0;
 	}
 
 private:
-	std::atomic<uint64_t> spent {0};
+	std::atomic<uint64_t> spent{0}, noted{0};
 	std::atomic<uint64_t> most {0};
 };
 
@@ -89,13 +100,12 @@ struct ScanGlobalState final : public duckdb::GlobalTableFunctionState {
 	shared_ptr<ScanBudget> budget;
 	vector<column_t> columns; // what is scanned: columns of the relation, or virtual
 	vector<idx_t> outputs;    // what leaves: indexes into `columns`
-	optional_ptr<duckdb::TableFilterSet> filters;
-	// In a generic plan: the filters with this run's keys, and what its scans may still read.
-	unique_ptr<duckdb::TableFilterSet> own_filters;
+	std::optional<ScanConditions> conditions;
+	// In a generic plan: what its scans may still read.
 	shared_ptr<RowAllowance> allowance;
 	vector<idx_t> groups; // those that static filters and the filters of finished joins left, in the order of the scan
 	// Of the row groups in which an index has found the only rows that can pass.
-	std::unordered_map<idx_t, std::vector<uint32_t>> found_rows;
+	FoundRows found_rows;
 	std::atomic<idx_t> next {0};
 	std::atomic<idx_t> groups_read {0};
 	std::atomic<idx_t> rows_read {0};
@@ -119,7 +129,8 @@ struct ScanLocalState final : public duckdb::LocalTableFunctionState {
 	sel_t selected[ROOM];
 	idx_t rows_read = 0;
 	const uint64_t *visible = nullptr; // the group's, or null
-	std::vector<uint64_t> found_bits;
+	// If an index has found the group's rows, `rows` and `position` count these.
+	const std::vector<uint32_t> *listed = nullptr;
 };
 
 duckdb::TableFunction ScanFunction();

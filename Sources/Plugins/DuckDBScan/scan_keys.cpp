@@ -3,7 +3,6 @@
 #include "duckdb/execution/expression_executor.hpp"
 #include "duckdb/planner/filter/conjunction_filter.hpp"
 #include "duckdb/planner/filter/constant_filter.hpp"
-#include "duckdb/planner/filter/in_filter.hpp"
 #include "duckdb/planner/filter/optional_filter.hpp"
 
 #include <optional>
@@ -38,19 +37,22 @@ int64_t CPUNanosOfThread() {
 	return time.tv_sec * 1'000'000'000 + time.tv_nsec;
 }
 
-// A key may also be compared by a collation, which a filter does not apply.
-bool SuitsFilter(const LogicalType &type) {
-	bool is_plain_text = type.id() == LogicalTypeId::VARCHAR && StringType::GetCollation(type).empty();
-	return !type.HasAlias() &&
-	       (type.IsIntegral() || is_plain_text || type.id() == LogicalTypeId::UUID || type.id() == LogicalTypeId::DATE);
-}
-
 // The shortest list of possible values that is known for each column.
 class KeyValues {
 public:
-	KeyValues(const ScanKeys &keys, const EvaluatedKeys &planned) {
-		for (auto &[column, values] : planned) {
-			Add(column, keys.columns.at(column).type, values);
+	// A key that fails is left out: its condition reports that, if a row gets so far.
+	void AddPlanned(ClientContext &context, const ScanKeys &keys) {
+		for (auto &[column, key] : keys.columns) {
+			if (auto values = EvaluateKey(context, key)) {
+				Add(column, key.type, *values);
+			}
+		}
+	}
+
+	void AddSet(uint32_t column, const LogicalType &type, const JoinKeySet &keys) {
+		if (keys.form != JoinKeySet::Form::HASH && IsShortest(column, keys.Keys().size())) {
+			auto &chunk = NewChunk(column, type, keys.Keys().size());
+			chunk.SetCardinality(keys.CopyTo(chunk.data[0]));
 		}
 	}
 
@@ -93,8 +95,6 @@ private:
 				Visit(column, type, *child, bounds);
 			}
 			return;
-		case TableFilterType::IN_FILTER:
-			return Add(column, type, filter.Cast<InFilter>().values);
 		case TableFilterType::CONSTANT_COMPARISON:
 			return Compare(column, type, filter.Cast<ConstantFilter>(), bounds);
 		default:
@@ -121,18 +121,25 @@ private:
 
 	void Add(uint32_t column, const LogicalType &type, const vector<Value> &values) {
 		auto fits = [&](const Value &value) { return !value.IsNull() && value.type() == type; };
-		auto known = chunks.find(column);
-		if (type.IsNested() || values.size() > LBX_INDEX_ROWS_MAX || !std::all_of(values.begin(), values.end(), fits) ||
-		    (known != chunks.end() && known->second->size() <= values.size())) {
+		if (type.IsNested() || !IsShortest(column, values.size()) || !std::all_of(values.begin(), values.end(), fits)) {
 			return;
 		}
-		auto chunk = make_uniq<DataChunk>();
-		chunk->Initialize(Allocator::DefaultAllocator(), {type}, MaxValue<idx_t>(values.size(), 1));
+		auto &chunk = NewChunk(column, type, values.size());
 		for (idx_t row = 0; row < values.size(); row++) {
-			chunk->SetValue(0, row, values[row]);
+			chunk.SetValue(0, row, values[row]);
 		}
-		chunk->SetCardinality(values.size());
-		chunks[column] = std::move(chunk);
+		chunk.SetCardinality(values.size());
+	}
+
+	bool IsShortest(uint32_t column, idx_t count) const {
+		auto known = chunks.find(column);
+		return count <= LBX_INDEX_ROWS_MAX && (known == chunks.end() || count < known->second->size());
+	}
+
+	DataChunk &NewChunk(uint32_t column, const LogicalType &type, idx_t capacity) {
+		auto &chunk = *(chunks[column] = make_uniq<DataChunk>());
+		chunk.Initialize(Allocator::DefaultAllocator(), {type}, MaxValue<idx_t>(capacity, 1));
+		return chunk;
 	}
 
 	std::map<uint32_t, unique_ptr<DataChunk>> chunks;
@@ -140,26 +147,21 @@ private:
 
 } // namespace
 
-EvaluatedKeys EvaluateKeys(ClientContext &context, const ScanBindData &scan) {
-	EvaluatedKeys keys;
-	if (scan.keys) {
-		for (auto &[column, key] : scan.keys->columns) {
-			if (auto values = EvaluateKey(context, key)) {
-				keys[column] = std::move(*values);
-			}
-		}
-	}
-	return keys;
-}
-
-shared_ptr<Snapshot> FindByKeys(ClientContext &context, const ScanBindData &scan, const EvaluatedKeys &planned,
-                                const vector<column_t> &columns, optional_ptr<TableFilterSet> filters) {
+shared_ptr<Snapshot> FindByKeys(ClientContext &context, const ScanBindData &scan, const vector<column_t> &columns,
+                                const ScanConditions &conditions) {
 	auto table = scan.keys ? scan.live.lock() : nullptr;
 	if (!table || !table->find || ScanContext::Of(context)->IsPinned()) {
 		return nullptr;
 	}
-	KeyValues values(*scan.keys, planned);
-	if (filters) {
+	KeyValues values;
+	values.AddPlanned(context, *scan.keys);
+	for (auto &membership : conditions.memberships) {
+		auto &[column, keys, keeps_nulls] = membership.any[0];
+		if (membership.any.size() == 1 && !keeps_nulls && column < scan.facts->ShownCount()) {
+			values.AddSet(uint32_t(column), scan.facts->types[column], *keys);
+		}
+	}
+	if (auto filters = conditions.Filters()) {
 		for (auto &[slot, filter] : filters->filters) {
 			if (auto column = columns[slot]; column < scan.facts->ColumnCount()) {
 				values.AddPushed(uint32_t(column), scan.facts->types[column], *filter);
@@ -167,6 +169,9 @@ shared_ptr<Snapshot> FindByKeys(ClientContext &context, const ScanBindData &scan
 		}
 	}
 	auto keys = values.View();
+	if (keys.empty()) {
+		return nullptr;
+	}
 	std::unique_ptr<lbx_snapshot> found(
 		table->find(table->Context(), ScanContext::Of(context)->token, keys.data(), keys.size()));
 	// The ordinary scan reports that the table has outgrown the plan's facts.
@@ -181,9 +186,9 @@ shared_ptr<RowAllowance> RowAllowance::Of(ClientContext &context) {
 	return context.registered_state->GetOrCreate<RowAllowance>("lbx_row_allowance");
 }
 
-void RowAllowance::Renew() {
-	// About a millisecond. It covers the open row groups of a few tables, which have no automatic index.
-	left = 750'000;
+void RowAllowance::Renew(idx_t extra_rows) {
+	// About a millisecond. It covers a few scans of a row group each.
+	left = 750'000 + int64_t(extra_rows);
 	constexpr std::chrono::nanoseconds CPU_TIME_MAX = std::chrono::milliseconds(50);
 	earliest_deadline = std::chrono::steady_clock::now() + CPU_TIME_MAX;
 	deadline_nanos = CPUNanosOfThread() + CPU_TIME_MAX.count();
@@ -225,29 +230,6 @@ idx_t EstimateKeyedRows(const ScanBindData &scan) {
 		rows = MinValue(rows, (known->RowCount() / distinct + 1) * key.values.size());
 	}
 	return rows;
-}
-
-unique_ptr<TableFilterSet> FiltersWithKeys(const ScanBindData &scan, EvaluatedKeys keys,
-                                           const vector<column_t> &columns, optional_ptr<TableFilterSet> filters) {
-	auto result = filters ? filters->Copy() : make_uniq<TableFilterSet>();
-	auto known = scan.Known();
-	for (auto &[column, values] : keys) {
-		auto &key = scan.keys->columns.at(column);
-		idx_t slot = std::find(columns.begin(), columns.end(), column) - columns.begin();
-		bool suits = slot < columns.size() && column < known->ShownCount() && key.type == known->types[column];
-		auto has_type = [&](const Value &value) { return value.type() == key.type; };
-		if (!suits || !SuitsFilter(key.type) || !std::all_of(values.begin(), values.end(), has_type)) {
-			continue;
-		} else if (values.empty()) {
-			return nullptr;
-		} else if (values.size() == 1) {
-			result->PushFilter(ColumnIndex(slot),
-			                   make_uniq<ConstantFilter>(ExpressionType::COMPARE_EQUAL, values.front()));
-		} else {
-			result->PushFilter(ColumnIndex(slot), make_uniq<OptionalFilter>(make_uniq<InFilter>(std::move(values))));
-		}
-	}
-	return result;
 }
 
 } // namespace lbx

@@ -17,10 +17,8 @@ struct ScanKeys {
 	};
 	// By column, numbered as in lbx_key_values.
 	std::map<uint32_t, Column> columns;
-	// The scan is in a generic plan: it has no filters but those of joins, and may be of a dataset too.
+	// The scan is in a generic plan: it has no filters, and may be of a dataset too.
 	bool is_generic = false;
-	// Of a generic plan, whose key has them: the dialect and the zone, as ExpressionSettings writes them.
-	string settings;
 };
 
 // What the scans of a generic plan may still read. Beyond it, a plan for the values pays.
@@ -30,7 +28,8 @@ public:
 	static constexpr int64_t EMITTED_ROW_COST = 16;
 
 	static shared_ptr<RowAllowance> Of(ClientContext &context);
-	void Renew();
+	// `extra_rows` is what the plan may read beyond the allowance of any.
+	void Renew(idx_t extra_rows);
 	// Returns whether it has interrupted the run.
 	bool Lift();
 	// Throws when it is used up.
@@ -53,17 +52,8 @@ inline bool IsGeneric(const ScanBindData &scan) {
 // For an average value of the most selective key of a generic scan; otherwise all rows.
 idx_t EstimateKeyedRows(const ScanBindData &scan);
 
-// By column, the values that a row can equal.
-using EvaluatedKeys = std::map<uint32_t, vector<duckdb::Value>>;
-// For a scan that is starting. A key that fails is left out: its condition reports that, if a row gets so far.
-EvaluatedKeys EvaluateKeys(ClientContext &context, const ScanBindData &scan);
-// The filters of a generic scan that is starting, and one for each key. Null if a key leaves no row.
-unique_ptr<duckdb::TableFilterSet> FiltersWithKeys(const ScanBindData &scan, EvaluatedKeys keys,
-                                                   const vector<column_t> &columns,
-                                                   optional_ptr<duckdb::TableFilterSet> filters);
-
-// The rows for a scan that is starting; null if no index helps. `filters` add the keys of finished joins.
-shared_ptr<Snapshot> FindByKeys(ClientContext &context, const ScanBindData &scan, const EvaluatedKeys &planned,
-                                const vector<column_t> &columns, optional_ptr<duckdb::TableFilterSet> filters);
+// The rows for a scan that is starting; null if no index of its table helps.
+shared_ptr<Snapshot> FindByKeys(ClientContext &context, const ScanBindData &scan, const vector<column_t> &columns,
+                                const ScanConditions &conditions);
 
 } // namespace lbx

@@ -48,10 +48,12 @@ public final class Accelerator: Sendable {
 
     func dataset(_ id: String) -> AcceleratedDataset? { datasets.withLock { $0[id]?.dataset } }
 
-    package func makeAdmission(options: PlannerOptions = PlannerOptions(), stored: StoredSet? = nil)
-        -> AggregateAdmission
-    {
-        AggregateAdmission(kernels: DatasetKernels(self), options: options, stored: stored) { [self] estimate in
+    /// With a tenant, its tables get automatic indexes for lookups too.
+    package func makeAdmission(
+        options: PlannerOptions = PlannerOptions(), stored: StoredSet? = nil, tenant: String? = nil
+    ) -> AggregateAdmission {
+        let kernels = DatasetKernels(self, tenant: tenant)
+        return AggregateAdmission(kernels: kernels, options: options, stored: stored) { [self] estimate in
             if dataset(estimate.dataset)?.state.withLock({ $0.status.declared.isEmpty }) == false { return nil }
             let later: Int? = dataset(estimate.dataset)?.state.withLock { $0.status.snapshot?.laterSegmentIDs.count }
             let isLoneJoin = estimate.hasJoins && estimate.epochs == 1 + (later ?? 0)
@@ -69,14 +71,18 @@ public final class Accelerator: Sendable {
     /// Before `plan`: the first aggregate over a table gives it caches and a budget.
     package func follow(_ aggregate: EpochAggregate, tenant: String) {
         guard let table = aggregate.table, table.accelerationID == aggregate.dataset else { return }
-        let now = now
+        follow(table, named: aggregate.relation, tenant: tenant)
+    }
+
+    func follow(_ table: any AcceleratedRelation, named relation: String, tenant: String) {
+        let (now, id) = (now, table.accelerationID)
         let isNew = tables.withLock { tables in
-            guard tables[aggregate.dataset] == nil else {
-                tables[aggregate.dataset]?.usedAt = now
+            guard tables[id] == nil else {
+                tables[id]?.usedAt = now
                 return false
             }
-            let name = String(aggregate.relation.trimmingPrefix("public.").trimmingPrefix("main."))
-            tables[aggregate.dataset] = FollowedTable(table, tenant: tenant, name: name, now: now)
+            let name = String(relation.trimmingPrefix("public.").trimmingPrefix("main."))
+            tables[id] = FollowedTable(table, tenant: tenant, name: name, now: now)
             return true
         }
         if isNew { refresh() }

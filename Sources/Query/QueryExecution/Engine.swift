@@ -64,7 +64,7 @@ package final class Engine: Sendable {
         }
         (self.reruns, self.subqueries) = (reruns, subqueries)
         let aggregates =
-            accelerator?.makeAdmission(stored: subqueries?.stored)
+            accelerator?.makeAdmission(stored: subqueries?.stored, tenant: background.tenant)
             ?? AggregateAdmission { _ in "this server has no accelerator" }
         let anyLearner: Learner? = accelerator.map {
             Learner(reruns: reruns, accelerator: $0, aggregates: aggregates, subqueries: subqueries, metrics)
@@ -201,10 +201,12 @@ package final class Engine: Sendable {
         _ request: EngineRequest, held: HeldExecutor?, preferring number: Int?, _ control: StatementControl
     ) throws(LeibrixError) -> EngineStream {
         let executor: Executor
-        let (routed, observed) = (request.routed, request.observed)
+        let (routed, observed, isRestricted) = (request.routed, request.observed, !request.profile.rowPolicies.isEmpty)
         let giveBack: @Sendable (Executor) -> Void = { [self] executor in
             observed?.leaves(executor.connection)
-            routed?.ended(scannedRows: executor.connection.scannedRows)
+            let scannedRows: Int = executor.connection.takeScannedRows()
+            routed?.ended(scannedRows: scannedRows)
+            if !isRestricted { control.note(scannedRows: scannedRows) }
             if exchange(&executor.hasBrokenInvariant, with: false) { dropDerivedState(of: routed?.query, executor) }
             if held == nil { executors.giveBack(executor) }
         }
@@ -269,6 +271,8 @@ package final class Engine: Sendable {
         if request.plansAnew { plan.prepared.isUnsplittable = true }
         (isHit ? planHits : planMisses).add()
         let miss: PlanMiss? = executor.takeMiss()
+        // Its description has made it.
+        let earlierNanos: Int = isHit ? plan.planningNanos : 0
         var result = try run(plan, request, executor)
         if let routed = request.routed, routed.inputs.isDryRun { routed.planMiss = PlanMiss.explain(miss, of: plan) }
         // Made before a relation of that name was another one.
@@ -280,8 +284,10 @@ package final class Engine: Sendable {
             try Self.check(expected, result?.columns ?? request.routed?.cached?.fields ?? expected)
         }
         if executor.connection.takeCalls() { plan.prepared.callsSession = true }
-        if let profile = request.genericProfile, plan.holdsValues, plan.prepared.kind == .select {
-            executor.noteCustomRun(request.text.sql, profile, nanos: CPUClock.threadNanos() - began)
+        if request.genericProfile != nil, plan.holdsValues || miss == .absent {
+            let ownNanos: Int = earlierNanos + CPUClock.threadNanos() - began
+            let nanos: Int = max(ownNanos, request.observed?.spentNanos(on: executor.connection) ?? 0)
+            executor.noteCustomRun(plan, isNew: miss == .absent, request, nanos: nanos)
         }
         let check: PlanCheck? = try planCheck(plan, isHit: isHit, request, executor)
         let stream = EngineStream(

@@ -23,6 +23,10 @@ package enum ExecutionLimits {
     static let openPlanParametersMax = 64
     /// After so many runs in a row whose values did not fit a generic plan, it is made for the new ones.
     static let genericMisfitsMax: Int = 3
+    /// Without a larger relation a statement's literals get no slots.
+    static let genericRowsMin: Int = 20_000
+    /// The NULLs and booleans among a statement's parameters that choose its generic plan.
+    static let genericSwitchesMax: Int = 6
     /// Beside a longer run, a template saves too little planning to do without stored subqueries for it.
     static let templateRunNanosMax: Int = 15_000_000
     /// What an administrator has beyond the limits, to list sessions and to cancel.

@@ -12,11 +12,11 @@ package final class Executor: @unchecked Sendable {
     /// What `budget` was last told.
     private var reported: SharedBudget.Use = SharedBudget.Use()
     private var applied: ExecutionProfile?
-    private var kept: KeptPlans
+    var kept: KeptPlans
     /// Of the plan that `plan` has last returned, until the executor is settled. nil if that plan is not kept.
     private var lastEntry: KeptPlans.Entry?
     /// Until the executor is settled.
-    private(set) var lastGenericPlan: GenericPlan?
+    var lastGenericPlan: GenericPlan?
 
     /// Its statement has broken an invariant, so what that has used must be dropped.
     var hasBrokenInvariant: Bool = false
@@ -138,45 +138,10 @@ package final class Executor: @unchecked Sendable {
         return (plan, known != nil)
     }
 
-    private func followFunctions() {
+    func followFunctions() {
         guard case let version = connection.macroVersion, version != macroVersion else { return }
         forgetPlans()
         macroVersion = version
-    }
-
-    /// After a run with a plan for its values.
-    func noteCustomRun(_ sql: String, _ profile: ExecutionProfile, nanos: Int) {
-        guard sql.utf8.count <= ExecutionLimits.planTextBytesMax else { return }
-        let key: KeptPlans.Key = KeptPlans.Key(sql: sql, profile: profile)
-        let known: GenericPlan.Entry? = kept.entry(for: key)?.generic
-        let entry: GenericPlan.Entry = known ?? GenericPlan.Entry()
-        entry.trial.ranCustom(nanos: nanos)
-        if known == nil { kept.update(key) { $0.generic = entry } }
-    }
-
-    /// nil unless its generic plan is to be tried now. That is made if need be, and the profile is applied.
-    func dueGenericEntry(_ sql: String, _ profile: ExecutionProfile, _ parameters: QueryParameters)
-        throws(LeibrixError) -> GenericPlan.Entry?
-    {
-        guard kept.hasGenerics else { return nil }
-        followFunctions()
-        let key: KeptPlans.Key = KeptPlans.Key(sql: sql, profile: profile)
-        guard let entry = kept.entry(for: key)?.generic, entry.trial.isDue else { return nil }
-        try apply(profile)
-        if entry.plan == nil {
-            if let (made, isKept) = try? prepare(key), isKept, !made.callsSession {
-                entry.plan = GenericPlan(made, parameters, on: connection)
-            }
-            kept.update(key) { $0.generic = entry }
-            report()
-        }
-        guard let plan = entry.plan else {
-            entry.trial.foundUnsuitable()
-            return nil
-        }
-        note(plan.prepared)
-        lastGenericPlan = plan
-        return entry
     }
 
     private static func hasOneAggregate(_ plan: CachedPlan) -> Bool {
@@ -189,7 +154,7 @@ package final class Executor: @unchecked Sendable {
         return !plan.isUnsplittable && plan.holdsValues && !isReady && Self.hasOneAggregate(plan)
     }
 
-    private func prepare(_ key: KeptPlans.Key) throws(LeibrixError) -> (plan: CachedPlan, isKept: Bool) {
+    func prepare(_ key: KeptPlans.Key) throws(LeibrixError) -> (plan: CachedPlan, isKept: Bool) {
         _ = (connection.takePlanConstants(), connection.takeCalls())
         let shaped: ShapedText? = admission == nil ? nil : kept.shaped(key)
         let plan: CachedPlan = try CachedPlan.prepare(key.sql, key.caution, as: key.part, shaped, on: connection)
@@ -261,12 +226,12 @@ package final class Executor: @unchecked Sendable {
         report()
     }
 
-    private func report() {
+    func report() {
         let use: SharedBudget.Use = kept.use
         if use != reported { budget?.replace(exchange(&reported, with: use), with: use) }
     }
 
-    private func note(_ plan: CachedPlan) { if ran.last !== plan { ran.append(plan) } }
+    func note(_ plan: CachedPlan) { if ran.last !== plan { ran.append(plan) } }
 
     /// Ends the connection's query, and gives back the memory of what ran.
     package func settle() {

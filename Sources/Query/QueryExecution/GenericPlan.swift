@@ -1,5 +1,5 @@
-// The finished plan of a small statement, with slots for its parameters and the clock (docs/adr/0052). Whenever it
-// gives no answer, the statement is planned for its values, which also reports its errors.
+// The finished plan of a small statement, with slots for its parameters, its literals and the clock (docs/adr/0052).
+// Whenever it gives no answer, the statement is planned for its values, which also reports its errors.
 internal import Base
 internal import Columnar
 internal import DuckDBKit
@@ -11,11 +11,17 @@ final class GenericPlan: QueryPlan {
     final class Entry {
         var trial: GenericTrial = GenericTrial()
         var plan: GenericPlan?
+        /// Of a shape.
+        var slots: LiteralSlots?
     }
 
     let prepared: CachedPlan
     var named: AskedNames
     var planningNanos: Int = 0
+    /// The values of the slots that stand for literals, for the next run.
+    var literals: QueryParameters = [:]
+    /// What the engine took its parameters for before it had their values.
+    let comparedTypes: [Int: DataType?]
     private(set) var facts: QueryFacts?
     /// Runs in a row whose values had other types, or another LIMIT.
     private var misfits: Int = 0
@@ -26,6 +32,7 @@ final class GenericPlan: QueryPlan {
     var holdsValues: Bool { false }
 
     init?(_ prepared: CachedPlan, _ parameters: QueryParameters, on connection: Connection) {
+        comparedTypes = prepared.parameterTypes
         var (names, found): (AskedNames, QueryFacts?) = (AskedNames(), nil)
         let isPlanned: Bool? = try? connection.namesAsked(into: &names) { () throws(LeibrixError) in
             try connection.noteFacts(in: &found) { () throws(LeibrixError) in try prepared.makeGeneric(parameters) }
@@ -45,7 +52,8 @@ final class GenericPlan: QueryPlan {
         -> QueryFacts?
     {
         let kept: Dependencies? = facts?.readsOnlyDatasets == true ? facts?.dependencies : nil
-        let fit: PreparedQuery.GenericFit = try prepared.beginGeneric(parameters, keeping: kept)
+        let values: QueryParameters = literals.isEmpty ? parameters : parameters.merging(literals) { $1 }
+        let fit: PreparedQuery.GenericFit = try prepared.beginGeneric(values, keeping: kept)
         misfits = fit == .otherValues ? misfits + 1 : 0
         isOutdated = fit == .outdated || misfits >= ExecutionLimits.genericMisfitsMax
         guard fit == .ready else { throw .stalePlan }

@@ -29,7 +29,7 @@ package struct GenericTrial: Sendable {
     /// `nanos` is nil if it gave no answer.
     package mutating func ranGeneric(nanos: Int?) {
         InvariantWatch.holds(isDue, "a generic plan is tried only when it is due")
-        // The time of a plan for the values lacks what other threads did for it.
+        // The time of a plan for the values lacks what it does after its first rows.
         let hasWon: Bool = nanos.map { $0 - $0 / 4 <= customNanos ?? 0 } ?? false
         losses = hasWon ? max(losses - 1, 0) : min(losses + 1, Self.lossesMax)
         if !hasWon, losses > Self.freeLosses { pausedRuns = Self.pausedRunsMin << (losses - Self.freeLosses - 1) }

@@ -41,7 +41,7 @@ struct KeptPlans {
     /// A template's entry is empty while only one statement has had it.
     final class Entry {
         var plan: (any QueryPlan)?
-        /// Of a statement that is planned for each run.
+        /// Of a statement that is planned for each run, or of a shape whose literals vary.
         var generic: GenericPlan.Entry?
         /// The text cannot serve as a template, for as long as those dependencies hold.
         var unsuitable: Unsuitable?
@@ -80,6 +80,8 @@ struct KeptPlans {
     /// Until there is one, statements are spared the search.
     private(set) var hasTemplates: Bool = false
     private(set) var hasGenerics: Bool = false
+    /// Whether the literals of some shape have varied.
+    var hasSlots: Bool = false
 
     init(countMax: Int) { entries = LRUCache(countMax: countMax) }
 
@@ -132,7 +134,7 @@ struct KeptPlans {
 
     mutating func removeAll() {
         entries.removeAll()
-        (shapes, hasTemplates, hasGenerics) = ([:], false, false)
+        (shapes, hasTemplates, hasGenerics, hasSlots) = ([:], false, false, false)
     }
 
     mutating func evict(toBytes bytesMax: Int) { entries.evict(toCost: bytesMax) }

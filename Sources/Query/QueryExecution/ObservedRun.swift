@@ -72,6 +72,12 @@ final class ObservedRun: @unchecked Sendable {
 
     func fetched(_ batches: [Batch]) { for batch in batches { kept?.answer.append(batch) } }
 
+    /// The CPU time of planning, and of the tasks that any thread has finished so far.
+    func spentNanos(on connection: Connection) -> Int {
+        if isExecuting { taskNanos += connection.takeTaskNanos() }
+        return planningNanos + taskNanos
+    }
+
     /// An attempt has ended, however.
     func leaves(_ connection: Connection) {
         if isExecuting { taskNanos += connection.takeTaskNanos() }

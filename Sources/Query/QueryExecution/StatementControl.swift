@@ -45,6 +45,7 @@ package final class StatementControl: Sendable {
     private let state = Lock(State())
     private let memoryBefore = Atomic<Int>(-1)
     private let memoryMost = Atomic<Int>(0)
+    private let scanned = Atomic<Int>(-1)
 
     /// It waits behind short statements.
     package let isLong: Bool
@@ -82,6 +83,14 @@ package final class StatementControl: Sendable {
     package var peakMemoryBytes: Int? {
         memoryBefore.load(ordering: .relaxed) < 0 ? nil : memoryMost.load(ordering: .relaxed)
     }
+
+    /// Of its last run in the engine; nil without one, and for a user with row policies.
+    package var scannedRows: Int? {
+        let rows: Int = scanned.load(ordering: .relaxed)
+        return rows < 0 ? nil : rows
+    }
+
+    func note(scannedRows: Int) { scanned.store(scannedRows, ordering: .relaxed) }
 
     /// Looks at the memory. The first time is before the statement has any.
     package func sampleMemory(_ connection: Connection) {

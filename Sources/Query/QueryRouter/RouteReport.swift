@@ -7,6 +7,7 @@ package struct RouteReport: Sendable {
     package let decision: RouteDecision
     package let relations: [QueryFacts.Relation]
     package let estimatedRows: Int?
+    /// nil under a row policy, where it would count hidden rows.
     package let scannedRows: Int?
     /// How long before the statement its answer was last known to be current; nil if it is current.
     package let stalenessMS: Int64?
@@ -16,7 +17,8 @@ package struct RouteReport: Sendable {
 
     package init(_ routed: RoutedQuery) {
         let decision = routed.decision
-        (self.decision, estimatedRows, scannedRows) = (decision, routed.estimatedRows, routed.scannedRows)
+        (self.decision, estimatedRows) = (decision, routed.estimatedRows)
+        scannedRows = routed.query?.isRestricted == true ? nil : routed.scannedRows
         stalenessMS = routed.stalenessNanos.map { Int64($0 / 1_000_000) }
         relations = decision.route == .source ? [] : routed.query?.relations ?? routed.cached?.relations ?? []
         (rewrites, shape) = (routed.facts.fallback == nil ? routed.query?.rewrites ?? [] : [], routed.shape)

@@ -70,6 +70,11 @@ enum KernelLimits {
     static let indexRowsMin: Int = 100_000
     /// Where no rows are counted, a column needs so many values for each that is asked for, since they may be skewed.
     static let lookupValuesMin: Int = 512
+    /// A key set is counted exactly, and asks only where the column has so many values for each key.
+    static let keySetValuesMin: Int = 16
+    /// An open row group gets an index from so many rows on, and another once it has grown by this part.
+    static let openIndexRowsMin: Int = 16_384
+    static let openIndexGrowth: Int = 64
     /// A query indexes at most so many rows, or an eighth of those that it reads.
     static let indexBuildRows: Int = 2_000_000
     /// The benefit of stored ids and indexes halves in so many runs.

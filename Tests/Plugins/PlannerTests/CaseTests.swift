@@ -82,6 +82,7 @@ struct CaseFile {
         case "trusted", "untrusted": instance.settings.hasTrustedSQL = words[0] == "trusted"
         case "zone": instance.settings.timeZone = words[1]
         case "real-thresholds": instance.options = PlannerOptions()
+        case "without": instance.options.disabledRules = lines
         case "teach":
             for sql in body.components(separatedBy: ";\n") { _ = try instance.run(sql, teaches: true) }
             try await instance.store.catchUp()
@@ -115,8 +116,8 @@ struct CaseFile {
         // Its switch decides how the next index is built, and the first run has built this one.
         let cachedRewrites = ["index of a dimension's changes"]
         for rule in names("uses: ") where !cachedRewrites.contains(rule) {
-            instance.options.disabledRules = [rule]
-            defer { instance.options.disabledRules = [] }
+            instance.options.disabledRules.append(rule)
+            defer { instance.options.disabledRules.removeLast() }
             let without = try instance.run(sql)
             #expect(without.rows == reference && !without.taken.contains(rule), "without \(rule); \(note)")
         }

@@ -88,6 +88,8 @@ def generic_runs():
 def judge(sql, **own):
     """Returns whether a generic plan has answered."""
     given, before = values() | own, generic_runs()
+    if given.pop("as_literals", False):
+        sql, given = psycopg.ClientCursor(session).mogrify(sql, given), None
     assert_agree(answer(session, sql, given), answer(plain, sql, given), (sql, given))
     return generic_runs() > before
 
@@ -125,6 +127,28 @@ with Server(program, f"{folder}/server") as server:
                 for own in EXTREMES:
                     judge(sql, **own)
                     judge(sql)
+
+        @checked
+        def literals():
+            """texts that differ only in literals share a plan, and a literal that was constant may change"""
+            for sql in STATEMENTS[:3] + STATEMENTS[5:]:
+                learn(sql, as_literals=True)
+                for own in EXTREMES:
+                    judge(sql, as_literals=True, **own)
+            sql = "SELECT count(*) FROM sales WHERE seller = %(seller)s AND price > %(top)s AND sold >= %(day)s"
+            learn(sql, as_literals=True, day="2001-01-01")
+            for own in {"top": 200}, {"day": "2999-01-01"}, {"day": "tomorrow"}, {"day": "2026-02-30", "seller": 2001}:
+                judge(sql, as_literals=True, **{"day": "2001-01-01"} | own)
+            named = "SELECT seller = %(seller)s, count(*) FROM sales WHERE seller = %(seller)s GROUP BY 1"
+            for _ in range(8):
+                judge(named, as_literals=True)
+
+        @checked
+        def switches():
+            """each pattern of NULLs and booleans keeps its own plan"""
+            sql = TAKINGS + " AND (%(buyer)s::text IS NULL OR buyer <> %(buyer)s) AND (%(cheap)s OR price > 100)"
+            patterns = [{"buyer": buyer, "cheap": cheap} for buyer in (None, "b1") for cheap in (True, False)]
+            assert any(all([judge(sql, **own) for own in patterns]) for _ in range(300))
 
         @checked
         def largest_seller():

@@ -277,7 +277,7 @@ def build_on_smaller_sides(server):
     wide = "SELECT p.first, a.note, a.customer, a.code, a.device, a.amount, a.t, b.qty"
     for sql in f"{wide} {joins}", f"{wide} {joins} AND b.qty > a.qty", f"{wide} {joins} WHERE b.qty IS NULL":
         told = visits.judge(session, sql)
-        assert "join built on its smaller side" in told.get("fast paths", ""), f"{sql}: {told}"
+        assert "key sets" in told.get("fast paths", ""), f"{sql}: {told}"
 
 
 def keep_guards(server):

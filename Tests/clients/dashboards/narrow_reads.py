@@ -42,6 +42,8 @@ EPISODES = ["plain", "writes", "own writes", "policies", "old snapshot", "plain"
 PATIENT_FAILURES = 3
 # Shards are read from files.
 NOT_IN_PARQUET = "char", "intervals", "numerics"
+# Equal values of these differ in their bytes, so key sets filter by them, and no index fetches their rows.
+ONLY_FILTERED = "floats", "char", "intervals", "numerics"
 Values = dict[str, int | None]
 
 
@@ -141,6 +143,8 @@ class Round:
                 schema = "source" if self.is_sharded else "source.public"
                 self.admin.execute(f"CREATE DATASET {name} FROM {schema}.{name}{layout}")
                 self.admin.execute(f"REFRESH DATASET {name}")
+            filtered = [f"p{place}" for place, key in enumerate(self.key_names) if key in ONLY_FILTERED]
+            self.missing_indexes |= {(name, column) for column in filtered}
             for column in relation.indexed_columns():
                 if error := failure(self.admin.execute, f"CREATE INDEX ON {name} ({column})"):
                     # A dataset takes no index on some types.
@@ -287,7 +291,8 @@ def run_round(arguments: argparse.Namespace, number: int, statements: int) -> No
     check(f"{title}: most statements are judged, and find rows", lambda: tally["with rows"] > statements / 2)
     if not arguments.no_counts and not own.is_sharded:
         within = f"at most {REACH_MULTIPLE} times the rows that a filter reaches are read"
-        check(f"{title}: {within}", lambda: tally["counted"] > 0 and not own.faults["count"])
+        has_counts = tally["counted"] > 0 or not set(own.key_names).isdisjoint(ONLY_FILTERED)
+        check(f"{title}: {within}", lambda: has_counts and not own.faults["count"])
 
 
 def main() -> None:

@@ -26,20 +26,20 @@ class KeyType:
 NEAR_MISS = "CASE WHEN # % 50 = 7 THEN {} ELSE 0 END"
 KEY_TYPES = {
     "integers": KeyType(("int", "#"), ("bigint", "# + " + NEAR_MISS.format(2**32))),
+    "uuid": KeyType(("uuid", "md5(#::text)"), ("uuid", "md5(#::text)")),
+    "texts": KeyType(("text", "'a shared beginning ' || #"), ("varchar(40)", "'a shared beginning ' || #")),
+    "decimals": KeyType(("numeric(12, 1)", "# * 0.5"), ("numeric(14, 3)", "# * 0.5 + " + NEAR_MISS.format(0.001))),
+    "times": KeyType(
+        ("date", "date '1900-01-01' + #"),
+        ("timestamp", f"date '1900-01-01' + # + interval '1 second' * {NEAR_MISS.format(1)}"),
+    ),
     "floats": KeyType(
         ("float8", "CASE # WHEN 1 THEN 'NaN'::float8 ELSE # END"),
         ("float4", "CASE # WHEN 0 THEN '-0'::float8 WHEN 1 THEN 'NaN'::float8 ELSE # END"),
     ),
     "char": KeyType(("char(8)", "'c' || #"), ("char(14)", "'c' || #")),
-    "decimals": KeyType(("numeric(12, 1)", "# * 0.5"), ("numeric(14, 3)", "# * 0.5 + " + NEAR_MISS.format(0.001))),
     "intervals": KeyType(("interval", "# * interval '1 day'"), ("interval", "# * interval '24 hours'")),
-    "uuid": KeyType(("uuid", "md5(#::text)"), ("uuid", "md5(#::text)")),
-    "texts": KeyType(("text", "'a shared beginning ' || #"), ("varchar(40)", "'a shared beginning ' || #")),
     "numerics": KeyType(("numeric", "#"), ("numeric", "#::numeric(12, 2)")),
-    "times": KeyType(
-        ("date", "date '1900-01-01' + #"),
-        ("timestamp", f"date '1900-01-01' + # + interval '1 second' * {NEAR_MISS.format(1)}"),
-    ),
 }
 
 

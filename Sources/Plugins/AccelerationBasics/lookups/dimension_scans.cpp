@@ -135,11 +135,13 @@ void Dimension::ScanCandidates(ClientContext &context, const CandidateRows &cand
 		filters.emplace_back(context, *snapshot, Conditions{condition});
 	}
 	RowEvaluator results(context, *snapshot, outputs);
+	auto budget = ScanBudget::Of(context);
 	sel_t selected[STANDARD_VECTOR_SIZE], places[STANDARD_VECTOR_SIZE];
 	for (auto group : candidates.groups) {
 		auto &own = snapshot->Group(group);
 		auto found = candidates.found.find(group);
 		auto listed = found == candidates.found.end() ? nullptr : &found->second;
+		budget->Note(listed ? listed->size() : own.rows);
 		for (idx_t start = 0, end = listed ? listed->size() : own.rows; start < end; start += STANDARD_VECTOR_SIZE) {
 			if (context.interrupted) {
 				throw InterruptException();

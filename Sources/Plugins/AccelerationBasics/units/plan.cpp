@@ -7,6 +7,7 @@
 #include "../plan/expressions.cpp"
 #include "../plan/failures.cpp"
 #include "../plan/inspection.cpp"
+#include "../plan/key_columns.cpp"
 #include "../plan/keys.cpp"
 #include "../plan/list_paths.cpp"
 #include "../plan/liveness.cpp"

@@ -1,5 +1,6 @@
 // The plan of a small statement for all values of its parameters and of the clock (docs/adr/0052). It has none of our
-// rewrites. Its conditions stay above the scans, which take their keys from them as they start (scan_keys.hpp).
+// rewrites but key sets. Its conditions stay above the scans, which take their keys from them as they start.
+#include "../narrow/key_sets.hpp"
 #include "../pipeline/rewrites.hpp"
 #include "Plugins/AccelerationRuntime/reruns/own_tasks.hpp"
 #include "Plugins/AccelerationRuntime/small_results/small_results.hpp"
@@ -12,7 +13,6 @@
 #include "duckdb/main/capi/capi_internal.hpp"
 #include "duckdb/main/client_config.hpp"
 #include "duckdb/main/prepared_statement_data.hpp"
-#include "duckdb/main/settings.hpp"
 #include "duckdb/planner/operator/logical_cteref.hpp"
 #include "duckdb/planner/planner.hpp"
 
@@ -21,14 +21,16 @@ using namespace duckdb;
 
 namespace {
 
-// A scan of fewer rows needs no key. A key must be expected to leave at most so many.
-constexpr idx_t UNKEYED_ROWS_MAX = 20'000, KEYED_ROWS_MAX = 2'000;
-// A join with so few rows sends their keys to the other side's scan, which can look them up.
-constexpr idx_t SENT_KEYS_MAX = 1'024;
+// A scan of fewer rows needs no key. Keys must be expected to leave at most so many.
+constexpr idx_t UNKEYED_ROWS_MAX = 20'000, KEYED_ROWS_MAX = 2'000, JOINED_ROWS_MAX = 8'000;
+// Until their columns have indexes, the scans that key sets filter read all rows. So would any other plan.
+constexpr idx_t FILTERED_ROWS_MAX = 8'000'000;
 
 // DuckDB binds it with the values if the catalog changes just as it starts.
 struct GenericStatement final : SelectStatement {
 	Slots slots;
+	// See RowAllowance::Renew.
+	idx_t extra_rows = 0;
 };
 
 struct WithoutRewrites {
@@ -75,7 +77,7 @@ std::set<OptimizerType> RulesThatCopy(LogicalOperator &plan) {
 // The scans of changes and row locks read row ids, and have their own way to an index.
 bool IsUnsuitable(LogicalOperator &op) {
 	if (!ScanOf(op)) {
-		return op.type == LogicalOperatorType::LOGICAL_RECURSIVE_CTE;
+		return false;
 	}
 	auto &ids = op.Cast<LogicalGet>().GetColumnIds();
 	auto rows = ScanOf(op)->Known();
@@ -83,29 +85,39 @@ bool IsUnsuitable(LogicalOperator &op) {
 	       std::any_of(ids.begin(), ids.end(), [](auto &column) { return column.IsRowIdColumn(); });
 }
 
-// Whether there are large scans, and each has a selective key or gets one from a join.
-bool ReadsFewRows(LogicalOperator &plan) {
+// Whether there are large scans, and each has a selective key or gets keys from a join.
+bool ReadsFewRows(LogicalOperator &plan, const KeySetReach &reach) {
 	auto is_large = [](LogicalOperator &op) {
 		return ScanOf(op) && ScanOf(op)->Known()->RowCount() > UNKEYED_ROWS_MAX;
 	};
-	return AnyOperator(plan, is_large) && !AnyOperator(plan, [&](LogicalOperator &op) {
-			   return is_large(op) && EstimateKeyedRows(*ScanOf(op)) > KEYED_ROWS_MAX &&
-		              !op.Cast<LogicalGet>().dynamic_filters;
-		   });
+	auto gives_many = [&](LogicalOperator &op) {
+		if (!is_large(op) || EstimateKeyedRows(*ScanOf(op)) <= KEYED_ROWS_MAX) {
+			return false;
+		}
+		auto scan = reach.scans.find(op.Cast<LogicalGet>().table_index);
+		return scan == reach.scans.end() || !scan->second.has_join_keys || scan->second.rows > JOINED_ROWS_MAX;
+	};
+	return AnyOperator(plan, is_large) && !AnyOperator(plan, gives_many);
 }
 
-// DuckDB gives up a parameter that reaches a scan which takes filters, so they take only those of joins.
+idx_t ExtraRows(const KeySetReach &reach) {
+	idx_t rows = 0;
+	for (auto &[table, scan] : reach.scans) {
+		rows += scan.has_join_keys ? 2 * scan.relation_rows : 0;
+	}
+	return MinValue(rows, FILTERED_ROWS_MAX);
+}
+
+// DuckDB gives up a parameter that reaches a scan which takes filters, so they take none.
 LogicalPlan Optimize(Binder &binder, LogicalPlan plan) {
 	auto skipped = RulesThatCopy(*plan);
 	// Statistics make hash tables as large as a key's whole range.
 	skipped.insert({OptimizerType::JOIN_FILTER_PUSHDOWN, OptimizerType::STATISTICS_PROPAGATION});
 	SkipOptimizerRules(binder.context, std::move(skipped));
-	auto settings = ExpressionSettings::Of(binder.context).Text();
 	EachOperator(*plan, [&](LogicalOperator &op) {
 		if (ScanOf(op)) {
 			op.Cast<LogicalGet>().function.filter_pushdown = false;
-			op.Cast<LogicalGet>().bind_data->Cast<ScanBindData>().keys =
-				make_shared_ptr<ScanKeys>(ScanKeys{{}, true, settings});
+			op.Cast<LogicalGet>().bind_data->Cast<ScanBindData>().keys = make_shared_ptr<ScanKeys>(ScanKeys{{}, true});
 		}
 	});
 	Optimizer optimizer(binder, binder.context);
@@ -116,7 +128,6 @@ LogicalPlan Optimize(Binder &binder, LogicalPlan plan) {
 		}
 	});
 	EachExpression(*plan, Slots::Unwrap);
-	AddJoinFilters(optimizer, *plan);
 	return plan;
 }
 
@@ -139,9 +150,11 @@ bool PlanGeneric(ClientContext &context, FactsState &state, PreparedStatementWra
 		return false;
 	}
 	auto plan = Optimize(*planner.binder, std::move(planner.plan));
-	if (!ReadsFewRows(*plan) || state.facts->depends_on) {
+	auto reach = AddKeySets(context, state.options, plan).first;
+	if (!ReadsFewRows(*plan, reach) || state.facts->depends_on) {
 		return false;
 	}
+	statement->extra_rows = ExtraRows(reach);
 	small::UseEverywhere(*planner.binder, plan);
 	auto data = make_shared_ptr<PreparedStatementData>(old.statement_type);
 	data->physical_plan = PhysicalPlanGenerator(context).Plan(std::move(plan));
@@ -157,6 +170,9 @@ bool PlanGeneric(ClientContext &context, FactsState &state, PreparedStatementWra
 	data->unbound_statement = std::move(statement);
 	wrapper.statement->data = std::move(data);
 	state.facts->rewrites.push_back({GENERIC_PLAN});
+	if (reach.joins > 0) {
+		state.facts->rewrites.push_back({KEY_SETS});
+	}
 	state.facts->depends_on = clock;
 	state.facts->is_rewritten = true;
 	return true;
@@ -172,7 +188,8 @@ bool lbx_generic_plan(duckdb_prepared_statement statement) {
 	auto &wrapper = *reinterpret_cast<PreparedStatementWrapper *>(statement);
 	auto &context = *wrapper.statement->context;
 	auto state = FactsState::Of(context);
-	return state && state->admit && state->IsEnabled(GENERIC_PLAN) && !ConnectionState::Of(context)->drafts &&
+	return state && state->admit && state->IsEnabled(GENERIC_PLAN) && state->IsEnabled(KEY_SETS) &&
+	       !ConnectionState::Of(context)->drafts &&
 	       wrapper.statement->data->statement_type == StatementType::SELECT_STATEMENT &&
 	       TryInNewTransaction(context, [&] { return PlanGeneric(context, *state, wrapper); });
 }
@@ -181,7 +198,8 @@ lbx_generic_fit lbx_generic_begin(duckdb_prepared_statement statement, const lbx
 	auto &wrapper = *reinterpret_cast<PreparedStatementWrapper *>(statement);
 	auto &context = *wrapper.statement->context;
 	auto &data = *wrapper.statement->data;
-	auto &slots = static_cast<GenericStatement &>(*data.unbound_statement).slots;
+	auto &generic = static_cast<GenericStatement &>(*data.unbound_statement);
+	auto &slots = generic.slots;
 	if (!slots.Fit(data.value_map, wrapper.values)) {
 		return LBX_GENERIC_OTHER_VALUES;
 	}
@@ -191,11 +209,9 @@ lbx_generic_fit lbx_generic_begin(duckdb_prepared_statement statement, const lbx
 			return false;
 		}
 		slots.Fill(context, wrapper.values);
-		RowAllowance::Of(context)->Renew();
+		RowAllowance::Of(context)->Renew(generic.extra_rows);
 		KeepTasksOnOwnThread(context);
 		IdleMetrics::Keep(context, true);
-		ClientConfig::GetConfig(context).user_settings.SetUserSetting(DynamicOrFilterThresholdSetting::SettingIndex,
-		                                                              Value::UBIGINT(SENT_KEYS_MAX));
 		return true;
 	});
 	return holds ? LBX_GENERIC_READY : LBX_GENERIC_OUTDATED;
@@ -213,5 +229,4 @@ void lbx_generic_end(duckdb_connection connection) {
 	RowAllowance::Of(context)->Lift();
 	ShareTasksWithWorkers(context);
 	IdleMetrics::Keep(context, false);
-	ClientConfig::GetConfig(context).user_settings.ClearSetting(DynamicOrFilterThresholdSetting::SettingIndex);
 }

@@ -120,8 +120,10 @@ void SettleNullTest(Parsed &part) {
 	}
 	// The first cast states its type. Another may fail, but `= ANY` repeats those of its list.
 	auto slot = dynamic_cast<ParsedSlot *>(tested);
-	if (slot && !slot->data->return_type.HasAlias() &&
-	    (casts <= 1 || slot->data->return_type.id() == LogicalTypeId::LIST)) {
+	bool is_text = tested->GetExpressionClass() == ExpressionClass::PARAMETER;
+	if (slot
+	        ? !slot->data->return_type.HasAlias() && (casts <= 1 || slot->data->return_type.id() == LogicalTypeId::LIST)
+	        : is_text && casts <= 1) {
 		Replace(part, make_uniq<ConstantExpression>(Value::BOOLEAN(false)));
 	}
 }
@@ -163,11 +165,12 @@ void Slots::TypeParameters(QueryNode &query, const ParameterValues &values) {
 	}
 	ParameterVisitor type = [&](Parsed &place, const string &name) {
 		auto &value = values.at(name).GetValue();
-		if (value.IsNull()) {
-			fix(place, name);
-		} else if (value.type().id() != LogicalTypeId::VARCHAR) {
-			// A text stays DuckDB's own parameter, since it takes the type of its use as a literal does.
-			auto &slot = typed.emplace(name, EmptySlot(value.type())).first->second;
+		if (value.IsNull() || value.type() == LogicalType::BOOLEAN) {
+			return fix(place, name);
+		}
+		auto &slot = typed.emplace(name, EmptySlot(value.type())).first->second;
+		// A text stays DuckDB's own parameter, since it takes the type of its use as a literal does.
+		if (value.type().id() != LogicalTypeId::VARCHAR) {
 			Replace(place, make_uniq<ParsedSlot>(name, slot, place->GetQueryLocation()));
 		}
 	};

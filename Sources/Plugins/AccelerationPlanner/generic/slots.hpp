@@ -12,7 +12,7 @@ using ParameterValues = duckdb::case_insensitive_map_t<duckdb::BoundParameterDat
 
 class Slots {
 public:
-	// Before binding. A parameter gets its value's type. One that is NULL, or in a LIMIT, becomes a constant.
+	// Before binding. A parameter gets its value's type. A NULL, a boolean or a LIMIT becomes a constant.
 	void TypeParameters(duckdb::QueryNode &query, const ParameterValues &values);
 	// Likewise, since the binder computes a call's constant arguments. Returns what the slots depend on.
 	lbx_state ReplaceClock(ClientContext &context, duckdb::QueryNode &query, const string &sql);

@@ -15,17 +15,6 @@ string ShownName(const ScanBindData &scan) {
 	                 : name;
 }
 
-void ForgetObstaclesOfUnscanned(LogicalOperator &plan, QueryFacts &facts) {
-	auto is_outdated = [&](const RewriteNote &note) {
-		auto is_its = [&](LogicalOperator &op) {
-			return ScanOf(op) && FAST_PATH_FOR + ShownName(*ScanOf(op)) == note.name;
-		};
-		return StringUtil::StartsWith(note.name, FAST_PATH_FOR) && !AnyOperator(plan, is_its);
-	};
-	facts.rewrites.erase(std::remove_if(facts.rewrites.begin(), facts.rewrites.end(), is_outdated),
-	                     facts.rewrites.end());
-}
-
 void ScanObstacles::NoteAggregate(LogicalOperator &input, const Path &path) {
 	NoteScans(input, nullptr, path);
 }

@@ -9,9 +9,6 @@ namespace lbx {
 // The relation's name. A stored subquery has its number in leibrix.stored_subqueries.
 string ShownName(const ScanBindData &scan);
 
-// After a later pass has taken scans out of the plan.
-void ForgetObstaclesOfUnscanned(duckdb::LogicalOperator &plan, QueryFacts &facts);
-
 class ScanObstacles {
 public:
 	// Before an aggregate over `input` is rewritten along `path`, which may be empty.

@@ -61,7 +61,6 @@ void FoldValuesJoins(RuleContext &context);
 void SimplifyOuterJoins(RuleContext &context);
 void AggregateBeforeOuterJoins(RuleContext &context);
 void MoveFiltersDown(RuleContext &context);
-void AddKeyRanges(RuleContext &context);
 // Returns the tables of the inner aggregates' keys.
 vector<idx_t> MergeAggregates(RuleContext &context);
 void ShareBlocks(RuleContext &context);

@@ -155,6 +155,10 @@ static void AfterOptimizer(OptimizerExtensionInput &input, LogicalPlan &plan) {
 	RuleContext context(input.optimizer.binder, *state, plan);
 	context.optimizer = &input.optimizer;
 	Trace(context, "DuckDB's optimizer");
+	if (state->admit) {
+		// Those that the matching of fast paths has turned off for this statement.
+		SkipOptimizerRules(input.context, {});
+	}
 	// Stages are cut from DuckDB's own operators.
 	auto is_sharded = [](auto &relation) { return relation.numbers.kind == LBX_SHARDED_DATASET; };
 	bool has_stages =

@@ -62,7 +62,7 @@ uint64_t lbx_connection_take_binds(duckdb_connection connection) {
 }
 
 uint64_t lbx_connection_scanned_rows(duckdb_connection connection) {
-	return ScanBudget::Of(ContextOf(connection))->Spent();
+	return ScanBudget::Of(ContextOf(connection))->TakeRead();
 }
 
 bool lbx_connection_reserve(duckdb_connection connection, int64_t bytes) {

@@ -1,7 +1,9 @@
 // Finds the aggregates of a plan, and has each rewritten in the first way that is admitted (rewrite.hpp).
 #include "Plugins/DuckDBPostgres/dialect.hpp"
 #include "Plugins/DuckDBPostgres/passes/row_policies.hpp"
+#include "../narrow/key_sets.hpp"
 #include "../rows/rows.hpp"
+#include "Plugins/DuckDBPostgres/optimizer/optimizer.hpp"
 #include "Plugins/AccelerationBasics/terms/aggregate.hpp"
 #include "../joins/scan_obstacles.hpp"
 #include "Plugins/AccelerationBasics/plan/properties.hpp"
@@ -87,8 +89,9 @@ public:
 
 	void Run() {
 		auto &plan = search.root;
+		FindNarrowedScans();
 		Match(*plan, nullptr, {});
-		PlanRanking(search, state, plan);
+		Rank(plan);
 		PlanTimeOrder(search, state, plan);
 		ColumnBindingReplacer replacer;
 		RemoveMerges(plan, replacer.replacement_bindings);
@@ -99,6 +102,38 @@ public:
 	}
 
 private:
+	// A partial or a kernel would take such a scan out of its key sets' reach.
+	void FindNarrowedScans() {
+		auto &context = optimizer.context;
+		if (!search.is_whole || !state.IsEnabled(KEY_SETS) || state.facts->HasRowsElsewhere()) {
+			return;
+		}
+		reach = EstimateKeySets(context, state.options, search.root);
+		if (!reach.narrowed.empty()) {
+			// Each would scan the relation a second time, where no key set reaches it.
+			SkipOptimizerRules(context, {OptimizerType::LATE_MATERIALIZATION, OptimizerType::TOP_N_WINDOW_ELIMINATION,
+			                             OptimizerType::WINDOW_SELF_JOIN});
+		}
+	}
+
+	// Whether key sets spare more of its rows than its other scans give. A fast path could take the place of the join
+	// that has those keys.
+	bool IsNarrowed(LogicalOperator &op) const {
+		double spared = 0, others = 0;
+		for (auto table : reach.narrowed.empty() ? TableSet() : DefinedTables(op)) {
+			if (auto scan = reach.scans.find(table); scan != reach.scans.end()) {
+				reach.narrowed.count(table) ? spared += scan->second.relation_rows : others += scan->second.rows;
+			}
+		}
+		return spared > others;
+	}
+
+	void Rank(LogicalPlan &plan) {
+		if (!IsNarrowed(*plan)) {
+			PlanRanking(search, state, plan);
+		}
+	}
+
 	// Reports the obstacle of the strategy that came furthest.
 	RewriteResult Rewrite(LogicalOperator &op, const Path &path, const Limit &limit, RewriteOptions options) {
 		auto is_join = [](auto place) { return (*place)->children.size() > 1; };
@@ -140,7 +175,7 @@ private:
 	void MatchCorrelated(LogicalPlan &plan) {
 		if (!Contains(*plan, Op::LOGICAL_DELIM_GET)) {
 			Match(*plan, nullptr, {});
-			return PlanRanking(search, state, plan);
+			return Rank(plan);
 		}
 		for (auto &child : plan->children) {
 			MatchCorrelated(child);
@@ -154,12 +189,14 @@ private:
 			}
 			search.may_derive = may_derive;
 		}
-		PlanRanking(search, state, plan);
+		Rank(plan);
 	}
 
 	RewriteResult MatchPath(LogicalOperator &op, const Path &path, const Limit &limit, RewriteOptions options) {
 		obstacles.NoteAggregate(*op.children[0], path);
-		auto result = path.empty() ? RewriteResult() : Rewrite(op, path, limit, options);
+		auto result = path.empty()     ? RewriteResult()
+		              : IsNarrowed(op) ? RewriteResult{Obstacle::NARROWED}
+		                               : Rewrite(op, path, limit, options);
 		if (result.declined) {
 			obstacles.NoteDeclined(path, result.declined);
 		}
@@ -178,7 +215,7 @@ private:
 				continue;
 			}
 			Match(*child, drops_duplicates ? &op.Cast<LogicalDistinct>() : nullptr, LimitBelow(op, limit));
-			PlanRanking(search, state, child);
+			Rank(child);
 			if (op.type == Op::LOGICAL_MATERIALIZED_CTE) {
 				search.items[op.Cast<LogicalCTE>().table_index] = &op;
 			}
@@ -203,7 +240,8 @@ private:
 			(!distinct && std::all_of(op.expressions.begin(), op.expressions.end(), ignores_duplicates));
 		auto result = MatchPath(op, path, limit, options);
 		// A failed statement is tried again without acceleration only if it has an aggregate over epochs.
-		if ((path.empty() || result.declined) && search.may_derive && !state.facts->aggregates.empty()) {
+		if ((path.empty() || result.declined) && search.may_derive && !state.facts->aggregates.empty() &&
+		    !IsNarrowed(op)) {
 			options.is_derived = true;
 			path = FindDerivedPath(search, op.children[0]);
 			result = path.empty() ? result : Rewrite(op, path, limit, options);
@@ -235,6 +273,7 @@ private:
 	FactsState &state;
 	JoinSearch search;
 	ScanObstacles obstacles;
+	KeySetReach reach;
 	// The operators whose input has each of their groups once.
 	std::set<LogicalOperator *> needless;
 };

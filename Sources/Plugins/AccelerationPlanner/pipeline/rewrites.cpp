@@ -1,5 +1,5 @@
 #include "rewrites.hpp"
-#include "../joins/index_joins.hpp"
+#include "../narrow/key_sets.hpp"
 #include "../normal_form/list_calls.hpp"
 #include "../parts/search.hpp"
 #include "../rows/rows.hpp"
@@ -53,9 +53,16 @@ void MergeAndDiscountAggregates(RuleContext &context) {
 	}
 }
 
-void ChooseJoinSides(RuleContext &context) {
-	if (BuildOnSmallerSides(*context.optimizer, *context.root)) {
+void PlanKeySets(RuleContext &context) {
+	// With fewer rows, or in another order, a volatile call would give others their values.
+	if (context.state.facts->IsVolatile()) {
+		return;
+	}
+	auto [reach, has_changed] = AddKeySets(context.context, context.state.options, context.root);
+	if (reach.joins > 0) {
 		context.Applied();
+	} else if (has_changed) {
+		context.Changed();
 	}
 }
 
@@ -157,9 +164,6 @@ constexpr Rewrite REWRITES[] = {
 	// So that filters reach the blocks that the rules above have made.
 	{Phase::MATCHED, RULE, "filter below subquery", MoveFiltersDown, MOVES,
      "A filter moves below unions, groups and windows on their keys, and across joins."},
-	{Phase::MATCHED, RULE, "range of a header's keys", AddKeyRanges, MOVES,
-     "A filter on orders bounds the order ids of their lines, where those are left-joined or grouped first."},
-	{Phase::MATCHED, RULE, "filter below subquery", MoveFiltersDown, MOVES},
 	// Those that only the filters above had read.
 	{Phase::MATCHED, RULE, "no determined key", DropDeterminedKeys, KEEPS},
 	{Phase::MATCHED, RULE, "aggregates merged", MergeAndDiscountAggregates, MOVES,
@@ -191,15 +195,15 @@ constexpr Rewrite REWRITES[] = {
 	{Phase::MATCHED, FAST_PATH, parts::TIME_ORDER, nullptr, KEEPS,
      "`ORDER BY` the time uses the order in which the rows are stored."},
 
-	{Phase::KEYED, FAST_PATH, "partners fetched by key", PlanIndexJoins, KEEPS,
-     "A few rows fetch their partners in a large dataset through its join index."},
 	// No rewrite that makes expressions may follow it.
 	{Phase::KEYED, STEP, "the dialect's guards", RepeatDialectGuards, KEEPS},
 
-	{Phase::OPTIMIZED, FAST_PATH, "join built on its smaller side", ChooseJoinSides, KEEPS,
-     "A hash join holds the input that has fewer rows."},
 	{Phase::OPTIMIZED, FAST_PATH, "index on a path", OfferPathsToIndexes, KEEPS,
      "A scan that picks values of a map's key, or of a list's entry, may find its rows through an automatic index."},
+	// The plan cannot be copied afterwards.
+	{Phase::OPTIMIZED, FAST_PATH, KEY_SETS, PlanKeySets, KEEPS,
+     "The narrow side of a join runs first, and its keys restrict the scans of the other side, also below groups, "
+     "windows and unions."},
 
 	{Phase::FINAL, FAST_PATH, "small operators", PlanSmallOperators, KEEPS,
      "The few rows of partials are merged and sorted without DuckDB's start-up costs."},

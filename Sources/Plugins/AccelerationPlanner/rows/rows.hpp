@@ -57,7 +57,4 @@ public:
 // limits.cpp
 void LimitBeforeOuterJoins(RuleContext &context);
 
-// join_sides.cpp, after the optimizer. Returns whether it has changed the plan.
-bool BuildOnSmallerSides(duckdb::Optimizer &optimizer, duckdb::LogicalOperator &plan);
-
 } // namespace lbx

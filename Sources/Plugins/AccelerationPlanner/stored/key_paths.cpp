@@ -1,6 +1,7 @@
 // One walk from the root. Each operator is told which of its rows matter, and passes on what follows for its inputs.
 // Passing on less is always right, so an operator that is not listed passes on nothing.
 #include "key_paths.hpp"
+#include "Plugins/AccelerationBasics/plan/key_columns.hpp"
 #include "Plugins/AccelerationBasics/plan/properties.hpp"
 
 namespace lbx {
@@ -30,38 +31,6 @@ struct Need {
 	vector<std::pair<ColumnBinding, ColumnBinding>> equalities;
 	column_binding_set_t not_null;
 };
-
-// The column of an expression that only truncates a time, or moves it to another zone. Adds how far that may be.
-const BoundColumnRefExpression *BucketedColumn(const Expression &value, int64_t &days) {
-	static const std::map<string, int64_t> unit_days{{"minute", 1}, {"hour", 1},     {"day", 1},   {"week", 7},
-	                                                 {"month", 31}, {"quarter", 92}, {"year", 366}};
-	// A POSIX zone may be a week away.
-	constexpr int64_t ZONE_DAYS = 8;
-	if (!TicksPerDay(value.return_type) || ColumnOf(value)) {
-		return TicksPerDay(value.return_type) ? ColumnOf(value) : nullptr;
-	}
-	if (value.GetExpressionClass() == ExpressionClass::BOUND_CAST) {
-		auto &cast = value.Cast<BoundCastExpression>();
-		days += 1 + ZONE_DAYS * (HasZone(cast.return_type) != HasZone(cast.child->return_type));
-		return cast.try_cast ? nullptr : BucketedColumn(*cast.child, days);
-	}
-	auto &name = FunctionName(value);
-	if (name != "date_trunc" && name != "timezone") {
-		return nullptr;
-	}
-	auto &arguments = value.Cast<BoundFunctionExpression>().children;
-	auto text = arguments.size() == 2 ? StringUtil::Lower(ConstantText(*arguments[0])) : "";
-	if (text.empty() || (name == "date_trunc" && !unit_days.count(text))) {
-		return nullptr;
-	}
-	days += name == "timezone" ? ZONE_DAYS : unit_days.at(text) + 1;
-	return BucketedColumn(*arguments[1], days);
-}
-
-bool HasColumn(const vector<Bound> &list, const ColumnBinding &column) {
-	return std::any_of(list.begin(), list.end(),
-	                   [&](const Bound &own) { return ColumnOf(*own) && ColumnOf(*own)->binding == column; });
-}
 
 void AddConditions(LogicalOperator &op, Need &need) {
 	for (auto &condition : ConditionsOf(op)) {
@@ -138,7 +107,7 @@ public:
 			return VisitList(op, op.GetTableIndex()[0], op.expressions, need);
 		case Op::LOGICAL_DISTINCT:
 		case Op::LOGICAL_WINDOW:
-			return Visit(*op.children[0], OnColumns(need, [&](auto &column) { return Partitions(op, column); }));
+			return Visit(*op.children[0], OnColumns(need, [&](auto &column) { return PartitionsBy(op, column); }));
 		case Op::LOGICAL_UNION:
 			return VisitUnion(op, need);
 		case Op::LOGICAL_MATERIALIZED_CTE:
@@ -155,15 +124,6 @@ public:
 	vector<KeyPath> paths;
 
 private:
-	static bool Partitions(LogicalOperator &op, const ColumnBinding &column) {
-		if (op.type == Op::LOGICAL_DISTINCT) {
-			return HasColumn(op.Cast<LogicalDistinct>().distinct_targets, column);
-		}
-		return std::all_of(op.expressions.begin(), op.expressions.end(), [&](const Bound &call) {
-			return HasColumn(call->Cast<BoundWindowExpression>().partitions, column);
-		});
-	}
-
 	// What concerns the operator's own columns. An equality with a join's other side, or with an outer row, becomes a
 	// restriction if the values there are bounded already.
 	Need Narrow(LogicalOperator &op, const Need &given) const {

@@ -1,5 +1,4 @@
 // These files are compiled as one translation unit.
-#include "../joins/index_joins.cpp"
 #include "../joins/join_tree.cpp"
 #include "../joins/resolver.cpp"
 #include "../joins/scan_obstacles.cpp"

@@ -7,7 +7,6 @@
 #include "../normal_form/filters.cpp"
 #include "../normal_form/inner_sorts.cpp"
 #include "../normal_form/interval_sums.cpp"
-#include "../normal_form/key_ranges.cpp"
 #include "../normal_form/merged_aggregates.cpp"
 #include "../normal_form/null_safe_joins.cpp"
 #include "../normal_form/outer_joins.cpp"

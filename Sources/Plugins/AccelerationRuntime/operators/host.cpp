@@ -177,35 +177,6 @@ void ReadArgument(const lbx_kernel_argument &argument, idx_t count, Vector &resu
 	}
 }
 
-lbx_kernel_chunk ChunkOf(const lbx_row_group &group, column_t index, const LogicalType &type) {
-	auto &column = group.columns[index];
-	auto &known = column.statistics;
-	lbx_kernel_chunk chunk{column.encoding,
-	                       column.width,
-	                       false,
-	                       column.dictionary_count,
-	                       column.base,
-	                       0,
-	                       0,
-	                       column.validity,
-	                       column.data,
-	                       column.dictionary_offsets,
-	                       column.heap};
-	if (known.null_count == group.rows) {
-		chunk.encoding = LBX_ALL_NULL;
-	} else if (KindOf(type) == LBX_VALUE_INTEGER) {
-		auto zone = ZoneOf(group, index);
-		std::tie(chunk.has_bounds, chunk.min, chunk.max) = std::tuple(true, zone.min, zone.max);
-	} else if (known.kind == LBX_BOUND_DOUBLE) {
-		auto bits = [](const lbx_bound &bound) { return Load<int64_t>(const_data_ptr_cast(&bound.real)); };
-		std::tie(chunk.has_bounds, chunk.min, chunk.max) = std::tuple(true, bits(known.min), bits(known.max));
-	}
-	if (column.encoding == LBX_CONSTANT) {
-		chunk.width = GetTypeIdSize(type.InternalType());
-	}
-	return chunk;
-}
-
 class KernelHost {
 public:
 	// The rows of a derived relation were counted where they came from.
@@ -266,6 +237,9 @@ private:
 		request.time_column = plan.time_column;
 		request.filter_signature = plan.filter_signature.c_str();
 		request.wants_steps = wants_steps;
+		auto table = plan.measures.empty() ? aggregate.table.lock() : nullptr;
+		std::tie(request.table, request.table_name) =
+			std::tuple(table ? table->Context() : nullptr, aggregate.relation.c_str());
 		if (auto &ordering = aggregate.ordering) {
 			bool has_nulls_first =
 				!ordering->orders.empty() && ordering->orders[0].null_order == OrderByNullType::NULLS_FIRST;
@@ -294,6 +268,7 @@ private:
 			return;
 		}
 		auto [epoch, ordinal] = aggregate.group_keys[group];
+		ordinal = epoch == 0 ? OpenOrdinalOf(*dataset, group) : ordinal;
 		groups.push_back(group);
 		scans.push_back({epoch, ordinal, rows.rows, step, range.is_set, range.low, range.high, nullptr, rows.visible,
 		                 plan.filter_versions.Of(rows)});
@@ -503,9 +478,7 @@ private:
 			return true;
 		}
 		if (plan.measures.empty()) {
-			auto &rows = found_rows[groups[step]];
-			std::transform(columns->values, columns->values + count, std::back_inserter(rows),
-			               [](auto &value) { return uint32_t(value.low); });
+			found_rows[groups[step]] = ListedRows(*columns);
 			return true;
 		}
 		// Threads take a final aggregate's groups part by part. Only a statistic has extras.
@@ -550,6 +523,35 @@ private:
 };
 
 } // namespace
+
+lbx_kernel_chunk ChunkOf(const lbx_row_group &group, column_t index, const LogicalType &type) {
+	auto &column = group.columns[index];
+	auto &known = column.statistics;
+	lbx_kernel_chunk chunk{column.encoding,
+	                       column.width,
+	                       false,
+	                       column.dictionary_count,
+	                       column.base,
+	                       0,
+	                       0,
+	                       column.validity,
+	                       column.data,
+	                       column.dictionary_offsets,
+	                       column.heap};
+	if (known.null_count == group.rows) {
+		chunk.encoding = LBX_ALL_NULL;
+	} else if (KindOf(type) == LBX_VALUE_INTEGER) {
+		auto zone = ZoneOf(group, index);
+		std::tie(chunk.has_bounds, chunk.min, chunk.max) = std::tuple(true, zone.min, zone.max);
+	} else if (known.kind == LBX_BOUND_DOUBLE) {
+		auto bits = [](const lbx_bound &bound) { return Load<int64_t>(const_data_ptr_cast(&bound.real)); };
+		std::tie(chunk.has_bounds, chunk.min, chunk.max) = std::tuple(true, bits(known.min), bits(known.max));
+	}
+	if (column.encoding == LBX_CONSTANT) {
+		chunk.width = GetTypeIdSize(type.InternalType());
+	}
+	return chunk;
+}
 
 FoundRows LookUpRows(ClientContext &context, const EpochAggregate &aggregate, const vector<idx_t> &groups,
                      bool counts_rows) {

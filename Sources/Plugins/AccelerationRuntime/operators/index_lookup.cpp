@@ -1,4 +1,3 @@
-#include "Plugins/DuckDBScan/scan_keys.hpp"
 #include "Plugins/DuckDBPostgres/passes/row_policies.hpp"
 #include "operators.hpp"
 
@@ -38,8 +37,7 @@ static bool MayHaveIndex(ClientContext &context, const Snapshot &rows) {
 }
 
 static FoundRows FindRows(ClientContext &context, const shared_ptr<Snapshot> &rows, const shared_ptr<Snapshot> &facts,
-                          vector<Bound> conditions, const vector<idx_t> &groups, bool counts_rows,
-                          const string &settings = "") {
+                          vector<Bound> conditions, const vector<idx_t> &groups, const ScanBindData *scan) {
 	auto picks_values = [](const Bound &condition) {
 		auto kind = condition->GetExpressionType();
 		return kind == ExpressionType::COMPARE_EQUAL || kind == ExpressionType::COMPARE_IN;
@@ -48,8 +46,7 @@ static FoundRows FindRows(ClientContext &context, const shared_ptr<Snapshot> &ro
 		return {};
 	}
 	auto dataset = facts ? Snapshot::WithFacts(rows, facts) : rows;
-	EpochAggregate selection(dataset,
-	                         settings.empty() ? ExpressionSettings::Of(context) : ExpressionSettings::Parse(settings));
+	EpochAggregate selection(dataset, ExpressionSettings::Of(context));
 	selection.is_untrusted =
 		FactsState::Of(context)->is_untrusted_stage || (HasAnyRowPolicy(context) && !HasTrustedSQL(context));
 	for (auto &condition : conditions) {
@@ -62,7 +59,10 @@ static FoundRows FindRows(ClientContext &context, const shared_ptr<Snapshot> &ro
 	}
 	selection.Finish();
 	selection.kernel = KernelPlan::Of(context, selection);
-	return selection.kernel ? LookUpRows(context, selection, groups, counts_rows) : FoundRows();
+	if (scan) {
+		std::tie(selection.table, selection.relation) = std::tuple(scan->live, scan->schema + "." + scan->name);
+	}
+	return selection.kernel ? LookUpRows(context, selection, groups, scan != nullptr) : FoundRows();
 }
 
 static FoundRows FindRowsOfScan(ClientContext &context, const ScanBindData &scan, const shared_ptr<Snapshot> &rows,
@@ -77,19 +77,27 @@ static FoundRows FindRowsOfScan(ClientContext &context, const ScanBindData &scan
 			CollectConditions(*filter, BoundColumnRefExpression(rows->types[column], {0, column}), conditions);
 		}
 	}
-	return FindRows(context, rows, scan.facts, std::move(conditions), groups, true,
-	                scan.keys ? scan.keys->settings : "");
+	return FindRows(context, rows, scan.facts, std::move(conditions), groups, &scan);
+}
+
+static FoundRows FindRowsByKeys(ClientContext &context, const ScanBindData &scan, const shared_ptr<Snapshot> &rows,
+                                column_t column, const JoinKeySet &keys, const vector<idx_t> &groups) {
+	auto kind = KindOf(rows->types[column]);
+	bool is_kept = keys.form != JoinKeySet::Form::HASH && kind != LBX_VALUE_REAL && kind != LBX_VALUE_OPAQUE;
+	return is_kept && MayHaveIndex(context, *rows) ? LookUpKeys(context, scan, *rows, column, keys, groups)
+	                                               : FoundRows();
 }
 
 // This runs while a statement is planned, when the count of scanned rows is still that of the one before.
 static FoundRows FindRowsOfDimension(ClientContext &context, const shared_ptr<Snapshot> &rows,
                                      const shared_ptr<Snapshot> &facts, vector<Bound> conditions,
                                      const vector<idx_t> &groups) {
-	return MayHaveIndex(context, *rows) ? FindRows(context, rows, facts, std::move(conditions), groups, false)
+	return MayHaveIndex(context, *rows) ? FindRows(context, rows, facts, std::move(conditions), groups, nullptr)
 	                                    : FoundRows();
 }
 
 static const bool is_index_lookup_linked =
-	(Layers::Get().find_rows_by_index = FindRowsOfScan, find_dimension_rows = FindRowsOfDimension);
+	(Layers::Get().find_rows_by_index = FindRowsOfScan, Layers::Get().find_rows_by_keys = FindRowsByKeys,
+     find_dimension_rows = FindRowsOfDimension);
 
 } // namespace lbx

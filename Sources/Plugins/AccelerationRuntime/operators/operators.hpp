@@ -5,6 +5,16 @@
 namespace lbx {
 
 // host.cpp
+lbx_kernel_chunk ChunkOf(const lbx_row_group &group, column_t column, const LogicalType &type);
+// See lbx_kernel_scan. The row ids of a table's groups are more than 2^16 apart.
+inline uint32_t OpenOrdinalOf(const Snapshot &rows, idx_t group) {
+	return rows.IsOfTable() && rows.Group(group).first_row_id >= 0 ? uint32_t(rows.FirstRowID(group) >> 16) + 1 : 0;
+}
+// What a lookup emits for one scan.
+inline std::vector<uint32_t> ListedRows(const lbx_kernel_result &result) {
+	auto rows = reinterpret_cast<const uint32_t *>(result.values->low);
+	return {rows, rows + result.values->high};
+}
 // For each row group in which an index finds them, the rows that pass the aggregate's filters. It has no outputs.
 // With `counts_rows` those that are read count against the statement's limit.
 FoundRows LookUpRows(ClientContext &context, const EpochAggregate &aggregate, const vector<idx_t> &groups,
@@ -20,6 +30,10 @@ struct KernelResult {
 // `is_complete`: the steps are all of the aggregate's.
 vector<KernelResult> RunKernels(ClientContext &context, const EpochAggregate &aggregate,
                                 const vector<const Step *> &steps, bool wants_steps, bool is_complete);
+
+// key_lookup.cpp. See Layers::find_rows_by_keys. The kernels must be there.
+FoundRows LookUpKeys(ClientContext &context, const ScanBindData &scan, const Snapshot &rows, column_t column,
+                     const JoinKeySet &keys, const vector<idx_t> &groups);
 
 // source.cpp. The operator that gives the rows of an aggregate, which is added to the connection's facts.
 LogicalPlan MakeSource(ClientContext &context, duckdb::TableFunction function,

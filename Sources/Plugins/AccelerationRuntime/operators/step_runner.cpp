@@ -156,7 +156,7 @@ void StepRunner::SetRange(const lbx_time_range &wanted) {
 			push(ExpressionType::COMPARE_LESSTHANOREQUALTO, range.high);
 		}
 	}
-	predicates->Initialize(context, read, filters);
+	predicates->Initialize(context, read, &filters);
 }
 
 shared_ptr<Partial> StepRunner::Run(const Step &step, idx_t groups_max) {

@@ -5,10 +5,6 @@
 #include "duckdb/execution/expression_executor.hpp"
 #include "duckdb/execution/operator/join/physical_hash_join.hpp"
 #include "duckdb/execution/physical_plan_generator.hpp"
-#include "duckdb/main/settings.hpp"
-#include "duckdb/planner/filter/constant_filter.hpp"
-#include "duckdb/planner/filter/in_filter.hpp"
-#include "duckdb/planner/filter/optional_filter.hpp"
 
 namespace lbx::small {
 using namespace duckdb;
@@ -57,8 +53,8 @@ public:
 		}
 	}
 
-	// After the last row. Returns the first row of each key, but no more than `listed_max`.
-	vector<sel_t> Index(idx_t listed_max) {
+	// After the last row.
+	void Index() {
 		none = NumericCast<sel_t>(rows.size());
 		AppendNulls();
 		mask = NextPowerOfTwo(2 * idx_t(none) + 1) - 1;
@@ -67,7 +63,6 @@ public:
 		buckets = reinterpret_cast<sel_t *>(links + none);
 		hashes = FlatVector::GetData<hash_t>(rows.data.back());
 		std::fill_n(buckets, mask + 1, none);
-		vector<sel_t> listed;
 		for (sel_t row = 0; row < none; row++) {
 			auto &link = *new (links + row) Link{none, none, row};
 			if (!CanMatch(row)) {
@@ -78,11 +73,7 @@ public:
 				continue;
 			}
 			link.next_key = std::exchange(buckets[hashes[row] & mask], row);
-			if (listed.size() < listed_max) {
-				listed.push_back(row);
-			}
 		}
-		return listed;
 	}
 
 	// The first row with the key that `keys` has at `position`, or `none`.
@@ -188,7 +179,6 @@ public:
 		row_types.push_back(LogicalType::HASH);
 		children.push_back(join.children[0]);
 		children.push_back(join.children[1]);
-		filter_pushdown = std::move(join.filter_pushdown);
 		caching_supported = false;
 	}
 
@@ -197,9 +187,6 @@ public:
 	bool IsSink() const override { return true; }
 	bool ParallelSink() const override { return true; }
 	unique_ptr<GlobalSinkState> GetGlobalSinkState(ClientContext &context) const override {
-		for (idx_t i = 0; filter_pushdown && i < filter_pushdown->probe_info.size(); i++) {
-			filter_pushdown->probe_info[i].dynamic_filters->ClearFilters(*this);
-		}
 		return make_uniq<JoinTable>(context, conditions, row_types);
 	}
 	unique_ptr<LocalSinkState> GetLocalSinkState(ExecutionContext &context) const override {
@@ -223,13 +210,9 @@ public:
 		return SinkResultType::NEED_MORE_INPUT;
 	}
 
-	SinkFinalizeType Finalize(Pipeline &, Event &, ClientContext &context,
-	                          OperatorSinkFinalizeInput &input) const override {
+	SinkFinalizeType Finalize(Pipeline &, Event &, ClientContext &, OperatorSinkFinalizeInput &input) const override {
 		auto &table = input.global_state.Cast<JoinTable>();
-		idx_t sent_max = filter_pushdown ? Settings::Get<DynamicOrFilterThresholdSetting>(context) : 0;
-		if (auto keys = table.Index(sent_max + 1); !keys.empty() && keys.size() <= sent_max) {
-			SendKeys(table.rows, keys);
-		}
+		table.Index();
 		return IsEmpty(table) ? SinkFinalizeType::NO_OUTPUT_POSSIBLE : SinkFinalizeType::READY;
 	}
 
@@ -281,34 +264,6 @@ public:
 
 private:
 	bool IsEmpty(const JoinTable &table) const { return table.none == 0 && EmptyResultIfRHSIsEmpty(); }
-
-	// To the scans of the other side, as a list even if they are consecutive: an automatic index takes no range.
-	void SendKeys(DataChunk &rows, const vector<sel_t> &keys) const {
-		for (auto &target : filter_pushdown->probe_info) {
-			for (idx_t i = 0; i < filter_pushdown->join_condition.size(); i++) {
-				auto &column = target.columns[i];
-				if (auto filter = FilterOf(rows.data[filter_pushdown->join_condition[i]], keys, column.storage_type)) {
-					target.dynamic_filters->PushFilter(*this, column.probe_column_index.column_index,
-					                                   std::move(filter));
-				}
-			}
-		}
-	}
-
-	// Null if a key does not fit the type.
-	static unique_ptr<TableFilter> FilterOf(Vector &column, const vector<sel_t> &keys, const LogicalType &type) {
-		vector<Value> values;
-		for (auto row : keys) {
-			auto &value = values.emplace_back(column.GetValue(row));
-			if (value.IsNull() || !type.IsValid() || (value.type() != type && !value.DefaultTryCastAs(type))) {
-				return nullptr;
-			}
-		}
-		if (values.size() == 1) {
-			return make_uniq<ConstantFilter>(ExpressionType::COMPARE_EQUAL, std::move(values[0]));
-		}
-		return make_uniq<OptionalFilter>(make_uniq<InFilter>(std::move(values)));
-	}
 
 	void FindPartners(JoinTable &table, DataChunk &input, ProbingThread &probe) const {
 		probe.keys.Compute(input);

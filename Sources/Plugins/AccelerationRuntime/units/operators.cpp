@@ -3,6 +3,7 @@
 #include "../operators/holder_results.cpp"
 #include "../operators/index_lookup.cpp"
 #include "../operators/interface.cpp"
+#include "../operators/key_lookup.cpp"
 #include "../operators/latest_rows.cpp"
 #include "../operators/measures.cpp"
 #include "../operators/nested_terms.cpp"

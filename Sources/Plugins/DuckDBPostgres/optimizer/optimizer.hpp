@@ -28,6 +28,8 @@ void PushFiltersKeepingMarks(duckdb::Optimizer &optimizer, unique_ptr<duckdb::Lo
 // Makes hash joins of those that have an equality (residual_joins.hpp). It is the last step before a plan runs, so that
 // rules and fast paths see each join as it was written.
 void HashResidualJoins(ClientContext &context, unique_ptr<duckdb::LogicalOperator> &plan);
+// Copies of those equalities.
+vector<duckdb::JoinCondition> JoinEqualities(duckdb::LogicalAnyJoin &join);
 
 // JOIN_FILTER_PUSHDOWN with its guard. It replaces no operator.
 void AddJoinFilters(duckdb::Optimizer &optimizer, duckdb::LogicalOperator &plan);

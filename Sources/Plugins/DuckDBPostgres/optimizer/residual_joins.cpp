@@ -153,6 +153,10 @@ bool MayBeHashed(ClientContext &context, LogicalAnyJoin &join) {
 namespace lbx {
 using namespace duckdb;
 
+vector<JoinCondition> JoinEqualities(LogicalAnyJoin &join) {
+	return std::move(optimizer::ConditionSplit(join).keys);
+}
+
 void HashResidualJoins(ClientContext &context, unique_ptr<LogicalOperator> &plan) {
 	for (auto &child : plan->children) {
 		HashResidualJoins(context, child);

@@ -42,8 +42,10 @@ typedef struct lbx_kernel_chunk {
 
 // The rows of one row group that lie in a range of the time column.
 typedef struct lbx_kernel_scan {
-	uint64_t epoch;   // 0: the row group still changes, and nothing of it is cached
-	uint32_t ordinal; // of the row group in its epoch
+	// 0: the row group still takes rows, and only its indexes are cached.
+	uint64_t epoch;
+	// Of the row group in its epoch. Without an epoch it is a number that no other group of the table has, or 0.
+	uint32_t ordinal;
 	uint32_t rows;
 	uint32_t step; // scans of one step are neighbours
 	bool has_range;
@@ -60,7 +62,9 @@ typedef enum lbx_filter_kind {
 	LBX_FILTER_EXPRESSION, // `source` is an expression of the host
 	// Of `parts`, which are no expressions. They are never negated.
 	LBX_FILTER_ANY,
-	LBX_FILTER_ALL
+	LBX_FILTER_ALL,
+	// Only as the one filter of a lookup: the values of a key set. The host removes the rows that have none of them.
+	LBX_FILTER_KEYS
 } lbx_filter_kind;
 
 typedef struct lbx_kernel_filter {
@@ -217,8 +221,8 @@ typedef struct lbx_kernel_order {
 	uint32_t rank_max;
 } lbx_kernel_order;
 
-// Without measures it is a lookup: for each scan whose rows a cached selection or an index gives, they are emitted as
-// the only column, with the scan's number as the step.
+// Without measures it is a lookup. For each scan whose rows a cached selection or an index gives, one value is emitted
+// with the scan's number as the step: the address of their ascending 32-bit numbers, and their count.
 typedef struct lbx_kernel_request {
 	lbx_kernel_host host;
 	const lbx_kernel_column *columns;
@@ -237,6 +241,9 @@ typedef struct lbx_kernel_request {
 	size_t expression_count;
 	uint64_t dataset_rows;
 	lbx_kernel_order order;
+	// Of a lookup in a table, which gets its cache by it: the context of the live relation, and "schema.name".
+	void *table;
+	const char *table_name;
 } lbx_kernel_request;
 
 typedef enum lbx_kernel_status { LBX_KERNEL_DONE, LBX_KERNEL_HOST_FAILED, LBX_KERNEL_OVERFLOW } lbx_kernel_status;

@@ -72,8 +72,7 @@ package final class EpochAggregate: @unchecked Sendable {
         let view = unsafe lbx_aggregate_read(handle)
         dataset = unsafe String(cString: view.dataset)
         relation = unsafe String(cString: view.relation)
-        let source = unsafe view.table.map { unsafe Unmanaged<LiveSource>.fromOpaque($0).takeUnretainedValue() }
-        table = source?.relation as? any AcceleratedRelation
+        table = unsafe view.table.flatMap { unsafe acceleratedRelation(ofContext: $0) }
         settings = unsafe String(cString: view.settings)
         timeTerm = unsafe view.time_term < 0 ? nil : Int(view.time_term)
         ticksPerDay = unsafe view.day

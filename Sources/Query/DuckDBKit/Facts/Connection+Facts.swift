@@ -39,7 +39,7 @@ extension Connection {
     package func takeBinds() -> Int { unsafe Int(lbx_connection_take_binds(handle)) }
 
     /// Rows that the last statement has read from relations and rollups.
-    package var scannedRows: Int { unsafe Int(clamping: lbx_connection_scanned_rows(handle)) }
+    package func takeScannedRows() -> Int { unsafe Int(clamping: lbx_connection_scanned_rows(handle)) }
 
     /// A generic plan that has given its first rows can no longer yield to another.
     package func liftGenericRowLimit() { unsafe lbx_generic_lift_row_limit(handle) }

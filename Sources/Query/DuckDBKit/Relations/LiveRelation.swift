@@ -59,6 +59,11 @@ extension Connection {
     public var instanceMemoryBytes: Int { unsafe Int(clamping: lbx_connection_memory(handle)) }
 }
 
+/// The table that the engine knows by this context, while a plan holds it.
+package func acceleratedRelation(ofContext context: UnsafeRawPointer) -> (any AcceleratedRelation)? {
+    unsafe Unmanaged<LiveSource>.fromOpaque(context).takeUnretainedValue().relation as? any AcceleratedRelation
+}
+
 /// The callbacks' context of a live relation.
 final class LiveSource: Sendable {
     private let columns: [RelationColumn]

@@ -31,8 +31,12 @@ extension KernelCache {
                     hasIndex[scan.index] = true
                     // Most tiles find their rows listed, and retaining an unused index costs a cache miss.
                     if scan.isSelected, scan.selection.count == 0 || scan.selection.list != nil { continue }
-                    scan.indexes[column] = cache.index.groups.values[position]
-                } else if !scan.group.isOpen, !hasIndex[scan.index] || cache.isIndexDeclared {
+                    let index: RowIndex = cache.index.groups.values[position]
+                    scan.indexes[column] = index
+                    if scan.rows - index.coveredRows > scan.rows / KernelLimits.openIndexGrowth { missing.append(scan) }
+                } else if scan.takesIndex, !scan.group.isOpen || request.columns[column].path == nil,
+                    !hasIndex[scan.index] || cache.isIndexDeclared
+                {
                     missing.append(scan)
                 }
             }
@@ -61,9 +65,7 @@ extension KernelCache {
     }
 
     private func admitsIndex(on column: Column, _ missing: [Scan]) -> Bool {
-        let bytes = missing.reduce(0) {
-            $0 + 2 * $1.rows + 8 * RowIndex.buckets(rows: $1.rows, distinct: column.distinct)
-        }
+        let bytes = missing.reduce(0) { $0 + RowIndex.bytes(rows: $1.rows, distinct: column.distinct) }
         return state.withLock { state in
             let worth = state[column].benefit(of: .index, at: state.runs) / Double(state[column].index.bytes + bytes)
             return state.makeRoom(for: bytes, worth: worth / 2, sparing: (column.signature, .index))
@@ -79,8 +81,7 @@ extension KernelCache {
         let scans = request.scans.filter { !$0.isSelected }
         guard request.filters.count + request.expressionFilters.count > 0, !scans.isEmpty else { return }
         var seen = [(rows: Int, before: Int, after: Int)](repeating: (0, 0, 0), count: request.columns.count)
-        // The open row group is filtered by every tile, which an index would not change.
-        for scan in scans where !scan.group.isOpen {
+        for scan in scans where scan.takesIndex {
             for (column, before, after) in scan.filtered {
                 seen[column] = (seen[column].rows + scan.rows, seen[column].before + before, seen[column].after + after)
             }
@@ -99,10 +100,10 @@ extension KernelCache {
     func noteLookups(of request: Request) {
         guard !request.host.isWarmUp else { return }
         var missed = [Int](repeating: 0, count: request.columns.count)
-        let rows = request.scans.reduce(0) { $0 + ($1.usedIndex == nil && !$1.group.isOpen ? $1.rows : 0) }
+        let rows = request.scans.reduce(0) { $0 + ($1.usedIndex == nil && $1.takesIndex ? $1.rows : 0) }
         for filter in request.filters {
-            guard let values = filter.hashes?.count,
-                request.columns[filter.source].distinct >= values * KernelLimits.lookupValuesMin
+            let valuesMin: Int = filter.isKeySet ? KernelLimits.keySetValuesMin : KernelLimits.lookupValuesMin
+            guard let values = filter.hashes?.count, request.columns[filter.source].distinct >= values * valuesMin
             else { continue }
             missed[filter.source] = rows
         }

@@ -23,6 +23,7 @@ package final class KernelCache: Sendable {
         var selections: SelectionCache = SelectionCache()
         var budget: Int = 0
         var runs: Int = 0
+        var epochs: Set<UInt64> = []
         /// The names of the columns that CREATE INDEX has named.
         var declared: Set<String> = []
 
@@ -92,6 +93,13 @@ package final class KernelCache: Sendable {
         return LBX_KERNEL_DONE.rawValue
     }
 
+    /// The live relation in which a request looks rows up, and its name with the schema; nil for any other request.
+    package static func table(of request: OpaquePointer) -> (context: UnsafeRawPointer, name: String)? {
+        let native = unsafe UnsafePointer<lbx_kernel_request>(request)
+        guard let context = unsafe native.pointee.table else { return nil }
+        return unsafe (UnsafeRawPointer(context), String(cString: native.pointee.table_name))
+    }
+
     package var bytes: Int { state.withLock { $0.bytes } }
 
     package func limit(to budget: Int) {
@@ -114,7 +122,9 @@ package final class KernelCache: Sendable {
 
     package func keep(epochs: Set<UInt64>) {
         state.withLock { state in
-            for signature in state.columns.keys { state.columns[signature]?.keep(epochs: epochs) }
+            // An open row group is sealed only as the epochs change.
+            let kept: Set<UInt64> = exchange(&state.epochs, with: epochs) == epochs ? epochs : epochs.subtracting([0])
+            for signature in state.columns.keys { state.columns[signature]?.keep(epochs: kept) }
         }
     }
 
@@ -129,7 +139,8 @@ package final class KernelCache: Sendable {
         let columns = state.withLock { $0.columns }.filter(\.value.wantsIndex)
         return columns.sorted { $0.key < $1.key }.map { signature, column in
             Index(
-                signature: signature, column: column.name, epochs: Set(column.index.groups.keys.map(\.epoch)),
+                signature: signature, column: column.name,
+                epochs: Set(column.index.groups.keys.filter { !$0.isOpen }.map(\.epoch)),
                 bytes: column.index.bytes, hits: column.indexHits,
                 isLearned: column.indexDemand >= KernelLimits.indexDemandMin)
         }

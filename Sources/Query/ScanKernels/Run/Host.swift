@@ -53,6 +53,16 @@ struct Host: @unchecked Sendable {
         try require(unsafe native.emit(native.context, Int64(step ?? -1), count, results))
     }
 
+    /// The answer of a lookup.
+    func emit(rows: Buffer<UInt32>, ofScan scan: Int) throws(KernelError) {
+        let list = unsafe lbx_kernel_value(low: UInt64(UInt(bitPattern: rows.base)), high: UInt64(rows.count))
+        let succeeded: Bool = unsafe withUnsafePointer(to: list) { value in
+            var result = unsafe lbx_kernel_result(values: value, nulls: nil, extras: nil)
+            return unsafe native.emit(native.context, Int64(scan), 1, &result)
+        }
+        try require(succeeded)
+    }
+
     /// Calls `task` once for each index, with the number of its worker, until it returns false.
     func parallel(_ count: Int, workers: Int, _ task: (Int, Int) -> Bool) -> Bool {
         final class Box {

@@ -10,9 +10,7 @@ struct IndexLookup {
     func run() throws(KernelError) {
         let (due, selector) = (cache.prepare(request), Selector(request, cache: cache))
         let worker = Worker(request.host, number: 0, groupRowsMax: request.scans.reduce(0) { max($0, $1.rows) })
-        let arena = Arena(request.host)
-        defer { extendLifetime((worker, arena)) }
-        let column = try ResultColumn(count: worker.candidates.count, arena)
+        defer { extendLifetime(worker) }
         for scan in request.scans {
             try selector.buildIndexes(due[scan.index], of: scan, worker)
             defer { extendLifetime(scan) }
@@ -25,9 +23,7 @@ struct IndexLookup {
             } else {
                 try worker.enter(scan, rows: scan.rowsRead)
             }
-            guard let rows = known else { continue }
-            for index in rows.indices { column.values[index] = Int128(rows[index]) }
-            try request.host.emit(step: scan.index, [column], count: rows.count)
+            if let known { try request.host.emit(rows: known, ofScan: scan.index) }
         }
         cache.noteLookups(of: request)
     }

@@ -138,6 +138,12 @@ struct Request {
     }
 }
 
+extension Int128 {
+    fileprivate init(_ native: lbx_kernel_value) {
+        self = Int128(Int64(bitPattern: native.high)) << 64 | Int128(native.low)
+    }
+}
+
 extension ValueKind {
     fileprivate init(_ native: lbx_value_kind) { self = ValueKind(rawValue: native.rawValue) ?? .opaque }
 }
@@ -185,10 +191,17 @@ extension Filter {
             test = unsafe .realRange(low: native.low, high: native.high)
         case LBX_FILTER_RANGE: test = unsafe .range(low: native.low, high: native.high)
         case LBX_FILTER_NOT_NULL: test = .notNull
+        case LBX_FILTER_KEYS where columns[source].kind == .text:
+            test = .keys(hashes: values.viewed(as: Text.self).map(\.hash), integers: [])
+        case LBX_FILTER_KEYS where columns[source].kind == .wide:
+            test = .keys(hashes: values.map { Int128($0).hash }, integers: [])
+        case LBX_FILTER_KEYS:
+            let keys: [Int64] = values.map { Int64(bitPattern: $0.low) }
+            test = .keys(hashes: keys.map(\.hash), integers: keys)
         case LBX_FILTER_VALUES where columns[source].kind == .text:
             test = .texts(ValueSet(values.viewed(as: Text.self).map { $0 }))
         case LBX_FILTER_VALUES where columns[source].kind == .wide:
-            test = .wide(ValueSet(values.map { Int128(Int64(bitPattern: $0.high)) << 64 | Int128($0.low) }))
+            test = .wide(ValueSet(values.map { Int128($0) }))
         case LBX_FILTER_VALUES:
             let keys = values.map { Int64(bitPattern: $0.low) }
             test = IntegerTable(keys).map { .members($0) } ?? .integers(ValueSet(keys))

@@ -3,7 +3,7 @@ struct GroupKey: Hashable, Sendable {
     let epoch: UInt64
     let ordinal: UInt32
 
-    /// A table's row group that still takes rows. Nothing of it is cached.
+    /// A table's row group that still takes rows. Only its indexes are cached, and only if it has an ordinal.
     var isOpen: Bool { epoch == 0 }
 
     func hash(into hasher: inout Hasher) { hasher.combine(epoch &+ UInt64(ordinal)) }
@@ -42,6 +42,9 @@ final class Scan {
     var filtered: [(column: Int, before: Int, after: Int)] = []
     /// The selected rows that lie in the range.
     var inRange: Selection = Selection(all: 0)
+
+    /// The rows that an open row group has never change, so an index of them holds while more are added.
+    var takesIndex: Bool { !group.isOpen || group.ordinal > 0 && rows >= KernelLimits.openIndexRowsMin }
 
     init(index: Int, group: GroupKey, rows: Int, step: Int, range: (low: Int64, high: Int64)?, chunks: [Chunk]) {
         (self.index, self.group, self.rows, self.step) = (index, group, rows, step)

@@ -17,6 +17,8 @@ struct Filter {
         case expression
         case any([Filter])
         case all([Filter])
+        /// Of a join's key set. Only an index looks at it, and the host tests the rows that it gives.
+        case keys(hashes: [UInt64], integers: [Int64])
     }
 
     let test: Test
@@ -24,6 +26,7 @@ struct Filter {
     let source: Int
     var isNegated: Bool = false
 
+    var isKeySet: Bool { if case .keys = test { true } else { false } }
     var isExpression: Bool { if case .expression = test { true } else { false } }
 
     /// The columns that it reads and that are paths.
@@ -44,8 +47,15 @@ struct Filter {
         case .texts(let set): return set.keys.map(\.hash)
         case .members(let table):
             return table.keys.count <= KernelLimits.indexedValuesMax ? table.keys.map(\.hash) : nil
+        case .keys(let hashes, _): return hashes
         case .range, .realRange, .notNull, .expression, .any, .all: return nil
         }
+    }
+
+    /// Of `hashes`, those of the values that a row group with these bounds may have.
+    func hashes(_ all: [UInt64], within bounds: ClosedRange<Int64>?) -> [UInt64] {
+        guard case .keys(_, let integers) = test, let bounds, integers.count == all.count else { return all }
+        return zip(integers, all).compactMap { bounds.contains($0) ? $1 : nil }
     }
 
     /// Clears the bits of the rows that fail.
@@ -115,6 +125,7 @@ struct Filter {
 
     /// Moves the rows that pass to the front, and returns them.
     func apply(to rows: Buffer<UInt32>, _ scan: Scan, _ worker: Worker) throws(KernelError) -> Buffer<UInt32> {
+        if case .keys = test { return rows }
         var kept = 0
         for start in stride(from: 0, to: rows.count, by: KernelLimits.blockRows) {
             let part = rows.slice(start, count: min(KernelLimits.blockRows, rows.count - start))
@@ -150,6 +161,9 @@ struct Filter {
         case .members(let table):
             table.test(block, of: scan.chunks[source], into: passing)
             values.hasNulls = scan.chunks[source].decodeNulls(block, into: values.nulls)
+        case .keys:
+            passing.fill(true)
+            return passing
         case .any(let parts): return try Self.passing(parts, needsAll: false, block, scan, worker)
         case .all(let parts): return try Self.passing(parts, needsAll: true, block, scan, worker)
         case .integers(let set):

@@ -1,17 +1,27 @@
-// The rows of one row group by the hash of one column's value, at about two bytes a row. A lookup gives the rows of a
+// The rows of one row group by the hash of one column's value, at two to four bytes a row. A lookup gives the rows of a
 // bucket, among which the filter then finds those with the value. Rows are stored as 16 bits, so each bucket has one
 // run for each 65,536 rows.
 
 final class RowIndex: @unchecked Sendable {
     private let starts: Storage<UInt32>
     private let rows: Storage<UInt16>
+    /// Where several values share each bucket: eight more bits of each row's hash.
+    private let tags: Storage<UInt8>?
     private let mask: UInt32
     private let runs: Int
 
-    var bytes: Int { starts.bytes + rows.bytes }
+    var bytes: Int { starts.bytes + rows.bytes + (tags?.bytes ?? 0) }
+    /// An open row group may have taken more since.
+    var coveredRows: Int { rows.buffer.count }
 
-    static func buckets(rows: Int, distinct: Int) -> Int {
+    private static func buckets(rows: Int, distinct: Int) -> Int {
         1 << (Int.bitWidth - max(min(distinct * 4, rows / 8), 1).leadingZeroBitCount - 1)
+    }
+
+    private static func hasTags(rows: Int, distinct: Int) -> Bool { distinct * 4 > rows / 8 }
+
+    static func bytes(rows: Int, distinct: Int) -> Int {
+        (hasTags(rows: rows, distinct: distinct) ? 3 : 2) * rows + 8 * buckets(rows: rows, distinct: distinct)
     }
 
     /// A counting sort, which keeps each bucket's rows in order.
@@ -19,18 +29,20 @@ final class RowIndex: @unchecked Sendable {
         let buckets = Self.buckets(rows: count, distinct: column.distinct)
         (mask, runs) = (UInt32(buckets - 1), (count + 0xFFFF) >> 16)
         (starts, rows) = (Storage(count: buckets * runs + 2, zeroed: true), Storage(count: count))
+        tags = Self.hasTags(rows: count, distinct: column.distinct) ? Storage(count: count) : nil
         let all = Storage<UInt32>(count: count)
         defer { extendLifetime(all) }
-        let (places, starts, rows) = (all.buffer, starts.buffer, rows.buffer)
-        Self.hash(chunk, as: column.kind, into: places, worker)
-        for row in places.indices {
-            places[row] = (places[row] & mask) &* UInt32(runs) &+ UInt32(truncatingIfNeeded: row >> 16)
-            starts[id: places[row] &+ 2] &+= 1
-        }
+        let (hashes, starts, rows, tags) = (all.buffer, starts.buffer, rows.buffer, tags?.buffer)
+        let (mask, runs) = (mask, UInt32(runs))
+        func run(of row: Int) -> UInt32 { (hashes[row] & mask) &* runs &+ UInt32(truncatingIfNeeded: row >> 16) }
+        Self.hash(chunk, as: column.kind, into: hashes, worker)
+        for row in hashes.indices { starts[id: run(of: row) &+ 2] &+= 1 }
         for place in 2..<starts.count { starts[place] &+= starts[place &- 1] }
-        for row in places.indices {
-            rows[id: starts[id: places[row] &+ 1]] = UInt16(truncatingIfNeeded: row)
-            starts[id: places[row] &+ 1] &+= 1
+        for row in hashes.indices {
+            let place: UInt32 = starts[id: run(of: row) &+ 1]
+            rows[id: place] = UInt16(truncatingIfNeeded: row)
+            tags?[id: place] = UInt8(truncatingIfNeeded: hashes[row] >> 24)
+            starts[id: run(of: row) &+ 1] = place &+ 1
         }
     }
 
@@ -54,35 +66,56 @@ final class RowIndex: @unchecked Sendable {
         }
     }
 
-    func buckets(of hashes: [UInt64]) -> [Int] {
-        let buckets = hashes.map { Int(UInt32(truncatingIfNeeded: $0) & mask) }
-        return buckets.count > 1 ? Array(Set(buckets)) : buckets
-    }
-
-    func rowCount(in buckets: [Int]) -> Int {
-        buckets.reduce(0) { $0 + Int(starts.buffer[($1 + 1) * runs] - starts.buffer[$1 * runs]) }
-    }
-
-    /// In ascending order. `result` needs room for 8 more. `bits` is scratch memory, with one for each row.
-    func rows(in buckets: [Int], into result: Buffer<UInt32>, bits: Bitmap) -> Buffer<UInt32> {
-        let (starts, rows) = (starts.buffer, rows.buffer)
-        var count = 0
-        for bucket in buckets {
+    /// Calls `visit` for the rows below `end` that may have one of the values, some twice, until it returns false.
+    @inline(__always)
+    private func forEachRow(of hashes: [UInt64], end: Int, _ visit: (UInt32) -> Bool) {
+        let (starts, rows, tags) = (starts.buffer, rows.buffer, tags?.buffer)
+        for hash in hashes {
+            let (first, tag) = (
+                Int(UInt32(truncatingIfNeeded: hash) & mask) &* runs, UInt8(truncatingIfNeeded: hash >> 24)
+            )
             for run in 0..<runs {
-                for place in starts[bucket * runs + run]..<starts[bucket * runs + run + 1] {
-                    result[count] = UInt32(rows[id: place]) | UInt32(truncatingIfNeeded: run << 16)
-                    count &+= 1
+                for place in starts[first &+ run]..<starts[first &+ run &+ 1] where tags?[id: place] ?? tag == tag {
+                    let row = UInt32(rows[id: place]) | UInt32(truncatingIfNeeded: run << 16)
+                    if Int(row) < end, !visit(row) { return }
                 }
             }
         }
-        if buckets.count > 1, count > bits.count / 32 {
+        for row in min(coveredRows, end)..<end where !visit(UInt32(truncatingIfNeeded: row)) { return }
+    }
+
+    /// An upper bound for a row group that has `end` rows now; nil if it is above `limit`.
+    func rowCount(of hashes: [UInt64], end: Int, limit: Int) -> Int? {
+        var count: Int = 0
+        forEachRow(of: hashes, end: end) { _ in
+            count &+= 1
+            return count <= limit
+        }
+        return count <= limit ? count : nil
+    }
+
+    /// In ascending order. `result` needs room for 8 more than `rowCount` gives. `bits` is scratch memory, with one for
+    /// each row.
+    func rows(of hashes: [UInt64], end: Int, into result: Buffer<UInt32>, bits: Bitmap) -> Buffer<UInt32> {
+        var count: Int = 0
+        forEachRow(of: hashes, end: end) { row in
+            result[count] = row
+            count &+= 1
+            return true
+        }
+        guard hashes.count > 1, count > 1 else { return result.prefix(count) }
+        if count > bits.count / 32 {
             bits.fill(0)
             for index in 0..<count { bits.set(Int(result[index])) }
-            _ = bits.list(from: 0, into: result)
-        } else if buckets.count > 1 {
-            var found = unsafe UnsafeMutableBufferPointer(start: result.base, count: count)
-            unsafe found.sort()
+            return result.prefix(bits.list(from: 0, into: result))
         }
-        return result.prefix(count)
+        var found = unsafe UnsafeMutableBufferPointer(start: result.base, count: count)
+        unsafe found.sort()
+        var kept: Int = 1
+        for index in 1..<count where result[index] != result[kept &- 1] {
+            result[kept] = result[index]
+            kept &+= 1
+        }
+        return result.prefix(kept)
     }
 }

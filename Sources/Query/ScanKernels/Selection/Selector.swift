@@ -121,15 +121,17 @@ struct Selector {
 
     /// The candidates of the index that has the fewest, if they are few.
     private func candidates(_ scan: Scan, _ worker: Worker) -> Buffer<UInt32>? {
-        var best: (index: RowIndex, buckets: [Int])?
+        var best: (index: RowIndex, hashes: [UInt64])?
         var limit = min(scan.rows / 16, worker.candidates.count - 8)
         for (filter, hashes) in zip(request.filters, hashes) {
-            guard let hashes, let index = scan.indexes[filter.source] else { continue }
-            let buckets = index.buckets(of: hashes)
-            guard case let count = index.rowCount(in: buckets), count <= limit else { continue }
-            (best, limit, scan.usedIndex) = ((index, buckets), count, filter.source)
+            guard let all = hashes, let index = scan.indexes[filter.source] else { continue }
+            let own: [UInt64] = filter.hashes(all, within: scan.chunks[filter.source].bounds)
+            guard let count = index.rowCount(of: own, end: scan.rows, limit: limit) else { continue }
+            (best, limit, scan.usedIndex) = ((index, own), count, filter.source)
         }
-        return best.map { $0.index.rows(in: $0.buckets, into: worker.candidates, bits: worker.bitmap(rows: scan.rows)) }
+        return best.map {
+            $0.index.rows(of: $0.hashes, end: scan.rows, into: worker.candidates, bits: worker.bitmap(rows: scan.rows))
+        }
     }
 
     /// The scan's selected rows that lie in the range, which never holds NULL.

@@ -16,6 +16,8 @@ package final class QueryRecord: Sendable {
         package var bytes = 0
         package var peakMemoryBytes: Int?
         package var cpuNanos: Int?
+        /// For a statement without a report.
+        package var scannedRows: Int?
         package var planningNanos: Int = 0
         package var route = "local"
         var report: RouteReport?
@@ -317,13 +319,15 @@ extension QueryRecord {
             .string(now.route),
             now.isPlanCached.map { .boolean($0) } ?? .null, .optional(now.error), progress.map { .double($0) } ?? .null, .string(tenant),
             .optional(now.peakMemoryBytes.map { Int64($0) }),
-        ] + routeValues(now.report) + last + readerValues
+        ] + routeValues(now) + last + readerValues
     }
 
     private var readerValues: [Value] { [.optional(reader?.page), .optional(reader?.visitor)] }
 
-    private func routeValues(_ report: RouteReport?) -> [Value] {
-        let rows: [Value] = [report?.estimatedRows, report?.scannedRows].map { .optional($0.map(Int64.init)) }
+    private func routeValues(_ now: Progress) -> [Value] {
+        let report: RouteReport? = now.report
+        let scanned: Int? = report == nil ? now.scannedRows : report?.scannedRows
+        let rows: [Value] = [report?.estimatedRows, scanned].map { .optional($0.map(Int64.init)) }
         return [
             .optional(report?.reasons), .optional(report?.snapshots), .optional(report?.ageMS(atMicros: startedMicros)),
         ] + rows

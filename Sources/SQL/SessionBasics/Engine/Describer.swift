@@ -206,6 +206,7 @@ package struct Describer {
         if let short = AbridgedText(text.sql), let plan = try? executor.plan(short.sql, isAnew: true).plan { return plan }
         let parameters: QueryParameters? =
             rewritten.parameters.isEmpty && executor.profile?.accelerates == true ? [:] : nil
+        if parameters != nil, let plan = executor.genericPlan(describing: text.sql) { return plan }
         do throws(LeibrixError) { return try executor.plan(text.sql, isAnew: true, parameters: parameters).plan } catch
         {
             throw text.located(error)

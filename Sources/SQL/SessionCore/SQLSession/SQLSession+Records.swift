@@ -79,6 +79,7 @@ extension SQLSession {
             progress.rows = end.rows
             progress.bytes = end.bytes
             (progress.peakMemoryBytes, progress.cpuNanos) = (control?.peakMemoryBytes, control?.cpuNanos)
+            progress.scannedRows = control?.scannedRows
         }
         let progress = record.current
         status.withLock { $0.route = progress.route }

@@ -7,6 +7,11 @@ struct EnginePlanReader {
     let isVerbose: Bool
     /// Under row policies. A join's dynamic filters list values of its input, and a policy's join reads hidden rows.
     let hidesValues: Bool
+    /// Key sets pass a policy, so the counts below one would tell which keys the hidden rows have.
+    let hidesCounts: Bool
+    private static let counts: Set<String> = [
+        "Key Sets", "Rows Found by Index", "Row Groups Read", "Row Groups Skipped", "Versions Skipped",
+    ]
 
     /// A node, and what its columns are, where that is known.
     private typealias Read = (node: PlanNode, columns: [String]?)
@@ -24,6 +29,7 @@ struct EnginePlanReader {
         let below = children.count == 1 ? children[0].columns : nil
         var facts: [(name: String, values: [String])] = []
         for member in json["extra_info"]?.members ?? [] where !hidesValues || member.name != "Dynamic Filters" {
+            if hidesCounts, Self.counts.contains(member.name) { continue }
             let values = member.value.array?.compactMap(\.string) ?? [member.value.string ?? ""]
             facts.append((member.name, values.map { Self.resolved($0, below) }))
         }
@@ -33,7 +39,7 @@ struct EnginePlanReader {
         if kind == "PROJECTION", !isVerbose, let child = children.first, children.count == 1 { return (child.node, projections) }
         var node = PlanNode(name: EngineOperators.name(kind, fact("Join Type")?.first), children: children.map(\.node))
         node.rowsPlanned = fact("Estimated Cardinality")?.first.flatMap { Int64($0) }
-        node.rowsActual = json["operator_cardinality"]?.integer
+        node.rowsActual = hidesCounts ? nil : json["operator_cardinality"]?.integer
         node.actualMS = json["operator_timing"]?.double.map { $0 * 1_000 }
         if let relation = fact("Relation")?.first {
             let parts = relation.split(separator: ".", maxSplits: 1).map(String.init)

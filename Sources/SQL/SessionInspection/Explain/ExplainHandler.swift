@@ -29,8 +29,9 @@ struct ExplainHandler: StatementWork {
     ) async throws(LeibrixError) -> ExplainReport {
         let text = try await planText(plan, parameters, isInner: isInner)
         let hidesValues = !context.profile.rowPolicies.isEmpty
+        let hidesCounts: Bool = hidesValues && text.contains("Key Sets")
         guard let json = try? JSON.parse(text) else {
-            guard !hidesValues || !text.contains("Dynamic Filters") else {
+            guard !hidesCounts, !hidesValues || !text.contains("Dynamic Filters") else {
                 throw LeibrixError(
                     .notSupported, "this plan is too deep for EXPLAIN ANALYZE under row policies",
                     hint: "Leave out ANALYZE, or explain a part of the query.")
@@ -39,7 +40,7 @@ struct ExplainHandler: StatementWork {
             return ExplainReport(
                 roots: [PlanNode(name: "Engine Plan", details: [.init("Plan", text)])], options: options)
         }
-        let reader = EnginePlanReader(isVerbose: options.verbose, hidesValues: hidesValues)
+        let reader = EnginePlanReader(isVerbose: options.verbose, hidesValues: hidesValues, hidesCounts: hidesCounts)
         var report = ExplainReport(roots: reader.nodes(json), options: options)
         report.executionMS = json["latency"]?.double.map { $0 * 1_000 }
         report.memory = (
