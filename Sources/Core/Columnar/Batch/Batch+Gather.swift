@@ -89,8 +89,8 @@ extension Column {
     ) {
         let width: Int = MemoryLayout<T>.stride
         for index in rows.indices {
-            let value: T = unsafe data.loadUnaligned(fromByteOffset: Int(rows[index]) &* width, as: T.self)
-            unsafe out.storeBytes(of: value, toByteOffset: index &* width, as: T.self)
+            // Not `loadUnaligned`: with a store of its result, the optimizer makes an aligned move of sixteen bytes.
+            unsafe (out + index &* width).copyMemory(from: data + Int(rows[index]) &* width, byteCount: width)
         }
     }
 }

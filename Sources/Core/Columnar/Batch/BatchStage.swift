@@ -89,7 +89,8 @@ private final class StagedColumn {
         let width: Int = MemoryLayout<T>.stride
         var to = unsafe out
         for row in rows {
-            unsafe to.storeBytes(of: data.loadUnaligned(fromByteOffset: Int(row) &* width, as: T.self), as: T.self)
+            // Not `loadUnaligned`: with a store of its result, the optimizer makes an aligned move of sixteen bytes.
+            unsafe to.copyMemory(from: data + Int(row) &* width, byteCount: width)
             unsafe to += width
         }
     }
