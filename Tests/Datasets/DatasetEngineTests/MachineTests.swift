@@ -73,6 +73,13 @@ import Testing
         #expect(told.withLock { $0 } == ["a", "b", "c"])
     }
 
+    @Test(arguments: [(1_000, 0, 5_000), (60_000, 0, 60_000), (1_000, 2_000, 40_000)] as [(Int64, Int64, Int64)])
+    func aPolledSourceIsAskedSoonAfterAnOutage(periodMS: Int64, loadMS: Int64, waitMS: Int64) {
+        var schedule = PollSchedule(periodMS: periodMS, nowMS: 0)
+        for _ in 0..<20 { schedule.failed(0, jitter: 1, loadMS: loadMS) }
+        #expect(schedule.dueMS == waitMS)
+    }
+
     @Test func failuresBackOff() {
         var schedule = PollSchedule(periodMS: nil, nowMS: 0)
         #expect(!schedule.isDue(1_000_000))

@@ -30,6 +30,20 @@ import Testing
         #expect(source.disagreement(loaded(.integer(0), .integer(0), nulls: 2), rows: 4, isAll: false) != nil)
     }
 
+    @Test func statedBoundsEncloseWithinTheirRounding() {
+        func accepts(_ value: Int128, upTo high: Int128, _ type: DataType) -> Bool {
+            let part = SourceRange.Part(
+                rows: 2, nulls: 1, min: .integer(0), max: .integer(high), rounding: .init(of: type))
+            return SourceRange([part]).disagreement(loaded(.integer(value), .integer(value)), rows: 2, isAll: true)
+                == nil
+        }
+        #expect(accepts(5, upTo: 1_000, .bigInt) && !accepts(1_001, upTo: 1_000, .bigInt))
+        #expect(accepts(1_999, upTo: 1_000, .timestamp) && !accepts(2_000, upTo: 1_000, .timestamp))
+        let wide: DataType = .decimal(width: 38, scale: 0)
+        #expect(accepts(1 << 60 + 100, upTo: 1 << 60, wide) && !accepts(1 << 60 + 10_000, upTo: 1 << 60, wide))
+        #expect(!accepts(1_001, upTo: 1_000, wide))
+    }
+
     /// Segments keep 16 bytes of a text, rounded up for the largest; sources cut theirs too.
     @Test func textsAreComparedByTheirBeginnings() {
         let source = range("aaaaaaaaaaaaaaaabbb", "zzzzzzzzzzzzzzzz and more", .varchar)
