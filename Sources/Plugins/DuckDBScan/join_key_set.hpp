@@ -1,4 +1,4 @@
-// The distinct values of one key column, as a statement finds them while it runs (docs/adr/0056).
+// The distinct values of one key column, as a statement finds them while it runs (ADR 0056).
 //
 // Values are equal here if DuckDB's comparison of their type calls them equal. Integers, 128-bit values and texts are
 // kept themselves. Of other types, whose equal values may differ in their bytes, only DuckDB's hash is kept, so such a

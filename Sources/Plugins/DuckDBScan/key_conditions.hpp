@@ -1,4 +1,4 @@
-// What the rest of a plan says of the rows that a scan need give, and how the scan uses that (docs/adr/0056).
+// What the rest of a plan says of the rows that a scan need give, and how the scan uses that (ADR 0056).
 //
 // The joins and filters that these conditions come from stay in the plan. So a scan may ignore any condition, and gives
 // at least the rows that meet all of them.

@@ -1,4 +1,4 @@
-/// The limits and thresholds of partial aggregates and rollups. docs/dashboards.md states those that users meet.
+/// The limits and thresholds of partial aggregates and rollups. docs/guides/dashboards.md states those that users meet.
 enum AccelerationLimits {
     /// Rows for each group, below which neither a partial nor a rollup saves enough.
     static let reductionMin = 4

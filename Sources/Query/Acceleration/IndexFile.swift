@@ -1,4 +1,4 @@
-// Which columns of a dataset have an index (docs/formats/rollups.md). The indexes themselves are not stored: queries
+// Which columns of a dataset have an index (docs/contributing/formats/rollups.md). The indexes themselves are not stored: queries
 // build them again in less time than reading them would take.
 internal import Base
 internal import Platform

@@ -58,7 +58,7 @@ package final class CachedPlan: QueryPlan, SampleQuery {
         return plan
     }
 
-    /// Of the part of another worker's plan that the connection has received (docs/adr/0027).
+    /// Of the part of another worker's plan that the connection has received (ADR 0027).
     package static func preparePart(on connection: Connection) throws(LeibrixError) -> CachedPlan {
         var facts: QueryFacts?
         let plan: CachedPlan = try connection.noteFacts(in: &facts) { () throws(LeibrixError) in

@@ -1,4 +1,4 @@
-// Finds the generic plan of a statement: by its text, or by its shape if its literals vary (docs/adr/0052).
+// Finds the generic plan of a statement: by its text, or by its shape if its literals vary (ADR 0052).
 internal import Base
 internal import Columnar
 internal import DuckDBKit

@@ -1,4 +1,4 @@
-// The finished plan of a small statement, with slots for its parameters, its literals and the clock (docs/adr/0052).
+// The finished plan of a small statement, with slots for its parameters, its literals and the clock (ADR 0052).
 // Whenever it gives no answer, the statement is planned for its values, which also reports its errors.
 internal import Base
 internal import Columnar

@@ -1,4 +1,4 @@
-// All that one executor keeps of statements (docs/adr/0053). Plans and bindings point into their connection, so no
+// All that one executor keeps of statements (ADR 0053). Plans and bindings point into their connection, so no
 // other executor can use them.
 //
 // An entry is found by its text, which needs no lexer. The plans of all texts of a shape own that shape's bindings

@@ -1,4 +1,4 @@
-// Which literals of a shape its generic plan takes as slots (docs/adr/0052). Those that have always had one value stay
+// Which literals of a shape its generic plan takes as slots (ADR 0052). Those that have always had one value stay
 // constants, which the optimizer can use.
 internal import Base
 internal import Columnar

@@ -1,4 +1,4 @@
-// What a database has learned, on disk (docs/formats/rollups.md). Losing it costs only time.
+// What a database has learned, on disk (docs/contributing/formats/rollups.md). Losing it costs only time.
 package import Base
 internal import ColumnStore
 internal import Platform

@@ -1,4 +1,4 @@
-/// The limits of background work. docs/operating/sizing.md states those that users meet.
+/// The limits of background work. docs/operate/sizing.md states those that users meet.
 package enum SchedulingLimits {
     /// While statements run, a tenant's background work gets this percentage of its CPU, and `rerun_cpu` on top.
     package static let busyCPUPercent: Int = 25

@@ -1,4 +1,4 @@
-/// When a subquery is stored, and what it may cost. docs/dashboards.md states those that users meet.
+/// When a subquery is stored, and what it may cost. docs/guides/dashboards.md states those that users meet.
 package struct StoredLimits: Sendable {
     /// A statement must spend so much on a subquery to count. The fast paths have served the others well enough.
     package var statementNanosMin: Int = 5_000_000

@@ -1,5 +1,5 @@
 // Brings the rows of one build to other versions of its inputs, by computing the keys that a change reaches again
-// (docs/adr/0050). It runs on the thread of whoever asks, on a connection and with a plan of its own.
+// (ADR 0050). It runs on the thread of whoever asks, on a connection and with a plan of its own.
 internal import Acceleration
 internal import Base
 internal import ColumnStore

@@ -1,6 +1,6 @@
 public import Base
 
-/// A relation's model, checked. Its format is in docs/operating/explore.md.
+/// A relation's model, checked. Its format is in docs/guides/explore.md.
 public struct ModelFile: Sendable {
     public static let measuresMax = 100
     public static let textBytesMax = 200

@@ -43,12 +43,12 @@ def get(path):
 
 @checked
 def paths():
-    """the pages that hints, --help and scripts name exist"""
+    """the pages that hints, --help, comments and scripts name exist"""
     named = set()
     for top in "Sources", "scripts", "deploy", "proto", "Examples":
         for file in (ROOT / top).rglob("*"):
-            if file.is_file() and file.suffix != ".h" and ".build" not in file.parts:
-                text = re.sub(r"(?m)^\s*//.*", "", file.read_text(errors="ignore"))
+            if file.is_file() and ".build" not in file.parts:
+                text = file.read_text(errors="ignore")
                 named.update(re.findall(r"(?<![\w/])docs/[\w/-]+\.md", text))
     assert len(named) > 10, named
     equal(sorted(path for path in named if not (ROOT / path).exists()), [])

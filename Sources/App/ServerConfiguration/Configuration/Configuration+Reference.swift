@@ -1,4 +1,4 @@
-// docs/operating/configuration.md, written from the table of settings.
+// docs/reference/configuration.md, written from the table of settings.
 
 extension Configuration {
     /// The whole page. A test holds the file in the tree to it.

@@ -117,7 +117,7 @@ extension ErrorCode {
     public var httpStatus: Int { statuses.http }
     public var grpcStatus: Int { statuses.grpc }
 
-    /// Every code with its statuses: the one table that docs/operating/errors.md is checked against.
+    /// Every code with its statuses: the one table that docs/reference/errors.md is checked against.
     public static let table: [ErrorCode: (sqlState: String, http: Int, grpc: Int)] = [
         .internal: ("XX000", 500, 13), .notSupported: ("0A000", 501, 12), .io: ("58030", 500, 13),
         .shuttingDown: ("57P01", 503, 14), .brokenInvariant: ("XX000", 500, 13),

@@ -1,4 +1,4 @@
-// The bindings that one connection keeps for the statements of a shape (docs/adr/0053).
+// The bindings that one connection keeps for the statements of a shape (ADR 0053).
 #pragma once
 #include <duckdb.h>
 

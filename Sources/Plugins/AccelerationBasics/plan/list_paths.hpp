@@ -1,4 +1,4 @@
-// The calls to which the planner brings every way to pick one value from a list or a map (docs/adr/0048):
+// The calls to which the planner brings every way to pick one value from a list or a map (ADR 0048):
 //
 //   lbx_element(list, position)    lbx_entry(labels, label, values)    lbx_matches(labels, label)
 //

@@ -255,7 +255,7 @@ void AddStrictColumns(const Expression &expression, column_binding_set_t &column
 	}
 }
 
-// A step of a path into a nested value, which the fast paths take like a column (docs/adr/0048).
+// A step of a path into a nested value, which the fast paths take like a column (ADR 0048).
 static bool PicksNestedValue(const Expression &call) {
 	static const std::set<string> steps{"struct_extract", "struct_extract_at", "array_extract",     "list_extract",
 	                                    "map_extract",    "element_at",        "map_extract_value", "map_keys",

@@ -1,4 +1,4 @@
-// The plan of a small statement for all values of its parameters and of the clock (docs/adr/0052). It has none of our
+// The plan of a small statement for all values of its parameters and of the clock (ADR 0052). It has none of our
 // rewrites but key sets. Its conditions stay above the scans, which take their keys from them as they start.
 #include "../narrow/key_sets.hpp"
 #include "../pipeline/rewrites.hpp"

@@ -1,5 +1,5 @@
 // What parsing, the dialect and DuckDB's binder have made of one statement, for others that differ from it in values
-// (docs/adr/0053). Those get a copy with their own. Row policies, stored subqueries, rules and fast paths come after
+// (ADR 0053). Those get a copy with their own. Row policies, stored subqueries, rules and fast paths come after
 // that, so they see each statement as if it had been bound.
 //
 // A binding is made while a text without parameters is prepared, and then its literals can vary. Or it is made when a

@@ -1,4 +1,4 @@
-// The one rule by which a filter on one relation narrows the scans of others (docs/adr/0056).
+// The one rule by which a filter on one relation narrows the scans of others (ADR 0056).
 #pragma once
 #include "Plugins/AccelerationBasics/facts/facts.hpp"
 

@@ -1,4 +1,4 @@
-// The rules that bring equal questions to one form before the fast paths are matched (docs/adr/0043). Each rule's file
+// The rules that bring equal questions to one form before the fast paths are matched (ADR 0043). Each rule's file
 // shows its SQL before and after. A rule changes nothing where it declines.
 #pragma once
 #include "Plugins/AccelerationBasics/plan/liveness.hpp"

@@ -1,4 +1,4 @@
-// Which rows of its inputs a subquery needs for the rows of some keys (docs/adr/0050).
+// Which rows of its inputs a subquery needs for the rows of some keys (ADR 0050).
 //
 //   SELECT b.id, p.name, sum(i.price) FROM items i JOIN bookings b ON b.id = i.booking JOIN parties p ON p.id = b.party
 //   GROUP BY 1, 2

@@ -1,4 +1,4 @@
-// Stored rows follow their inputs by patches (docs/adr/0050). patch_plan.cpp plans them, and patch.cpp prepares each.
+// Stored rows follow their inputs by patches (ADR 0050). patch_plan.cpp plans them, and patch.cpp prepares each.
 #pragma once
 #include "Plugins/AccelerationRuntime/reruns/reruns.hpp"
 #include "key_paths.hpp"

@@ -1,4 +1,4 @@
-// Stored subqueries (docs/adr/0044): the rows of a costly part of a plan, which later statements read as one dataset.
+// Stored subqueries (ADR 0044): the rows of a costly part of a plan, which later statements read as one dataset.
 #pragma once
 #include "description.hpp"
 #include "lbx_patches.h"

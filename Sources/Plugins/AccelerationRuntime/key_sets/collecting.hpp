@@ -1,4 +1,4 @@
-// Runs one input of a join before the other, and gives its keys to the other's scans (docs/adr/0056).
+// Runs one input of a join before the other, and gives its keys to the other's scans (ADR 0056).
 //
 //   JOIN ─┬─ wide          KEY_SETS ─┬─ JOIN ─┬─ wide, whose scans wait for KEY_SETS
 //         └─ narrow   =>             │        └─ KEY_SET_ROWS, which gives the kept rows

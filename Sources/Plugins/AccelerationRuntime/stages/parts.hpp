@@ -1,5 +1,5 @@
 // A part is a piece of a bound plan that each holder plans for itself, as one server would plan a statement
-// (docs/adr/0027). In the plan of the worker that asks, the scan of a sharded relation without rows stands for it. The
+// (ADR 0027). In the plan of the worker that asks, the scan of a sharded relation without rows stands for it. The
 // operators that split.cpp then finds above that scan travel with it:
 //
 //   request   settings; a PartHeader; the part; what the scan reads of it; the operators above the scan

@@ -1,4 +1,4 @@
-// The stored form of a definition: docs/formats/rollups.md.
+// The stored form of a definition: docs/contributing/formats/rollups.md.
 package import Base
 internal import ColumnStore
 package import DuckDBKit

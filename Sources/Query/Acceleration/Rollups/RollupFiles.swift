@@ -1,4 +1,4 @@
-// The rollups of one dataset on disk (docs/formats/rollups.md). All of it is derived: a file that is missing, damaged or
+// The rollups of one dataset on disk (docs/contributing/formats/rollups.md). All of it is derived: a file that is missing, damaged or
 // of another DuckDB is deleted and built again.
 internal import Base
 internal import ColumnStore

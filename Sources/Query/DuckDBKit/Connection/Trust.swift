@@ -1,5 +1,5 @@
 /// Which expressions of a restricted statement its user cannot have written. Only those are computed over all rows, for
-/// rollups and stored subqueries (docs/adr/0047). By default there are none.
+/// rollups and stored subqueries (ADR 0047). By default there are none.
 package struct Trust: Sendable, Hashable {
     /// The views that only administrators can change.
     package struct Views: Sendable, Hashable {

@@ -1,4 +1,4 @@
-/// One column of one row group, in the encoding of its segment (docs/formats/segment.md).
+/// One column of one row group, in the encoding of its segment (docs/contributing/formats/segment.md).
 struct Chunk {
     enum Encoding: UInt8 {
         case plain = 0

@@ -1,4 +1,4 @@
-/// An engine's text with the literals that a generic plan can take as slots (docs/adr/0052).
+/// An engine's text with the literals that a generic plan can take as slots (ADR 0052).
 ///
 /// Those are the literals that mean the same as a parameter of their type: a whole operand of a comparison, of BETWEEN
 /// or of IN, and a string anywhere that the text calls a date, a timestamp or a uuid.

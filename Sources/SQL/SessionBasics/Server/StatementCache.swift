@@ -1,4 +1,4 @@
-// What the phases before the engine have made of statements, for all sessions of a database (docs/adr/0053).
+// What the phases before the engine have made of statements, for all sessions of a database (ADR 0053).
 package import Analyzer
 package import Base
 package import Caching

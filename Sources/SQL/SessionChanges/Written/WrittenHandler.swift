@@ -1,4 +1,4 @@
-// Changes that PostgreSQL's grammar and typing rules decide alone (docs/internals/SQL/Analyzer.md). Whether a statement is one is decided once, when
+// Changes that PostgreSQL's grammar and typing rules decide alone (docs/contributing/internals/SQL/Analyzer.md). Whether a statement is one is decided once, when
 // it is planned; EXPLAIN shows it.
 internal import Analyzer
 package import Base

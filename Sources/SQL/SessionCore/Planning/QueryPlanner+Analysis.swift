@@ -1,4 +1,4 @@
-// A statement goes to the engine with what the analyzer has found: constants have their casts, and parameters their types (docs/internals/SQL/Analyzer.md).
+// A statement goes to the engine with what the analyzer has found: constants have their casts, and parameters their types (docs/contributing/internals/SQL/Analyzer.md).
 package import Analyzer
 package import Base
 internal import Catalog

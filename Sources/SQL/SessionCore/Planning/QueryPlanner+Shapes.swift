@@ -1,5 +1,5 @@
 // A report comes back with other literals. Its analysis and its text for the engine are kept for its shape, so later
-// statements go to the engine without being parsed by PostgreSQL's grammar (docs/adr/0053).
+// statements go to the engine without being parsed by PostgreSQL's grammar (ADR 0053).
 internal import Analyzer
 internal import Base
 internal import Columnar

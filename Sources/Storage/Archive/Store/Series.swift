@@ -1,4 +1,4 @@
-// One database's part of an archive. docs/formats/archive.md has the layout.
+// One database's part of an archive. docs/contributing/formats/archive.md has the layout.
 //
 // Entries are numbered without gaps, and created only where the number is free. So there is one history, and a writer
 // learns at its next entry that another has written.

@@ -1,5 +1,5 @@
 // What a data directory has uploaded, in its folder `archive-state`. The owner's name is copied with a directory, and
-// so is this, but only the copy that goes on writing keeps it current. docs/formats/archive.md has the files.
+// so is this, but only the copy that goes on writing keeps it current. docs/contributing/formats/archive.md has the files.
 package import Base
 package import Platform
 

@@ -1,6 +1,6 @@
 // The only decoder of packed columns: the scan, the kernels, the table engine and the verifier all read them through
 // it. A packed column is one buffer that describes itself, and any row is found in constant time. ColumnStore writes
-// them, and docs/formats/segment.md has the bytes.
+// them, and docs/contributing/formats/segment.md has the bytes.
 //
 //   0        lbx_packed, then zeroes
 //   64       stored    `width` bytes a row; SYMBOLS has one more row

@@ -9,7 +9,7 @@ struct BufferRef: Sendable, Hashable {
     var end: Int { offset + aligned(length) }
 }
 
-/// One column, or a child of one, of a row group: see docs/formats/segment.md.
+/// One column, or a child of one, of a row group: see docs/contributing/formats/segment.md.
 struct ColumnNode: Sendable, Hashable {
     var encoding: ColumnEncoding
     /// Values at hand: the row group's rows, or a child's elements.

@@ -1,4 +1,4 @@
-// A segment file: row groups, then the footer that says what they are. Drawn in full in docs/formats/segment.md.
+// A segment file: row groups, then the footer that says what they are. Drawn in full in docs/contributing/formats/segment.md.
 //
 //   0          header, 64 bytes:   "LBXSEGMT", u32 version, u32 header bytes, zeroes, u64 XXH3 of the 56 bytes before
 //   4096       row group 0         its columns' chunks, each 64-byte aligned

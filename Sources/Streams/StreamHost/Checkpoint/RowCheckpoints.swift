@@ -1,4 +1,4 @@
-// The rows of views and buffers in checkpoints. docs/formats/stream-checkpoints.md has the layouts.
+// The rows of views and buffers in checkpoints. docs/contributing/formats/stream-checkpoints.md has the layouts.
 //
 //   host/N.rows        incremental: a manifest of segments. Otherwise the rows themselves (`WholeRows`)
 //   host/N.segments    the segments and patches that checkpoint N wrote; later checkpoints may need them

@@ -1,7 +1,7 @@
 public import Base
 
 /// An ordered index from unique 64-bit keys to 64-bit values: a multi-level learned index with gapped leaves (after ALEX,
-/// Ding et al., SIGMOD 2020) whose every node has a bound on its search (docs/internals/Tables/LearnedIndex.md).
+/// Ding et al., SIGMOD 2020) whose every node has a bound on its search (docs/contributing/internals/Tables/LearnedIndex.md).
 ///
 /// One writer at a time, which is the caller's to see to: `insert`, `upsert`, `update`, `erase` and `checkInvariants` are
 /// the writer's. Everything else may be called from any thread meanwhile, takes no lock, and sees each entry as it is at

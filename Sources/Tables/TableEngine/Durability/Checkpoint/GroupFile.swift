@@ -1,6 +1,6 @@
 // A row group's rows in a file of a checkpoint, written once.
 //
-// A group that is encoded goes into a segment file of its own (docs/formats/segment.md), which a restart maps and reads where it
+// A group that is encoded goes into a segment file of its own (docs/contributing/formats/segment.md), which a restart maps and reads where it
 // lies; one that takes rows is written a column after the other:
 //
 //   "LBXROWS1" · u32 CRC-32C of what follows · u32 table · u32 group · u32 rows · columns (ColumnCoding)
