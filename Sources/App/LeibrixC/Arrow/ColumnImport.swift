@@ -49,7 +49,7 @@ struct ColumnImport {
     }
 
     func load<T: BitwiseCopyable>(_ buffer: UnsafeRawPointer, _ row: Int, as _: T.Type) -> T {
-        unsafe buffer.loadUnaligned(fromByteOffset: (start + row) * MemoryLayout<T>.stride, as: T.self)
+        unsafe buffer.loadUnaligned(fromByteOffset: (start + row) * MemoryLayout<T>.size, as: T.self)
     }
 
     /// An integer of 4 or 8 bytes.

@@ -89,7 +89,7 @@ extension Column {
     ) {
         let width: Int = MemoryLayout<T>.stride
         for index in rows.indices {
-            // Not `loadUnaligned`: with a store of its result, the optimizer makes an aligned move of sixteen bytes.
+            // At a multiple of the stride, the optimizer would turn `loadUnaligned` into an aligned move.
             unsafe (out + index &* width).copyMemory(from: data + Int(rows[index]) &* width, byteCount: width)
         }
     }

@@ -65,7 +65,7 @@ public struct Column: @unchecked Sendable {
     /// One fixed-width value, wherever it is aligned.
     @inlinable
     public func load<T: BitwiseCopyable>(_ row: Int, as _: T.Type) -> T {
-        unsafe data!.loadUnaligned(fromByteOffset: row &* MemoryLayout<T>.stride, as: T.self)
+        unsafe data!.loadUnaligned(fromByteOffset: row &* MemoryLayout<T>.size, as: T.self)
     }
 
     /// The text of a VARCHAR value; invalid UTF-8 is repaired.

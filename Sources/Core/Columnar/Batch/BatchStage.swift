@@ -89,7 +89,7 @@ private final class StagedColumn {
         let width: Int = MemoryLayout<T>.stride
         var to = unsafe out
         for row in rows {
-            // Not `loadUnaligned`: with a store of its result, the optimizer makes an aligned move of sixteen bytes.
+            // At a multiple of the stride, the optimizer would turn `loadUnaligned` into an aligned move.
             unsafe to.copyMemory(from: data + Int(row) &* width, byteCount: width)
             unsafe to += width
         }
