@@ -53,7 +53,8 @@ struct VectorWriter {
     }
 
     private func put<T: BitwiseCopyable>(_ value: T, _ row: Int) {
-        unsafe duckdb_vector_get_data(vector)!.storeBytes(of: value, toByteOffset: row * MemoryLayout<T>.size, as: T.self)
+        unsafe duckdb_vector_get_data(vector)!.storeBytes(
+            of: value, toByteOffset: row * MemoryLayout<T>.size, as: T.self)
     }
 
     private func setNull(_ row: Int) {
