@@ -137,6 +137,8 @@ public struct ClusterView: Sendable {
         }
     }
 
+    private func isOutgoing(_ key: TenantName) -> Bool { versions[versions[key]?.whole ?? key]?.isOutgoing == true }
+
     /// What people know a key by: `sales`, a shard `sales#0`, and one of a version that loads `sales@3#0`.
     package func label(_ key: TenantName) -> String {
         guard let whole = versions[key]?.whole, let version = versions[whole] else { return key.name }
@@ -145,7 +147,7 @@ public struct ClusterView: Sendable {
 
     /// `datasets` in the order of their labels, without the versions that were replaced and are about to go.
     package var listedDatasets: [TenantName] {
-        let kept = datasets.keys.filter { versions[versions[$0]?.whole ?? $0]?.isOutgoing != true }
+        let kept = datasets.keys.filter { !isOutgoing($0) }
         return kept.map { (TenantName($0.tenant, label($0)), $0) }.sorted { $0.0 < $1.0 }.map(\.1)
     }
 
@@ -192,6 +194,8 @@ extension ClusterView {
 
     /// Whether a running worker that would take a dataset over from this one has yet to load it.
     public func awaitsSuccessor(of worker: String, for dataset: TenantName) -> Bool {
+        // Nobody loads a version that was replaced.
+        if isOutgoing(dataset) { return false }
         if isSpreadShard(dataset) { return hasLastCopy(worker, ofSpread: dataset) }
         var successors = assigned(dataset).filter { $0 != worker }
         if let home = map.homes[dataset.tenant], home.primary != nil,
