@@ -198,6 +198,18 @@ with Server(program, f"{folder}/server") as server:
         judge(sql, size="1000000", seller=20)
 
     @checked
+    def own_definitions():
+        """a shape's plan does not describe a table that the transaction has altered"""
+        global session, plain
+        session, plain = connect("live")
+        sql = "SELECT * FROM sales WHERE seller = %(seller)s"
+        learn(sql, as_literals=True)
+        with session.transaction(force_rollback=True):
+            session.execute("ALTER TABLE sales ADD note text")
+            session.pgconn.prepare(b"altered", (sql % {"seller": 2002}).encode())
+            equal(session.pgconn.describe_prepared(b"altered").nfields, 8)
+
+    @checked
     def wider_bounds():
         """rows beyond the earlier bounds are found, after a write and after a refresh"""
         global session, plain
