@@ -210,6 +210,18 @@ with Server(program, f"{folder}/server") as server:
             equal(session.pgconn.describe_prepared(b"altered").nfields, 8)
 
     @checked
+    def inner_names():
+        """a slot does not show where DuckDB's dialect makes a value of a column's name"""
+        global session, plain
+        session, plain = connect("public")
+        for one in session, plain:
+            one.execute("SET sql_dialect = duckdb")
+        inner = "(SELECT item > %(seller)s FROM sales WHERE seller = %(seller)s)"
+        for sql in f"SELECT s::text FROM {inner} s", f"SELECT name FROM (UNPIVOT {inner} ON COLUMNS(*))":
+            for _ in range(12):
+                judge(sql, as_literals=True)
+
+    @checked
     def wider_bounds():
         """rows beyond the earlier bounds are found, after a write and after a refresh"""
         global session, plain

@@ -146,7 +146,8 @@ bool PlanGeneric(ClientContext &context, FactsState &state, PreparedStatementWra
 	Planner planner(context);
 	planner.CreatePlan(std::move(typed));
 	if (!planner.plan || !planner.properties.bound_all_parameters || AnyOperator(*planner.plan, IsUnsuitable) ||
-	    AnyOperator(*planner.plan, Slots::ShadowsClock) || state.facts->depends_on) {
+	    AnyOperator(*planner.plan, Slots::ShadowsClock) || Slots::ShowsParameterName(*planner.plan) ||
+	    state.facts->depends_on) {
 		return false;
 	}
 	auto plan = Optimize(*planner.binder, std::move(planner.plan));

@@ -206,6 +206,21 @@ bool Slots::ShadowsClock(LogicalOperator &op) {
 	return std::any_of(names.begin(), names.end(), IsClockKeyword);
 }
 
+bool Slots::ShowsParameterName(LogicalOperator &plan) {
+	auto has_name = [](const string &text) {
+		auto starts_name = [](char one, char next) { return one == '$' && StringUtil::CharacterIsDigit(next); };
+		return std::adjacent_find(text.begin(), text.end(), starts_name) != text.end();
+	};
+	auto shows_name = [&](const Expression &part) {
+		auto constant = ConstantOf(part);
+		return (part.return_type.IsNested() && has_name(part.return_type.ToString())) ||
+		       (constant && has_name(constant->ToString()));
+	};
+	bool found = false;
+	EachExpression(plan, [&](Bound &expression) { found = found || AnyPart(*expression, shows_name); });
+	return found;
+}
+
 void Slots::Unwrap(Bound &expression) {
 	ExpressionIterator::EnumerateChildren(*expression, [](Bound &child) { Unwrap(child); });
 	if (expression->GetExpressionType() == ExpressionType::OPERATOR_COALESCE) {

@@ -18,6 +18,9 @@ public:
 	lbx_state ReplaceClock(ClientContext &context, duckdb::QueryNode &query, const string &sql);
 	// Whether it has a column that such a keyword may have meant.
 	static bool ShadowsClock(duckdb::LogicalOperator &op);
+	// Whether a value may hold the name of a column that is named after its expression, as in to_json(row) or UNPIVOT.
+	// That name would have a slot's parameter where the statement has a literal.
+	static bool ShowsParameterName(duckdb::LogicalOperator &plan);
 	// After the optimizer. A bare slot is a constant vector, so what is computed from it is computed once for a chunk.
 	static void Unwrap(Bound &expression);
 
