@@ -67,17 +67,20 @@ extension Executor {
         return plan
     }
 
-    /// False if that must wait for other values.
+    /// False if that must wait for other values, or for a further run with a plan for them.
     private func makePlan(
         of entry: GenericPlan.Entry, _ key: KeptPlans.Key, _ text: SlottedText?, _ parameters: QueryParameters
     ) -> Bool {
+        // Those of an earlier plan may be from before a change of the schema.
+        let columns: [DataType.Field]? = entry.slots?.columns.take()
+        guard text == nil || columns != nil else { return false }
         guard let (made, isKept) = try? prepare(key), isKept, !made.callsSession else { return true }
         guard let values = entry.values(of: text, made.parameterTypes, key.profile) else {
             entry.trial.ranGeneric(nanos: nil)
             return false
         }
         let plan = GenericPlan(made, parameters.merging(values) { $1 }, on: connection)
-        entry.plan = text == nil || plan?.columns == entry.slots?.columns ? plan : nil
+        entry.plan = text == nil || plan?.columns == columns ? plan : nil
         return true
     }
 
