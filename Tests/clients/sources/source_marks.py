@@ -16,7 +16,7 @@ import uuid
 
 from check import checked, done, equal
 from cloud import RESTCatalog, until
-from iceberg_commits import append, commit, data_file
+from iceberg_commits import append, commit, data_file, delete_equal
 from imports import catalog, count, iceberg, ids, load, refused, rows, write
 from own_server import Server
 from source_servers import mariadb, postgres
@@ -119,6 +119,25 @@ with Server(program, f"{folder}/server") as server:
         equal(refreshed(name, "tip"), (3,))
         mapped("id", "fee", "tip")
         equal(refreshed(name, "tip"), (4,))
+
+    @checked
+    def _():
+        """a column or field that the name mapping lacks hides none behind it, also beside a filter and a delete"""
+
+        def nested(**more):
+            inner = pa.array([more | {"a": 2}] * 2)
+            pairs = pa.MapArray.from_arrays([0, 1, 2], ["k", "k"], inner)
+            return pa.table({"id": [1, 2], "s": inner, "l": pa.ListArray.from_arrays([0, 1, 2], inner), "m": pairs})
+
+        table = tables.create_table("ns.gaps", nested().schema)
+        mapping = table.schema().name_mapping.model_dump_json()
+        table.transaction().set_properties({"schema.name-mapping.default": mapping}).commit_transaction()
+        commit(table, data_file(table, nested(x=0).add_column(0, "x", [[0, 0]])))
+        server.execute(f"CREATE DATASET gaps FROM {ice}.ns.gaps WHERE id > 0")
+        cells = "sum(id), sum((s).a), sum((l[1]).a), sum((m['k']).a)"
+        equal(refreshed("gaps", cells), (3, 4, 4, 4))
+        delete_equal(table, {"id": [1]})
+        equal(refreshed("gaps", cells), (2, 2, 2, 2))
 
     @checked
     def _():

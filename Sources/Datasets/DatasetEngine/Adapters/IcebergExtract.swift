@@ -46,7 +46,8 @@ struct IcebergExtract: Sendable {
         ]
         let extract: JSON = JSON.object((metadata.members ?? []).filter { !Self.history.contains($0.name) })
             .merging(changes).merging(IcebergTransforms.changes(to: metadata, columns: fields))
-        return "\(function)(\(document.arguments(file: try IcebergAdapter.copy(extract, connection), pinned: pinned)))"
+        let arguments: String = document.arguments(file: try IcebergAdapter.copy(extract, connection), pinned: pinned)
+        return function == "iceberg_scan" ? document.scan(arguments) : "\(function)(\(arguments))"
     }
 }
 
@@ -78,6 +79,13 @@ extension IcebergMetadata {
         let version: String = file.hasPrefix(folder + "/metadata/") ? file.fileName : fromMetadataFolder(file)
         return "\(sqlString(folder + detour)), version = \(sqlString(version)), version_name_format = '%s%s', "
             + "allow_moved_paths = true" + snapshot
+    }
+
+    /// A scan must be told which names the table's mapping has: see unmapped_columns.hpp.
+    func scan(_ arguments: String) -> String {
+        let paths: [String] = IcebergSchema.mappedPaths(json).map { SQLText.list($0) }
+        let mapped: String = paths.isEmpty ? "" : ", lbx_mapped_names = [\(paths.joined(separator: ", "))]"
+        return "iceberg_scan(\(arguments)\(mapped))"
     }
 
     /// The extension would append paths that begin with "data" whole: see moved_tables.hpp.

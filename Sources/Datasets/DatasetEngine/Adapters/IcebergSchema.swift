@@ -53,11 +53,29 @@ enum IcebergSchema {
 
     /// The entries by which files without field ids are read, by the ids of their columns.
     static func nameMapping(_ metadata: JSON) -> [Int64: JSON] {
-        let entries: [JSON] = nameMappingText(metadata).flatMap { (try? JSON.parse($0))?.array } ?? []
+        let entries: [JSON] = nameMappingEntries(metadata)
         return Dictionary(entries.map { ($0["field-id"]?.integer ?? -1, $0) }) { first, _ in first }
     }
 
-    /// The same as texts, by the columns' folded names.
+    private static func nameMappingEntries(_ metadata: JSON) -> [JSON] {
+        nameMappingText(metadata).flatMap { (try? JSON.parse($0))?.array } ?? []
+    }
+
+    /// Each name that the mapping has an id for, behind the names of what it is in.
+    static func mappedPaths(_ metadata: JSON) -> [[String]] {
+        func below(_ entries: [JSON]) -> [[String]] {
+            var found: [[String]] = []
+            for entry in entries where entry["field-id"]?.integer != nil {
+                let inner: [[String]] = [[]] + below(entry["fields"]?.array ?? [])
+                let names: [String] = (entry["names"]?.array ?? []).compactMap { $0.string }
+                for name in names { found += inner.map { [name] + $0 } }
+            }
+            return found
+        }
+        return below(nameMappingEntries(metadata))
+    }
+
+    /// The mapping's entries as texts, by the columns' folded names.
     static func mappedNames(_ metadata: JSON, snapshot: String?) -> [String: String] {
         let mapping: [Int64: JSON] = nameMapping(metadata)
         var names: [String: String] = [:]

@@ -50,7 +50,7 @@ struct IcebergSnapshot {
             extract = IcebergExtract(document, snapshot: snapshot, list, pinned: poll.snapshotID, connection)
         }
         let arguments: String = document.arguments(file: try readableMetadata(), pinned: poll.snapshotID)
-        let (whole, empty) = ("iceberg_scan(\(arguments))", try extract?.call("iceberg_scan", manifests: []))
+        let (whole, empty) = (document.scan(arguments), try extract?.call("iceberg_scan", manifests: []))
         var table = SourceTable(
             snapshotID: id, mark: poll.mark, relation: needsOwnReader ? empty ?? whole : whole,
             columns: try SourceAdapters.columns(of: empty ?? whole, connection), files: files(since: use.createdMS),

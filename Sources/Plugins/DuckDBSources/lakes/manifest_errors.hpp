@@ -2,6 +2,8 @@
 // the process. The tasks call read_avro, so its errors are kept from them, and the scan's bind waits for the tasks and
 // throws. No scan is ever left with a part of its files.
 #pragma once
+#include "unmapped_columns.hpp"
+
 #include "duckdb/catalog/catalog_entry/table_function_catalog_entry.hpp"
 #include "duckdb/common/multi_file/multi_file_function.hpp"
 #include "duckdb/execution/task_error_manager.hpp"
@@ -42,6 +44,7 @@ public:
 		for (auto &scan : loader.GetTableFunction("iceberg_scan").functions.functions) {
 			scan_bind = scan.bind;
 			scan.bind = BindScan;
+			scan.named_parameters[MappedNames::PARAMETER] = MappedNames::Type();
 		}
 	}
 
@@ -86,13 +89,29 @@ private:
 		files.Scan(position, none);
 	}
 
+	static unique_ptr<FunctionData> BindWithMapping(ClientContext &context, TableFunctionBindInput &input,
+	                                                vector<LogicalType> &types, vector<string> &names) {
+		// The extension refuses a parameter that it does not know, and a plan that is bound again needs it.
+		auto mapping = input.named_parameters.find(MappedNames::PARAMETER);
+		if (mapping == input.named_parameters.end() || mapping->second.IsNull()) {
+			return scan_bind.load()(context, input, types, names);
+		}
+		Value paths = mapping->second;
+		input.named_parameters.erase(mapping);
+		auto bound = scan_bind.load()(context, input, types, names);
+		input.named_parameters[MappedNames::PARAMETER] = paths;
+		auto &data = bound->Cast<MultiFileBindData>();
+		data.interface = make_uniq<NumberingInterface>(std::move(data.interface), MappedNames(paths));
+		return bound;
+	}
+
 	static unique_ptr<FunctionData> BindScan(ClientContext &context, TableFunctionBindInput &input,
 	                                         vector<LogicalType> &types, vector<string> &names) {
 		auto errors = context.registered_state->GetOrCreate<ManifestErrors>(ManifestErrors::KEY);
 		unique_ptr<FunctionData> result;
 		errors->Collect([&] {
 			// If this throws, the destructor waits for the tasks, which still need the state.
-			auto bound = scan_bind.load()(context, input, types, names);
+			auto bound = BindWithMapping(context, input, types, names);
 			WaitForManifests(*bound->Cast<MultiFileBindData>().file_list);
 			result = std::move(bound);
 		});
