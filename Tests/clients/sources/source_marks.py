@@ -16,7 +16,7 @@ import uuid
 
 from check import checked, done, equal
 from cloud import RESTCatalog, until
-from iceberg_commits import append, commit, data_file, delete_equal
+from iceberg_commits import append, commit, data_file, delete_equal, with_ids
 from imports import catalog, count, iceberg, ids, load, refused, rows, write
 from own_server import Server
 from source_servers import mariadb, postgres
@@ -138,6 +138,15 @@ with Server(program, f"{folder}/server") as server:
         equal(refreshed("gaps", cells), (3, 4, 4, 4))
         delete_equal(table, {"id": [1]})
         equal(refreshed("gaps", cells), (2, 2, 2, 2))
+
+    @checked
+    def _():
+        """without a mapping, a column without an id hides none, and a file without any id is refused"""
+        table = tables.create_table("ns.unmapped", ids(0).schema)
+        commit(table, data_file(table, with_ids(table, ids(1, 5)).add_column(0, "x", [[0]])))
+        equal(refreshed(name := load(server, f"{ice}.ns.unmapped"), "id"), (5,))
+        commit(table, data_file(table, ids(1)))
+        refused(server, f"REFRESH DATASET {name}", "no field ids")
 
     @checked
     def _():

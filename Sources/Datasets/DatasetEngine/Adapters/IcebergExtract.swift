@@ -84,8 +84,7 @@ extension IcebergMetadata {
     /// A scan must be told which names the table's mapping has: see unmapped_columns.hpp.
     func scan(_ arguments: String) -> String {
         let paths: [String] = IcebergSchema.mappedPaths(json).map { SQLText.list($0) }
-        let mapped: String = paths.isEmpty ? "" : ", lbx_mapped_names = [\(paths.joined(separator: ", "))]"
-        return "iceberg_scan(\(arguments)\(mapped))"
+        return "iceberg_scan(\(arguments), lbx_mapped_names = [\(paths.joined(separator: ", "))])"
     }
 
     /// The extension would append paths that begin with "data" whole: see moved_tables.hpp.

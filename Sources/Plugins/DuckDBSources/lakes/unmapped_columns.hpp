@@ -25,6 +25,16 @@ public:
 		}
 	}
 
+	// Without a mapping, a file without ids would give a row of NULLs for each of its own.
+	void RequireReadable(const BaseFileReader &file) const {
+		auto has_id = [](const MultiFileColumnDefinition &column) { return !column.identifier.IsNull(); };
+		if (paths.empty() && std::none_of(file.columns.begin(), file.columns.end(), has_id)) {
+			throw InvalidInputException("the data file %s has no field ids, and its table has no name mapping: set the "
+			                            "table's property schema.name-mapping.default",
+			                            file.GetFileName());
+		}
+	}
+
 	void NumberOthers(vector<MultiFileColumnDefinition> &columns, LogicalTypeId parent,
 	                  const vector<string> &above) const {
 		for (auto &column : columns) {
@@ -123,6 +133,7 @@ public:
 
 private:
 	shared_ptr<BaseFileReader> Numbered(shared_ptr<BaseFileReader> reader) const {
+		mapped.RequireReadable(*reader);
 		mapped.NumberOthers(reader->columns, LogicalTypeId::STRUCT, {});
 		return reader;
 	}
