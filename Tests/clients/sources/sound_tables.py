@@ -21,6 +21,7 @@ from own_server import Server
 import delta_log
 import pyarrow as pa
 from deltalake import write_deltalake
+from pyiceberg.transforms import TruncateTransform
 
 program, folder = sys.argv[1:3]
 tables = iceberg(lake := f"{folder}/lake")
@@ -73,6 +74,17 @@ with Server(program, f"{folder}/server") as server:
         for source in cut, wide, f"{files}.wide":
             equal([count(server, load(server, source, **more)) for more in ({}, DAILY)], [2, 2])
         equal(count(server, load(server, f"{cut} WHERE seen > '2025-03-01 12:00:00.0002'")), 1)
+
+    @checked
+    def _():
+        """a column that a file lacks has its partition's value, also if another transform reads it too"""
+        table = tables.create_table("ns.regions", pa.table({"id": [1], "region": ["eu"]}).schema)
+        with table.update_spec() as spec:
+            spec.add_identity("region")
+        with table.update_spec() as spec:
+            spec.add_field("region", TruncateTransform(1), "initial")
+        append(table, {"id": [1]}, "eu", "e")
+        equal(refreshed(load(server, f"{ice}.ns.regions"), "id, region"), [(1, "eu")])
 
     @checked
     def _():

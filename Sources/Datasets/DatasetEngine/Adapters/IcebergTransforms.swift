@@ -20,13 +20,26 @@ enum IcebergTransforms {
             guard let all = metadata[name]?.array else { continue }
             let readable: [JSON] = all.map { spec in
                 let fields: [JSON] = spec["fields"]?.array ?? []
-                let kept: [JSON] = fields.compactMap { readableField($0, isPartitioning ? ids : nil) }
+                var kept: [JSON] = fields.compactMap { readableField($0, isPartitioning ? ids : nil) }
+                if isPartitioning, !keepsDropped { kept = withoutFieldsBehindIdentities(kept) }
                 if kept == fields { return spec }
                 return spec.merging(["fields": .array(kept.isEmpty && isPartitioning ? [standIn] : kept)])
             }
             if readable != all { changes.append(JSON.Member(name, .array(readable))) }
         }
         return .object(changes)
+    }
+
+    /// A file may lack the column of an identity partition. The extension then asks only that column's last field for
+    /// the value, and reads NULL if that has another transform.
+    private static func withoutFieldsBehindIdentities(_ fields: [JSON]) -> [JSON] {
+        var identities: Set<Int64> = []
+        return fields.filter { field in
+            guard let source = field["source-id"]?.integer else { return true }
+            guard field["transform"]?.string == "identity" else { return !identities.contains(source) }
+            identities.insert(source)
+            return true
+        }
     }
 
     private static func readableField(_ field: JSON, _ columns: Set<Int64>?) -> JSON? {
