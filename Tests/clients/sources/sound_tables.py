@@ -88,6 +88,14 @@ with Server(program, f"{folder}/server") as server:
 
     @checked
     def _():
+        """no file is skipped by bounds that leave NaN out"""
+        table = tables.create_table("ns.levels", pa.table({"level": [1.0]}).schema)
+        bounds = {1: struct.pack("<d", 1)}
+        append(table, {"level": [1.0, float("nan")]}, lower_bounds=bounds, upper_bounds=bounds)
+        equal(count(server, load(server, f"{ice}.ns.levels WHERE level > 5")), 1)
+
+    @checked
+    def _():
         """deltalake's rounded decimals load, and no file is skipped by them"""
         values = [7, 1790000000000000123, -1790000000000000123, 10**30 + 1]
         for value in values:

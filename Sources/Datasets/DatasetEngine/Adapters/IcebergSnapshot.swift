@@ -78,6 +78,11 @@ struct IcebergSnapshot {
         if use.spec?.selection.filter?.contains(#/:\d\d\.\d/#) == true {
             table.roundedColumns = Set(table.columns.filter { TimeKind($0.type) != nil }.map(\.foldedName))
         }
+        // Bounds leave NaN out, which is greater than any number here.
+        if use.spec?.selection.filter != nil {
+            let floats: [ColumnDefinition] = table.columns.filter { $0.type.base == .real || $0.type.base == .double }
+            table.roundedColumns.formUnion(floats.map(\.foldedName))
+        }
         return table
     }
 
