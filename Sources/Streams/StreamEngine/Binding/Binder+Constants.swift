@@ -24,7 +24,7 @@ extension Binder {
         guard evaluatesConstants else { return expression }
         var made: Expression = expression
         switch expression.kind {
-        case .cast(let inner, let type, false) where type.base != .boolean && !type.isNumeric:
+        case .cast(let inner, let type, false) where type.base != .boolean && type.base != .interval && !type.isNumeric:
             made.kind = try read(computedText(inner, castTo: type), as: type)?.kind ?? expression.kind
         case .comparison(let comparison, let left, let right):
             let sides: [Expression] = try readAlike([left, right])
@@ -42,6 +42,12 @@ extension Binder {
             made.kind = .conditional(typed, otherwise: results[branches.count])
         case .call(var call) where Self.unifying.contains(call.name):
             call.arguments = try readAlike(call.arguments)
+            made.kind = .call(call)
+        case .call(var call) where call.name == "+":
+            guard let type = typeBesideLiterals(call.arguments), type.isTimestamp || type == .interval else { break }
+            call.arguments = try call.arguments.map { (operand) throws(LeibrixError) in
+                try read(operand, as: .interval) ?? operand
+            }
             made.kind = .call(call)
         case .call(var call) where Self.ofTimes.contains(call.name):
             guard let type = typeBesideLiterals(call.arguments), type.isTimestamp || type == .date else { break }
@@ -84,12 +90,20 @@ extension Binder {
                 switch operand.kind {
                 case .conditional(let branches, let otherwise): typeOfResults(branches.map(\.result) + [otherwise])
                 case .coalesce(let parts): typeOfResults(parts)
-                default: (try? bind(operand))?.type
+                default: (try? bind(operand))?.type ?? (isInterval(operand) ? DataType.interval : nil)
                 }
             guard let type, let next = Typing.common(common, type) else { return nil }
             common = next
         }
         return common
+    }
+
+    /// The engine holds no intervals, so only the library knows.
+    private func isInterval(_ expression: Expression) -> Bool {
+        var text = ForeignText(self)
+        guard let library = scope.library, let sql = try? text.sql(expression) else { return false }
+        let made = try? library.expression(sql, text.arguments.map(\.type), functions: text.functions)
+        return made?.type == DataType.interval
     }
 
     private func typeOfResults(_ results: [Expression]) -> DataType? {
@@ -112,6 +126,10 @@ extension Binder {
         do throws(LeibrixError) {
             guard let value = try scope.library?.value(of: text, as: type) else { return nil }
             made.kind = .constant(value, type)
+            if case .interval(let months, let days, let micros) = value {
+                let plain: Value = .string("\(months) months \(days) days \(micros) microseconds")
+                made.kind = .cast(Expression(.constant(plain, .varchar)), .interval, isTry: false)
+            }
         } catch {
             var error: LeibrixError = error
             error.position = literal.location.map { $0 + 1 }
@@ -122,7 +140,7 @@ extension Binder {
 
     private static func literalType(_ text: String, beside type: DataType) -> DataType? {
         switch type {
-        case .date, .time, .timestamp, .timestampTZ, .boolean, .uuid, .real, .double: return type
+        case .date, .time, .timestamp, .timestampTZ, .interval, .boolean, .uuid, .real, .double: return type
         case .decimal(let width, let scale):
             // The literal keeps all its digits: 1.234 is not 1.23.
             let digits: Int = text.drop { $0 != "." }.dropFirst().prefix { $0.isNumber }.count
