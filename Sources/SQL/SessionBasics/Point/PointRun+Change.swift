@@ -1,20 +1,24 @@
-internal import Base
+package import Base
 internal import Catalog
-internal import Columnar
-internal import SQLPlanning
+package import Columnar
+package import SQLPlanning
 internal import TableEngine
 
 /// What a change did.
-struct PointChange: Sendable {
-    var rows = 0
+package struct PointChange: Sendable {
+    package var rows: Int
     /// What RETURNING asks for.
-    var returned: Batch?
+    package var returned: Batch?
     /// The rows are too many for an index: nothing was done.
-    var isTooMany = false
+    package var isTooMany: Bool
+
+    package init(rows: Int = 0, returned: Batch? = nil, isTooMany: Bool = false) {
+        (self.rows, self.returned, self.isTooMany) = (rows, returned, isTooMany)
+    }
 }
 
 extension PointRun {
-    mutating func update(_ plan: PointUpdate, _ layout: PointLayout) throws(LeibrixError) -> Attempt<PointChange> {
+    package mutating func update(_ plan: PointUpdate, _ layout: PointLayout) throws(LeibrixError) -> Attempt<PointChange> {
         guard let table = plan.source.target else { return .done(PointChange()) }
         guard let rows = try rows(plan.source, limit: nil) else { return .done(PointChange(isTooMany: true)) }
         guard !rows.isEmpty else { return .done(PointChange(returned: plan.returning.isEmpty ? nil : PointBatch(layout, capacity: 0).finish())) }
@@ -88,7 +92,7 @@ extension PointRun {
         batch.endRow()
     }
 
-    mutating func delete(_ plan: PointDelete, _ layout: PointLayout) throws(LeibrixError) -> Attempt<PointChange> {
+    package mutating func delete(_ plan: PointDelete, _ layout: PointLayout) throws(LeibrixError) -> Attempt<PointChange> {
         guard let table = plan.source.target else { return .done(PointChange()) }
         guard let rows = try rows(plan.source, limit: nil) else { return .done(PointChange(isTooMany: true)) }
         var change = PointChange(rows: rows.count)
@@ -102,7 +106,7 @@ extension PointRun {
 
     // MARK: INSERT
 
-    mutating func insert(_ plan: PointInsert, _ layout: PointLayout) throws(LeibrixError) -> Attempt<PointChange> {
+    package mutating func insert(_ plan: PointInsert, _ layout: PointLayout) throws(LeibrixError) -> Attempt<PointChange> {
         let table = plan.target
         var rows: [[Value]] = []
         for row in plan.rows {

@@ -25,7 +25,7 @@ package struct PointRun {
     /// With an order that the index gives, a LIMIT of up to so many rows is read by it: the loop must not be held for long.
     static let limitMax = 1_000
     /// A table with more versions of rows than this is read by columns where no index helps.
-    static let versionsMax = 512
+    package static let versionsMax = 512
     /// Keys of an array that are looked up here; more are joined by columns.
     static let arrayMax = 10_000
 
