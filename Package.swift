@@ -229,7 +229,7 @@ let rooms: [Room] = [
         "Scheduling",
     ]),
     Room(4, "SQL/SessionProcedures", uses: [
-        "Analyzer", "Base", "Catalog", "Columnar", "DuckDBKit", "Platform", "SQLSyntax", "SessionCore",
+        "Analyzer", "Base", "Catalog", "Columnar", "DuckDBKit", "Platform", "SQLSyntax", "SessionCore", "TableEngine",
     ]),
     Room(4, "SQL/SessionChanges", uses: [
         "Analyzer", "Base", "Catalog", "Columnar", "ControlStore", "DuckDBKit", "Platform", "PostgresInput",

@@ -226,7 +226,7 @@ package final class DatasetService: DatasetDefinitions {
                     guard [.objectInUse, .serializationFailure].contains(error.code) || keyIfAny(name) != key else {
                         throw error
                     }
-                    try? await Task.sleep(for: .milliseconds(100))
+                    await shards.versions.pause()
                     try check()
                 }
             }

@@ -174,7 +174,7 @@ private func writeEvents(_ folder: Folder, file: Int, rows: Int = 30_000, extra:
         try Lake.duckDB("COPY (SELECT 'one' AS id, 'a' AS name) TO '\(folder.path)/lake/t.parquet'")
         let error = await failure { try await bench.refresh("t") }
         #expect(error?.code == .incompatibleSchema)
-        #expect(error?.hint?.contains("new dataset") == true)
+        #expect(error?.hint?.contains("CREATE OR REPLACE DATASET") == true)
         #expect(try bench.rows("SELECT * FROM t") == [[1, "a"]])
         #expect(try bench.epochs("t", .failed).first?.reason?.contains("id") == true)
         try Lake.duckDB("COPY (SELECT 1::BIGINT AS id, 'b' AS name) TO '\(folder.path)/lake/t.parquet'")

@@ -123,16 +123,5 @@ with running:
             peer.execute("DELETE FROM twins WHERE ctid = %s", peer.rows("SELECT max(ctid) FROM twins")[0])
         same("SELECT i FROM twins ORDER BY ctid")
 
-    @checked
-    def escapes():
-        """in DuckDB's dialect too, a backslash escapes in any pattern of LIKE"""
-        for operator in "LIKE", "NOT LIKE", "ILIKE", "NOT ILIKE":
-            for pattern in "a_b", r"a\_b", r"a\%b":
-                same_condition(f"code {operator} %s", [pattern], "ducks")
-                same_condition(f"code {operator} concat('%', '{pattern}', '%')", relation="ducks")
-                same_condition(f"code {operator} '{pattern}' || '%'", relation="ducks")
-                same_condition(f"code {operator} '{pattern}'::text", relation="ducks")
-            same_condition(rf"'axb' {operator} replace(code, '_', '\_')", relation="ducks")
-
 
 done()

@@ -12,6 +12,7 @@ internal import ClusterStore
 internal import Coordination
 package import DatasetEngine
 internal import Platform
+internal import Reactor
 
 package final class VersionSwitch: Sendable {
     package typealias Check = @Sendable () throws(LeibrixError) -> Void
@@ -152,5 +153,10 @@ package final class VersionSwitch: Sendable {
     /// Another worker may be faster. After any other failure the next tick tries again.
     private func drop(_ key: TenantName) async { try? await datasets.dropUnnamedVersion(key) }
 
-    private func pause() async { try? await Task.sleep(for: .milliseconds(Self.pollMS)) }
+    /// Between two looks at the cluster's records.
+    package func pause() async {
+        await Task(executorPreference: client.loop) { [client] in
+            await client.loop.sleep(nanos: UInt64(Self.pollMS) * 1_000_000)
+        }.value
+    }
 }
