@@ -23,6 +23,8 @@ package enum ExecutionLimits {
     static let openPlanParametersMax = 64
     /// After so many runs in a row whose values did not fit a generic plan, it is made for the new ones.
     static let genericMisfitsMax: Int = 3
+    /// The first runs of a generic plan leave its indexes to warm-ups.
+    static let genericDeferredRunsMax: Int = 4
     /// Without a larger relation a statement's literals get no slots.
     static let genericRowsMin: Int = 20_000
     /// The NULLs and booleans among a statement's parameters that choose its generic plan.

@@ -26,6 +26,10 @@ final class GenericPlan: QueryPlan {
     /// Runs in a row whose values had other types, or another LIMIT.
     private var misfits: Int = 0
     private(set) var isOutdated: Bool = false
+    private var runs: Int = 0
+
+    /// A warm-up has a plan for the values, which may never build an index that this one needs.
+    var buildsIndexes: Bool { runs > ExecutionLimits.genericDeferredRunsMax }
 
     var columns: [DataType.Field]? { prepared.columns }
     var parameterTypes: [Int: DataType?] { prepared.parameterTypes }
@@ -57,6 +61,7 @@ final class GenericPlan: QueryPlan {
         misfits = fit == .otherValues ? misfits + 1 : 0
         isOutdated = fit == .outdated || misfits >= ExecutionLimits.genericMisfitsMax
         guard fit == .ready else { throw .stalePlan }
+        runs += 1
         return facts
     }
 }

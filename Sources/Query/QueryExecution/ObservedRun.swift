@@ -51,8 +51,7 @@ final class ObservedRun: @unchecked Sendable {
         statement = plan.prepared.kind == .select ? ClientStatement(request, tenant: run.origin.tenant) : nil
         (learnable, forLearner) = (learner != nil && facts.map(Learner.canLearn) == true ? request : nil, nil)
         learnable?.observed = nil
-        // A warm-up has another plan, which may need other indexes.
-        connection.deferKernelBuilds(learnable != nil && !(plan is GenericPlan))
+        connection.deferKernelBuilds(learnable != nil && (plan as? GenericPlan)?.buildsIndexes != true)
         guard run.plan == .accelerated, let facts, facts.volatility != .volatile,
             reruns.mayRerun(run, route: Self.checkedRoute(route, facts)), let tables = connection.pinTables(of: facts)
         else { return }

@@ -2,7 +2,7 @@ import Columnar
 import Testing
 
 @testable import Session
-@testable import SessionCore
+@testable import SessionBasics
 
 @Suite struct PointBatchTests {
     @Test(arguments: [0, 1, 7, 200])
