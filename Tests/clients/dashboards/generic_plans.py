@@ -146,8 +146,8 @@ with Server(program, f"{folder}/server") as server:
         @checked
         def switches():
             """each pattern of NULLs and booleans keeps its own plan"""
-            sql = TAKINGS + " AND (%(buyer)s::text IS NULL OR buyer <> %(buyer)s) AND (%(cheap)s OR price > 100)"
-            patterns = [{"buyer": buyer, "cheap": cheap} for buyer in (None, "b1") for cheap in (True, False)]
+            sql = TAKINGS + " AND (%(top)s::int IS NULL OR item <> %(top)s) AND (%(cheap)s OR price > 100)"
+            patterns = [{"top": top, "cheap": cheap} for top in (None, 5) for cheap in (True, False)]
             assert any(all([judge(sql, **own) for own in patterns]) for _ in range(300))
 
         @checked

@@ -108,27 +108,20 @@ void Replace(Parsed &place, Parsed replacement) {
 	place = std::move(replacement);
 }
 
-bool IsCastToText(const ParsedExpression &part) {
-	static const case_insensitive_set_t names{"varchar", "text", "\"varchar\"", "\"text\""};
-	return part.GetExpressionClass() == ExpressionClass::CAST &&
-	       names.count(part.Cast<CastExpression>().cast_type.ToString());
-}
-
 // A slot is never NULL. `= ANY` and optional filters ask that, and would hide their keys.
 void SettleNullTest(Parsed &part) {
 	if (part->GetExpressionType() != ExpressionType::OPERATOR_IS_NULL) {
 		return;
 	}
 	auto tested = part->Cast<OperatorExpression>().children[0].get();
-	idx_t casts = 0, text_casts = 0;
+	idx_t casts = 0;
 	for (; tested->GetExpressionClass() == ExpressionClass::CAST && !tested->Cast<CastExpression>().try_cast; casts++) {
-		text_casts += IsCastToText(*tested);
 		tested = tested->Cast<CastExpression>().child.get();
 	}
 	// The first cast states its type. Another may fail, but `= ANY` repeats those of its list.
 	auto slot = dynamic_cast<ParsedSlot *>(tested);
-	auto type = slot ? slot->data->return_type : LogicalType();
-	if (slot && !type.HasAlias() && (casts <= 1 || type.id() == LogicalTypeId::LIST || casts == text_casts)) {
+	if (slot && !slot->data->return_type.HasAlias() &&
+	    (casts <= 1 || slot->data->return_type.id() == LogicalTypeId::LIST)) {
 		Replace(part, make_uniq<ConstantExpression>(Value::BOOLEAN(false)));
 	}
 }
@@ -168,31 +161,20 @@ void Slots::TypeParameters(QueryNode &query, const ParameterValues &values) {
 			}
 		}
 	}
-	auto make_slot = [&](Parsed &place, const string &name) {
-		auto &slot = typed.emplace(name, EmptySlot(values.at(name).GetValue().type())).first->second;
-		Replace(place, make_uniq<ParsedSlot>(name, slot, place->GetQueryLocation()));
-	};
 	ParameterVisitor type = [&](Parsed &place, const string &name) {
 		auto &value = values.at(name).GetValue();
 		if (value.IsNull() || value.type() == LogicalType::BOOLEAN) {
 			fix(place, name);
 		} else if (value.type().id() != LogicalTypeId::VARCHAR) {
 			// A text stays DuckDB's own parameter, since it takes the type of its use as a literal does.
-			make_slot(place, name);
-		}
-	};
-	// Unless a cast states that type. DuckDB leaves no parameter open that is used twice.
-	auto type_text = [&](Parsed &part) {
-		auto child = IsCastToText(*part) ? &part->Cast<CastExpression>().child : nullptr;
-		if (child && (*child)->GetExpressionClass() == ExpressionClass::PARAMETER) {
-			make_slot(*child, string((*child)->Cast<ParameterExpression>().identifier));
+			auto &slot = typed.emplace(name, EmptySlot(value.type())).first->second;
+			Replace(place, make_uniq<ParsedSlot>(name, slot, place->GetQueryLocation()));
 		}
 	};
 	ParsedExpressionIterator::EnumerateQueryNodeChildren(
 		query,
 		[&](Parsed &own) {
 			EachParameter(own, type);
-			EachPart(own, type_text);
 			EachPart(own, SettleNullTest);
 		},
 		DeferSeries);
