@@ -16,8 +16,10 @@ import Testing
 
         /// A query that is refused makes no view.
         mutating func make(_ name: String, _ query: String) throws {
-            guard case .result = try answer(query) else { return }
+            guard case .result(_, _, let rows, _) = try answer(query) else { return }
             if case .refused(let state) = try answer("CREATE MATERIALIZED VIEW \(name) AS \(query)") {
+                // A stream evaluates its constants at CREATE, and a SELECT only if it has a row.
+                if rows.isEmpty, state.hasPrefix("22") { return }
                 differences.append("CREATE is refused with \(state)\n  \(query)")
             } else {
                 queries[name] = query
