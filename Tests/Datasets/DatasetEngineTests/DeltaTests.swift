@@ -174,8 +174,11 @@ import Testing
     /// Values that are not what the log says of them are not served, and the column is named.
     @Test(arguments: [
         (#"{"numRecords": 2, "minValues": {"n": 1}, "maxValues": {"n": 2}, "nullCount": {"n": 1, "s": 0}}"#, "\"n\""),
-        (#"{"numRecords": 2, "minValues": {"n": 0}, "maxValues": {"n": 2}, "nullCount": {"n": 0, "s": 0}}"#, "\"n\""),
-        (#"{"numRecords": 2, "minValues": {"s": "a"}, "maxValues": {"s": "c"}, "nullCount": {"n": 0, "s": 0}}"#, "\"s\""),
+        (#"{"numRecords": 2, "minValues": {"n": 2}, "maxValues": {"n": 2}, "nullCount": {"n": 0, "s": 0}}"#, "\"n\""),
+        (
+            #"{"numRecords": 2, "minValues": {"s": "a"}, "maxValues": {"s": "a"}, "nullCount": {"n": 0, "s": 0}}"#,
+            "\"s\""
+        ),
     ])
     func valuesMustAgreeWithTheLog(_ stats: String, _ column: String) async throws {
         let folder = try Folder()

@@ -131,7 +131,9 @@ def skip_epochs(server):
     session.execute(
         "CREATE TABLE days AS SELECT DATE '2025-10-25' + i AS d, i AS number FROM generate_series(0, 2) r(i)"
     )
-    equal(scanned_rows(session, "SELECT sum(qty) FROM sales JOIN days USING (d) WHERE number = 1"), related.DAY_ROWS)
+    # The three days are read too.
+    sql = "SELECT sum(qty) FROM sales JOIN days USING (d) WHERE number = 1"
+    equal(scanned_rows(session, sql), related.DAY_ROWS + 3)
 
 
 def filter_large_dimension_by_time(server):

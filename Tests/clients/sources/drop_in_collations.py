@@ -123,7 +123,8 @@ def move(cluster, database, locale, *flags):
             source.execute("""INSERT INTO firms (id, name) VALUES (0, 'Žilina');
                 CREATE TABLE later (w text PRIMARY KEY); INSERT INTO later VALUES ('a'), ('B');
                 SELECT pg_stat_force_next_flush()""")
-            eventually(lambda: same(server, "SELECT max(name) FROM firms", "TABLE later ORDER BY 1"), AssertionError)
+            followed = "SELECT count(*), max(name) FROM firms", "TABLE later ORDER BY 1"
+            eventually(lambda: same(server, *followed), AssertionError)
             source.execute('ALTER TABLE later ALTER w TYPE text COLLATE "C"')
             eventually(lambda: same(server, "TABLE later ORDER BY 1"), AssertionError)
 
