@@ -157,8 +157,9 @@ with running:
                    "app.outer_names": "it reads app.names, which is not mirrored",
                    "app.secret": "it reads app.hidden, which is not mirrored"}
         equal({row[0][5:]: row[3] for row in report if row[2] != "CREATED"}, skipped)
+        caveat = "it shows the current rows, where the source's materialized view shows those of its last REFRESH"
         equal(dict(server.rows("SELECT source, reason FROM leibrix.unmirrored")),
-              skipped | {"app.hidden": "EXCEPT named it"})
+              skipped | {"app.hidden": "EXCEPT named it", "app.stored": caveat})
         ana = server.connect("ana")
 
         def follows(*names, connection=None):
