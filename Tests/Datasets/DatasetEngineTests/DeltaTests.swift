@@ -176,7 +176,7 @@ import Testing
         (#"{"numRecords": 2, "minValues": {"n": 1}, "maxValues": {"n": 2}, "nullCount": {"n": 1, "s": 0}}"#, "\"n\""),
         (#"{"numRecords": 2, "minValues": {"n": 2}, "maxValues": {"n": 2}, "nullCount": {"n": 0, "s": 0}}"#, "\"n\""),
         (
-            #"{"numRecords": 2, "minValues": {"s": "a"}, "maxValues": {"s": "a"}, "nullCount": {"n": 0, "s": 0}}"#,
+            #"{"numRecords": 2, "minValues": {"s": "b"}, "maxValues": {"s": "b"}, "nullCount": {"n": 0, "s": 0}}"#,
             "\"s\""
         ),
     ])

@@ -155,7 +155,7 @@ with Server(program, f"{folder}/server") as server:
             """after a value that selects no row, one that selects a third of all is planned for itself"""
             for sql in TAKINGS, BEST_ITEMS:
                 learn(sql, seller=2001)
-                assert not judge(sql, seller=0)
+                assert not judge(sql, seller=0, since=datetime.datetime(2000, 1, 1))
                 learn(sql)
 
         @checked
