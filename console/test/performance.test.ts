@@ -30,5 +30,6 @@ test("an obstacle gets no other's cure", () => {
   assert.match(cureOf("mode() cannot be merged from sums and counts"), /^Build the figure/);
   assert.match(cureOf("dataset hits has fewer than 50000 rows"), /^Its scan is fast/);
   const ofJoin = "a join or subquery cannot be looked up by a key, and grouped by its columns it has too many groups";
-  assert.deepEqual([ofJoin, "policy_facts has too many rows", "it is new"].map(cureOf), [undefined, undefined, undefined]);
+  const withoutCure = [ofJoin, "policy_facts has too many rows", "it is new"];
+  assert.deepEqual(withoutCure.map(cureOf), [undefined, undefined, undefined]);
 });

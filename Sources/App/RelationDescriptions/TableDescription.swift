@@ -13,7 +13,9 @@ package struct TableDescription {
     private let catalog: TableCatalog
     private let mirroredKeys: [TableID: [ForeignKey]]
 
-    package init(_ catalog: TableCatalog) { (self.catalog, mirroredKeys) = (catalog, MirrorForeignKeys.all(in: catalog)) }
+    package init(_ catalog: TableCatalog) {
+        (self.catalog, mirroredKeys) = (catalog, MirrorForeignKeys.all(in: catalog))
+    }
 
     package var relations: [CatalogSnapshot.Relation] {
         catalog.tables.map(relation) + catalog.sequences.map(relation) + catalog.views.map(relation) + catalog.types.filter { !$0.fields.isEmpty }.map(relation)

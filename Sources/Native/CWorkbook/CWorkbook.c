@@ -1,5 +1,5 @@
 #if !__has_include(<zip.h>) || !__has_include(<expat.h>)
-#error "the headers of libzip or Expat are missing: run scripts/setup of the package Leibrix (docs/clients/swift-library.md)"
+#error "libzip or Expat lacks its headers: run scripts/setup of the package Leibrix (docs/clients/swift-library.md)"
 #endif
 #include "lbx_workbook.h"
 

@@ -173,12 +173,15 @@ import Testing
     @Test func missingPagesAreFound() {
         #expect(
             Rules.internalsPages(house, paths: ["docs/contributing/internals/Base.md"]).map(\.path) == [
-                "docs/contributing/internals/Reactor.md", "docs/contributing/internals/Engine.md", "docs/contributing/internals/tool.md",
+                "docs/contributing/internals/Reactor.md", "docs/contributing/internals/Engine.md",
+                "docs/contributing/internals/tool.md",
             ])
     }
 
     @Test func gapsBetweenDecisionsAreFound() {
-        func page(_ name: String, _ text: String = "# Title") -> SourceFile { SourceFile(path: "docs/contributing/adr/\(name).md", text: text) }
+        func page(_ name: String, _ text: String = "# Title") -> SourceFile {
+            SourceFile(path: "docs/contributing/adr/\(name).md", text: text)
+        }
         #expect(Rules.decisions([page("0001-a"), page("0002-b")]).isEmpty)
         #expect(Rules.decisions([page("0001-a"), page("0003-b")]).count == 1)
         #expect(Rules.decisions([page("0001-a"), page("0001-b")]).count == 1)

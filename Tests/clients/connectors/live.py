@@ -1,4 +1,4 @@
-"""IMPORT MIRRORS and `leibrix up --live` against a real PostgreSQL, and the commands of docs/start/tutorial-postgres.md.
+"""IMPORT MIRRORS and `leibrix up --live` against PostgreSQL, and the commands of docs/start/tutorial-postgres.md.
 
 usage: live.py LEIBRIX FOLDER [CHECK...]
 """

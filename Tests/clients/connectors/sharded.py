@@ -139,7 +139,8 @@ with running:
         """Late rows are counted one by one, although the home gets their partial aggregates"""
         options = topics.create("tardy", 2)
         client.execute(f"CREATE SOURCE tardy {COLUMNS} FROM KAFKA ({options}, wait_for_readers = 1) WITH (shards = 2)")
-        client.execute(f"CREATE MATERIALIZED VIEW minutes AS SELECT count(*) n FROM tardy GROUP BY tumble(ts, {MINUTE})")
+        counts = f"SELECT count(*) n FROM tardy GROUP BY tumble(ts, {MINUTE})"
+        client.execute(f"CREATE MATERIALIZED VIEW minutes AS {counts}")
         for partition in 0, 1:
             topics.produce("tardy", [click(0, 1), click(600, 1)], partition=partition)
         client.expect("SELECT n FROM minutes", [(2,)])

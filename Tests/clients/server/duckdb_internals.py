@@ -25,7 +25,8 @@ def lint(root):
 
 
 def lint_of(source, page=""):
-    for path, text in {"Sources/own.cpp": source, "docs/contributing/internals/duckdb.md": page, "Tests/own.py": ""}.items():
+    files = {"Sources/own.cpp": source, "docs/contributing/internals/duckdb.md": page, "Tests/own.py": ""}
+    for path, text in files.items():
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
         (folder / path).write_text(text)
     return lint(folder)

@@ -295,7 +295,8 @@ with postgres() as (source, _), Server(program, f"{folder}/server", *settings) a
             f"uri = '{URL}?password=s3cr3t&sslmode=s3cr3t'"]]
         assert_in("password authentication failed", errors[0])
         assert "***" in errors[1] and "***" in errors[2], errors
-        tables = [rows(server, "SHOW CATALOGS")] + [rows(server, f"FROM leibrix.{name}") for name in ("queries", "audit", "loads")]
+        tables = [rows(server, "SHOW CATALOGS")]
+        tables += [rows(server, f"FROM leibrix.{name}") for name in ("queries", "audit", "loads")]
         for text in *errors, str(tables), open(f"{folder}/server/log").read():
             assert "s3cr3t" not in text, text[max(text.find("s3cr3t") - 200, 0):][:400]
 

@@ -25,7 +25,9 @@ package final class MemberHealth: Sendable {
         }
     }
 
-    package var reasons: [String] { answer.isGood.withLock { $0 } ? [] : ["this master's etcd member is not part of a quorum"] }
+    package var reasons: [String] {
+        answer.isGood.withLock { $0 } ? [] : ["this master's etcd member is not part of a quorum"]
+    }
 }
 
 package final class GatewayReadiness: Sendable {

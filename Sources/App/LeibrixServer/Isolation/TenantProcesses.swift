@@ -3,8 +3,8 @@
 internal import Backoff
 package import Base
 package import Catalog
-package import Columnar
 internal import ClusterStore
+package import Columnar
 internal import ControlStore
 internal import Doorway
 internal import ExternalAccess
@@ -103,7 +103,9 @@ package final class TenantProcesses: Sendable {
     }
 
     /// Those that run.
-    package var running: [TenantProcess] { slots.withLock { Array($0.values) }.compactMap(\.process).filter { !$0.isOver } }
+    package var running: [TenantProcess] {
+        slots.withLock { Array($0.values) }.compactMap(\.process).filter { !$0.isOver }
+    }
     package func running(_ tenant: String) -> TenantProcess? {
         slots.withLock { $0[tenant] }?.process.flatMap { $0.isOver ? nil : $0 }
     }
@@ -297,7 +299,9 @@ package final class TenantProcesses: Sendable {
         isolation.forget(tenant)
     }
 
-    package func object(naming role: String, of tenant: String) throws(LeibrixError) -> String? { try open(tenant).call("roles", .string(role)).string }
+    package func object(naming role: String, of tenant: String) throws(LeibrixError) -> String? {
+        try open(tenant).call("roles", .string(role)).string
+    }
 
     /// Gives up those that nobody needs, and ends those that take too much.
     private func look() {

@@ -10,7 +10,9 @@ package struct MySQLListener {
     /// For the ready file: the address with the port that was picked.
     package let member: JSON.Member
 
-    package init?(_ configuration: Configuration, _ group: EventLoopGroup, sessions: any SessionProvider) throws(LeibrixError) {
+    package init?(_ configuration: Configuration, _ group: EventLoopGroup, sessions: any SessionProvider)
+        throws(LeibrixError)
+    {
         guard let address = configuration.integrations.mysql else { return nil }
         try ListenPolicy.checkEncryption(address, configuration)
         let tls = try configuration.listenerTLS()

@@ -84,9 +84,9 @@ package final class ServerParts: Sendable {
     }
 
     /// Those of one tenant's process. Blocks.
-    package convenience init(_ start: TenantStart, _ store: LinkedControlStore, _ server: CallLink, cluster: ClusterContext?)
-        throws(LeibrixError)
-    {
+    package convenience init(
+        _ start: TenantStart, _ store: LinkedControlStore, _ server: CallLink, cluster: ClusterContext?
+    ) throws(LeibrixError) {
         let directory = Files.absolute(start.configuration.dataDirectory ?? "")
         let loan = DiskReserve(directory).borrow()
         var configuration = start.configuration
@@ -109,7 +109,10 @@ package final class ServerParts: Sendable {
         (self.store, self.principals, archiving) = (store, principals, configuration.integrations.archive.running)
         let rules = PlaceRules(principals, directory: directory, secrets: configuration.secrets)
         self.rules = rules
-        if store != nil { try rules.keepEarlierPlaces(principals, variables: configuration.secrets.merging(configuration.variables) { $1 }) }
+        if store != nil {
+            try rules.keepEarlierPlaces(
+                principals, variables: configuration.secrets.merging(configuration.variables) { $1 })
+        }
         let isolation = TenantIsolation(configuration, principals)
         let serves: @Sendable (String) -> Bool = { store == nil ? $0 == first : !isolation.applies(to: $0) }
         self.serves = serves
@@ -144,7 +147,9 @@ package final class ServerParts: Sendable {
         self.shards = shards
         tasks = homes.map { TaskHosts($0, configuration, principals, rules) }
         // On a worker the default tenant comes and goes with its home like any other. The first parts serve nobody, and keep what all sessions share.
-        tenants = TenantService(home, homes == nil ? first : "", datasets, principals, rules, processes, homes, directory) {
+        tenants = TenantService(
+            home, homes == nil ? first : "", datasets, principals, rules, processes, homes, directory
+        ) {
             [metrics] (tenant, place) throws(LeibrixError) in
             let metrics = tenant.name == first && place.database == nil ? metrics : MetricsRegistry()
             let parts = try TenantParts(
@@ -196,8 +201,12 @@ package final class ServerParts: Sendable {
     ) throws(LeibrixError) -> ShardConfiguration {
         let cluster = configuration.cluster
         var shards: ShardConfiguration = ShardConfiguration(
-            tls: try cluster.tls(), patienceMS: cluster.leaseMS, exchangeBytesMax: cluster.exchangeBytes, view: { homes.view },
-            engine: { name throws(LeibrixError) in try TenantParts.engine(principals.tenant(name) ?? TenantRecord(name: name), nil, configuration, directory) })
+            tls: try cluster.tls(), patienceMS: cluster.leaseMS, exchangeBytesMax: cluster.exchangeBytes,
+            view: { homes.view },
+            engine: { name throws(LeibrixError) in
+                try TenantParts.engine(
+                    principals.tenant(name) ?? TenantRecord(name: name), nil, configuration, directory)
+            })
         (shards.storesSubqueries, shards.parts) = (configuration.features.storesSubqueries, PartCounters(metrics))
         if Environment.variables["LEIBRIX_FAULT"] == "earlier-stages" { shards.stageVersion = .first }
         return shards
@@ -245,7 +254,8 @@ package final class ServerParts: Sendable {
         for write in writes {
             switch write {
             case .put(.tenant(let tenant)):
-                if case .failure(let error) = Self.caught({ () throws(LeibrixError) in try tenants.tenantAltered(tenant) }) {
+                let outcome = Self.caught { () throws(LeibrixError) in try tenants.tenantAltered(tenant) }
+                if case .failure(let error) = outcome {
                     Log.warning("tenant.altered", .text("tenant", tenant.name), .text("error", error.description))
                 }
             case .delete(.tenant(let name)): tenants.tenantDropped(name)
@@ -297,7 +307,11 @@ package final class ServerParts: Sendable {
             let others = processes?.reports.reduce(0) { $0 + $1.datasets } ?? 0
             return principals.tenants.reduce(others) { $0 + datasets.datasets(tenant: $1.name).count }
         }
-        if let shards { metrics.computed("leibrix_stages_running", "Stages that run or wait at this worker's shards.") { shards.runningStages } }
+        if let shards {
+            metrics.computed("leibrix_stages_running", "Stages that run or wait at this worker's shards.") {
+                shards.runningStages
+            }
+        }
         metrics.computed("leibrix_tables_damaged", "Tables with a damaged file, in open databases.") {
             [weak tenants = self.tenants] in
             (processes?.reports ?? []).reduce(tenants?.damagedTableCount ?? 0) { $0 + $1.damagedTables }
@@ -308,7 +322,9 @@ package final class ServerParts: Sendable {
     }
 
     /// Of this process and its tenants'.
-    package var residentBytes: Int64 { (processes?.reports ?? []).reduce(datasets.residentBytes) { $0 + $1.residentBytes } }
+    package var residentBytes: Int64 {
+        (processes?.reports ?? []).reduce(datasets.residentBytes) { $0 + $1.residentBytes }
+    }
 
     /// A system table as this process has it. On a worker a tenant's streams are not in the first parts. Blocks.
     package func systemTable(_ name: String, of tenant: String) -> SystemTable? {

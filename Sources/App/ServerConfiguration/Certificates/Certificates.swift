@@ -38,7 +38,9 @@ package final class Certificates: Sendable {
     /// All reloads run here, one at a time.
     private let reloads = BlockingPool(name: "certificates", threads: 1)
 
-    package func server(_ files: CertificateFiles, applicationProtocols: [String] = []) throws(LeibrixError) -> TLSContext {
+    package func server(_ files: CertificateFiles, applicationProtocols: [String] = []) throws(LeibrixError)
+        -> TLSContext
+    {
         let contents = try? files.read()
         let context = try TLSContext(
             certificateFile: files.certificate, keyFile: files.key, applicationProtocols: applicationProtocols)

@@ -18,7 +18,9 @@ package struct ControlGroup {
     }
 
     /// The folders of this group and those around it that have a memory limit.
-    package var limitedMemoryFolders: [String] { (folders("") + folders("memory")).filter { Self.memoryLimit(of: $0) != nil } }
+    package var limitedMemoryFolders: [String] {
+        (folders("") + folders("memory")).filter { Self.memoryLimit(of: $0) != nil }
+    }
 
     /// The limit at which the kernel kills. Version 1 writes a huge number for none.
     package static func memoryLimit(of folder: String) -> Int? {
@@ -44,7 +46,9 @@ package struct ControlGroup {
 
     /// The group's folder in a controller's tree, or in the common one, and those around it.
     private func folders(_ controller: String) -> [String] {
-        let fields = memberships.split(separator: "\n").map { $0.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false) }
+        let fields = memberships.split(separator: "\n").map {
+            $0.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
+        }
         let line = fields.first {
             $0.count == 3 && ($0[1] == controller || $0[1].split(separator: ",").contains(controller[...]))
         }
@@ -59,7 +63,9 @@ package struct ControlGroup {
     }
 
     /// `max` is no number.
-    private static func numbers(_ path: String) -> [Int] { ((try? text(path)) ?? "").split { $0 == " " || $0 == "\n" }.compactMap { Int($0) } }
+    private static func numbers(_ path: String) -> [Int] {
+        ((try? text(path)) ?? "").split { $0 == " " || $0 == "\n" }.compactMap { Int($0) }
+    }
 
     private static func text(_ path: String) throws -> String {
         guard Files.exists(path) else { return "" }

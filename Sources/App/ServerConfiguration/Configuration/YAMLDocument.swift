@@ -104,6 +104,8 @@ struct YAMLDocument {
     }
 
     private func failure(_ message: String, _ line: Int) -> LeibrixError {
-        LeibrixError(.configuration, message, detail: unsafe "\(file), line \(line)", hint: "docs/reference/configuration.md shows a whole file.")
+        LeibrixError(
+            .configuration, message, detail: unsafe "\(file), line \(line)",
+            hint: "docs/reference/configuration.md shows a whole file.")
     }
 }

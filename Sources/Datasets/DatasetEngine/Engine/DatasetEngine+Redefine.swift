@@ -5,7 +5,6 @@ internal import ControlStore
 internal import DuckDBKit
 internal import Platform
 
-
 extension DatasetEngine {
     /// Changes what the epochs do not depend on.
     func update(

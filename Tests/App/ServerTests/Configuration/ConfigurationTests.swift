@@ -127,7 +127,8 @@ import Testing
     }
 
     @Test func theReferencePageIsCurrent() throws {
-        let page = try String(contentsOfFile: BuiltExecutable.root + "/docs/reference/configuration.md", encoding: .utf8)
+        let page = try String(
+            contentsOfFile: BuiltExecutable.root + "/docs/reference/configuration.md", encoding: .utf8)
         #expect(page == Configuration.reference, "run make docs")
     }
 

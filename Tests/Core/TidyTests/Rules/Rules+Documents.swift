@@ -12,7 +12,9 @@ extension Rules {
 
     /// `0001-title.md` up from one, without gaps or doubles, each opening with a heading.
     static func decisions(_ files: [SourceFile]) -> [Violation] {
-        let pages = files.filter { $0.path.hasPrefix("docs/contributing/adr/") && $0.path.hasSuffix(".md") && !$0.path.hasSuffix("README.md") }
+        let pages = files.filter {
+            $0.path.hasPrefix("docs/contributing/adr/") && $0.path.hasSuffix(".md") && !$0.path.hasSuffix("README.md")
+        }
         var found: [Violation] = []
         for (index, page) in pages.sorted(by: { $0.path < $1.path }).enumerated() {
             let name = page.path.dropFirst("docs/contributing/adr/".count)
@@ -44,7 +46,10 @@ extension Rules {
             }
             let documented = page?.lines.contains { $0.contains(code) && $0.contains(statuses.sqlState) } ?? false
             if !documented {
-                found.append(Violation(path: "docs/reference/errors.md", line: 1, message: "\(code) with SQLSTATE \(statuses.sqlState) has no line"))
+                found.append(
+                    Violation(
+                        path: "docs/reference/errors.md", line: 1,
+                        message: "\(code) with SQLSTATE \(statuses.sqlState) has no line"))
             }
         }
         return found

@@ -97,7 +97,8 @@ interface ColumnChange { version: number; finished_at: string; columns_before: s
 
 /** Nothing until a load has changed the dataset's columns. */
 function ColumnChanges({ dataset: { tenant, dataset } }: { dataset: Dataset }) {
-  const sql = "SELECT * FROM leibrix.loads WHERE tenant = $1 AND dataset = $2 AND columns_after IS NOT NULL ORDER BY load_id DESC";
+  const sql = "SELECT * FROM leibrix.loads WHERE tenant = $1 AND dataset = $2 AND columns_after IS NOT NULL "
+    + "ORDER BY load_id DESC";
   const { data: rows = [] } = useLoad(() => select<ColumnChange>(sql, tenant, dataset), [], 3_000);
   if (!rows.length) return null;
   return (
