@@ -224,7 +224,7 @@ idx_t EstimateKeyedRows(const ScanBindData &scan) {
 	}
 	for (auto &[column, key] : scan.keys->columns) {
 		auto statistics = column < known->ShownCount() ? known->ColumnStatistics(column) : nullptr;
-		// A table counts its values only in full row groups. The allowance ends a run for which the guess is wrong.
+		// A column may have no count of its values. The allowance ends a run for which the guess is wrong.
 		constexpr idx_t GUESSED_VALUES = 500;
 		auto distinct = statistics && statistics->GetDistinctCount() ? statistics->GetDistinctCount() : GUESSED_VALUES;
 		rows = MinValue(rows, (known->RowCount() / distinct + 1) * key.values.size());
