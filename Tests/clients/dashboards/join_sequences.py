@@ -98,7 +98,7 @@ def index_changes_of_table(server):
     equal(after("BEGIN; DELETE FROM accounts WHERE id BETWEEN 300 AND 900"), [True, True])
     equal(after(f"ROLLBACK; INSERT INTO accounts {ACCOUNTS.format(0, 30)}"), [True, True])
     # It sees rows that the index was built without.
-    assert not indexes_changes(earlier, "accounts")
+    assert indexes_changes(earlier, "accounts")
     earlier.execute("COMMIT")
     equal(after(f"INSERT INTO accounts {ACCOUNTS.format(3000, 3030)}"), [False, False])
 

@@ -39,7 +39,7 @@ public:
 	}
 
 	shared_ptr<const KeyHistory> Advance(const shared_ptr<Snapshot> &rows) {
-		auto text = VersionOf(*rows, {columns.begin(), columns.end()});
+		auto text = PlacesOf(*rows);
 		auto version = XXH3_64bits(text.data(), text.size());
 		std::lock_guard guard(lock);
 		for (auto &[known, history] : recent) {
@@ -161,6 +161,11 @@ shared_ptr<const KeyHistory> KeyHistory::Of(const shared_ptr<Snapshot> &rows, co
 		return nullptr;
 	}
 	return Followers::All().FindOrAdd(relation, make_shared_ptr<Follower>(*rows, columns, key))->Advance(rows);
+}
+
+string KeyHistory::ValuesOf(const shared_ptr<Snapshot> &rows, const std::set<column_t> &columns) {
+	auto history = Of(rows, columns, {});
+	return history ? std::to_string(history->Version()) : PlacesOf(*rows);
 }
 
 void KeyHistory::FollowRefresh(const shared_ptr<Snapshot> &rows) {

@@ -1,7 +1,7 @@
 // Which keys of a dimension have changed, and with which version. A row group of a fact keeps what was computed through
 // the join for as long as no key within its bounds changes, whether or not that key has a partner.
 #pragma once
-#include "version.hpp"
+#include "row_groups.hpp"
 
 namespace lbx {
 
@@ -12,6 +12,8 @@ public:
 	// if the rows belong to no relation that can be followed.
 	static shared_ptr<const KeyHistory> Of(const shared_ptr<Snapshot> &rows, const std::set<column_t> &columns,
 	                                       duckdb::optional_idx key);
+	// Equal only for the same values in these columns, wherever the rows lie.
+	static string ValuesOf(const shared_ptr<Snapshot> &rows, const std::set<column_t> &columns);
 	// For a dataset's new version, while the one before it is still mapped.
 	static void FollowRefresh(const shared_ptr<Snapshot> &rows);
 

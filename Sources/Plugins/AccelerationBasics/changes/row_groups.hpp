@@ -17,5 +17,13 @@ struct ShownRows {
 	std::vector<uint64_t> bits;
 };
 ShownRows ShownIn(const lbx_row_group &group);
+// The visible rows of a group that an earlier version of it did not show, in ascending order.
+std::vector<uint32_t> RowsShownSince(const lbx_row_group &group, const ShownRows &before);
+
+// Random. With it the versions of one process differ from those of all others.
+uint64_t ProcessNonce();
+// Equal only for versions that share all their row groups, and show the same rows of them. It reads no cell, so only
+// DifferenceOf can tell whether other versions have the same values.
+string PlacesOf(const Snapshot &rows);
 
 } // namespace lbx

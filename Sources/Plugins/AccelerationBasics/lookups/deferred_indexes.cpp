@@ -24,19 +24,19 @@ struct AwaitedIndex final : ObjectCacheEntry {
 	const std::shared_ptr<int> token = std::make_shared<int>();
 };
 
-idx_t RowCost(const Dimension &dimension) {
-	bool may_be_dense = dimension.keys.size() == 1 && !dimension.HasValidity() && !dimension.matches_null[0] &&
-	                    KindOf(dimension.keys[0]->return_type) == LBX_VALUE_INTEGER &&
-	                    ColumnOf(WithoutIntegerWidening(*dimension.keys[0]));
-	return may_be_dense ? DENSE_ROW_COST : HASHED_ROW_COST;
-}
-
 // A warm-up reads only rows that are in this process.
 bool CanWarmUp(ClientContext &context, const QueryFacts &facts) {
 	return !context.registered_state->Get<StageShards>(StageShards::KEY) && !facts.HasRowsElsewhere();
 }
 
 } // namespace
+
+idx_t JoinIndex::RowCost(const Dimension &dimension) {
+	bool may_be_dense = dimension.keys.size() == 1 && !dimension.HasValidity() && !dimension.matches_null[0] &&
+	                    KindOf(dimension.keys[0]->return_type) == LBX_VALUE_INTEGER &&
+	                    ColumnOf(WithoutIntegerWidening(*dimension.keys[0]));
+	return may_be_dense ? DENSE_ROW_COST : HASHED_ROW_COST;
+}
 
 bool JoinIndex::IsDeferred(ClientContext &context, const Dimension &dimension, idx_t fact_rows) {
 	if (dimension.unfiltered) {
@@ -57,11 +57,7 @@ bool JoinIndex::IsDeferred(ClientContext &context, const Dimension &dimension, i
 	}
 	JoinIndex trial;
 	trial.NoteGroups(dimension);
-	idx_t indexed_rows = 0;
-	for (auto group : trial.Inherit(*rows, earlier)) {
-		indexed_rows += rows->Group(group).rows;
-	}
-	if (indexed_rows <= rows_max) {
+	if (trial.Inherit(*rows, earlier).count <= rows_max) {
 		return false;
 	}
 	auto awaited =

@@ -57,19 +57,15 @@ bool Dimension::Seal(const shared_ptr<Snapshot> &snapshot, const ExpressionSetti
 		definition += !HasValidity() ? "-" : std::to_string(2 * bound->is_inclusive + bound->is_open_if_null);
 	}
 	bool is_complete = true;
-	std::set<column_t> columns;
 	EachExpression([&](Bound &expression) {
 		NameColumns(expression, snapshot->names);
-		EachColumn(*expression, [&](auto &column) {
-			columns.insert(column.binding.column_index);
-			is_complete &= !column.return_type.IsNested();
-		});
+		EachColumn(*expression, [&](auto &column) { is_complete &= !column.return_type.IsNested(); });
 		auto signature = Signature(*expression, settings);
 		is_complete &= !signature.empty();
 		definition += signature;
 		has_nested_table |= LooksUpTable(*expression);
 	});
-	version = is_complete ? VersionOf(*snapshot, columns) : "";
+	version = is_complete ? PlacesOf(*snapshot) : "";
 	if (shares_index) {
 		auto all = Copy();
 		all->shares_index = false;

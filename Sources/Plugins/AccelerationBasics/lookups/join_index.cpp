@@ -167,6 +167,11 @@ shared_ptr<JoinIndex> JoinIndex::Of(ClientContext &context, const Dimension &dim
 	return index->is_usable ? index : nullptr;
 }
 
+shared_ptr<JoinIndex> JoinIndex::Cached(ClientContext &context, const Dimension &dimension) {
+	auto index = CachedObjects::Of(context).Get<JoinIndex>(dimension.definition);
+	return index && index->name == NameOf(dimension) && index->is_usable ? (index->hits++, index) : nullptr;
+}
+
 void JoinIndex::Reserve() {
 	// The cache counts the base already.
 	auto bytes = GetEstimatedCacheMemory().GetIndex() - (base ? base->GetEstimatedCacheMemory().GetIndex() : 0);
@@ -213,7 +218,11 @@ bool JoinIndex::Build(ClientContext &context, const Dimension &dimension, shared
 	bool has_room = earlier && 2 * earlier->GetEstimatedCacheMemory().GetIndex() <= bytes_max;
 	auto changed = Inherit(*rows, has_room && IsEnabled(context, parts::INDEX_OF_CHANGES) ? earlier : nullptr);
 	earlier = nullptr;
-	auto indexed = dimension.FindCandidates(context, {}, &changed);
+	auto indexed = dimension.FindCandidates(context, {}, &changed.groups);
+	for (auto &[group, came] : changed.found) {
+		indexed.found[group] = std::move(came);
+	}
+	indexed.count = MinValue(indexed.count, changed.count);
 	Allocate(dimension, indexed, bytes_max);
 	memory.emplace(context);
 	bool fits = rows->GroupCount() < NO_PLACE / Dimension::GROUP_PLACES;

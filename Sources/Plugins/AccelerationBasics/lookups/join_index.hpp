@@ -20,6 +20,8 @@ public:
 	// Builds it unless it is cached. Null if the join is not to-one, an expression of the dimension fails, or there is
 	// no memory for it. One that the dimension shares also finds the rows that its conditions reject.
 	static shared_ptr<JoinIndex> Of(ClientContext &context, const Dimension &dimension);
+	// Null unless it is cached for this version.
+	static shared_ptr<JoinIndex> Cached(ClientContext &context, const Dimension &dimension);
 	// Whether the plan is to do without it for now, since building it would take much longer than the plain plan. The
 	// plan then holds until it is built.
 	static bool IsDeferred(ClientContext &context, const Dimension &dimension, idx_t fact_rows);
@@ -31,7 +33,7 @@ public:
 	void FindKeys(DataChunk &keys, uint32_t *numbers) const;
 	// Whether its only key has every integer of the zone.
 	bool HasAll(const Zone &zone) const;
-	// Whether it has indexed only the row groups that changed since an earlier version.
+	// Whether it has indexed only the rows that came since an earlier version.
 	bool HasBase() const { return base != nullptr; }
 
 	static string ObjectType() { return "lbx_join_index"; }
@@ -50,13 +52,15 @@ private:
 		return dimension.conditions.empty() && !dimension.has_nested_table;
 	}
 
-	// deferred_indexes.cpp. Outdates the plans that do without it.
+	// deferred_indexes.cpp. About the nanoseconds that indexing a row takes.
+	static idx_t RowCost(const Dimension &dimension);
+	// Outdates the plans that do without it.
 	static void NoteBuilt(ClientContext &context, const Dimension &dimension);
 
 	// index_changes.cpp
 	void NoteGroups(const Dimension &dimension);
-	// Takes `earlier` or its base for the base, if that pays. Returns the row groups that are left to index.
-	vector<idx_t> Inherit(const Snapshot &rows, shared_ptr<JoinIndex> earlier);
+	// Takes `earlier` or its base for the base, if that pays. Returns the rows that are left to index.
+	CandidateRows Inherit(const Snapshot &rows, shared_ptr<JoinIndex> earlier);
 	// Returns how many it has found.
 	idx_t FindInBase(DataChunk &keys, uint32_t *places) const;
 
@@ -93,7 +97,7 @@ private:
 	string lineage;
 	std::vector<ShownRows> groups;
 	vector<GroupID> group_ids;
-	// A whole index of an earlier version, and where each of its row groups is now. NO_PLACE for those that changed.
+	// A whole index of an earlier version, and where each of its row groups is now. NO_PLACE for those that are gone.
 	shared_ptr<JoinIndex> base;
 	std::vector<uint32_t> base_groups;
 };

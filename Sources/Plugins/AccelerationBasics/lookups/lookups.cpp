@@ -206,7 +206,7 @@ Lookup::Lookup(shared_ptr<const Dimension> given, optional_idx column, bool numb
 		lasting_name = name + " at any version";
 		name += " as of " + std::to_string(history->Version());
 	} else {
-		name += " at " + dimension->version + (rows ? " " + VersionOf(*rows, {column.GetIndex()}) : "");
+		name += " at " + dimension->version;
 	}
 }
 

@@ -36,21 +36,21 @@ shared_ptr<Snapshot> CurrentRows(ClientContext &context, LogicalGet &scan) {
 	}
 }
 
-void AssumeRows(ClientContext &context, LogicalGet &scan, const Snapshot &rows) {
-	if (!rows.IsOfTable()) {
+void AssumeRows(ClientContext &context, LogicalGet &scan, const shared_ptr<Snapshot> &rows) {
+	if (!rows->IsOfTable()) {
 		return;
 	}
 	std::set<column_t> columns;
 	for (auto &id : scan.GetColumnIds()) {
-		if (id.GetPrimaryIndex() < rows.ColumnCount() && !rows.types[id.GetPrimaryIndex()].IsNested()) {
+		if (id.GetPrimaryIndex() < rows->ColumnCount() && !rows->types[id.GetPrimaryIndex()].IsNested()) {
 			columns.insert(id.GetPrimaryIndex());
 		}
 	}
-	auto holds = [live = ScanOf(scan)->live, types = rows.types, columns,
-	              version = VersionOf(rows, columns)](ClientContext &reader) {
+	auto holds = [live = ScanOf(scan)->live, types = rows->types, columns,
+	              version = KeyHistory::ValuesOf(rows, columns)](ClientContext &reader) {
 		auto table = live.lock();
 		auto now = table ? ScanContext::Of(reader)->Peek(table) : nullptr;
-		return now && now->types == types && VersionOf(*now, columns) == version;
+		return now && now->types == types && KeyHistory::ValuesOf(now, columns) == version;
 	};
 	FactsState::Of(context)->facts->assumptions.push_back(holds);
 }

@@ -9,7 +9,7 @@ shared_ptr<Snapshot> ReadableRows(ClientContext &context, duckdb::LogicalOperato
 // The same, or a table's rows as the statement sees them. `AssumeRows` must follow if the plan is fitted to them.
 shared_ptr<Snapshot> CurrentRows(ClientContext &context, duckdb::LogicalGet &scan);
 // The plan holds only while the columns of the scan have these rows.
-void AssumeRows(ClientContext &context, duckdb::LogicalGet &scan, const Snapshot &rows);
+void AssumeRows(ClientContext &context, duckdb::LogicalGet &scan, const shared_ptr<Snapshot> &rows);
 // Whether the scan is of a table that has a key among the columns. The plan then holds only while it has.
 bool AssumeKey(ClientContext &context, duckdb::LogicalGet &scan, const vector<column_t> &columns);
 // The rows of a dataset by one column, or by `key`, which widens it. Null if a value repeats, or

@@ -5,4 +5,3 @@
 #include "../changes/key_directory.cpp"
 #include "../changes/row_groups.cpp"
 #include "../changes/row_sets.cpp"
-#include "../changes/version.cpp"

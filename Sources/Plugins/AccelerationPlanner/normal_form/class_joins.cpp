@@ -39,7 +39,7 @@ public:
 		if (!classes || classes->Pairs() > pairs_max || RowsAtMost(context, filter) > pairs_max) {
 			return Obstacle::MANY_CLASSES;
 		}
-		AssumeRows(context.context, *scan, *rows);
+		AssumeRows(context.context, *scan, rows);
 		Rewrite(std::move(classes));
 		return {};
 	}

@@ -179,7 +179,7 @@ constexpr Rewrite REWRITES[] = {
      "An aggregate is computed for each epoch and merged, so that partials and rollups can serve it."},
 	{Phase::MATCHED, FAST_PATH, parts::JOIN_INDEX, nullptr, KEEPS, "A to-one join becomes a lookup by the fact's key."},
 	{Phase::MATCHED, FAST_PATH, parts::INDEX_OF_CHANGES, nullptr, KEEPS,
-     "A join index is built only for the row groups that have changed."},
+     "A join index is extended by the rows that have changed, and not built again."},
 	{Phase::MATCHED, FAST_PATH, parts::KEY_FILTER, nullptr, KEEPS,
      "A filter on a dimension becomes a range or a set of the fact's keys."},
 	{Phase::MATCHED, FAST_PATH, parts::CALENDAR, nullptr, KEEPS,
