@@ -231,4 +231,24 @@ idx_t JoinKeySet::CopyTo(Vector &result) const {
 	return count;
 }
 
+shared_ptr<const JoinKeySet> JoinKeySet::CastTo(const LogicalType &target) const {
+	auto result = make_shared_ptr<JoinKeySet>(target);
+	if (why_incomplete || form == Form::HASH) {
+		result->Abandon();
+	} else {
+		Vector all(type, keys.size() + 1);
+		for (idx_t start = 0, count = CopyTo(all); start < count; start += STANDARD_VECTOR_SIZE) {
+			auto end = MinValue<idx_t>(start + STANDARD_VECTOR_SIZE, count);
+			Vector part(all, start, end), cast(target);
+			string error;
+			VectorOperations::DefaultTryCast(part, cast, end - start, &error);
+			result->Add(cast, end - start);
+		}
+	}
+	// A key that no row can equal is still a key, and no NULL.
+	std::tie(result->has_null, result->has_values) = std::tie(has_null, has_values);
+	result->Seal();
+	return result;
+}
+
 } // namespace lbx

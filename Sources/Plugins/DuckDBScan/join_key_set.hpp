@@ -52,6 +52,9 @@ public:
 	// The keys that a column of this type can hold. `result` is flat, has room for all, and borrows texts.
 	idx_t CopyTo(Vector &result) const;
 
+	// Those that another type can hold, perhaps rounded. It is abandoned unless this one has all its keys.
+	shared_ptr<const JoinKeySet> CastTo(const LogicalType &target) const;
+
 	const LogicalType type;
 	const Form form;
 

@@ -62,10 +62,27 @@ Value ValueFromBits(const LogicalType &type, hugeint_t number) {
 }
 
 // A bound for a time whose truncation is compared with `key`. Nothing for a time that may overflow in another unit.
-std::optional<hugeint_t> BoundWithMargin(hugeint_t key, const KeyTest &test, int64_t margin_days) {
+std::optional<int64_t> BoundWithMargin(int64_t key, const KeyTest &test, int64_t margin_days) {
 	constexpr int64_t DAYS_MAX = 90'000;
 	auto day = key / test.key_ticks_per_day + margin_days;
 	return day < -DAYS_MAX || day > DAYS_MAX ? std::nullopt : std::optional(day * test.column_ticks_per_day);
+}
+
+std::optional<std::pair<int64_t, int64_t>> IntegerRangeOf(const lbx_column &column) {
+	auto &own = column.statistics;
+	auto fits_word = [](const lbx_bound &bound) { return bound.high == int64_t(bound.low) >> 63; };
+	return own.kind == LBX_BOUND_INTEGER && fits_word(own.min) && fits_word(own.max)
+	           ? std::optional(std::pair(int64_t(own.min.low), int64_t(own.max.low)))
+	           : std::nullopt;
+}
+
+// Whether a time between these may be truncated to one of the keys.
+bool HasPeriodBetween(const JoinKeySet &keys, const KeyTest &test, int64_t low, int64_t high) {
+	return std::any_of(keys.Keys().begin(), keys.Keys().end(), [&](const JoinKeySet::Key &key) {
+		auto first = BoundWithMargin(int64_t(key.low), test, -test.margin_days - 1);
+		auto last = BoundWithMargin(int64_t(key.low), test, test.margin_days + 1);
+		return (!first || *first <= high) && (!last || *last >= low);
+	});
 }
 
 // A costly check: the index has found each row that the filter passes.
@@ -77,6 +94,10 @@ void CheckFoundRows(const Snapshot &rows, const KeyMembership &membership, const
 			auto count = MinValue<idx_t>(STANDARD_VECTOR_SIZE, end - start);
 			std::iota(selected, selected + count, start);
 			count = filter.Select(rows, group, {start, nullptr, count}, selected);
+			auto is_hidden = [bits = rows.Group(group).visible](sel_t row) {
+				return bits && !(bits[row / 64] >> row % 64 & 1);
+			};
+			count = std::remove_if(selected, selected + count, is_hidden) - selected;
 			auto first = std::lower_bound(listed.begin(), listed.end(), start);
 			LBX_INVARIANT(std::includes(first, listed.end(), selected, selected + count),
 			              "an index finds every row that has one of the keys");
@@ -132,6 +153,7 @@ void ScanConditions::Add(ClientContext &context, const KeyCondition &condition) 
 	idx_t count = 0, first_use = uses.size();
 	for (auto &test : condition) {
 		auto keys = KeysOf(context, *test.source);
+		keys = test.is_cast ? keys->CastTo(known->types[test.column]) : keys;
 		bool matches_null = test.comparison == ExpressionType::COMPARE_NOT_DISTINCT_FROM && keys->HasNull();
 		bool keeps_nulls = matches_null || (test.is_of_subquery && keys->HasValues());
 		uses.push_back({test.column, keys, "not used"});
@@ -149,6 +171,9 @@ void ScanConditions::Add(ClientContext &context, const KeyCondition &condition) 
 		if (condition.size() == 1 && !keeps_nulls && keys->Bounds()) {
 			AddBounds(test, *keys);
 			uses.back().how = "its bounds filter";
+			if (test.IsEquality() && test.margin_days > 0 && !keys->WhyIncomplete()) {
+				periods.emplace_back(test, keys);
+			}
 		}
 	}
 	is_empty |= !may_hold;
@@ -165,7 +190,10 @@ void ScanConditions::AddBounds(const KeyTest &test, const JoinKeySet &keys) {
 	idx_t slot = std::find(columns.begin(), columns.end(), test.column) - columns.begin();
 	LBX_INVARIANT(slot < columns.size(), "a scan reads the columns of its key conditions");
 	auto add = [&](Type comparison, hugeint_t key, int64_t margin_days) {
-		auto bound = test.margin_days ? BoundWithMargin(key, test, margin_days) : key;
+		std::optional<hugeint_t> bound = key;
+		if (test.margin_days > 0) {
+			bound = BoundWithMargin(int64_t(key.lower), test, margin_days);
+		}
 		auto value = bound ? ValueFromBits(type, *bound) : Value();
 		if (value.IsNull()) {
 			return;
@@ -194,13 +222,16 @@ void ScanConditions::AddBounds(const KeyTest &test, const JoinKeySet &keys) {
 
 bool ScanConditions::MayPass(const Snapshot &rows, idx_t group) const {
 	auto may_hold = [&](const KeyMembership::Test &test) {
-		auto &own = rows.Group(group).columns[test.column].statistics;
-		auto fits_word = [](const lbx_bound &bound) { return bound.high == int64_t(bound.low) >> 63; };
-		return test.keeps_nulls || test.keys->form != JoinKeySet::Form::INTEGER || own.kind != LBX_BOUND_INTEGER ||
-		       !fits_word(own.min) || !fits_word(own.max) ||
-		       test.keys->HasIntegerBetween(int64_t(own.min.low), int64_t(own.max.low));
+		auto range = IntegerRangeOf(rows.Group(group).columns[test.column]);
+		return test.keeps_nulls || test.keys->form != JoinKeySet::Form::INTEGER || !range ||
+		       test.keys->HasIntegerBetween(range->first, range->second);
+	};
+	auto has_period = [&](auto &period) {
+		auto range = IntegerRangeOf(rows.Group(group).columns[period.first.column]);
+		return !range || HasPeriodBetween(*period.second, period.first, range->first, range->second);
 	};
 	return !is_empty && (!filters || lbx::MayPass(rows, group, columns, *filters)) &&
+	       std::all_of(periods.begin(), periods.end(), has_period) &&
 	       std::all_of(memberships.begin(), memberships.end(),
 	                   [&](auto &own) { return std::any_of(own.any.begin(), own.any.end(), may_hold); });
 }

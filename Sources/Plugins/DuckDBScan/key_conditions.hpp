@@ -32,6 +32,8 @@ struct KeyTest {
 	int64_t column_ticks_per_day = 0, key_ticks_per_day = 0;
 	// The rows are those of an IN's subquery. Any NULL among them matters, and with a NULL key any row does.
 	bool is_of_subquery = false;
+	// What equals a key is a cast of the column that loses nothing, so the keys are cast back.
+	bool is_cast = false;
 	shared_ptr<KeySource> source;
 
 	bool IsEquality() const {
@@ -101,6 +103,8 @@ private:
 	optional_ptr<duckdb::TableFilterSet> filters;
 	unique_ptr<duckdb::TableFilterSet> own_filters;
 	vector<Use> uses;
+	// Equalities with a margin, whose periods may lie far apart.
+	vector<std::pair<KeyTest, shared_ptr<const JoinKeySet>>> periods;
 };
 
 } // namespace lbx

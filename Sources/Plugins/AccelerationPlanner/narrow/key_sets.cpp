@@ -49,8 +49,8 @@ struct Flow {
 	void Include(const Flow &input) {
 		cost += input.cost;
 		scanned += input.scanned;
-		std::tie(largest, has_join_keys) =
-			std::max(std::tuple(largest, has_join_keys), {input.largest, input.has_join_keys});
+		std::tie(largest, has_join_keys, unkeyed) =
+			std::max(std::tuple(largest, has_join_keys, unkeyed), {input.largest, input.has_join_keys, input.unkeyed});
 	}
 
 	double rows = 1, cost = 0;
@@ -59,6 +59,8 @@ struct Flow {
 	// The rows of its largest relation, and whether a join's keys reach that.
 	idx_t largest = 0;
 	bool has_join_keys = false;
+	// The rows that its own conditions leave of that relation.
+	double unkeyed = 0;
 	// The keys that the preserved side of its topmost join gives, if that is an outer join.
 	double preserved_keys = 0;
 };
@@ -181,7 +183,7 @@ private:
 		auto outer = std::find_if(keys.restrictions.begin(), keys.restrictions.end(), is_of_join);
 		// Below an outer join the kernels would group by its key too.
 		auto key_count = outer != keys.restrictions.end() ? outer->front().keys->count : input.preserved_keys;
-		auto ratio = input.largest / MaxValue(input.scanned, 1.0);
+		auto ratio = input.unkeyed / MaxValue(input.scanned, 1.0);
 		// A rollup may answer within the tenant's bound.
 		if (!input.has_join_keys || input.scanned > ScanBudget::Of(context)->Bound()) {
 			return false;
@@ -189,7 +191,10 @@ private:
 			return ratio >= SCANNED_ROWS_PER_FETCH && input.scanned <= NARROWED_ROWS_MAX;
 		}
 		bool has_partials = key_count * ratio <= options.merged_groups_max;
-		return ratio >= (has_partials ? SCANNED_ROWS_PER_FETCH : KERNEL_ROWS_PER_ROW);
+		// The rows of a few periods lie together, and are read as fast as the partials of all others are merged.
+		bool is_short =
+			outer != keys.restrictions.end() && outer->front().margin_days > 0 && input.scanned <= LBX_ROW_GROUP_ROWS;
+		return ratio >= (has_partials && !is_short ? SCANNED_ROWS_PER_FETCH : KERNEL_ROWS_PER_ROW);
 	}
 
 	// Whole groups or partitions are left out, so the others keep their results.
@@ -272,7 +277,7 @@ private:
 			return VisitOther(get, is_last);
 		}
 		Flow flow;
-		vector<const Restriction *> usable;
+		vector<const Restriction *> usable, own;
 		for (auto &restriction : need.restrictions) {
 			auto condition = shares.ConditionOf(restriction);
 			if (!condition) {
@@ -281,6 +286,9 @@ private:
 			usable.push_back(&restriction);
 			auto is_of_join = [](const Test &test) { return test.keys->values.empty(); };
 			bool has_join_keys = std::any_of(restriction.begin(), restriction.end(), is_of_join);
+			if (!has_join_keys) {
+				own.push_back(&restriction);
+			}
 			flow.has_join_keys |= has_join_keys && restriction[0].IsEquality();
 			// DuckDB has pushed the others, unless the plan is generic.
 			if (is_last && (has_join_keys || restriction.size() > 1 || restriction[0].margin_days > 0 ||
@@ -291,6 +299,7 @@ private:
 		auto [given, read] = shares.Of(usable);
 		flow.largest = shares.known->RowCount();
 		flow.scanned = flow.rows = MaxValue(given * flow.largest, 1.0);
+		flow.unkeyed = flow.has_join_keys ? shares.Of(own).given * flow.largest : flow.rows;
 		flow.cost = flow.rows + MinValue(read, 1 / FILTERED_ROWS_PER_ROW) * flow.largest;
 		if (is_last) {
 			reach.scans[get.table_index] = {flow.largest, flow.rows, flow.has_join_keys};
@@ -309,7 +318,7 @@ private:
 				source.values.push_back(test.keys->values[i]->Copy());
 			}
 			source.is_read = true;
-			source.needs_keys |= test.IsEquality() && test.margin_days == 0;
+			source.needs_keys |= test.IsEquality();
 		}
 		if (changes) {
 			scan.key_conditions.push_back(std::move(condition));

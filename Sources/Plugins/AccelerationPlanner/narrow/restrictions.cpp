@@ -16,6 +16,29 @@ bool ReadsNoRow(const Expression &value) {
 	return value.IsScalar() && !value.HasSubquery();
 }
 
+// Whether the opposite cast gives each value back, whatever the settings.
+bool IsReversible(const BoundCastExpression &cast) {
+	using ID = LogicalTypeId;
+	const LogicalType &from = cast.child->return_type, &to = cast.return_type;
+	if (cast.try_cast || from.HasAlias() || to.HasAlias()) {
+		return false;
+	}
+	switch (to.id()) {
+	case ID::DECIMAL:
+		return from.IsIntegral() ||
+		       (from.id() == ID::DECIMAL && DecimalType::GetScale(from) <= DecimalType::GetScale(to));
+	case ID::HUGEINT:
+		return from.IsIntegral();
+	case ID::TIMESTAMP:
+		return from.id() == ID::DATE || from.id() == ID::TIMESTAMP_SEC || from.id() == ID::TIMESTAMP_MS;
+	case ID::VARCHAR:
+		return StringType::GetCollation(to).empty() &&
+		       (from.IsIntegral() || from.id() == ID::UUID || from.id() == ID::ENUM);
+	default:
+		return false;
+	}
+}
+
 bool AddTest(const Expression &key, Type comparison, vector<const Expression *> values, Restriction &tests) {
 	auto fits = [&](const Expression *value) { return ReadsNoRow(*value) && value->return_type == key.return_type; };
 	Test test{{}, comparison};
@@ -78,6 +101,12 @@ bool IsKeyComparison(Type comparison) {
 }
 
 bool Test::MoveTo(const Expression &value) {
+	auto cast =
+		value.GetExpressionClass() == ExpressionClass::BOUND_CAST ? &value.Cast<BoundCastExpression>() : nullptr;
+	if (cast && IsEquality() && margin_days == 0 && !is_packed && IsReversible(*cast)) {
+		is_cast = true;
+		return MoveTo(*cast->child);
+	}
 	auto &own = WithoutIntegerWidening(value);
 	if (StringUtil::StartsWith(FunctionName(own), is_packed ? "__internal_compress_" : "__internal_decompress_")) {
 		is_packed = !is_packed;

@@ -32,6 +32,8 @@ struct Test {
 	// DuckDB has packed the column into a narrower type, around an aggregate, a sort or a join. The keys are not
 	// packed.
 	bool is_packed = false;
+	// See KeyTest.
+	bool is_cast = false;
 };
 
 // At least one of its tests holds.

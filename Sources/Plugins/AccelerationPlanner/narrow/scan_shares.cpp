@@ -46,11 +46,13 @@ std::optional<KeyCondition> ScanShares::ConditionOf(const Restriction &restricti
 		const auto &type = known->types[ColumnOf(test)], &key_type = test.keys->source->type;
 		auto form = JoinKeySet::FormOf(type);
 		bool is_alike = form == Form::HASH ? type == key_type : form == JoinKeySet::FormOf(key_type);
-		if (!is_alike || (!test.IsEquality() && form != Form::INTEGER && form != Form::WIDE)) {
+		bool is_cast = test.is_cast && test.margin_days == 0;
+		if ((is_cast ? form == Form::HASH : !is_alike) ||
+		    (!test.IsEquality() && form != Form::INTEGER && form != Form::WIDE)) {
 			return {};
 		}
 		condition.push_back({ColumnOf(test), test.comparison, test.margin_days, TicksPerDay(type),
-		                     TicksPerDay(key_type), test.is_of_subquery, test.keys->source});
+		                     TicksPerDay(key_type), test.is_of_subquery, is_cast, test.keys->source});
 	}
 	return condition;
 }
@@ -70,6 +72,7 @@ const ScanShares::Column &ScanShares::Statistics(column_t column) {
 
 void ScanShares::AddBound(column_t column, ExpressionType comparison, const Value *bound, Product &product) {
 	auto &bounds = Statistics(column).bounds;
+	product.bounded.insert(column);
 	if (!bound || !bounds || !IsIntegerLike(*bound) || bounds->second <= bounds->first) {
 		product.others *= UNKNOWN_SHARE;
 		return;
@@ -107,12 +110,30 @@ void ScanShares::AddPushed(column_t column, const TableFilter &filter, Product &
 	}
 }
 
+// A series and a filter on the same times mostly repeat each other, so its periods are a share of what that leaves.
+double ScanShares::ShareOfPeriods(const Test &test, const Product &product) {
+	auto column = ColumnOf(test);
+	auto &bounds = Statistics(column).bounds;
+	if (!bounds) {
+		return UNKNOWN_SHARE;
+	}
+	auto days = (bounds->second - bounds->first) / TicksPerDay(known->types[column]);
+	if (auto range = product.ranges.find(column); range != product.ranges.end()) {
+		days *= range->second.second - range->second.first;
+	} else if (product.bounded.count(column)) {
+		return 1;
+	}
+	return MinValue(test.keys->count * test.margin_days / MaxValue(days, 1.0), 1.0);
+}
+
 ScanShares::Shares ScanShares::Of(const vector<const Restriction *> &restrictions) {
 	auto product = pushed;
 	for (auto restriction : restrictions) {
 		auto &first = restriction->front();
 		if (first.margin_days > 0) {
-			product.others *= first.IsEquality() ? UNKNOWN_SHARE * UNKNOWN_SHARE : UNKNOWN_SHARE;
+			if (!first.IsEquality()) {
+				AddBound(ColumnOf(first), first.comparison, nullptr, product);
+			}
 		} else if (!first.IsEquality()) {
 			// Before the optimizer a literal is still a cast.
 			Value bound;
@@ -126,6 +147,11 @@ ScanShares::Shares ScanShares::Of(const vector<const Restriction *> &restriction
 			};
 			product.equalities.push_back(
 				MinValue(std::accumulate(restriction->begin(), restriction->end(), 0.0, add), 1.0));
+		}
+	}
+	for (auto restriction : restrictions) {
+		if (auto &first = restriction->front(); first.margin_days > 0 && first.IsEquality()) {
+			product.others *= ShareOfPeriods(first, product);
 		}
 	}
 	// Columns are seldom independent, so each further equality counts for less.

@@ -31,12 +31,15 @@ private:
 		vector<double> equalities;
 		// By column: the part of its range that is left, from 0 to 1.
 		std::map<column_t, std::pair<double, double>> ranges;
+		// These have a bound, perhaps of unknown value.
+		std::set<column_t> bounded;
 		double others = 1;
 	};
 
 	column_t ColumnOf(const Test &test) const { return get.GetColumnIds()[test.column.column_index].GetPrimaryIndex(); }
 	const Column &Statistics(column_t column);
 	void AddPushed(column_t column, const duckdb::TableFilter &filter, Product &product);
+	double ShareOfPeriods(const Test &test, const Product &product);
 	void AddBound(column_t column, duckdb::ExpressionType comparison, const duckdb::Value *bound, Product &product);
 
 	ClientContext &context;
