@@ -33,10 +33,14 @@ bool HasFewRows(ClientContext &context, LogicalOperator &op) {
 	       std::all_of(op.children.begin(), op.children.end(), [&](auto &own) { return HasFewRows(context, *own); });
 }
 
-// States that own memory, such as bitmaps and lists, are costly to merge however few they are.
 bool IsPlainCall(const unique_ptr<Expression> &expression) {
 	auto &call = expression->Cast<BoundAggregateExpression>();
-	return !call.IsDistinct() && !call.filter && !call.order_bys && !call.function.destructor;
+	return !call.IsDistinct() && !call.filter && !call.order_bys;
+}
+
+// Such states, as bitmaps and lists are, are costly to merge however few they are.
+bool OwnsMemory(const unique_ptr<Expression> &call) {
+	return call->Cast<BoundAggregateExpression>().function.destructor;
 }
 
 bool HasOneSet(const LogicalAggregate &aggregate) {
@@ -161,7 +165,8 @@ private:
 
 bool UseSmallOperators(ClientContext &context, Plan &plan) {
 	return ReplaceTop(plan, [&](LogicalOperator &aggregate) {
-		return HasFewRows(context, *aggregate.children[0]) && (aggregate.EstimateCardinality(context), true);
+		return std::none_of(aggregate.expressions.begin(), aggregate.expressions.end(), OwnsMemory) &&
+		       HasFewRows(context, *aggregate.children[0]) && (aggregate.EstimateCardinality(context), true);
 	});
 }
 
@@ -175,6 +180,8 @@ void UseEverywhere(Binder &binder, Plan &plan) {
 	EachPlace(plan, [](Plan &place) {
 		if (IsPlainAggregate(*place)) {
 			place = MakeGrouping(place->Cast<LogicalAggregate>());
+		} else if (auto ranking = MakeRanking(*place)) {
+			place = std::move(ranking);
 		}
 	});
 	plan = make_uniq<LogicalSmallJoins>(std::move(plan));

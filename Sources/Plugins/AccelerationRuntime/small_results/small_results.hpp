@@ -17,8 +17,8 @@ using Plan = unique_ptr<duckdb::LogicalOperator>;
 // planning.cpp. Of an optimized plan with per-epoch aggregates: replaces its last aggregate and its sort, if they are
 // small. Returns whether they were.
 bool UseSmallOperators(ClientContext &context, Plan &plan);
-// Of a plan that is stopped if it reads many rows: also replaces the other aggregates and the hash joins, whatever the
-// estimates. No pass may follow.
+// Of a plan that is stopped if it reads many rows: also replaces the other aggregates, sorts, rankings and hash
+// joins, whatever the estimates. No pass may follow.
 void UseEverywhere(duckdb::Binder &binder, Plan &plan);
 
 // grouping.cpp. Takes the expressions and the input of `aggregate`.
@@ -32,6 +32,9 @@ duckdb::PhysicalOperator &WithSmallJoin(duckdb::PhysicalPlanGenerator &planner, 
 
 // sorting.cpp. Takes the input of `sort`, and gives at most `limit` rows after the first `offset`.
 Plan MakeSort(duckdb::LogicalOperator &sort, vector<duckdb::BoundOrderByNode> orders, idx_t limit, idx_t offset);
+
+// ranking.cpp. Takes the input of a sort, or of a window whose calls are ranks in one order. Null for other operators.
+Plan MakeRanking(duckdb::LogicalOperator &op);
 
 // For EXPLAIN: expressions from `first` up to `end`, one a line.
 string Lines(const vector<unique_ptr<duckdb::Expression>> &expressions, idx_t first, idx_t end);

@@ -5,4 +5,5 @@
 #include "../small_results/grouping.cpp"
 #include "../small_results/joining.cpp"
 #include "../small_results/planning.cpp"
+#include "../small_results/ranking.cpp"
 #include "../small_results/sorting.cpp"
