@@ -5,7 +5,7 @@
 final class RowIndex: @unchecked Sendable {
     private let starts: Storage<UInt32>
     private let rows: Storage<UInt16>
-    /// Where several values share each bucket: eight more bits of each row's hash.
+    /// Where several values share each bucket: eight more bits of each row's hash. They are read by words.
     private let tags: Storage<UInt8>?
     private let mask: UInt32
     private let runs: Int
@@ -29,7 +29,7 @@ final class RowIndex: @unchecked Sendable {
         let buckets = Self.buckets(rows: count, distinct: column.distinct)
         (mask, runs) = (UInt32(buckets - 1), (count + 0xFFFF) >> 16)
         (starts, rows) = (Storage(count: buckets * runs + 2, zeroed: true), Storage(count: count))
-        tags = Self.hasTags(rows: count, distinct: column.distinct) ? Storage(count: count) : nil
+        tags = Self.hasTags(rows: count, distinct: column.distinct) ? Storage(count: count + 8, zeroed: true) : nil
         let all = Storage<UInt32>(count: count)
         defer { extendLifetime(all) }
         let (hashes, starts, rows, tags) = (all.buffer, starts.buffer, rows.buffer, tags?.buffer)
@@ -69,11 +69,23 @@ final class RowIndex: @unchecked Sendable {
     /// Calls `visit` for the rows below `end` that may have one of the values, some twice, until it returns false.
     @inline(__always)
     private func forEachRow(of hashes: [UInt64], end: Int, _ visit: (UInt32) -> Bool) {
-        let (starts, rows, tags) = (starts.buffer, rows.buffer, tags?.buffer)
-        for hash in hashes {
-            let (first, tag) = (
-                Int(UInt32(truncatingIfNeeded: hash) & mask) &* runs, UInt8(truncatingIfNeeded: hash >> 24)
-            )
+        let (starts, rows, tags, mask, runs) = (starts.buffer, rows.buffer, tags?.buffer, mask, runs)
+        func firstRun(of index: Int) -> Int { Int(UInt32(truncatingIfNeeded: hashes[index]) & mask) &* runs }
+        // An index is seldom in the processor's cache, so both steps of a probe are asked for some values ahead.
+        let ahead: Int = KernelLimits.prefetchedProbes
+        for step in 0..<hashes.count + 2 * ahead {
+            if step < hashes.count { starts.prefetch(firstRun(of: step)) }
+            if step >= ahead, step &- ahead < hashes.count {
+                let place = Int(starts[firstRun(of: step &- ahead)])
+                tags?.prefetch(place)
+                if tags == nil { rows.prefetch(place) }
+            }
+            guard step >= 2 * ahead else { continue }
+            let (first, hash): (Int, UInt64) = (firstRun(of: step &- 2 * ahead), hashes[step &- 2 * ahead])
+            let tag = UInt8(truncatingIfNeeded: hash >> 24)
+            if let tags, !Self.mayHave(tag, in: tags, from: Int(starts[first]), to: Int(starts[first &+ runs])) {
+                continue
+            }
             for run in 0..<runs {
                 for place in starts[first &+ run]..<starts[first &+ run &+ 1] where tags?[id: place] ?? tag == tag {
                     let row = UInt32(rows[id: place]) | UInt32(truncatingIfNeeded: run << 16)
@@ -82,6 +94,19 @@ final class RowIndex: @unchecked Sendable {
             }
         }
         for row in min(coveredRows, end)..<end where !visit(UInt32(truncatingIfNeeded: row)) { return }
+    }
+
+    /// Most row groups lack a key, which this tells eight tags at a time. It may look at some beyond the end.
+    @inline(__always)
+    private static func mayHave(_ tag: UInt8, in tags: Buffer<UInt8>, from start: Int, to end: Int) -> Bool {
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        var (zeros, place): (UInt64, Int) = (0, start)
+        while place < end {
+            let differences: UInt64 = tags.load(UInt64.self, at: place) ^ ones &* UInt64(tag)
+            zeros |= (differences &- ones) & ~differences
+            place &+= 8
+        }
+        return zeros & ones << 7 != 0
     }
 
     /// An upper bound for a row group that has `end` rows now; nil if it is above `limit`.
@@ -94,15 +119,16 @@ final class RowIndex: @unchecked Sendable {
         return count <= limit ? count : nil
     }
 
-    /// In ascending order. `result` needs room for 8 more than `rowCount` gives. `bits` is scratch memory, with one for
-    /// each row.
-    func rows(of hashes: [UInt64], end: Int, into result: Buffer<UInt32>, bits: Bitmap) -> Buffer<UInt32> {
+    /// In ascending order; nil if `rowCount` is above `limit`. `result` needs room for 8 more than that. `bits` is
+    /// scratch memory, with one for each row.
+    func rows(of hashes: [UInt64], end: Int, limit: Int, into result: Buffer<UInt32>, bits: Bitmap) -> Buffer<UInt32>? {
         var count: Int = 0
         forEachRow(of: hashes, end: end) { row in
             result[count] = row
             count &+= 1
-            return true
+            return count <= limit
         }
+        guard count <= limit else { return nil }
         guard hashes.count > 1, count > 1 else { return result.prefix(count) }
         if count > bits.count / 32 {
             bits.fill(0)

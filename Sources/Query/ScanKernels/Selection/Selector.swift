@@ -121,17 +121,22 @@ struct Selector {
 
     /// The candidates of the index that has the fewest, if they are few.
     private func candidates(_ scan: Scan, _ worker: Worker) -> Buffer<UInt32>? {
-        var best: (index: RowIndex, hashes: [UInt64])?
-        var limit = min(scan.rows / 16, worker.candidates.count - 8)
+        var indexed: [(index: RowIndex, hashes: [UInt64], column: Int)] = []
         for (filter, hashes) in zip(request.filters, hashes) {
             guard let all = hashes, let index = scan.indexes[filter.source] else { continue }
-            let own: [UInt64] = filter.hashes(all, within: scan.chunks[filter.source].bounds)
-            guard let count = index.rowCount(of: own, end: scan.rows, limit: limit) else { continue }
-            (best, limit, scan.usedIndex) = ((index, own), count, filter.source)
+            indexed.append((index, filter.hashes(all, within: scan.chunks[filter.source].bounds), filter.source))
         }
-        return best.map {
-            $0.index.rows(of: $0.hashes, end: scan.rows, into: worker.candidates, bits: worker.bitmap(rows: scan.rows))
+        var (best, limit) = (indexed.count == 1 ? indexed[0] : nil, min(scan.rows / 16, worker.candidates.count - 8))
+        for own in indexed where indexed.count > 1 {
+            guard let count = own.index.rowCount(of: own.hashes, end: scan.rows, limit: limit) else { continue }
+            (best, limit) = (own, count)
         }
+        guard let (index, hashes, column) = best,
+            let rows = index.rows(
+                of: hashes, end: scan.rows, limit: limit, into: worker.candidates, bits: worker.bitmap(rows: scan.rows))
+        else { return nil }
+        scan.usedIndex = column
+        return rows
     }
 
     /// The scan's selected rows that lie in the range, which never holds NULL.
