@@ -9,6 +9,8 @@ package struct RouteReport: Sendable {
     package let estimatedRows: Int?
     /// nil under a row policy, where it would count hidden rows.
     package let scannedRows: Int?
+    /// Whether the router has seen its plan or its result. It sees none of most statements on tables alone.
+    package let isRouted: Bool
     /// How long before the statement its answer was last known to be current; nil if it is current.
     package let stalenessMS: Int64?
     private let rewrites: [QueryFacts.Rewrite]
@@ -19,6 +21,7 @@ package struct RouteReport: Sendable {
         let decision = routed.decision
         (self.decision, estimatedRows) = (decision, routed.estimatedRows)
         scannedRows = routed.query?.isRestricted == true ? nil : routed.scannedRows
+        isRouted = routed.query != nil || routed.cached != nil || decision.route == .source
         stalenessMS = routed.stalenessNanos.map { Int64($0 / 1_000_000) }
         relations = decision.route == .source ? [] : routed.query?.relations ?? routed.cached?.relations ?? []
         (rewrites, shape) = (routed.facts.fallback == nil ? routed.query?.rewrites ?? [] : [], routed.shape)

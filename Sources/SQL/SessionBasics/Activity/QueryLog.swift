@@ -326,7 +326,7 @@ extension QueryRecord {
 
     private func routeValues(_ now: Progress) -> [Value] {
         let report: RouteReport? = now.report
-        let scanned: Int? = report == nil ? now.scannedRows : report?.scannedRows
+        let scanned: Int? = report?.isRouted == true ? report?.scannedRows : now.scannedRows
         let rows: [Value] = [report?.estimatedRows, scanned].map { .optional($0.map(Int64.init)) }
         return [
             .optional(report?.reasons), .optional(report?.snapshots), .optional(report?.ageMS(atMicros: startedMicros)),
