@@ -109,9 +109,7 @@ package struct Names: StatementWork {
     /// Names of tables and views, in lower case: what a query that names one of them must be read with.
     var tableNames: Set<String> {
         guard context.server.tables != nil else { return [] }
-        let catalog = context.tableCatalog
-        guard !catalog.isEmpty else { return streamViewNames }
-        return Set(catalog.tables.map { $0.name.lowercased() } + catalog.views.map { $0.name.lowercased() }).union(streamViewNames)
+        return context.tableCatalog.lowercasedNames.union(streamViewNames)
     }
 
     /// Views of streams change as tables do.

@@ -12,9 +12,9 @@ struct ShardedDictionary<Key: Hashable & Sendable, Value: Sendable>: Sendable {
         set { shards[Self.place(of: key)][key] = newValue }
     }
 
-    var isEmpty: Bool { shards.allSatisfy(\.isEmpty) }
-    var keys: [Key] { shards.flatMap(\.keys) }
-    var values: [Value] { shards.flatMap(\.values) }
+    var isEmpty: Bool { shards.allSatisfy { $0.isEmpty } }
+    var keys: [Key] { shards.flatMap { $0.keys } }
+    var values: [Value] { shards.flatMap { $0.values } }
     var entries: some Sequence<(key: Key, value: Value)> { shards.joined() }
 
     func filter(_ isKept: (Value) -> Bool) -> Self {

@@ -34,11 +34,18 @@ public struct TableCatalog: Sendable {
         let alike: Names
         let namesakes: Set<String>
         let secured: [TableID]
-        private let twins = AtomicLazyReference<Box>()
+        private let twins = AtomicLazyReference<Box<TwinNames>>()
+        private let lowercased = AtomicLazyReference<Box<Set<String>>>()
 
-        private final class Box: Sendable {
-            let names: TwinNames
-            init(_ names: TwinNames) { self.names = names }
+        private final class Box<Value: Sendable>: Sendable {
+            let names: Value
+            init(_ names: Value) { self.names = names }
+        }
+
+        func lowercasedNames() -> Set<String> {
+            if let known = lowercased.load() { return known.names }
+            let all: [String] = tables.entries.map { $0.value.name } + views.values.map { $0.name }
+            return lowercased.storeIfNil(Box(Set(all.map { $0.lowercased() }))).names
         }
 
         func twinNames() -> TwinNames {
@@ -149,6 +156,8 @@ extension TableCatalog {
     public func type(_ id: TableID) -> TypeDefinition? { storage.types[id] }
     /// Names of types and functions that the engine finds only with their schemas.
     public var namesakes: Set<String> { storage.namesakes }
+    /// Of tables and views, without their schemas. O(1) after the first call.
+    package var lowercasedNames: Set<String> { storage.lowercasedNames() }
     /// The tables and views that have policies or a setting of row security. O(1).
     package var securedRelations: [TableID] { storage.secured }
     public func function(_ id: TableID) -> FunctionDefinition? { storage.functions[id] }
