@@ -19,8 +19,9 @@ public struct QuickStart: Sendable {
     private let tableOptions: TableOptions
     private let directory: String
     private let refresh: String
-    /// The one option among `--with` that belongs to the import, as SQL after a comma.
+    /// The options among `--with` that belong to the import, as SQL after a comma: of its datasets, and its own.
     private let importOption: String
+    private let indexesOption: String
     private let isLive: Bool
     private let isDropIn: Bool
     private let progress: DemoProgress
@@ -37,6 +38,10 @@ public struct QuickStart: Sendable {
         let accepts: String? = options.last { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
         if !isLive || isDropIn { options.removeAll { $0.hasPrefix(prefix) } }
         importOption = accepts.map { ", \(prefix)\(sqlString($0))" } ?? ""
+        let indexes: String = DatasetSpec.sourceIndexesOption + "="
+        let takes: String? = options.last { $0.hasPrefix(indexes) }.map { String($0.dropFirst(indexes.count)) }
+        options.removeAll { $0.hasPrefix(indexes) }
+        indexesOption = takes.map { ", \(indexes)\(sqlString($0))" } ?? ""
         var source = try SourceLocation(location, given: options, environment: Environment.variables)
         guard tableOptions.pending.isEmpty || source.options["type"] == "files" else {
             throw LeibrixError(
@@ -186,7 +191,8 @@ public struct QuickStart: Sendable {
             // A directory that has mirrors keeps their kind.
             let keeps = !isServing || mirrors?.keepsDefinitions(of: Self.catalog) == true
             let options: String =
-                "follow_schema = true, keep_definitions = \(keeps)" + (isDropIn ? ", " + datasetOptions : "")
+                "follow_schema = true, keep_definitions = \(keeps)\(indexesOption)"
+                + (isDropIn ? ", " + datasetOptions : "")
             try await dropIn?.nameDatabase()
             let noted: [[String]] = try await report.runImport(from: importedName, options: options) {
                 mirrors?.progress(of: Self.catalog)
@@ -241,7 +247,7 @@ public struct QuickStart: Sendable {
 
     private func importStatement(_ limit: String = "") -> String {
         let more: String = isDropIn ? ", keep_definitions = true, private = true" : ""
-        return "IMPORT DATASETS FROM \(importedName)\(limit) WITH (\(datasetOptions)\(more))"
+        return "IMPORT DATASETS FROM \(importedName)\(limit) WITH (\(datasetOptions)\(indexesOption)\(more))"
     }
 
     private func datasets(_ server: Server) -> [DatasetSpec] {

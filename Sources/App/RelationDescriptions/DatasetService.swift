@@ -150,6 +150,14 @@ package final class DatasetService: DatasetDefinitions {
         try await engine.createIndex(name, on: key(dataset), column: column, check: check)
     }
 
+    func sourceIndexes(of catalog: String) async throws(LeibrixError) -> [[String]: [String]] {
+        try await engine.sourceIndexes(tenant: tenant, catalog: catalog, check: check)
+    }
+
+    func setSourceIndexes(_ columns: [String], of dataset: String) async throws(LeibrixError) {
+        try await engine.setSourceIndexes(columns, of: key(dataset))
+    }
+
     func dropIndex(_ name: String, of dataset: String) async throws(LeibrixError) {
         try await engine.dropIndex(name, of: key(dataset))
     }

@@ -17,6 +17,8 @@ package struct DatasetStatus: Sendable {
     package var declared: [String: String] = [:]
     /// Columns by the name of their index.
     package var declaredIndexes: [String: String] = [:]
+    /// The columns that its source has indexed.
+    package var sourceIndexes: [String] = []
     /// Of a table or a stored subquery: the epochs that have not changed for a while. Only they are worth a part of a
     /// rollup.
     package var settledEpochs: Set<UInt64>?
@@ -92,7 +94,7 @@ final class AcceleratedDataset: Sendable {
         let (isDue, kernelBudget) = state.withLock { state in
             state.hasChanged =
                 state.hasChanged || isReplaced || old.declared != status.declared
-                || old.settledEpochs != status.settledEpochs
+                || old.settledEpochs != status.settledEpochs || old.sourceIndexes != status.sourceIndexes
             state.status = status
             let budget = new == nil ? 0 : state.partialBudget(kernelBytes: kernelBytes)
             state.partials.share(budget, withRollupBytes: state.rollupBytes(declared: false))
@@ -101,6 +103,7 @@ final class AcceleratedDataset: Sendable {
             return (hasWork || state.needsAdvice(at: now), state.kernelBudget)
         }
         kernels.declareIndexes(on: Set(status.declaredIndexes.values))
+        kernels.adviseIndexes(on: Set(status.sourceIndexes))
         kernels.limit(to: new == nil ? 0 : kernelBudget)
         return new != nil && (isDue || kernels.indexSignatures != state.withLock { $0.savedIndexes })
     }

@@ -88,6 +88,19 @@ public final class Accelerator: Sendable {
         if isNew { refresh() }
     }
 
+    /// Large mirrors with indexes at their source are followed as soon as they are published there.
+    package func followMirrors(in relations: RelationCatalog, tenant: String) {
+        relations.onTable.withLock { observer in
+            observer = { [weak self] table, name in
+                guard let self, learns, !table.sourceIndexes.isEmpty else { return }
+                scheduler.submit(JobTicket(.rollups, owner: self, tenant: tenant)) { [weak table] _ in
+                    guard let table, table.facts().rows >= AccelerationLimits.freeRows else { return }
+                    self.follow(table, named: name, tenant: tenant)
+                }
+            }
+        }
+    }
+
     /// For as long as it lives.
     package func add(_ owner: any StoredRelations) { owners.withLock { $0.append(WeakStoredRelations(owner: owner)) } }
 

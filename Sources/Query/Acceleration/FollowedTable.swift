@@ -13,6 +13,7 @@ struct FollowedTable: Sendable {
     init(_ relation: any AcceleratedRelation, tenant: String, name: String, now: Double) {
         (self.relation, usedAt) = (relation, now)
         status = DatasetStatus(id: relation.accelerationID, tenant: tenant, name: name)
+        status.sourceIndexes = relation.sourceIndexes
     }
 
     /// With a newer snapshot if one is due; nil once the table is gone, or no longer queried.

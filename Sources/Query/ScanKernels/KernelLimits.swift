@@ -11,6 +11,8 @@ enum KernelLimits {
 
     /// A set of more integers is not looked up in an index.
     static let indexedValuesMax: Int = 1_024
+    /// How many values ahead a lookup in an index asks for memory.
+    static let prefetchedProbes: Int = 8
     /// A set of integers is a bitmap if its range needs at most the first number of bits, or few for each member.
     static let memberBitsMin: Int = 1 << 21
     static let memberBitsMax: Int = 1 << 27
@@ -72,6 +74,8 @@ enum KernelLimits {
     static let lookupValuesMin: Int = 512
     /// A key set is counted exactly, and asks only where the column has so many values for each key.
     static let keySetValuesMin: Int = 16
+    /// With fewer values a single key has more rows than an index would fetch, whatever the source says.
+    static let advisedValuesMin: Int = 32
     /// An open row group gets an index from so many rows on, and another once it has grown by this part.
     static let openIndexRowsMin: Int = 16_384
     static let openIndexGrowth: Int = 64

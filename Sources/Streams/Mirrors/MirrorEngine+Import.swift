@@ -59,7 +59,7 @@ extension MirrorEngine {
     /// Returns when the snapshot is committed: for each mirror, why it could not be created.
     package func create(
         _ mirrors: [(table: [String], dataset: DatasetName)], from catalog: String, owner: String,
-        options: [SpecOption], check: @escaping CancellationCheck
+        options: [SpecOption], sourceIndexes: [[String]: [String]], check: @escaping CancellationCheck
     ) async throws(LeibrixError) -> [LeibrixError?] {
         let options = try MirrorOptions(options, isNew: false)
         let discovered = state(of: catalog)?.discovery.withLock { $0.importing } ?? []
@@ -69,7 +69,7 @@ extension MirrorEngine {
             if discovered.contains(mirror.table) { empty.privileges = [] }
             return (empty: empty, source: mirror.table)
         }
-        return try await runTask(of: catalog, check: check) { try $0.create(wanted, options) }
+        return try await runTask(of: catalog, check: check) { try $0.create(wanted, options, sourceIndexes) }
     }
 
     /// Of a catalog's mirrors and imported views, by their paths at the source.

@@ -14,6 +14,8 @@ package struct MirrorOptions: Sendable {
     var slot = SlotOptions()
     private var verifyIntervalMS: Int64? = MirrorLimits.verifyIntervalMS
     private var setsVerifyInterval = false
+    /// Of an import.
+    private var takesSourceIndexes: Bool = true
     private var repairsDifferences: Bool?
 
     package init(_ options: [SpecOption], isNew: Bool, isAlteration: Bool = false) throws(LeibrixError) {
@@ -28,7 +30,10 @@ package struct MirrorOptions: Sendable {
             filter = try reader.text("where")
         }
         let isImport = !isNew && !isAlteration
-        if isImport { followsSchema = try reader.boolean("follow_schema") }
+        if isImport {
+            followsSchema = try reader.boolean("follow_schema")
+            takesSourceIndexes = try reader.boolean(DatasetSpec.sourceIndexesOption) ?? true
+        }
         if !isAlteration {
             keepsDefinitions = try reader.boolean("keep_definitions") ?? false
             hasOrderedEnums = try reader.boolean("ordered_enums") == true || keepsDefinitions
@@ -48,7 +53,7 @@ package struct MirrorOptions: Sendable {
         repairsDifferences = try reader.boolean("verify_repair")
         slot.followsFailover = try reader.boolean("failover")
         var others: [String] = isAlteration ? [] : ["keep_definitions", "ordered_enums", "publication"]
-        if isImport { others += ["follow_schema", "refresh"] }
+        if isImport { others += ["follow_schema", "refresh", DatasetSpec.sourceIndexesOption] }
         try reader.finish(allowed: ["verify_interval", "verify_repair", "failover"] + others)
     }
 
@@ -80,6 +85,7 @@ package struct MirrorOptions: Sendable {
         ]
         if let name = slot.publication { list.append("publication = \(sqlString(name))") }
         if let follows = slot.followsFailover { list.append("failover = \(follows)") }
+        if !takesSourceIndexes { list.append("\(DatasetSpec.sourceIndexesOption) = false") }
         return list.joined(separator: ", ")
     }
 }

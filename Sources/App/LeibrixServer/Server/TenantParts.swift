@@ -1,6 +1,7 @@
 // What serves one tenant's statements: a DuckDB of its own (memory and threads are the tenant's), the relations published
 // into it, pg_catalog over them, tables with a log of their own, and the SQL layer. Epochs are mapped once and shared by
 // whoever they are published to.
+internal import Acceleration
 internal import Backups
 package import Base
 package import Catalog
@@ -130,6 +131,7 @@ package final class TenantParts: Sendable {
     private func publishRelations(of tenant: TenantRecord, _ datasets: DatasetEngine) throws(LeibrixError) {
         try relations.publish(systemRows.relations)
         if database == nil { try datasets.attach(relations, tenant: tenant.name) }
+        if database == nil { datasets.accelerator.followMirrors(in: relations, tenant: tenant.name) }
         try tables.attach(relations) { [catalog, description] tables, token, hidden in
             catalog.overlay(token: token) { description.snapshot(tables, hiding: hidden) }
         }

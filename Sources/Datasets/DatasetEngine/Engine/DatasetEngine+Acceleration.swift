@@ -86,6 +86,7 @@ extension EngineState {
             status.bytes = Int(dataset.residentBytes) + dataset.totals.bytesSavedByPacking
             status.declared = dataset.spec.rollups.mapValues(\.definition)
             status.declaredIndexes = dataset.spec.indexes
+            status.sourceIndexes = dataset.spec.sourceIndexes
             return status
         }
     }

@@ -36,7 +36,7 @@ extension DatasetEngine {
         try await updateIndexes(of: key) { $0.indexes[name] = nil }
     }
 
-    private func updateIndexes(
+    func updateIndexes(
         of key: TenantName, _ change: @escaping @Sendable (inout DatasetSpec) throws(LeibrixError) -> Void
     ) async throws(LeibrixError) {
         try await update(key) { (spec) throws(LeibrixError) in

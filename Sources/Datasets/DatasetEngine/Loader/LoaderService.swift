@@ -124,6 +124,8 @@ final class LoaderService: Sendable {
                 return Self.json(poll)
             case "polls": return ["polls": .array(try adapter.poll(all: request["tables"]?.all { $0.all(\.string) } ?? [], connection).map(Self.json))]
             case "enums": return ["enums": .array(try (adapter as? ServerAdapter)?.enums(connection) ?? [])]
+            case "indexes":
+                return ["columns": .array(try (adapter as? ServerAdapter)?.indexedColumns(connection) ?? [])]
             case "check": return try check(request, adapter, table, connection)
             case "load": return try LoadWork(service: self, request: request, adapter: adapter.negotiated(connection), table: table, connection: connection).run()
             default: throw Self.unknown(request)

@@ -1,3 +1,4 @@
+#include "Plugins/AccelerationBasics/lookups/join_index.hpp"
 #include "Plugins/DuckDBPostgres/passes/row_policies.hpp"
 #include "operators.hpp"
 
@@ -80,12 +81,56 @@ static FoundRows FindRowsOfScan(ClientContext &context, const ScanBindData &scan
 	return FindRows(context, rows, scan.facts, std::move(conditions), groups, &scan);
 }
 
+// One that a to-one join on this column has left. It has every visible row that is not NULL there.
+static FoundRows FindByJoinIndex(ClientContext &context, const ScanBindData &scan, const shared_ptr<Snapshot> &rows,
+                                 column_t column, const JoinKeySet &keys, const vector<idx_t> &groups) {
+	auto &type = rows->types[column];
+	auto statistics = scan.Known()->ColumnStatistics(column);
+	// The count of its values is an estimate.
+	if (rows->is_partial || !statistics || 2 * statistics->GetDistinctCount() < scan.Known()->RowCount()) {
+		return {};
+	}
+	Dimension dimension;
+	dimension.relation = scan.schema + "." + scan.name;
+	dimension.keys.push_back(make_uniq<BoundColumnRefExpression>(type, ColumnBinding(0, column)));
+	dimension.matches_null.push_back(false);
+	auto index =
+		dimension.Seal(rows, ExpressionSettings::Of(context)) ? JoinIndex::Cached(context, dimension) : nullptr;
+	if (!index) {
+		return {};
+	}
+	FoundRows found;
+	for (auto group : groups) {
+		found[group];
+	}
+	Vector all(type, keys.Keys().size() + 1);
+	DataChunk part;
+	part.InitializeEmpty({type});
+	uint32_t places[STANDARD_VECTOR_SIZE];
+	for (idx_t start = 0, count = keys.CopyTo(all); start < count; start += STANDARD_VECTOR_SIZE) {
+		part.SetCardinality(MinValue<idx_t>(count - start, STANDARD_VECTOR_SIZE));
+		part.data[0].Slice(all, start, start + part.size());
+		index->Find(part, places);
+		for (idx_t i = 0; i < part.size(); i++) {
+			if (auto own = found.find(places[i] / Dimension::GROUP_PLACES); own != found.end()) {
+				own->second.push_back(places[i] % Dimension::GROUP_PLACES);
+			}
+		}
+	}
+	for (auto &[group, own] : found) {
+		std::sort(own.begin(), own.end());
+		ScanBudget::Of(context)->Spend(own.size());
+	}
+	return found;
+}
+
 static FoundRows FindRowsByKeys(ClientContext &context, const ScanBindData &scan, const shared_ptr<Snapshot> &rows,
                                 column_t column, const JoinKeySet &keys, const vector<idx_t> &groups) {
-	auto kind = KindOf(rows->types[column]);
-	bool is_kept = keys.form != JoinKeySet::Form::HASH && kind != LBX_VALUE_REAL && kind != LBX_VALUE_OPAQUE;
-	return is_kept && MayHaveIndex(context, *rows) ? LookUpKeys(context, scan, *rows, column, keys, groups)
-	                                               : FoundRows();
+	if (!IsIndexable(rows->types[column]) || !MayHaveIndex(context, *rows)) {
+		return {};
+	}
+	auto found = FindByJoinIndex(context, scan, rows, column, keys, groups);
+	return found.empty() ? LookUpKeys(context, scan, *rows, column, keys, groups) : found;
 }
 
 // This runs while a statement is planned, when the count of scanned rows is still that of the one before.

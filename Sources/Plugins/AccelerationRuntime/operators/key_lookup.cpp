@@ -1,6 +1,7 @@
 // Asks the automatic index of one column for the rows of a key set. The request has no expression, so it needs no plan
 // of the kernels, and its cost is that of the probes.
 #include "Plugins/DuckDBScan/rerun.hpp"
+#include "lbx_indexes.h"
 #include "operators.hpp"
 
 namespace lbx {
@@ -10,8 +11,9 @@ namespace {
 
 class KeyLookup {
 public:
-	KeyLookup(ClientContext &context, const Snapshot &rows, column_t column, const vector<idx_t> &wanted)
-		: context(context), rows(rows), column(column), budget(ScanBudget::Of(context)) {
+	// Without a context no statement waits for it.
+	KeyLookup(ClientContext *context, const Snapshot &rows, column_t column, const vector<idx_t> &wanted)
+		: context(context), rows(rows), column(column), budget(context ? ScanBudget::Of(*context) : nullptr) {
 		vector<std::pair<uint64_t, uint32_t>> places;
 		for (auto [epoch, count] : rows.dataset.epochs) {
 			for (uint32_t i = 0; i < count; i++) {
@@ -31,25 +33,24 @@ public:
 		}
 	}
 
-	FoundRows Run(const ScanBindData &scan, const JoinKeySet &keys) {
+	FoundRows Run(const lbx_kernels &kernels, idx_t distinct, const ScanBindData *scan, const JoinKeySet &keys) {
 		auto &type = rows.types[column];
 		auto &name = rows.names[column];
 		auto signature = Signature(BoundColumnRefExpression(name, type, {0, column}), {});
-		auto statistics = scan.Known()->ColumnStatistics(column);
-		auto distinct = statistics && statistics->GetDistinctCount() ? statistics->GetDistinctCount() : rows.RowCount();
 		lbx_kernel_column described{KindOf(type), signature.c_str(), name.c_str(), distinct};
 		auto values = ValuesOf(keys);
 		lbx_kernel_filter filter{LBX_FILTER_KEYS, 0, false, 0, 0, values.data(), values.size()};
 
-		auto table = scan.live.lock();
-		auto table_name = scan.schema + "." + scan.name;
+		auto table = scan ? scan->live.lock() : nullptr;
+		auto table_name = table ? scan->schema + "." + scan->name : "";
 		lbx_kernel_request request{{this, 1}, &described, scans.data(), &filter, nullptr, nullptr, 1, scans.size(), 1};
 		std::tie(request.host.enter, request.host.emit) = std::tuple(Enter, Emit);
-		std::tie(request.host.defer_build, request.host.is_warm_up) = std::tuple(DeferBuild, IsRerun(context));
+		std::tie(request.host.defer_build, request.host.is_warm_up) =
+			std::tuple(DeferBuild, !context || IsRerun(*context));
 		std::tie(request.filter_signature, request.dataset_rows) = std::tuple("key set", rows.RowCount());
 		std::tie(request.table, request.table_name) =
 			std::tuple(table ? table->Context() : nullptr, table_name.c_str());
-		if (auto &kernels = context.registered_state->Get<Kernels>(Kernels::KEY)->given; !scans.empty()) {
+		if (!scans.empty()) {
 			kernels.run(kernels.context, rows.dataset.id.c_str(), &request);
 		}
 		if (failure) {
@@ -89,11 +90,13 @@ private:
 
 	static bool Enter(void *self, size_t scan, size_t count) {
 		return Guarded(self, [&](KeyLookup &own) {
-			if (own.context.interrupted) {
+			if (own.context && own.context->interrupted) {
 				throw InterruptException();
 			}
 			own.rows.Verify(own.groups[scan], {own.column});
-			own.budget->Spend(count);
+			if (own.budget) {
+				own.budget->Spend(count);
+			}
 		});
 	}
 
@@ -102,11 +105,12 @@ private:
 	}
 
 	static bool DeferBuild(void *self) {
-		auto state = FactsState::Of(static_cast<KeyLookup *>(self)->context);
+		auto context = static_cast<KeyLookup *>(self)->context;
+		auto state = context ? FactsState::Of(*context) : nullptr;
 		return state && state->defers_kernel_builds && (state->has_deferred_kernel_builds = true);
 	}
 
-	ClientContext &context;
+	ClientContext *const context;
 	const Snapshot &rows;
 	const column_t column;
 	const shared_ptr<ScanBudget> budget;
@@ -118,11 +122,45 @@ private:
 	FoundRows found;
 };
 
+idx_t DistinctValuesOf(const Snapshot &known, const Snapshot &rows, column_t column) {
+	auto statistics = known.ColumnStatistics(column);
+	return statistics && statistics->GetDistinctCount() ? statistics->GetDistinctCount() : rows.RowCount();
+}
+
 } // namespace
+
+bool IsIndexable(const LogicalType &type) {
+	auto kind = KindOf(type);
+	return JoinKeySet::FormOf(type) != JoinKeySet::Form::HASH && kind != LBX_VALUE_REAL && kind != LBX_VALUE_OPAQUE;
+}
 
 FoundRows LookUpKeys(ClientContext &context, const ScanBindData &scan, const Snapshot &rows, column_t column,
                      const JoinKeySet &keys, const vector<idx_t> &groups) {
-	return KeyLookup(context, rows, column, groups).Run(scan, keys);
+	return KeyLookup(&context, rows, column, groups)
+	    .Run(context.registered_state->Get<Kernels>(Kernels::KEY)->given, DistinctValuesOf(*scan.Known(), rows, column),
+	         &scan, keys);
 }
 
 } // namespace lbx
+
+bool lbx_snapshot_build_index(const lbx_snapshot *snapshot, uint32_t column, const lbx_kernels *kernels,
+                              uint64_t *group) {
+	using namespace lbx;
+	constexpr idx_t GROUPS_AT_ONCE = 4;
+	auto &rows = *snapshot->snapshot;
+	try {
+		if (!IsIndexable(rows.types[column])) {
+			return false;
+		}
+		duckdb::vector<idx_t> groups;
+		for (; *group < rows.GroupCount() && groups.size() < GROUPS_AT_ONCE; ++*group) {
+			groups.push_back(*group);
+		}
+		KeyLookup(nullptr, rows, column, groups)
+			.Run(*kernels, DistinctValuesOf(rows, rows, column), nullptr, JoinKeySet(rows.types[column]));
+		return *group < rows.GroupCount();
+	} catch (const std::exception &) {
+		// The statement that reads the damaged rows reports them.
+		return false;
+	}
+}

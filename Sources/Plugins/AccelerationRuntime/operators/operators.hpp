@@ -31,7 +31,9 @@ struct KernelResult {
 vector<KernelResult> RunKernels(ClientContext &context, const EpochAggregate &aggregate,
                                 const vector<const Step *> &steps, bool wants_steps, bool is_complete);
 
-// key_lookup.cpp. See Layers::find_rows_by_keys. The kernels must be there.
+// key_lookup.cpp
+bool IsIndexable(const LogicalType &type);
+// See Layers::find_rows_by_keys. The kernels must be there.
 FoundRows LookUpKeys(ClientContext &context, const ScanBindData &scan, const Snapshot &rows, column_t column,
                      const JoinKeySet &keys, const vector<idx_t> &groups);
 

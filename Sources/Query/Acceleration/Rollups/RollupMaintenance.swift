@@ -21,6 +21,7 @@ final class RollupMaintenance: @unchecked Sendable {
     /// Rows by groups, while the dataset has about `estimatedAtRows`.
     private var estimates: [RollupDefinition: Int?] = [:]
     private var estimatedAtRows = 0
+    private var sourceIndexes: SourceIndexBuilder = SourceIndexBuilder()
 
     init(_ dataset: AcceleratedDataset, directory: String) {
         self.dataset = dataset
@@ -40,7 +41,12 @@ final class RollupMaintenance: @unchecked Sendable {
             follow(status.declared, current: current)
             dataset.state.withLock { $0.partials.keep(epochs: Set(snapshot.epochIDs)) }
             let isTable = status.settledEpochs != nil
-            dataset.kernels.keep(epochs: Set(isTable ? snapshot.epochIDs.map(TableEpoch.cells) : snapshot.epochIDs))
+            let cells: Set<UInt64> = Set(isTable ? snapshot.epochIDs.map(TableEpoch.cells) : snapshot.epochIDs)
+            dataset.kernels.keep(epochs: cells)
+            let advised: [String] = accelerator.learns ? status.sourceIndexes : []
+            sourceIndexes.run(advised, of: snapshot, epochs: cells, dataset.kernels, job) { [dataset] in
+                isTable || dataset.state.withLock { !$0.hasChanged }
+            }
         }
         saveIndexes()
         if let check = dataset.state.withLock({ exchange(&$0.partialCheck, with: nil) }),

@@ -63,18 +63,8 @@ extension Connection {
     }
 
     private func setKernels(_ kernels: (any AggregateKernels)?) {
-        final class Box {
-            let kernels: any AggregateKernels
-            init(_ kernels: any AggregateKernels) { self.kernels = kernels }
-        }
         guard let kernels else { return unsafe lbx_connection_set_kernels(handle, nil) }
-        var native = unsafe lbx_kernels()
-        unsafe native.context = unsafe Unmanaged.passRetained(Box(kernels)).toOpaque()
-        unsafe native.run = { box, dataset, request in
-            unsafe Unmanaged<Box>.fromOpaque(box.unsafelyUnwrapped).takeUnretainedValue().kernels.run(
-                OpaquePointer(request.unsafelyUnwrapped), dataset: String(cString: dataset.unsafelyUnwrapped))
-        }
-        unsafe native.release = { unsafe Unmanaged<Box>.fromOpaque($0.unsafelyUnwrapped).release() }
+        var native: lbx_kernels = unsafe retainedKernels(kernels)
         unsafe lbx_connection_set_kernels(handle, &native)
     }
 

@@ -35,6 +35,8 @@ public protocol LiveRelation: AnyObject, Sendable {
 /// A table. Its large snapshots are identified as those of a dataset are (`TableEpoch`).
 package protocol AcceleratedRelation: LiveRelation {
     var accelerationID: String { get }
+    /// The columns that a mirror's source has indexed, unless an index of the table begins with them.
+    var sourceIndexes: [String] { get }
     /// What is committed now, and about how many bytes that takes; nil once the table is gone.
     func latest() -> (snapshot: RelationSnapshot, bytes: Int)?
     /// About what its rows take before packing.

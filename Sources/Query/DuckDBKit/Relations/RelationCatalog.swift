@@ -2,7 +2,7 @@ public import Base
 internal import CDuckDB
 public import Columnar
 internal import Glibc
-internal import Platform
+package import Platform
 internal import Synchronization
 
 /// One name's change in a publication.
@@ -35,6 +35,8 @@ public final class RelationCatalog: @unchecked Sendable {
     private let published = Atomic<UInt64>(0)
     /// By name. Every DDL statement publishes all system relations again, with the same columns.
     private let systemShapes = Lock<[String: RelationSnapshot]>([:])
+    /// Is told of each table that everybody sees from now on, with its schema and name. It must not wait for the table.
+    package let onTable: Lock<(@Sendable (any AcceleratedRelation, String) -> Void)?> = Lock(nil)
 
     /// Of the last publication; each has a larger one.
     public var version: UInt64 { published.load(ordering: .acquiring) }
@@ -114,6 +116,9 @@ public final class RelationCatalog: @unchecked Sendable {
         }
         guard version > 0 else { throw unsafe .taken(message) }
         published.max(version, ordering: .releasing)
+        for case .live(let schema, let name, _, let table as any AcceleratedRelation) in changes where overlay == 0 {
+            onTable.withLock { $0 }?(table, schema + "." + name)
+        }
         return version
     }
 

@@ -53,12 +53,15 @@ struct ColumnCache: Sendable {
     var indexDemand: Int = 0
     var indexHits: Int = 0
     var isIndexDeclared: Bool = false
+    /// The source has an index on it. That counts until this one is first evicted.
+    var isIndexAdvised: Bool = false
+    var wasIndexEvicted: Bool = false
     var bounds: Derived<BlockBounds> = Derived()
     var values: KeptValues = KeptValues()
 
     init(name: String) { self.name = name }
 
-    var wantsIndex: Bool { isIndexDeclared || indexDemand >= KernelLimits.indexDemandMin }
+    var wantsIndex: Bool { isIndexDeclared || isIndexAdvised || indexDemand >= KernelLimits.indexDemandMin }
 
     func bytes(of kind: Kind) -> Int {
         switch kind {
@@ -87,7 +90,7 @@ struct ColumnCache: Sendable {
             (dictionary, dictionaryBytes, internedGroups, numberedRows) = (nil, 0, 0, 0)
         case .index:
             index.keep(epochs: [])
-            indexDemand = 0
+            (indexDemand, isIndexAdvised, wasIndexEvicted) = (0, false, true)
         case .bounds: bounds.keep(epochs: [])
         case .values: values.evict()
         }

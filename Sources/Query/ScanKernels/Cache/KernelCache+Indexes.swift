@@ -68,7 +68,8 @@ extension KernelCache {
         let bytes = missing.reduce(0) { $0 + RowIndex.bytes(rows: $1.rows, distinct: column.distinct) }
         return state.withLock { state in
             let worth = state[column].benefit(of: .index, at: state.runs) / Double(state[column].index.bytes + bytes)
-            return state.makeRoom(for: bytes, worth: worth / 2, sparing: (column.signature, .index))
+            // One that has saved nothing yet displaces nothing.
+            return state.makeRoom(for: bytes, worth: worth > 0 ? worth / 2 : -1, sparing: (column.signature, .index))
         }
     }
 

@@ -26,6 +26,8 @@ package final class KernelCache: Sendable {
         var epochs: Set<UInt64> = []
         /// The names of the columns that CREATE INDEX has named.
         var declared: Set<String> = []
+        /// Of those that the source has indexed.
+        var advised: Set<String> = []
 
         var bytes: Int {
             columns.values.reduce(selections.bytes) {
@@ -41,6 +43,11 @@ package final class KernelCache: Sendable {
         /// A declaration names a column, whose signature only a query tells.
         mutating func indexed(_ column: Column) -> ColumnCache {
             if declared.contains(column.name) { self[column].isIndexDeclared = true }
+            if advised.contains(column.name), column.path == nil, column.distinct >= KernelLimits.advisedValuesMin,
+                !self[column].wasIndexEvicted
+            {
+                self[column].isIndexAdvised = true
+            }
             return self[column]
         }
 
@@ -115,6 +122,20 @@ package final class KernelCache: Sendable {
                 for signature in state.columns.keys where state.columns[signature]?.name == dropped {
                     state.columns[signature]?.isIndexDeclared = false
                     state.columns[signature]?.evict(.index)
+                }
+            }
+        }
+    }
+
+    /// They are wanted at once, and are worth no more than the work that they have saved.
+    package func adviseIndexes(on names: Set<String>) {
+        state.withLock { state in
+            for dropped in exchange(&state.advised, with: names).subtracting(names) {
+                for (signature, column) in state.columns where column.name == dropped && column.isIndexAdvised {
+                    state.columns[signature]?.isIndexAdvised = false
+                    if state.columns[signature]?.wantsIndex == false {
+                        state.columns[signature]?.index.keep(epochs: [])
+                    }
                 }
             }
         }

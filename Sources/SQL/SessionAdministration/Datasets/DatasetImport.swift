@@ -16,6 +16,8 @@ struct DatasetImport {
     private let keepsDefinitions: Bool
     private var isCopy: Bool = false
     private var enums: [[String]: [SourceEnum]] = [:]
+    /// Indexed columns by their table's path.
+    private(set) var sourceIndexes: [[String]: [String]] = [:]
 
     private var catalog: String { request.source.parts[0].name }
 
@@ -26,12 +28,14 @@ struct DatasetImport {
     ) async throws(LeibrixError) {
         (self.context, self.datasets, self.request) = (context, datasets, request)
         keepsDefinitions = try request.keepsDefinitions
-        options = request.options.map(\.spec).filter { named?.contains($0.name) ?? ($0.name != "keep_definitions") }
+        let ofImport: [String] = ["keep_definitions", DatasetSpec.sourceIndexesOption]
+        options = request.options.map(\.spec).filter { named?.contains($0.name) ?? !ofImport.contains($0.name) }
         if !options.contains(where: { $0.name == "dialect" }) { options.append(SpecOption("dialect", "postgres")) }
         // A wrong option is the statement's error, not every table's.
         _ = try DatasetSpec.make(
             tenant: context.user.tenant, name: catalog, source: [catalog, catalog], options: options)
         enums = Dictionary(grouping: try await datasets.enums(of: catalog), by: \.table)
+        sourceIndexes = try await request.sourceIndexes(datasets)
         guard keepsDefinitions, datasets.catalog(catalog)?.type != .postgres else { return }
         throw LeibrixError(
             .invalidOption, "option \"\(named?.first ?? "keep_definitions")\" needs a catalog of type postgres",
@@ -120,6 +124,13 @@ struct DatasetImport {
         // One that follows its source may have gained a column of a new type.
         if row.status == .created || datasets.definition(of: item.dataset.key)?.onSchemaChange == .follow {
             for type in enums[DefinitionImport.path(item.table)] ?? [] { try await create(type, beside: item.dataset) }
+        }
+        let indexed: [String] = sourceIndexes[item.table] ?? []
+        if datasets.definition(of: item.dataset.key)?.sourceIndexes != indexed {
+            // While a new version loads, the definition cannot change. The next import tries again.
+            do throws(LeibrixError) { try await datasets.setSourceIndexes(indexed, of: item.dataset.key) } catch {
+                guard [.objectInUse, .serializationFailure].contains(error.code) else { throw error }
+            }
         }
         row.dataset = datasets.definition(of: item.dataset.key)
         if row.status == .created { row.reason = row.dataset?.privacyNotice(options: options)?.message }

@@ -108,4 +108,11 @@ extension DatasetStatement.Import {
             return try reader.boolean("keep_definitions") ?? false
         }
     }
+
+    /// Indexed columns by their table's path; none if its options say so.
+    func sourceIndexes(_ datasets: any DatasetDefinitions) async throws(LeibrixError) -> [[String]: [String]] {
+        var reader: OptionReader = try OptionReader(options.map(\.spec), subject: "import")
+        guard try reader.boolean(DatasetSpec.sourceIndexesOption) ?? true else { return [:] }
+        return try await datasets.sourceIndexes(of: source.parts[0].name)
+    }
 }

@@ -52,8 +52,11 @@ struct MirrorImport {
             }
         }
         let tables: [ImportPlan.Item] = items.filter { rows[$0.table] == nil && !views.contains($0.table) }
+        var indexes: [[String]: [String]] = copier?.sourceIndexes ?? [:]
+        if copier == nil, !tables.isEmpty { indexes = try await request.sourceIndexes(datasets) }
         let errors = try await mirrors.create(
-            tables, from: catalog, owner: context.user.name, options: options, check: control.check)
+            tables, from: catalog, owner: context.user.name, options: options, sourceIndexes: indexes,
+            check: control.check)
         for (item, error) in zip(tables, errors) {
             if let copier, let error, error.code == .incompatibleSchema {
                 rows[item.table] = try await copier.copy(item, because: ImportRow.reason(error), else: .failed, control)

@@ -15,7 +15,8 @@ package protocol MirrorAdministration: Sendable {
     /// From one snapshot. Returns, for each, why it could not be created.
     func create(
         _ mirrors: [(table: [String], dataset: DatasetName)], from catalog: String, owner: String,
-        options: [SpecOption], check: @escaping @Sendable () throws(LeibrixError) -> Void
+        options: [SpecOption], sourceIndexes: [[String]: [String]],
+        check: @escaping @Sendable () throws(LeibrixError) -> Void
     ) async throws(LeibrixError) -> [LeibrixError?]
     func sourceTables(of catalog: String, check: @escaping @Sendable () throws(LeibrixError) -> Void)
         async throws(LeibrixError) -> [ListedTable]

@@ -10,6 +10,9 @@ public protocol DatasetDefinitions: DatasetAdministration {
     func tables(of catalog: String, in namespace: [String]) async throws(LeibrixError) -> [[String]]
     /// Those that columns of the catalog's tables have.
     func enums(of catalog: String) async throws(LeibrixError) -> [SourceEnum]
+    /// The columns that the source looks rows up by, for each path of a table.
+    func sourceIndexes(of catalog: String) async throws(LeibrixError) -> [[String]: [String]]
+    func setSourceIndexes(_ columns: [String], of dataset: String) async throws(LeibrixError)
     func alterCatalog(_ name: String, options: [SpecOption], replacesAll: Bool) async throws(LeibrixError)
     /// Creates it, and picks the epochs of a large table unless the options do.
     func importDataset(_ name: String, source: [String], options: [SpecOption], dependsOnRowsOnly: Bool)

@@ -83,6 +83,7 @@ extension DatasetSpec {
         next.comments = comments
         next.rollups = rollups
         next.indexes = indexes
+        if definition.source == source { next.sourceIndexes = sourceIndexes }
         if definition.constraints.isEmpty { next.constraints = constraints }
         next.access = access
         // private = true closes a dataset that was open. No definition opens one.
@@ -131,6 +132,7 @@ extension DatasetSpec {
             "on_schema_change": .optional(onSchemaChange?.rawValue), "checked_columns": checkedColumns?.json ?? .null,
             "all_workers": isOnAllWorkers ? true : .null,
             "indexes": indexes.isEmpty ? .null : CatalogSpec.json(indexes),
+            "source_indexes": sourceIndexes.isEmpty ? .null : JSON(names: sourceIndexes),
             "constraints": constraints.isEmpty ? .null : .array(constraints.map(\.json)),
         ]
         return (all.members ?? []).filter { !$0.value.isNull }
@@ -148,6 +150,7 @@ extension DatasetSpec {
         trustsStatistics = json["trusts_statistics"]?.bool ?? true
         comments = CatalogSpec.strings(json["comments"])
         indexes = CatalogSpec.strings(json["indexes"])
+        sourceIndexes = json["source_indexes"]?.names ?? []
         constraints = (json["constraints"]?.array ?? []).compactMap { DatasetConstraint(json: $0) }
         revision = json["revision"]?.integer ?? 0
         reloadedRevision = json["reloaded_revision"]?.integer

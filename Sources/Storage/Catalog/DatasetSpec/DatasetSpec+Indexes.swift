@@ -1,6 +1,9 @@
 internal import Columnar
 
 extension DatasetSpec {
+    /// Of IMPORT, for datasets and mirrors.
+    package static let sourceIndexesOption: String = "source_indexes"
+
     /// Drops the declared indexes whose column is not among `columns`, or has a type there that cannot be indexed.
     package mutating func keepIndexes(on columns: [ColumnDefinition]) {
         indexes = indexes.compactMapValues { name in

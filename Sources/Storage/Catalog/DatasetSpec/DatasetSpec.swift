@@ -27,6 +27,8 @@ public struct DatasetSpec: Sendable, Hashable {
     public var rollups: [String: Rollup] = [:]
     /// What CREATE INDEX declared: the column of each index, by the index's name.
     public var indexes: [String: String] = [:]
+    /// The columns that its source has indexed, as an import found them. They get automatic indexes.
+    package var sourceIndexes: [String] = []
     /// The keys that were declared.
     package var constraints: [DatasetConstraint] = []
     /// Whether statements may be answered by the source while the dataset cannot.

@@ -10,13 +10,20 @@ package struct MirrorOrigin: Sendable, Hashable {
     package var layout: String
     /// Why changes are no longer applied.
     package var failure: String?
+    /// The columns that the source has indexed, as an import found them. They get automatic indexes.
+    package var sourceIndexes: [String] = []
 
     package init(catalog: String, slot: String, layout: String) {
         (self.catalog, self.slot, self.layout) = (catalog, slot, layout)
     }
 
     var coded: JSON {
-        ["catalog": .string(catalog), "slot": .string(slot), "layout": .string(layout), "failure": .optional(failure)]
+        let always: JSON = [
+            "catalog": .string(catalog), "slot": .string(slot), "layout": .string(layout),
+            "failure": .optional(failure),
+        ]
+        guard !sourceIndexes.isEmpty else { return always }
+        return .object((always.members ?? []) + [JSON.Member("source_indexes", JSON(names: sourceIndexes))])
     }
 
     init?(coded json: JSON) {
@@ -25,6 +32,7 @@ package struct MirrorOrigin: Sendable, Hashable {
         else { return nil }
         self.init(catalog: catalog, slot: slot, layout: layout)
         failure = json["failure"]?.string
+        sourceIndexes = json["source_indexes"]?.names ?? []
     }
 }
 

@@ -69,9 +69,10 @@ extension Replication {
     }
 
     /// From one snapshot, in one transaction. Returns, for each, why it was left out.
-    func create(_ wanted: [(empty: TableDefinition, source: [String])], _ options: MirrorOptions) throws
-        -> [LeibrixError?]
-    {
+    func create(
+        _ wanted: [(empty: TableDefinition, source: [String])], _ options: MirrorOptions,
+        _ sourceIndexes: [[String]: [String]]
+    ) throws -> [LeibrixError?] {
         let refusals: [ErrorCode] = [.incompatibleSchema, .undefinedSourceTable, .duplicateObject, .permissionDenied]
         let (existing, options) = (mirrors, try prepare(options))
         var new: [MirroredTable] = []
@@ -90,7 +91,10 @@ extension Replication {
                     $0.source.path == name && $0.table.schema == empty.schema && $0.table.name == empty.name
                 }
                 if isThere { continue }
-                new.append(try newMirror(empty, from: name, options, beside: existing))
+                var mirror: MirroredTable = try newMirror(empty, from: name, options, beside: existing)
+                mirror.origin.sourceIndexes = sourceIndexes[name] ?? []
+                mirror.table.mirror = mirror.origin
+                new.append(mirror)
                 names.insert([empty.schema, empty.name])
             } catch {
                 guard refusals.contains(error.code) else { throw error }

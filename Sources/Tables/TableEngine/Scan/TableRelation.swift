@@ -50,6 +50,13 @@ final class TableRelation: AcceleratedRelation, IndexedRelation {
         return facts
     }
 
+    var sourceIndexes: [String] {
+        let leading: [IndexDefinition.Part] = definition.indexes.compactMap { $0.keys.first?.part }
+        return (definition.mirror?.sourceIndexes ?? []).filter { name in
+            definition.columns.contains { $0.name == name && !leading.contains(.column($0.attributeNumber)) }
+        }
+    }
+
     func latest() -> (snapshot: RelationSnapshot, bytes: Int)? {
         guard let engine = openEngine, !store.isRetired.load(ordering: .acquiring),
             let snapshot = withExtendedLifetime(engine, { try? snapshot(token: 0) })
