@@ -113,7 +113,7 @@ let rooms: [Room] = [
     Room(2, "Query/ScanKernels", uses: ["CPacking", "CScanKernels", "Platform"]),
     Room(2, "Tables/LearnedIndex", uses: ["CLinux", "Base", "Columnar"]),
     Room(2, "Storage/Catalog", uses: ["Base", "Columnar", "Platform"]),
-    Room(2, "SQL/Collations", uses: ["Base", "SQLSyntax", "Catalog"]),
+    Room(2, "SQL/Collations", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
     Room(2, "SQL/SQLPlanning", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
     Room(2, "SQL/Analyzer", uses: ["CPostgresGrammar", "Base", "Platform", "Columnar", "SQLSyntax", "PostgresInput", "Catalog", "SQLPlanning"]),
     Room(2, "SQL/ExploreSQL", uses: ["Base", "SQLSyntax"]),
@@ -216,7 +216,6 @@ let rooms: [Room] = [
         "PostgresInput", "QueryRouter", "Recipes", "Scheduling", "StoredSubqueries",
     ]),
     Room(4, "SQL/SessionBasics", uses: [
-        "Collations",
         "Acceleration", "Analyzer", "Base", "Caching", "Catalog", "Columnar", "ControlStore", "DatasetEngine",
         "Doorway", "DuckDBKit", "Platform", "PostgresInput", "QueryExecution", "QueryRouter", "SQLPlanning",
         "SQLSyntax", "StreamHost", "TableEngine",
@@ -232,14 +231,17 @@ let rooms: [Room] = [
         "Analyzer", "Base", "Catalog", "Columnar", "DuckDBKit", "Platform", "SQLSyntax", "SessionCore", "TableEngine",
     ]),
     Room(4, "SQL/SessionChanges", uses: [
+        "Collations",
         "Analyzer", "Base", "Catalog", "Columnar", "ControlStore", "DuckDBKit", "Platform", "PostgresInput",
         "SQLPlanning", "SQLSyntax", "SessionCore", "SessionProcedures", "StreamHost", "TableEngine",
     ]),
     Room(4, "SQL/SessionDefinitions", uses: [
+        "Collations",
         "Analyzer", "Base", "Catalog", "Columnar", "ControlStore", "Doorway", "DuckDBKit", "Platform", "SQLSyntax",
         "SessionChanges", "SessionCore", "StreamHost", "TableEngine",
     ]),
     Room(4, "SQL/SessionAdministration", uses: [
+        "Collations",
         "Acceleration", "Analyzer", "Base", "Catalog", "Columnar", "ControlStore", "DatasetEngine", "DuckDBKit",
         "Platform", "QueryExecution", "Reactor", "SQLSyntax", "SessionChanges", "SessionCore", "SessionDefinitions",
         "StreamEngine", "StreamHost", "TableEngine",
@@ -454,7 +456,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Cluster/GatewayTests", ["Gateway", "Base"]),
     ("Protocols/RPCDoorTests", ["RPCDoor", "Base"]),
     ("App/ComparisonTests", ["Comparison", "SQLSyntax", "Base"]),
-    ("SQL/CollationsTests", ["Collations", "SQLSyntax", "Catalog"]),
+    ("SQL/CollationsTests", ["Collations", "SQLSyntax", "Catalog", "Columnar", "Base"]),
     ("App/DropInTests", ["DropIn", "Catalog", "Base"]),
     ("App/EmbeddedTests", [
         "Leibrix", "DuckDBKit", "Connectors", "Catalog", "Columnar", "Base", "Platform", "ConnectorTestKit",

@@ -171,7 +171,10 @@ extension SourceRights {
             WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND relpersistence <> 't' AND oid >= 16384
             """,
             "(attrelid, attname, attacl) FROM pg_attribute WHERE attacl IS NOT NULL AND attrelid >= 16384",
-            "(attrelid, attname, attcollation) FROM pg_attribute WHERE attcollation NOT IN (0, 100) AND attrelid >= 16384",
+            """
+            (attrelid, attname, attcollation) FROM pg_attribute
+            WHERE (attcollation NOT IN (0, 100) OR atttypid >= 16384) AND attrelid >= 16384
+            """,
             "(oid, xmin) FROM pg_collation WHERE oid >= 16384", "(oid, xmin) FROM pg_policy",
             "(oid, xmin) FROM pg_rewrite WHERE oid >= 16384",
             "(oid, xmin) FROM pg_proc WHERE oid >= 16384", "(roleid, member, xmin) FROM pg_auth_members",

@@ -1,9 +1,6 @@
 package import Base
 package import Catalog
 
-/// Runs a query at a PostgreSQL source, without a search path. NULL is the empty text.
-package typealias SourceQuery = (_ sql: String, _ width: Int) throws(LeibrixError) -> [[String]]
-
 /// What a client of the source finds when it connects.
 package struct SourceSession: Sendable {
     /// Besides custom settings. Others tune PostgreSQL, and decide no answer.

@@ -1,5 +1,6 @@
 internal import Base
 internal import Catalog
+internal import Collations
 internal import ControlStore
 internal import DatasetEngine
 internal import DropIn
@@ -75,6 +76,17 @@ struct DropInServer: Sendable {
             defer { source.close() }
             source.leaveSessionUnchanged()
             return try body(source)
+        }
+    }
+
+    /// Reads the source's collations again. Returns them, so that the next call need not order its samples again.
+    func importCollations(after earlier: SourceCollations?) async throws(LeibrixError) -> SourceCollations {
+        try await withSource { [parts, catalog] (source) throws(LeibrixError) -> SourceCollations in
+            let found = try SourceCollations(catalog: catalog, earlier: earlier) { (sql, width) throws(LeibrixError) in
+                try source.rows(sql, width: width)
+            }
+            try parts.home.sql.importCollations(found)
+            return found
         }
     }
 

@@ -2,11 +2,13 @@
 // `RightsFollower` does the rest.
 internal import Base
 internal import Catalog
+internal import Collations
 internal import ControlStore
 internal import DatasetEngine
 internal import DropIn
 internal import LeibrixServer
 internal import Platform
+internal import Session
 
 struct DropInSetup: Sendable {
     private static let tenant: String = DropInServer.tenant
@@ -14,7 +16,6 @@ struct DropInSetup: Sendable {
     var report: DropInReport
     let rights: RightsFollower
     private let server: DropInServer
-    private let collations: CollationImport
     private let login: (user: String?, password: String?)
     private let run: RightsFollower.Run
     private var parts: ServerParts { server.parts }
@@ -25,8 +26,7 @@ struct DropInSetup: Sendable {
     ) {
         (self.server, self.login, self.run) = (server, login, run)
         report = DropInReport(scriptPath: directory + "/access.sql")
-        collations = CollationImport(server, run: run)
-        rights = RightsFollower(server, collations, directory: directory, periodMS: periodMS, run: run, say: say)
+        rights = RightsFollower(server, directory: directory, periodMS: periodMS, run: run, say: say)
     }
 
     mutating func complete() async throws(LeibrixError) {
@@ -42,7 +42,7 @@ struct DropInSetup: Sendable {
         if parts.principals.tenant(Self.tenant)?.database(alias.name) != nil {
             report.warnings.append("This server has a database \(alias.name) of its own, which clients reach instead.")
         }
-        report.warnings += await collations.warnings
+        report.warnings += parts.home.sql.collations.imported?.warnings ?? []
     }
 
     /// With the datasets that have failed, and the columns that mirrors lack.
@@ -69,7 +69,11 @@ struct DropInSetup: Sendable {
     /// Before the import, whose functions may then take the calls of built-in ones, as they do at the source, and whose
     /// views may rely on the collations.
     func nameDatabase() async throws(LeibrixError) {
-        try await collations.update(with: try await server.sourceSession().alias)
+        let alias: DatabaseAlias = try await server.sourceSession().alias
+        try await server.pool.run { [parts] () throws(LeibrixError) in
+            if parts.home.sql.databaseAlias != alias { try parts.principals.setDatabaseAlias(of: Self.tenant, alias) }
+        }
+        try await rights.importCollations()
     }
 
     private mutating func attempt(_ sql: String, for subject: String) async {

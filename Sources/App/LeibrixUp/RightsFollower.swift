@@ -3,6 +3,7 @@
 // tables, so that no load delays a REVOKE.
 internal import Base
 internal import Catalog
+internal import Collations
 internal import ControlStore
 internal import DatasetEngine
 internal import DropIn
@@ -21,6 +22,8 @@ actor RightsFollower {
         let version: String
         let session: SourceSession
         let rights: SourceRights
+        /// The collations on which policies could rely.
+        let verified: Set<String>
         var readings: [DatasetName: SourceRights.Reading] = [:]
     }
 
@@ -32,7 +35,7 @@ actor RightsFollower {
     private(set) var withheld: [String: String] = [:]
     private(set) var ungranted: [String: String] = [:]
     private let server: DropInServer
-    private let collations: CollationImport
+    private var collations: SourceCollations?
     private let run: Run
     private let say: @Sendable (String) -> Void
     private let directory: String
@@ -46,11 +49,17 @@ actor RightsFollower {
     private var ledgerPath: String { directory + "/up.rights" }
 
     init(
-        _ server: DropInServer, _ collations: CollationImport, directory: String, periodMS: Int64, run: @escaping Run,
+        _ server: DropInServer, directory: String, periodMS: Int64, run: @escaping Run,
         say: @escaping @Sendable (String) -> Void
     ) {
         (self.server, self.directory, self.periodMS) = (server, directory, periodMS)
-        (self.collations, self.run, self.say) = (collations, run, say)
+        (self.run, self.say) = (run, say)
+    }
+
+    private var verified: Set<String> { server.parts.home.sql.collations.imported?.verified ?? [] }
+
+    func importCollations() async throws(LeibrixError) {
+        collations = try await server.importCollations(after: collations)
     }
 
     /// Until the task is cancelled.
@@ -61,7 +70,7 @@ actor RightsFollower {
             guard Files.exists(directory + "/access.sql") else { continue }
             do throws(LeibrixError) { try await check() } catch {
                 Log.warning("up.rights_unread", .text("error", error.message))
-                server.parts.home.sql.dropIn.rightsCheck.withLock { $0?.failure = error.message }
+                server.parts.home.sql.rightsCheck.withLock { $0?.failure = error.message }
             }
         } while (try? await Task.sleep(for: .milliseconds(periodMS))) != nil
     }
@@ -78,7 +87,8 @@ actor RightsFollower {
         defer { if ledger != stored { saveLedger() } }
         if let user { (ledger.sourceUser, ledger.login, decided) = (user.atSource, user.login, nil) }
         let (objects, versions) = server.imported
-        let known: String? = decided?.versions == versions ? decided?.found.version : nil
+        let isCurrent: Bool = decided?.versions == versions && decided?.found.verified == verified
+        let known: String? = isCurrent ? decided?.found.version : nil
         if let found = try await ask(about: objects, unless: known) {
             try await decide(found, objects, versions, isStart: user != nil)
         } else if let rules = decided?.rules {
@@ -101,7 +111,7 @@ actor RightsFollower {
         try Files.replace(directory + "/access.sql", with: Array(script.text.utf8))
         ungranted = Dictionary(script.ungranted.map { ($0.key.description, $0.value) }) { $1 }
         // Before a new table is granted.
-        try await collations.update()
+        try await importCollations()
         // An administrator's REVOKE from the user stands until the relation, or the user's right to it, changes.
         let changed: [DatasetName: SourceRights.Reading] = found.readings.filter { name, reading in
             versions[name] != decided?.versions[name] || reading != decided?.found.readings[name]
@@ -112,15 +122,16 @@ actor RightsFollower {
 
     /// nil if the source's rights still have the version `known`.
     private func ask(about objects: ImportedObjects, unless known: String?) async throws(LeibrixError) -> Findings? {
-        try await server.withSource { (source) throws(LeibrixError) -> Findings? in
+        try await server.withSource { [verified] (source) throws(LeibrixError) -> Findings? in
             let query: SourceQuery = { (sql, width) throws(LeibrixError) in try source.rows(sql, width: width) }
             // First, so that a change during the other queries is noticed by the next check.
             let version: String = try SourceRights.version(query)
             if version == known { return nil }
             let rights = try SourceRights(query) { (expressions) throws(LeibrixError) in
-                try source.checkCollations(of: expressions)
+                try source.checkCollations(of: expressions, present: verified)
             }
-            var found = Findings(version: version, session: try SourceSession(query), rights: rights)
+            var found = Findings(
+                version: version, session: try SourceSession(query), rights: rights, verified: verified)
             for name in objects.relations.keys { found.readings[name] = try rights.reading(name, objects, query) }
             return found
         }
@@ -186,7 +197,7 @@ actor RightsFollower {
     private func noteSuccess() {
         let patienceMS: Int64 = max(Self.periodsUntilWarning * periodMS, Self.warningMSMin)
         let check = RightsCheck(atNanos: Clock.system.monotonicNanos(), patienceMS: patienceMS)
-        server.parts.home.sql.dropIn.rightsCheck.withLock { $0 = check }
+        server.parts.home.sql.rightsCheck.withLock { $0 = check }
     }
 
     private func loadLedger() throws(LeibrixError) {

@@ -214,6 +214,9 @@ package final class DatasetService: DatasetDefinitions {
         let asked: DatasetSpec = try DatasetSpec(tenant: tenant, name: "", source: []).altered(by: named)
         if asked.isOnAllWorkers { try shards?.versions.requireUpgraded(for: "replicas = 'all'") }
         if asked.onSchemaChange == .follow { try shards?.versions.requireUpgraded(for: DatasetSpec.schemaChangeOption) }
+        for option in options where [PostgresOptions.typesOption, PostgresOptions.clockOption].contains(option.name) {
+            try shards?.versions.requireUpgraded(for: option.name)
+        }
         let count: Int = asked.replicas
         guard cluster == nil, count > 1, !asked.isOnAllWorkers else { return }
         throw LeibrixError(

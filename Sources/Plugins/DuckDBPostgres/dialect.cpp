@@ -2,6 +2,7 @@
 #include "views.hpp"
 #include "Plugins/DuckDBScan/named.hpp"
 #include "functions/text/collation_keys.hpp"
+#include "passes/collation_catalog.hpp"
 #include "optimizer/optimizer.hpp"
 #include "rewrites/expansion.hpp"
 #include "rewrites/setting_calls.hpp"
@@ -140,6 +141,7 @@ private:
 		}
 		ShapeLongList(expression, folds_lists);
 		ShapeCollate(expression);
+		MarkCastOfText(*expression);
 		Unqualify(*expression);
 		if (expression->GetExpressionClass() == ExpressionClass::FUNCTION) {
 			ShapeSymmetric(expression);
@@ -296,6 +298,19 @@ private:
 			call->Cast<FunctionExpression>().children.push_back(Text(clause.collation.substr(COLLATE_PREFIX.size())));
 			call->SetAlias(clause.GetAlias());
 			expression = std::move(call);
+		}
+	}
+
+	// The binder drops the cast in path::text, which says that the text is meant, and not a value of the source's type.
+	void MarkCastOfText(ParsedExpression &expression) {
+		if (!context || keeps_sets || expression.GetExpressionClass() != ExpressionClass::CAST) {
+			return;
+		}
+		auto &child = expression.Cast<CastExpression>().child;
+		if (child->GetExpressionClass() == ExpressionClass::COLUMN_REF &&
+		    CollationCatalog::OfDatabase(*context).HasLostType(child->Cast<ColumnRefExpression>().GetColumnName())) {
+			child = Wrapped(COLLATE_MARKER, std::move(child));
+			child->Cast<FunctionExpression>().children.push_back(Text(""));
 		}
 	}
 

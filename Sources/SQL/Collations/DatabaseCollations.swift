@@ -1,52 +1,75 @@
-internal import Base
+package import Base
 package import Catalog
 package import SQLSyntax
 
-/// The collations that a drop-in server has from its source. Each is named as the engine takes it: `libc:en_US.UTF-8`,
-/// `icu:de-u-kn-true`, or `C` for the order of bytes.
+/// The collations of a database on this machine, by their `CollationName`s: those of its source, or its own locale.
 package struct DatabaseCollations: Sendable, Equatable {
-    package static let byteOrder: String = "C"
-    private static let byteOrderNames: Set<String> = ["C", "POSIX", "ucs_basic"]
-    /// With it the engine tells these collations from its own.
-    private static let clausePrefix: String = "lbx:"
-    /// A longer name would be cut in a COLLATE clause.
-    package static let nameBytesMax: Int = 63 - clausePrefix.utf8.count
-
     /// The catalog of the source.
-    package var catalog: String
-    package var standard: String = byteOrder
+    package private(set) var catalog: String?
+    var standard: String = CollationName.bytes
+    /// Whether `standard` is the database's own, and so applies to all its tables and statements.
+    package private(set) var coversAll: Bool = false
     /// Every relation of the source, with those of its columns that have another collation than `standard`.
-    package var relations: [DatasetName: [String: String]] = [:]
+    var relations: [DatasetName: [String: String]] = [:]
     /// Those that a COLLATE clause can name.
-    package var named: [DatasetName: String] = [:]
-    /// The source's OIDs of those that have ordered a sample here as they do there.
-    package var verified: Set<String> = []
+    var named: [DatasetName: String] = [:]
+    /// The source's OIDs of those that order a sample here as they do there.
+    package private(set) var verified: Set<String> = []
+    /// What differs from the source, each with its cure.
+    package private(set) var warnings: [String] = []
+    /// The names of the columns that even an equality or a function cannot treat as bytes: those with a
+    /// nondeterministic collation, and those whose type is held as text.
+    var specialColumns: Set<String> = []
 
-    package init(catalog: String) { self.catalog = catalog }
+    package init() {}
+
+    package init(locale: String) { (standard, coversAll) = (locale, true) }
 
     /// Whether any of them differs from the order of bytes, or needs its name to be known.
     package var isNeeded: Bool {
-        standard != Self.byteOrder || named.keys.contains { !Self.byteOrderNames.contains($0.name) }
+        standard != CollationName.bytes || !specialColumns.isEmpty
+            || named.keys.contains { CollationName.ofClause($0.name) != CollationName.bytes }
+    }
+
+    /// The default of the database's own tables.
+    package var ofTables: String { coversAll ? standard : CollationName.bytes }
+
+    /// With the relations under their names here. `origins` has the source's name for each.
+    package func localized(_ origins: [DatasetName: DatasetName], keepsSourceNames: Bool) -> DatabaseCollations {
+        var local: DatabaseCollations = self
+        if !keepsSourceNames { local.relations = [:] }
+        for (name, origin) in origins { local.relations[name] = relations[origin] ?? [:] }
+        return local
     }
 
     /// Defines what the engine's pass `collations` reads. Its format is drawn there.
     package var engineMacro: String {
-        var records: [[String]] = []
+        var records: [[String]] = coversAll ? [["*"]] : []
         for (name, columns) in relations {
             records += [[name.schema, name.name]] + columns.map { [name.schema, name.name, $0.key, $0.value] }
         }
+        return Self.macro("lbx_collations", standard: standard, records)
+    }
+
+    static func macro(_ name: String, standard: String, _ records: [[String]]) -> String {
         let texts: [String] = [standard] + records.map { $0.joined(separator: "\u{1F}") }.sorted() + [""]
-        return "CREATE MACRO lbx_collations() AS \(sqlString(texts.joined(separator: "\u{1E}")))"
+        return "CREATE MACRO \(name)() AS \(sqlString(texts.joined(separator: "\u{1E}")))"
+    }
+
+    /// Whether it may compare a column that only the engine's pass treats rightly. A join by NATURAL names none.
+    package func mayUseSpecialColumn(_ text: SQLText) -> Bool {
+        !specialColumns.isEmpty
+            && text.tokens.contains { text.name($0).map(specialColumns.contains) == true || text.isWord($0, "natural") }
     }
 
     /// A statement whose COLLATE clauses name these collations as the engine does, also inside a function's body. nil
-    /// if it has no such clause. A clause of a column's or an index's definition stays, as in a stream or policy.
+    /// if it has no such clause. A clause of a column's or an index's definition stays, as in a stream.
     package func rewritten(_ text: SQLText) -> String? {
         let head: [String] = text.tokens.prefix(6).map { text.lowered($0) }
         let kinds: Set<String> = ["view", "function", "procedure", "policy", "table", "stream", "sink"]
         guard head.first == "create" || head.first == "alter" else { return rewritten(text, hasBodies: false) }
         switch head.first(where: kinds.contains) {
-        case "view": return rewritten(text, hasBodies: false)
+        case "view", "policy": return rewritten(text, hasBodies: false)
         case "function", "procedure": return rewritten(text, hasBodies: true)
         case "table" where text.tokens.contains(where: { text.isWord($0, "select") }):
             return rewritten(text, hasBodies: false)
@@ -71,7 +94,7 @@ package struct DatabaseCollations: Sendable, Equatable {
             guard let name = text.name(last), let found = collation(isQualified ? text.name(first) : nil, name) else {
                 continue
             }
-            edits.replace(first.start..<last.end, sqlIdentifier(Self.clausePrefix + found))
+            edits.replace(first.start..<last.end, sqlIdentifier(CollationName.clausePrefix + found))
             isChanged = true
         }
         return isChanged ? edits.sql : nil
@@ -79,41 +102,70 @@ package struct DatabaseCollations: Sendable, Equatable {
 
     /// Without a schema, a name that several schemas give to different collations means none.
     private func collation(_ schema: String?, _ name: String) -> String? {
-        if Self.byteOrderNames.contains(name) { return Self.byteOrder }
-        if let schema { return named[DatasetName(schema: schema, name: name)] }
-        let found: Set<String> = Set(named.filter { $0.key.name == name }.values)
-        return found.count == 1 ? found.first : nil
+        let found: Set<String> = Set(
+            named.filter { $0.key.name == name && $0.key.schema == schema ?? $0.key.schema }.values)
+        if !found.isEmpty { return found.count == 1 ? found.first : nil }
+        return schema == nil || schema == "pg_catalog" ? CollationName.ofClause(name) : nil
     }
 }
 
 extension DatabaseCollations {
-    var json: JSON {
-        func list(_ rows: [[String]]) -> JSON {
-            .array(rows.sorted { $0.lexicographicallyPrecedes($1) }.map { JSON(names: $0) })
-        }
-        let columns: [[String]] = relations.flatMap { name, own in
-            own.map { [name.schema, name.name, $0.key, $0.value] }
-        }
-        return [
-            "catalog": .string(catalog), "default": .string(standard), "verified": JSON(names: verified.sorted()),
-            "relations": list(relations.keys.map { [$0.schema, $0.name] }), "columns": list(columns),
-            "named": list(named.map { [$0.key.schema, $0.key.name, $0.value] }),
-        ]
-    }
-
-    init?(json: JSON?) {
-        guard let json, let catalog = json["catalog"]?.string, let standard = json["default"]?.string else {
-            return nil
-        }
-        func rows(_ key: String, width: Int) -> [(name: DatasetName, rest: [String])] {
-            (json[key]?.array ?? []).compactMap(\.names).filter { $0.count == width }.map {
-                (DatasetName(schema: $0[0], name: $0[1]), Array($0[2...]))
+    /// Orders the sample by each of the source's collations. `localQuery` gives the first column of a query.
+    package init(_ source: SourceCollations, localQuery: (String) throws(LeibrixError) -> [String]) throws(LeibrixError)
+    {
+        self.init()
+        (catalog, specialColumns) = (source.catalog, source.lostColumns)
+        var names: [String: String] = [:]
+        for collation in source.collations {
+            let name: String = try checked(collation, localQuery)
+            names[collation.oid] = name
+            if collation.oid == SourceCollations.defaultOID {
+                standard = name
+            } else if name.utf8.count <= CollationName.lengthMax {
+                named[collation.name] = name
             }
         }
-        self.init(catalog: catalog)
-        (self.standard, verified) = (standard, Set(json["verified"]?.names ?? []))
-        for row in rows("relations", width: 2) { relations[row.name] = [:] }
-        for row in rows("columns", width: 4) { relations[row.name]?[row.rest[0]] = row.rest[1] }
-        for row in rows("named", width: 3) { named[row.name] = row.rest[0] }
+        for relation in source.relations { relations[relation] = [:] }
+        let nondeterministic: Set<String> = Set(source.collations.filter { !$0.isDeterministic }.map(\.oid))
+        for column in source.columns {
+            let other: String = column[3].hasPrefix(CollationName.lostType) ? column[3] : CollationName.bytes
+            relations[DatasetName(schema: column[0], name: column[1])]?[column[2]] = names[column[3]] ?? other
+            if nondeterministic.contains(column[3]) { specialColumns.insert(column[2]) }
+        }
+    }
+
+    /// The name with its marks. A collation that is missing has the order of bytes.
+    private mutating func checked(
+        _ collation: SourceCollations.Collation, _ localQuery: (String) throws(LeibrixError) -> [String]
+    ) throws(LeibrixError) -> String {
+        let sample: [String] = SourceCollations.sample
+        let byBytes: [Int] = sample.indices.sorted { sample[$0].utf8.lexicographicallyPrecedes(sample[$1].utf8) }
+        // musl orders by bytes under any locale's name.
+        if collation.locale == CollationName.bytes || collation.order == byBytes.map({ String($0) }) {
+            verified.insert(collation.oid)
+            return CollationName.bytes
+        }
+        let title: String = collation.oid == SourceCollations.defaultOID ? collation.locale : collation.name.name
+        let equality: String = collation.isDeterministic ? "" : CollationName.nondeterministic
+        var obstacle: String? = collation.obstacle
+        var order: [String] = []
+        do throws(LeibrixError) {
+            let key: String = "lbx_collation_key(word, \(sqlString(collation.locale)))"
+            if obstacle == nil { order = try localQuery(SourceCollations.sampleQuery(orderedBy: key)) }
+        } catch {
+            guard error.sqlState == "42704" else { throw error }
+            obstacle = "\(error.message). \(error.hint ?? "")"
+        }
+        if let obstacle {
+            warnings.append("The source sorts text by \(title). Here it sorts by its bytes: \(obstacle)")
+            return CollationName.unverified + equality + CollationName.bytes
+        }
+        guard order == collation.order else {
+            warnings.append(
+                "The collation \(title) orders some texts otherwise here. Install the source's version of its library.")
+            return CollationName.unverified + equality + collation.locale
+        }
+        verified.insert(collation.oid)
+        return equality + collation.locale
     }
 }

@@ -39,6 +39,9 @@ package protocol ChangeSource: AnyObject {
     func types() throws(LeibrixError) -> SourceTypeNames
     /// What lets a view's rows depend on the user, a setting or the clock, to follow "it uses". nil if nothing does.
     func sessionUse(ofView path: [String]) throws(LeibrixError) -> String?
+    /// Whether the user may not read one of `missing`, and the view needs only a session's clock and time zone.
+    func needsOnlyTime(view path: [String], lacking missing: [[String]]) throws(LeibrixError) -> Bool
+    func rows(_ sql: String, width: Int) throws(LeibrixError) -> [[String]]
     /// Before any other call, where only definitions are read: the catalog may then name a connection pooler.
     func leaveSessionUnchanged()
     /// For each schema and name, a text that changes with the table's description; empty where there is no such
@@ -120,6 +123,10 @@ extension ChangeSource {
     package func functions() throws(LeibrixError) -> [SourceFunction] { [] }
     package func types() throws(LeibrixError) -> SourceTypeNames { SourceTypeNames() }
     package func sessionUse(ofView path: [String]) throws(LeibrixError) -> String? { "another dialect" }
+    package func needsOnlyTime(view path: [String], lacking missing: [[String]]) throws(LeibrixError) -> Bool { false }
+    package func rows(_ sql: String, width: Int) throws(LeibrixError) -> [[String]] {
+        throw LeibrixError(.notSupported, "this needs a catalog of type postgres")
+    }
     package func leaveSessionUnchanged() {}
 
     /// For a source whose log has the generated columns.

@@ -89,7 +89,16 @@ extension MirrorEngine {
     package func sourceTables(of catalog: String, check: @escaping CancellationCheck) async throws(LeibrixError)
         -> [ListedTable]
     {
-        try await worker(catalog).sourceTables(check: check)
+        try await worker(catalog).ask(check: check) { (source) throws(LeibrixError) in try source.tables() }
+    }
+
+    package func querySource<Answer: Sendable>(
+        of catalog: String, check: @escaping CancellationCheck,
+        _ body: @escaping @Sendable (SourceQuery) throws(LeibrixError) -> Answer
+    ) async throws(LeibrixError) -> Answer {
+        try await worker(catalog).ask(check: check) { (source) throws(LeibrixError) -> Answer in
+            try body { (sql, width) throws(LeibrixError) in try source.rows(sql, width: width) }
+        }
     }
 
     package func importDefinitions(_ request: DefinitionRequest, check: @escaping CancellationCheck)

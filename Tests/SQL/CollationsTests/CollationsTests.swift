@@ -1,23 +1,48 @@
+import Base
 import Catalog
-import Collations
 import SQLSyntax
 import Testing
 
+@testable import Collations
+
 struct CollationsTests {
     private var collations: DatabaseCollations {
-        var made = DatabaseCollations(catalog: "source")
-        made.standard = "libc:en_US.UTF-8"
-        made.relations = [.init(schema: "a", name: "t"): ["code": "C"], .init(schema: "a", name: "u"): [:]]
+        var made = DatabaseCollations()
         made.named = [.init(schema: "a", name: "own"): "icu:de", .init(schema: "b", name: "own"): "icu:sv"]
-        made.verified = ["100"]
         return made
     }
 
-    @Test func theyAreStoredWithTheAlias() {
-        let alias = DatabaseAlias(name: "shop", settings: ["timezone": "UTC"])
-        #expect(alias.with(collations).collations == collations)
-        #expect(alias.with(collations).with(nil) == alias)
+    private var source: SourceCollations {
+        var made = SourceCollations(catalog: "source")
+        made.collations = [("100", "libc:en_US.UTF-8"), ("7", "icu:und"), ("8", "libc:xx_XX.UTF-8")].map {
+            .init(
+                oid: $0, name: .init(schema: "a", name: "c" + $0), locale: $1, isDeterministic: $0 != "7",
+                order: ["2", "1"])
+        }
+        made.relations = [.init(schema: "a", name: "t")]
+        made.columns = [["a", "t", "email", "7"], ["a", "t", "town", "8"], ["a", "t", "path", "!ltree"]]
+        return made
     }
+
+    @Test func theSourcesAreStoredWhole() { #expect(SourceCollations(encoded: source.encoded) == source) }
+
+    @Test func oneThatDiffersOrIsMissingIsMarkedAndReported() throws {
+        let checked = try DatabaseCollations(source) { (sql) throws(LeibrixError) -> [String] in
+            if sql.contains("xx_XX") { throw LeibrixError(.invalidOption, "not installed", sqlState: "42704") }
+            return sql.contains("icu:und") ? ["2", "1"] : ["1", "2"]
+        }
+        #expect(checked.standard == "?libc:en_US.UTF-8" && checked.verified == ["7"] && checked.warnings.count == 2)
+        #expect(
+            checked.relations[.init(schema: "a", name: "t")] == ["email": "=icu:und", "town": "?C", "path": "!ltree"])
+        #expect(checked.mayUseSpecialColumn(try SQLText("SELECT 1 WHERE email = 'a'")))
+    }
+
+    @Test(
+        arguments: [
+            ("en_US.utf8", "libc:en_US.UTF-8"), ("en_US", "libc:en_US.UTF-8"), ("de-x-icu", "icu:de"), ("POSIX", "C"),
+            ("../en_US.utf8", nil), ("de_DE.latin1", nil), ("-x-icu", nil),
+        ] as [(String, String?)])
+    func columnsNameLocales(name: String, wanted: String?) { #expect(CollationName.ofColumn(name) == wanted) }
 
     @Test(
         arguments: [

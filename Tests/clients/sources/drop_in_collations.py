@@ -26,6 +26,9 @@ SCHEMA = """
     CREATE INDEX ON firms (name);
     CREATE TABLE sales AS SELECT n AS id, f.id AS firm, f.name, n % 5 AS shop, date '2026-01-01' + n / 500 AS day
     FROM generate_series(1, 60000) n JOIN firms f ON f.id = 1 + n * 7 % 600; ALTER TABLE sales ADD PRIMARY KEY (id);
+    CREATE TABLE mailed (id int PRIMARY KEY, email text COLLATE caseless);
+    INSERT INTO mailed VALUES (1, 'ana@x'), (2, 'Bo@x'), (3, 'ANA@x'), (4, 'bo@X'), (5, 'ána@x'), (6, NULL);
+    CREATE VIEW senders AS SELECT min(id), count(*), now() > '2020-01-01' AS is_late FROM mailed GROUP BY email;
     CREATE VIEW ranked AS SELECT id, rank() OVER (ORDER BY name) AS place, now() > '2020-01-01' AS is_late FROM firms;
     CREATE VIEW by_own AS SELECT max(name COLLATE natural_order), min(name COLLATE "C") FROM firms;
     CREATE VIEW by_array AS SELECT id FROM firms ORDER BY ARRAY[name], id LIMIT 5;
@@ -33,7 +36,7 @@ SCHEMA = """
     CREATE PUBLICATION leibrix FOR ALL TABLES"""
 KEYS = ["name", "code", "title", "short", "login", "doc ->> 'w'", "lower(name)", "name || code", "state", "state::text",
         "amount", 'name COLLATE "C"', "name COLLATE natural_order", "CASE WHEN id > 300 THEN 'b' ELSE 'C' END",
-        "(SELECT g.code FROM firms g WHERE g.id = firms.id)"]
+        "(SELECT g.code FROM firms g WHERE g.id = firms.id)", "ARRAY[left(name, 1), name]"]
 QUERIES = [sql.format(key) for key in KEYS for sql in (
     "SELECT id FROM firms ORDER BY {} DESC, id LIMIT 20 OFFSET 30",
     "SELECT min({0})::text, max({0})::text FROM firms WHERE id % 16 NOT IN (5, 11, 12)",
@@ -68,7 +71,19 @@ QUERIES = [sql.format(key) for key in KEYS for sql in (
     "SELECT count(*) FROM firms a JOIN LATERAL (SELECT name FROM firms WHERE id = a.id + 1) l ON a.name < l.name",
     "SELECT shop, (SELECT count(*) FROM firms WHERE name < max(s.name)) FROM sales s WHERE id < 9"
     " GROUP BY 1 ORDER BY 1",
-    "TABLE ranked ORDER BY id", "TABLE by_own", "TABLE by_array ORDER BY 1", "SELECT first_code()",
+    "SELECT id FROM firms ORDER BY doc DESC, id LIMIT 40", "SELECT id FROM firms ORDER BY (name, code, id) LIMIT 40",
+    """SELECT count(*) FROM firms WHERE doc < '{"w": "F"}' AND ARRAY[name] >= ARRAY['b']""",
+    "SELECT id FROM firms ORDER BY email, id LIMIT 60", "SELECT count(*) FROM firms WHERE email <= 'DEAN1'",
+    "SELECT id FROM firms WHERE email = 'DEAN 1' OR email IN ('ZOO14', 'EVE-3') ORDER BY id",
+    "SELECT count(*) FROM firms WHERE id = 1 AND email <> 'DEAN 1'",
+    f"SELECT count(*) FROM firms WHERE email IN ({', '.join(f'{name!r}' for name in map('ZOO{}'.format, range(200)))})",
+    "SELECT count(*) FROM firms a JOIN firms b ON a.email = upper(b.name)",
+    "SELECT count(*) FROM firms WHERE email IN (SELECT upper(name) FROM firms)",
+    "SELECT lower(email), count(*) FROM mailed GROUP BY email ORDER BY 1",
+    "SELECT count(DISTINCT email), (SELECT count(*) FROM (SELECT DISTINCT email FROM mailed) t) FROM mailed",
+    "SELECT count(*) OVER (PARTITION BY email), rank() OVER (ORDER BY email) FROM mailed ORDER BY id",
+    "SELECT (SELECT count(*) FROM mailed WHERE email = m.email) FROM mailed m GROUP BY email ORDER BY 1",
+    "TABLE senders ORDER BY 1", "TABLE ranked ORDER BY id", "TABLE by_own", "TABLE by_array ORDER BY 1", "SELECT first_code()",
 ]
 
 
@@ -102,13 +117,25 @@ def move(cluster, database, locale, *flags):
                 same(server, "SELECT id FROM firms WHERE name > %s ORDER BY name, id LIMIT 5",
                      "SELECT shop, count(*) FROM sales WHERE name <= %s GROUP BY 1 ORDER BY 1", parameters=[bound])
                 same(server, f"SELECT shop, count(*) FROM sales WHERE name <= '{bound}' GROUP BY 1 ORDER BY 1")
+            same(server, "SELECT id FROM mailed WHERE email = %s ORDER BY id", parameters=["Ana@X"])
+
+        @checked
+        def arrays():
+            """a search in an array follows a nondeterministic collation, or is refused"""
+            for sql in "email = ANY ('{ANA@X}')", "ARRAY[email] @> ARRAY['ANA@X']", "email = ANY (ARRAY[lower('BO@X')])":
+                try:
+                    same(server, f"SELECT count(*) FROM mailed WHERE {sql}")
+                except AssertionError:
+                    refused(server, f"SELECT count(*) FROM mailed WHERE {sql}", "0A000", "nondeterministic")
 
         @checked
         def limits():
             """what keeps the order of bytes is copied, refused or reported, and the server's own tables keep it"""
             copies = {name for (name,) in rows(server, "SELECT dataset FROM leibrix.datasets")}
-            equal(copies - {"firms", "sales"}, {"by_array"})
-            assert "also under the collation caseless: firms.email" in server.output(), server.output()
+            equal(copies - {"firms", "sales", "mailed"}, {"by_array"})
+            for sql in ("SELECT email FROM mailed UNION SELECT 'a'", "SELECT array_agg(DISTINCT email) FROM mailed",
+                        "SELECT count(*) FROM mailed GROUP BY ROLLUP (email)"):
+                refused(server, sql, "0A000", "nondeterministic")
             refused(server, "SELECT id FROM firms a WHERE name > ALL (SELECT name FROM firms WHERE id < a.id)", "0A000")
             refused(server, "SELECT lbx_collation_key('a', 'libc:xx_XX.UTF-8')", "42704", "locales-all")
             with server.connect("bi") as other:

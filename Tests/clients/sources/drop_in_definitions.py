@@ -30,7 +30,8 @@ SCHEMA = """
         BEGIN SELECT CASE WHEN id > 0 THEN comment END INTO said FROM orders WHERE id = $1; RETURN said; END$$;
     CREATE FUNCTION draw() RETURNS float8 LANGUAGE sql AS 'SELECT random()';
     CREATE VIEW recent AS SELECT sum(net(gross)), remark(1) FROM orders WHERE now() > '2020-01-01';
-    CREATE MATERIALIZED VIEW books AS SELECT count(*) FROM orders;
+    CREATE MATERIALIZED VIEW books AS SELECT count(*) FROM orders; DELETE FROM orders WHERE id = 3000;
+    CREATE VIEW closed AS SELECT count, now() > '2020-01-01' AS is_late FROM books;
     GRANT SELECT ON ALL TABLES IN SCHEMA public TO bi;
     CREATE TABLE staff AS SELECT 1 AS id, 9000 AS salary, 'Ana' AS name; GRANT SELECT (id, name) ON staff TO bi;
     CREATE PUBLICATION leibrix FOR TABLE orders, notes"""
@@ -61,12 +62,13 @@ with postgres("wal_level=logical") as (source, _):
 
         @checked
         def tables():
-            """enums are loaded with their order, grants on columns load those, and a materialized view is reported"""
+            """enums are loaded with their order, grants on columns load those, and a materialized view has its rows"""
             same("SELECT state::text, count(*), sum(id) FROM orders GROUP BY state ORDER BY orders.state",
-                 "SELECT id, name FROM staff")
+                 "SELECT id, name FROM staff", "TABLE books", "TABLE closed")
             refused(server, "SELECT salary FROM staff", "42703")
-            for text in "may not read these columns: salary", "books\n      it shows the current rows":
-                assert text in server.output(), server.output()
+            assert "may not read these columns: salary" in server.output(), server.output()
+            source.execute("REFRESH MATERIALIZED VIEW books")
+            eventually(lambda: same("TABLE closed"), AssertionError)
 
         @checked
         def limits():

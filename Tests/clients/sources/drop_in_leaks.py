@@ -9,13 +9,15 @@ from source_servers import eventually, postgres
 
 PROGRAM, FOLDER = sys.argv[1:3]
 CLOSED = {
-    "by_order": "town >= 'N'",
-    "by_case": "label <> 'secret'",
-    "by_maximum": "town = (SELECT max(town) FROM towns)",
+    "by_pattern": "town COLLATE \"en-x-icu\" ILIKE 'é%'",
     "by_argument": "is_late(town)",
     "by_body": "id = last_town()",
 }
 OPEN = {
+    "by_order": "town >= 'N'",
+    "by_case": "label <> 'secret'",
+    "by_maximum": "town = (SELECT max(town) FROM towns)",
+    "by_clause": "town COLLATE \"sv-x-icu\" < 'Ä'",
     "by_equality": "town = 'Turku'",
     "by_bytes": "town COLLATE \"C\" >= 'N'",
     "by_ascii": "lower(town COLLATE \"C\") = 'Évora'",
@@ -54,11 +56,11 @@ with postgres() as (cluster, _):
 
         @checked
         def collations():
-            """a policy that depends on a collation grants nothing and says why, and others give the source's rows"""
+            """a policy gives the source's rows under its collation, or grants nothing and says why"""
             for table in CLOSED:
                 refused(desk, f"TABLE {table}", "42501")
                 equal(count(bi, table), 3)
-            for reason in "orders text by the collation en_US", "compares text by the collation und", "calls is_late":
+            for reason in "changes or ignores letter case by the collation en", "calls is_late":
                 assert f"its policy own {reason}" in server.output(), server.output()
             with psycopg.connect(against, user="desk") as there:
                 for table in OPEN:

@@ -66,7 +66,7 @@ with postgres() as (source, options):
             equal({row[1] for row in report if row[2] != "CREATED" and row[5]},
                   {*skipped.split(), "taken()", "unmarked()", "caller()", "day()"})
             equal(sorted(name for (name,) in rows(server, "SELECT dataset FROM leibrix.datasets")),
-                  ["by_number", "copied", "highest", "items", "parts", "stored", "words"])
+                  ["by_number", "copied", "items", "parts", "stored", "words"])
             same("SELECT * FROM by_word WHERE w = 'a'", "TABLE by_number ORDER BY 1")
             same("TABLE large", "TABLE stored", "TABLE over_copy", "TABLE highest", "SELECT * FROM above(1)")
             for name in "large", "copied":

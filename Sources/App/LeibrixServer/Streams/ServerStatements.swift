@@ -59,7 +59,7 @@ struct ServerStatements: MirrorStatements {
     var standsInForSource: Bool { sql?.databaseAlias != nil }
 
     func collations(of catalog: String) -> Set<String> {
-        sql?.dropIn.collations.flatMap { $0.catalog == catalog ? $0.verified : nil } ?? []
+        sql?.collations.current.flatMap { $0.catalog == catalog ? $0.verified : nil } ?? []
     }
 
     func announceTypes(of new: TableCatalog, after old: TableCatalog) throws(LeibrixError) {

@@ -24,6 +24,9 @@ struct PostgresColumn {
     var isReadable: Bool = true
     /// pg_attribute's attrelid and attnum.
     var origin: (table: String, number: String) = ("", "")
+    var element = Element()
+    /// Whether its dataset has the option `keep_types`.
+    var keepsTypes: Bool = false
 
     /// numeric that a decimal of 38 digits may not hold.
     var isLoose: Bool { type == "numeric" && (precision.map { $0 > 38 } ?? true) }
@@ -124,7 +127,7 @@ extension ServerAdapter {
         _ table: inout SourceTable, _ schema: String, _ name: String, _ use: SourceUse, _ connection: Connection
     ) throws(LeibrixError) {
         table.fileNotes = try checkRowSecurity(schema, name, use, connection)
-        let described: [PostgresColumn] = try postgresColumns(schema, name, connection)
+        let described: [PostgresColumn] = try postgresColumns(schema, name, use, connection)
         let columns: [PostgresColumn] = Self.keepGranted(described, of: &table, use)
         table.identity = columns.first?.origin.table ?? ""
         for column in columns { table.columnNumbers[ColumnDefinition.folded(column.name)] = column.origin.number }
@@ -137,13 +140,13 @@ extension ServerAdapter {
         let served = Dictionary(use.columns.map { ($0.foldedName, $0.type) }, uniquingKeysWith: { first, _ in first })
         var casts: [String: String] = [:]
         var expressions: [(column: String, sql: String)] = []
+        let hasISODates: Bool = try columns.contains(where: \.isRangeOfTimes) ? writesISODates(connection) : true
         for column in columns {
             let known = served[ColumnDefinition.folded(column.name)]
             if keeps(column), let type = column.keptType {
-                casts[column.name] = column.digitsAtServer
+                casts[column.name] = column.itemAtServer(hasISODates: hasISODates)
                 let scanned = table.columns.first { $0.name == column.name }?.type ?? type
-                expressions.append(
-                    (column.name, "CAST(\(sqlIdentifier(column.name)) AS \(scanned.withElements(type)))"))
+                expressions.append((column.name, column.cast(to: type, from: scanned)))
             } else if let facts = numbers[column.name], let scale = try Self.scale(column, facts, known) {
                 casts[column.name] = "\(sqlIdentifier(column.name))::numeric(38, \(scale)) AS \(sqlIdentifier(column.name))"
             } else if let sql = Self.expression(column, known) {
@@ -157,7 +160,7 @@ extension ServerAdapter {
             let query = "SELECT \(names.joined(separator: ", ")) FROM \(SQLText.names([schema, name]))"
             table.relation = "postgres_query(\(sqlString(attached)), \(sqlString(query)))"
             let known = Set(expressions.map(\.column))
-            expressions += try restored(table, except: known, connection)
+            expressions += try restored(table, except: known, use, connection)
             table.server?.filtered = { [attached, expressions] condition in
                 let part = "postgres_query(\(sqlString(attached)), \(sqlString("\(query) WHERE \(condition)")))"
                 return Self.replacing(expressions, in: part)
@@ -168,6 +171,7 @@ extension ServerAdapter {
         for (place, column) in zip(table.columns.indices, columns) where use.dialect == .postgres {
             table.columns[place].declared = column.declared
         }
+        table.fileNotes += zip(columns, table.columns).compactMap { $0.note(servedAs: $1.type) }
         if isDelegated { table.remote = try postgresRemote(schema, name, columns, table.columns, connection) }
         for column in table.columns where ColumnBound.isStated(for: column.type) {
             guard let found = stated[column.name], let rows = table.rowsTotal else { continue }
@@ -178,6 +182,10 @@ extension ServerAdapter {
                 )
             ])
         }
+    }
+
+    private func writesISODates(_ connection: Connection) throws(LeibrixError) -> Bool {
+        try remote("SELECT current_setting('DateStyle') AS style", connection).first?[0].text?.hasPrefix("ISO") == true
     }
 
     /// Where the catalog's user has grants on some columns only, the table has those. A dataset that already has
@@ -195,7 +203,7 @@ extension ServerAdapter {
     }
 
     /// A query gives enumerations as texts, and lists and structures of them too, which nothing turns back.
-    private func restored(_ table: SourceTable, except known: Set<String>, _ connection: Connection)
+    private func restored(_ table: SourceTable, except known: Set<String>, _ use: SourceUse, _ connection: Connection)
         throws(LeibrixError) -> [(column: String, sql: String)]
     {
         var expressions: [(column: String, sql: String)] = []
@@ -205,7 +213,7 @@ extension ServerAdapter {
             case (.enumeration, .varchar): expressions.append((old.name, "CAST(\(sqlIdentifier(old.name)) AS \(old.type))"))
             case (.other("GEOMETRY"), .varchar):
                 expressions.append((old.name, "ST_GeomFromWKB(unhex(\(sqlIdentifier(old.name))))"))
-            case (_, .varchar):
+            case (_, .varchar) where use.spec?.postgres.keepsTypes != true:
                 throw Self.unfit(
                     old.name, "of type \(old.type) cannot be read beside a numeric column that has more digits than DOUBLE keeps",
                     hint: "Load a view without one of them, or with a cast of the numeric column, to numeric(38, 6) for instance.")
@@ -215,7 +223,9 @@ extension ServerAdapter {
         return expressions
     }
 
-    private func postgresColumns(_ schema: String, _ name: String, _ connection: Connection) throws(LeibrixError) -> [PostgresColumn] {
+    private func postgresColumns(_ schema: String, _ name: String, _ use: SourceUse, _ connection: Connection)
+        throws(LeibrixError) -> [PostgresColumn]
+    {
         let rows = try remote(
             """
             WITH RECURSIVE c(rel, num, name, type, mod, is_array, depth, is_readable) AS (
@@ -230,15 +240,21 @@ extension ServerAdapter {
               FROM c JOIN pg_type t ON t.oid = c.type AND (t.typtype = 'd' OR (t.typcategory = 'A' AND t.typelem <> 0)))
             SELECT DISTINCT ON (num) name::text AS name, format_type(type, NULL) AS type, is_array, depth > is_array::int AS is_domain,
               information_schema._pg_numeric_precision(type, mod)::bigint AS p, information_schema._pg_numeric_scale(type, mod)::bigint AS s,
-              mod::bigint AS modifier, is_readable, rel::text AS relation, num::text AS number
-            FROM c ORDER BY num, depth DESC
+              mod::bigint AS modifier, is_readable, rel::text AS relation, num::text AS number,
+              t.oid::bigint AS type_oid, typname::text AS type_name, t.oid < 16384 OR typtype = 'b' AS is_built_in,
+              typcategory = 'G' OR typtype = 'b' AND typname = 'geometry' AS is_geometric
+            FROM c JOIN pg_type t ON t.oid = c.type ORDER BY num, depth DESC
             """, connection)
-        return rows.compactMap { row in
+        return rows.compactMap { row -> PostgresColumn? in
             guard let name = row[0].text, let type = row[1].text else { return nil }
             return PostgresColumn(
                 name: name, type: type, isArray: row[2] == .boolean(true), isDomain: row[3] == .boolean(true),
                 precision: row[4].int64, scale: row[5].int64, modifier: Int32(clamping: row[6].int64 ?? -1),
-                isReadable: row[7] == .boolean(true), origin: (row[8].text ?? "", row[9].text ?? ""))
+                isReadable: row[7] == .boolean(true), origin: (row[8].text ?? "", row[9].text ?? ""),
+                element: PostgresColumn.Element(
+                    oid: UInt32(clamping: row[10].int64 ?? 0), name: row[11].text ?? "",
+                    isBuiltIn: row[12] == .boolean(true), isGeometric: row[13] == .boolean(true)),
+                keepsTypes: use.spec?.postgres.keepsTypes == true)
         }
     }
 

@@ -43,7 +43,8 @@ struct RefreshRun: Sendable {
             }
         polledMark = poll.mark
         let adapter: any SourceAdapter = SourceAdapters.make(catalog, engine.configuration)
-        engine.state.withLock { $0.datasets[key]?.isReread = !poll.isCertain || !adapter.marksShowEveryChange }
+        let marksSuffice: Bool = adapter.marksShowEveryChange && !dataset.spec.postgres.followsClock
+        engine.state.withLock { $0.datasets[key]?.isReread = !poll.isCertain || !marksSuffice }
         func decisive(_ mark: String) -> String {
             ServerAdapter.decisivePart(
                 of: ServerAdapter.mark(mark, spelledLike: dataset.record.sourceMark), for: dataset.spec)
@@ -55,7 +56,7 @@ struct RefreshRun: Sendable {
         if isUpgradeCheck { return isSame }
         if isSame, !isForced, mustCompare(dataset, polled: poll.mark) { (isForced, isComparing) = (true, true) }
         if dataset.record.hasOutdatedOptions(catalog) { return true }
-        if !adapter.marksShowEveryChange, dataset.spec.refreshMS != nil, engine.steadyMS >= dataset.rereadDueMS {
+        if !marksSuffice, dataset.spec.refreshMS != nil, engine.steadyMS >= dataset.rereadDueMS {
             return true
         }
         guard isSame, adapter.marksAreExact || !isForced, !isPastWindow(dataset) else {

@@ -183,6 +183,7 @@ extension Loader {
         }
         try SourceProtection.checkOption(of: spec, catalog)
         try spec.checkStatisticsOption(catalog)
+        try spec.checkPostgresOptions(catalog)
         guard spec.selection.refreshWindow == nil || [.postgres, .mysql].contains(catalog.type) else {
             throw LeibrixError(
                 .invalidOption, "option \"refresh_window\" needs a catalog of type postgres or mysql",

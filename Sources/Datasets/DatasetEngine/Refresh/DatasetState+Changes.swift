@@ -11,6 +11,18 @@ extension DatasetSpec {
     }
 
     /// Throws for an option that would do nothing.
+    func checkPostgresOptions(_ catalog: CatalogSpec) throws(LeibrixError) {
+        let needs: [(option: String?, isMet: Bool, what: String)] = [
+            (postgres.names.first, catalog.type == .postgres, "a catalog of type postgres"),
+            (postgres.keepsTypes ? PostgresOptions.typesOption : nil, dialect == .postgres, "dialect = 'postgres'"),
+            (postgres.followsClock ? PostgresOptions.clockOption : nil, refreshMS != nil, "option \"refresh\""),
+        ]
+        for case (let option?, false, let what) in needs {
+            throw LeibrixError(.invalidOption, "option \"\(option)\" needs \(what)", hint: "Leave it out.")
+        }
+    }
+
+    /// Throws for an option that would do nothing.
     func checkStatisticsOption(_ catalog: CatalogSpec) throws(LeibrixError) {
         guard !trustsStatistics, !catalog.isLake else { return }
         throw LeibrixError(

@@ -13,7 +13,7 @@ extension ServerAdapter {
         let areKnown = zip(columns, table.columns).allSatisfy { column, scanned in
             switch scanned.type {
             case .structure, .list(.list), .list(.structure): false
-            default: column.type != "inet"
+            default: column.type != "inet" && column.mirroredType == nil
             }
         }
         // In other encodings the collation C has another order.

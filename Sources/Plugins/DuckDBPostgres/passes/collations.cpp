@@ -4,23 +4,27 @@
 //   name < 'M'             key(name) < key('M')
 //   max(name)              text(max(key(name)))
 //
-// It runs right after binding. So statistics, indexes, rollups, top-N and stored subqueries never see such a text being
-// ordered, only a key whose bytes are in the right order, and need not know of collations. Equality stays on the texts.
+// It runs right after binding and the row policies. So statistics, indexes, key sets, rollups, top-N and stored
+// subqueries never see such a text being ordered, only a key whose bytes are in the right order, and need not know of
+// collations. Equality stays on the texts, except under a nondeterministic collation:
+//
+//   email = 'a@b'          class(email) = class('a@b')
+//   GROUP BY email         GROUP BY class(email), with first(email) for the output
 //
 // An expression's collation follows PostgreSQL: a COLLATE clause beats a column's own collation, which beats the
-// default. Relations that are not the source's have the order of bytes, and a statement that reads only those is left
-// alone, since the session may run it without the engine.
+// default. Unless the database has a locale, relations that are not the source's have the order of bytes, and so has a
+// statement that reads only those, since the session may run it without the engine.
 #include "collations.hpp"
+#include "collation_catalog.hpp"
 #include "../dialect.hpp"
 #include "../functions/binding.hpp"
 #include "../functions/numeric/open_type.hpp"
 #include "../functions/text/collation_keys.hpp"
+#include "../functions/types/long_lists.hpp"
 #include "Plugins/DuckDBScan/scan.hpp"
 
-#include "duckdb/catalog/catalog_entry/macro_catalog_entry.hpp"
 #include "duckdb/common/type_visitor.hpp"
-#include "duckdb/function/scalar_macro_function.hpp"
-#include "duckdb/parser/expression/constant_expression.hpp"
+#include "duckdb/function/aggregate/distributive_function_utils.hpp"
 #include "duckdb/planner/column_binding_map.hpp"
 #include "duckdb/planner/expression/list.hpp"
 #include "duckdb/planner/expression_iterator.hpp"
@@ -34,78 +38,38 @@ using namespace duckdb;
 
 namespace {
 
-constexpr std::string_view BY_BYTES = "C";
+// In the place of a collation's name, around an expression that is stored with a table.
+constexpr const char *OF_TABLES = "tables";
+// The same around a comparison that ignores collations, such as ~<~.
+constexpr const char *OF_BYTES = "bytes";
 
-struct Collation {
-	enum Strength { DEFAULT, COLUMN, CLAUSE };
+// What keys are made for. CHOICE is an order whose winner is read back.
+enum class KeyUse { ORDER, CHOICE, EQUALITY };
 
-	Strength strength = DEFAULT;
-	// Empty for the default.
-	string name;
-
-	void Merge(const Collation &other) {
-		if (other.strength > strength) {
-			*this = other;
-		}
-	}
-};
-
-// The text of the macro lbx_collations, which DatabaseCollations.swift writes:
-//
-//   default ␞ schema ␟ relation ␞ schema ␟ relation ␟ column ␟ collation ␞ …
-//
-// It has every relation of the source, and the columns whose collation is not the default.
-class SourceCollations {
-public:
-	explicit SourceCollations(std::string_view text) : text(text) {}
-
-	std::string_view Default() const { return text.substr(0, text.find(RECORD)); }
-	bool Has(const ScanBindData &scan) const { return text.find(Path(scan) + RECORD) != text.npos; }
-
-	Collation Of(const ScanBindData &scan, const string &column) const {
-		auto path = Path(scan) + FIELD + column + FIELD;
-		auto start = text.find(path);
-		if (start == text.npos) {
-			return {};
-		}
-		auto rest = text.substr(start + path.size());
-		return {Collation::COLUMN, string(rest.substr(0, rest.find(RECORD)))};
-	}
-
-private:
-	static constexpr char RECORD = '\x1E';
-	static constexpr char FIELD = '\x1F';
-
-	// Of two names that differ only in case, the engine has one with a suffix behind a word joiner.
-	static string Path(const ScanBindData &scan) {
-		auto schema = scan.schema == "main" ? string("public") : scan.schema;
-		return RECORD + schema + FIELD + scan.name.substr(0, scan.name.find("\xE2\x81\xA0"));
-	}
-
-	const std::string_view text;
-};
-
-const ScanBindData *ScanOfSource(LogicalOperator &op, const SourceCollations &source) {
-	if (op.type != LogicalOperatorType::LOGICAL_GET || op.Cast<LogicalGet>().function.name != "lbx_scan") {
-		return nullptr;
-	}
-	auto &scan = op.Cast<LogicalGet>().bind_data->Cast<ScanBindData>();
-	return source.Has(scan) ? &scan : nullptr;
+const ScanBindData *ScanOf(LogicalOperator &op) {
+	bool is_scan = op.type == LogicalOperatorType::LOGICAL_GET && op.Cast<LogicalGet>().function.name == "lbx_scan";
+	return is_scan ? &op.Cast<LogicalGet>().bind_data->Cast<ScanBindData>() : nullptr;
 }
 
 struct CollationSurvey {
-	const SourceCollations &source;
-	bool has_collations = false;
+	ClientContext &context;
+	const CollationCatalog &database;
+	bool has_default = database.CoversAll();
+	bool has_others = false;
 	bool requires_bytes = false;
 
 	void Visit(LogicalOperator &op) {
-		has_collations |= ScanOfSource(op, source) != nullptr;
+		if (auto scan = ScanOf(op)) {
+			has_default |= database.Has(scan->schema, scan->name);
+			has_others |= !scan->entry->relation.snapshot &&
+			              !CollationCatalog::OfTable(context, scan->schema, scan->name).IsEmpty();
+		}
 		for (auto &child : op.children) {
 			Visit(*child);
 		}
 		LogicalOperatorVisitor::EnumerateExpressions(op, [&](Bound *root) {
 			ExpressionIterator::EnumerateExpression(*root, [&](Expression &part) {
-				has_collations |= IsCallOf(part, COLLATE_MARKER);
+				has_others |= IsCallOf(part, COLLATE_MARKER);
 				requires_bytes |= IsCallOf(part, BYTE_ORDER_MARKER);
 				if (part.GetExpressionClass() == ExpressionClass::BOUND_SUBQUERY) {
 					Visit(*part.Cast<BoundSubqueryExpression>().subquery.plan);
@@ -126,9 +90,37 @@ bool HoldsText(const LogicalType &type) {
 	});
 }
 
+bool IsTextArray(const LogicalType &type) {
+	return type.id() == LogicalTypeId::LIST && !type.HasAlias() &&
+	       ListType::GetChildType(type).id() == LogicalTypeId::VARCHAR && !ListType::GetChildType(type).HasAlias();
+}
+
+LogicalType KeyTypeOf(const LogicalType &type) {
+	return type.id() == LogicalTypeId::LIST ? LogicalType::LIST(LogicalType::BLOB) : LogicalType(LogicalType::BLOB);
+}
+
+bool NameHasAny(const string &name, std::initializer_list<const char *> parts) {
+	return std::any_of(parts.begin(), parts.end(), [&](auto part) { return StringUtil::Contains(name, part); });
+}
+
+bool IsPolicyFilter(const LogicalOperator &op) {
+	auto is_marked = [](const Bound &condition) { return IsCallOf(*condition, "lbx_policy"); };
+	return op.type == LogicalOperatorType::LOGICAL_FILTER &&
+	       std::any_of(op.expressions.begin(), op.expressions.end(), is_marked);
+}
+
+[[noreturn]] void FailLostType(const Collation &collation, const string &subject) {
+	Fail("LBX-0002", "0A000",
+	     subject + " is not supported for the source's type " + collation.name.substr(1) +
+	         ", which is held as text\nCast the column to text, if its text is what you mean.");
+}
+
 // Not a value of another type that the engine holds or compares as text, nor one under a collation of DuckDB's.
 bool IsPlainText(const Expression &value) {
 	auto &type = value.return_type;
+	if (IsTextArray(type)) {
+		return !IsCallOf(value, OPEN_KEY);
+	}
 	if (type.id() != LogicalTypeId::VARCHAR || type.HasAlias() || IsCallOf(value, OPEN_KEY)) {
 		return false;
 	}
@@ -144,10 +136,21 @@ bool IsPlainText(const Expression &value) {
 
 class CollationPlacer {
 public:
-	CollationPlacer(ClientContext &context, const SourceCollations &source, bool requires_bytes)
-		: context(context), source(source), requires_bytes(requires_bytes) {}
+	explicit CollationPlacer(const CollationSurvey &survey)
+		: context(survey.context), database(survey.database),
+		  requires_bytes(survey.requires_bytes), standard{Collation::DEFAULT,
+	                                                      string(survey.has_default ? database.Default()
+	                                                                                : Collation::BY_BYTES)} {}
 
 	void Visit(LogicalOperator &op) {
+		// A policy's subqueries are joined below its filter.
+		const bool was_in_policy = std::exchange(is_in_policy, is_in_policy || IsPolicyFilter(op));
+		VisitOperator(op);
+		is_in_policy = was_in_policy;
+	}
+
+private:
+	void VisitOperator(LogicalOperator &op) {
 		for (auto &child : op.children) {
 			Visit(*child);
 			// The second child reads the first by this index.
@@ -171,8 +174,7 @@ public:
 		case LogicalOperatorType::LOGICAL_WINDOW:
 			return Define(op.Cast<LogicalWindow>().window_index, op.expressions);
 		case LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY:
-			Define(op.Cast<LogicalAggregate>().group_index, op.Cast<LogicalAggregate>().groups);
-			return Define(op.Cast<LogicalAggregate>().aggregate_index, op.expressions);
+			return VisitAggregate(op.Cast<LogicalAggregate>());
 		case LogicalOperatorType::LOGICAL_UNION:
 		case LogicalOperatorType::LOGICAL_EXCEPT:
 		case LogicalOperatorType::LOGICAL_INTERSECT:
@@ -182,7 +184,6 @@ public:
 		}
 	}
 
-private:
 	// An operator that defines no columns of text.
 	void VisitConsumer(LogicalOperator &op) {
 		// Each expression is visited once, since a visit removes its COLLATE clauses.
@@ -198,42 +199,83 @@ private:
 		}
 		if (op.type == LogicalOperatorType::LOGICAL_ORDER_BY) {
 			Order(op.Cast<LogicalOrder>().orders);
-		} else if (op.type == LogicalOperatorType::LOGICAL_DISTINCT && op.Cast<LogicalDistinct>().order_by) {
-			Order(op.Cast<LogicalDistinct>().order_by->orders);
+		} else if (op.type == LogicalOperatorType::LOGICAL_DISTINCT) {
+			auto &distinct = op.Cast<LogicalDistinct>();
+			Equate(distinct.distinct_targets);
+			if (distinct.order_by) {
+				Order(distinct.order_by->orders);
+			}
 		} else if (is_dependent) {
 			auto &join = op.Cast<LogicalDependentJoin>();
 			if (join.subquery_type == SubqueryType::ANY) {
-				RefuseOrderedAny(join.comparison_type, join.expression_children, *join.children[1]);
+				RefuseCorrelatedAny(join.comparison_type, join.expression_children, *join.children[1]);
 			}
 			RetypeKeys(join.correlated_columns);
 		}
 		if (is_dependent || op.type == LogicalOperatorType::LOGICAL_COMPARISON_JOIN ||
 		    op.type == LogicalOperatorType::LOGICAL_ASOF_JOIN) {
 			for (auto &pair : op.Cast<LogicalComparisonJoin>().conditions) {
-				if (IsOrdering(pair.comparison)) {
-					UseKeysOf({&pair.left, &pair.right});
-				}
+				UseKeysOf({&pair.left, &pair.right}, IsOrdering(pair.comparison) ? KeyUse::ORDER : KeyUse::EQUALITY);
+			}
+		}
+	}
+
+	void VisitAggregate(LogicalAggregate &op) {
+		Define(op.group_index, op.groups);
+		Define(op.aggregate_index, op.expressions);
+		for (idx_t i = 0; i < op.groups.size(); i++) {
+			auto &group = op.groups[i];
+			if (!Deciding({&group}).IsNondeterministic()) {
+				continue;
+			}
+			if (op.grouping_sets.size() > 1 || !op.grouping_functions.empty()) {
+				RefuseNondeterministic(Deciding({&group}), "a grouping set");
+			}
+			auto text = group->Copy();
+			auto first = FirstFunctionGetter::GetFunction(text->return_type);
+			if (UseKeysOf({&group}, KeyUse::EQUALITY)) {
+				shown.emplace(ColumnBinding(op.group_index, i),
+				              ColumnBinding(op.aggregate_index, op.expressions.size()));
+				op.expressions.push_back(make_uniq<BoundAggregateExpression>(
+					std::move(first), Arguments(std::move(text)), nullptr, nullptr, AggregateType::NON_DISTINCT));
 			}
 		}
 	}
 
 	void VisitGet(LogicalGet &get) {
-		auto scan = ScanOfSource(get, source);
+		if (auto scan = ScanOf(get)) {
+			return VisitScan(get, *scan);
+		}
 		// A function of rows, such as unnest, passes on the collation of its arguments.
-		Collation other;
+		Collation collation;
 		for (auto &child : get.children) {
 			for (auto &argument : Outputs(*child)) {
-				other.Merge(argument);
+				collation.Merge(argument);
 			}
 		}
-		if (get.function.name == "lbx_scan") {
-			other = {Collation::COLUMN, string(BY_BYTES)};
+		tables[get.table_index] = vector<Collation>(get.GetColumnIds().size(), collation);
+	}
+
+	void VisitScan(LogicalGet &get, const ScanBindData &scan) {
+		bool is_source = database.Has(scan.schema, scan.name);
+		bool is_system = scan.schema == "pg_catalog" || scan.schema == "information_schema" || scan.schema == "leibrix";
+		auto catalog = is_source ? database : CollationCatalog::OfTable(context, scan.schema, scan.name);
+		Collation base;
+		if (!is_source && (is_system || !database.CoversAll())) {
+			base = {Collation::TABLE, string(Collation::BY_BYTES)};
 		}
 		vector<Collation> columns;
 		for (auto &column : get.GetColumnIds()) {
-			bool is_source = scan && !column.IsVirtualColumn();
-			columns.push_back(
-				is_source ? source.Of(*scan, scan->entry->relation.columns->names[column.GetPrimaryIndex()]) : other);
+			columns.push_back(base);
+			if (column.IsVirtualColumn()) {
+				continue;
+			}
+			auto own =
+				catalog.Of(scan.schema, scan.name, scan.entry->relation.columns->names[column.GetPrimaryIndex()]);
+			auto &type = get.returned_types[column.GetPrimaryIndex()];
+			if (!own.IsLostType() || IsTextArray(type) || (type.id() == LogicalTypeId::VARCHAR && !type.HasAlias())) {
+				columns.back().Merge(own);
+			}
 		}
 		tables[get.table_index] = std::move(columns);
 	}
@@ -246,6 +288,11 @@ private:
 				columns[i].Merge(outputs[i]);
 			}
 		}
+		for (auto &column : columns) {
+			if (!op.setop_all || op.type != LogicalOperatorType::LOGICAL_UNION) {
+				RefuseNondeterministic(column, "a set operation other than UNION ALL");
+			}
+		}
 		tables[op.table_index] = std::move(columns);
 	}
 
@@ -255,7 +302,13 @@ private:
 			auto type = expression->return_type;
 			Visit(expression);
 			columns.push_back(Of(*expression));
-			if (expression->return_type.id() != type.id()) {
+			if (IsCallOf(*expression, "row")) {
+				auto &fields = row_fields[ColumnBinding(table, columns.size() - 1)];
+				for (auto &field : expression->Cast<BoundFunctionExpression>().children) {
+					fields.push_back(Of(*field));
+				}
+			}
+			if (expression->return_type != type && expression->return_type == KeyTypeOf(type)) {
 				keyed.emplace(table, columns.size() - 1);
 			}
 		}
@@ -283,6 +336,12 @@ private:
 	}
 
 	void Visit(Bound &expression) {
+		if (IsCallOf(*expression, COLLATE_MARKER)) {
+			auto name = KnownText(context, *expression->Cast<BoundFunctionExpression>().children[1]);
+			if (name == OF_TABLES || name == OF_BYTES) {
+				return VisitScope(expression, name == OF_TABLES && database.CoversAll());
+			}
+		}
 		Collation collation;
 		ExpressionIterator::EnumerateChildren(*expression, [&](Bound &child) {
 			Visit(child);
@@ -291,13 +350,16 @@ private:
 		bool holds_text = HoldsText(expression->return_type);
 		switch (expression->GetExpressionClass()) {
 		case ExpressionClass::BOUND_COLUMN_REF:
-			collation = Of(expression->Cast<BoundColumnRefExpression>().binding);
+			collation = is_in_scope ? Collation() : Of(expression->Cast<BoundColumnRefExpression>().binding);
 			ReadTextOfKey(expression);
 			break;
 		case ExpressionClass::BOUND_COMPARISON:
-			if (auto &comparison = expression->Cast<BoundComparisonExpression>();
-			    IsOrdering(comparison.GetExpressionType())) {
-				UseKeysOf({&comparison.left, &comparison.right});
+			Compare(expression->Cast<BoundComparisonExpression>());
+			break;
+		case ExpressionClass::BOUND_OPERATOR:
+			if (auto type = expression->GetExpressionType();
+			    type == ExpressionType::COMPARE_IN || type == ExpressionType::COMPARE_NOT_IN) {
+				UseKeysOf(Places(expression->Cast<BoundOperatorExpression>().children), KeyUse::EQUALITY);
 			}
 			break;
 		case ExpressionClass::BOUND_BETWEEN: {
@@ -315,15 +377,18 @@ private:
 				Order(call.order_bys->orders);
 			}
 			ChooseByKey(call.function, call.children, call.return_type);
+			CheckAggregate(call.function.name, call.IsDistinct(), call.children, collation, call.return_type);
 			break;
 		}
 		case ExpressionClass::BOUND_WINDOW: {
 			auto &window = expression->Cast<BoundWindowExpression>();
 			collation = Merged(window.children);
+			Equate(window.partitions);
 			Order(window.orders);
 			Order(window.arg_orders);
 			if (window.aggregate) {
 				ChooseByKey(*window.aggregate, window.children, window.return_type);
+				CheckAggregate(window.aggregate->name, window.distinct, window.children, collation, window.return_type);
 			}
 			break;
 		}
@@ -334,6 +399,34 @@ private:
 			break;
 		}
 		derived[expression.get()] = holds_text ? collation : Collation();
+	}
+
+	// An expression inside which columns bring no collation, such as a check over values that are to become a row.
+	void VisitScope(Bound &marker, bool has_default) {
+		auto value = std::move(marker->Cast<BoundFunctionExpression>().children[0]);
+		value->SetAlias(marker->GetAlias());
+		marker = std::move(value);
+		const auto outer = standard;
+		const bool was_in_scope = std::exchange(is_in_scope, true);
+		if (!has_default) {
+			standard.name = Collation::BY_BYTES;
+		}
+		Visit(marker);
+		standard = outer;
+		is_in_scope = was_in_scope;
+	}
+
+	static vector<Bound *> Places(vector<Bound> &values) {
+		vector<Bound *> places;
+		for (auto &value : values) {
+			places.push_back(&value);
+		}
+		return places;
+	}
+
+	void Compare(BoundComparisonExpression &comparison) {
+		auto use = IsOrdering(comparison.GetExpressionType()) ? KeyUse::ORDER : KeyUse::EQUALITY;
+		UseKeysOf({&comparison.left, &comparison.right}, use);
 	}
 
 	Collation Merged(const vector<Bound> &values) const {
@@ -347,7 +440,7 @@ private:
 	Collation VisitSubquery(BoundSubqueryExpression &subquery) {
 		Visit(*subquery.subquery.plan);
 		if (subquery.subquery_type == SubqueryType::ANY) {
-			RefuseOrderedAny(subquery.comparison_type, subquery.children, *subquery.subquery.plan);
+			RefuseCorrelatedAny(subquery.comparison_type, subquery.children, *subquery.subquery.plan);
 		}
 		auto outputs = Outputs(*subquery.subquery.plan);
 		return outputs.empty() ? Collation() : outputs[0];
@@ -356,18 +449,67 @@ private:
 	void VisitCall(Bound &expression, Collation &collation) {
 		auto &call = expression->Cast<BoundFunctionExpression>();
 		if (call.function.name == COLLATE_MARKER) {
-			collation = {Collation::CLAUSE, KnownText(context, *call.children[1]).value_or("")};
+			if (auto name = KnownText(context, *call.children[1]).value_or(""); !name.empty()) {
+				collation = {Collation::CLAUSE, name};
+			} else if (collation.IsLostType()) {
+				collation = {};
+			}
 			auto value = std::move(call.children[0]);
 			value->SetAlias(call.GetAlias());
 			expression = std::move(value);
 		} else if (call.function.name == "greatest" || call.function.name == "least") {
-			vector<Bound *> values;
-			for (auto &child : call.children) {
-				values.push_back(&child);
-			}
-			if (UseKeysOf(values)) {
+			if (UseKeysOf(Places(call.children), KeyUse::CHOICE)) {
 				expression = TextOf(EngineCall(context, call.function.name, std::move(call.children)), *expression);
 			}
+		} else if (auto listed = LongListOf(call)) {
+			if (collation.IsNondeterministic()) {
+				auto list = make_uniq<BoundOperatorExpression>(ExpressionType::COMPARE_IN, LogicalType::BOOLEAN);
+				list->children.push_back(std::move(call.children[0]));
+				for (auto &value : *listed) {
+					list->children.push_back(make_uniq<BoundConstantExpression>(value));
+					derived.erase(list->children.back().get());
+				}
+				UseKeysOf(Places(list->children), KeyUse::EQUALITY);
+				list->SetAlias(call.GetAlias());
+				expression = std::move(list);
+			}
+		} else {
+			auto is_array = [](const Bound &value) { return value->return_type.id() == LogicalTypeId::LIST; };
+			if (std::any_of(call.children.begin(), call.children.end(), is_array) &&
+			    NameHasAny(call.function.name, {"contains", "_has", "position", "indexof", "@", "&&", "filter"})) {
+				RefuseNondeterministic(collation, "a search in an array");
+			}
+			CheckLostType(call.function.name, call.children, collation, call.return_type);
+		}
+	}
+
+	void CheckAggregate(const string &name, bool is_distinct, vector<Bound> &arguments, Collation &collation,
+	                    const LogicalType &type) {
+		if (is_distinct && name == "count") {
+			Equate(arguments);
+		} else if (is_distinct || name == "mode") {
+			RefuseNondeterministic(collation, is_distinct ? "DISTINCT in an aggregate other than count" : name);
+		}
+		CheckLostType(name, arguments, collation, type);
+	}
+
+	// A value that is held as text may only be passed on, collected, counted or written as it is shown. `collation`
+	// stays its type only where the result is still of that type.
+	void CheckLostType(const string &name, const vector<Bound> &arguments, Collation &collation,
+	                   const LogicalType &type) {
+		static const case_insensitive_set_t passing = {"first", "last", "any_value", "arbitrary", "lbx_fallible"};
+		static const case_insensitive_set_t showing = {"count", "concat", "concat_ws", "row", "struct_pack", "typeof"};
+		bool passes = passing.count(name) || type.id() == LogicalTypeId::LIST;
+		bool has_array = std::any_of(arguments.begin(), arguments.end(),
+		                             [](auto &value) { return value->return_type.id() == LogicalTypeId::LIST; });
+		bool is_allowed = passes || has_array || showing.count(name) || NameHasAny(name, {"json", "format"});
+		for (auto &argument : arguments) {
+			if (auto own = Of(*argument); !is_allowed && own.IsLostType() && IsPlainText(*argument)) {
+				FailLostType(own, "this function or operator");
+			}
+		}
+		if (collation.IsLostType() && !passes) {
+			collation = {};
 		}
 	}
 
@@ -376,27 +518,29 @@ private:
 	void ChooseByKey(AggregateFunction &function, vector<Bound> &arguments, LogicalType &type) {
 		static const case_insensitive_set_t of_values = {"min", "max", "quantile_disc"};
 		static const case_insensitive_set_t of_others = {"arg_min", "arg_max", "min_by", "max_by"};
-		bool gives_key = of_values.count(function.name) && arguments.size() == 1 && type.id() == LogicalTypeId::VARCHAR;
+		bool is_text = type.id() == LogicalTypeId::VARCHAR || (IsTextArray(type) && function.name != "quantile_disc");
+		bool gives_key = of_values.count(function.name) && arguments.size() == 1 && is_text;
 		idx_t place = gives_key ? 0 : 1;
 		// min and max of citext choose by the engine's sort key of the text in lower case (order.cpp).
 		if (of_others.count(function.name) && arguments.size() == 2 && IsCallOf(*arguments[1], "create_sort_key")) {
 			auto &text = arguments[1]->Cast<BoundFunctionExpression>().children[0];
-			if (arguments[0]->return_type.GetAlias() == "citext" && UseKeysOf({&text})) {
+			if (arguments[0]->return_type.GetAlias() == "citext" && UseKeysOf({&text}, KeyUse::CHOICE)) {
 				arguments[1] = Bound(std::move(text));
 			}
 			return;
 		}
 		if ((!gives_key && (!of_others.count(function.name) || arguments.size() != 2)) ||
-		    !UseKeysOf({&arguments[place]})) {
+		    (!gives_key && IsTextArray(arguments[place]->return_type)) ||
+		    !UseKeysOf({&arguments[place]}, KeyUse::CHOICE)) {
 			return;
 		}
 		for (auto types : {&function.arguments, &function.original_arguments}) {
 			if (place < types->size()) {
-				(*types)[place] = LogicalType::BLOB;
+				(*types)[place] = arguments[place]->return_type;
 			}
 		}
 		if (gives_key) {
-			type = LogicalType::BLOB;
+			type = KeyTypeOf(type);
 			function.SetReturnType(type);
 		}
 	}
@@ -405,96 +549,183 @@ private:
 	void RetypeKeys(CorrelatedColumns &columns) const {
 		for (auto &column : columns) {
 			if (keyed.count(column.binding)) {
-				column.type = LogicalType::BLOB;
+				column.type = KeyTypeOf(column.type);
+			} else if (auto first = shown.find(column.binding); first != shown.end()) {
+				column.binding = first->second;
 			}
 		}
 	}
 
 	void ReadTextOfKey(Bound &column) {
-		if (keyed.count(column->Cast<BoundColumnRefExpression>().binding)) {
+		auto &binding = column->Cast<BoundColumnRefExpression>().binding;
+		if (auto first = shown.find(binding); first != shown.end()) {
+			binding = first->second;
+		} else if (keyed.count(binding)) {
 			auto key = column->Copy();
-			key->return_type = LogicalType::BLOB;
+			key->return_type = KeyTypeOf(key->return_type);
 			column = TextOf(std::move(key), *column);
 		}
 	}
 
 	Bound TextOf(Bound key, const Expression &replaced) {
-		auto text = CastTo(context, OwnCall(context, COLLATED_TEXT, Arguments(std::move(key))), replaced.return_type);
+		auto inverse = key->return_type.id() == LogicalTypeId::LIST ? COLLATED_TEXTS : COLLATED_TEXT;
+		auto text = CastTo(context, OwnCall(context, inverse, Arguments(std::move(key))), replaced.return_type);
 		text->SetAlias(replaced.GetAlias());
 		return text;
 	}
 
 	void Order(vector<BoundOrderByNode> &orders) {
 		for (auto &order : orders) {
-			UseKeysOf({&order.expression});
+			auto &key = order.expression;
+			SpellOutRow(key);
+			if (!IsCallOf(*key, "row")) {
+				UseKeysOf({&key});
+				continue;
+			}
+			bool is_changed = false;
+			auto &fields = key->Cast<BoundFunctionExpression>().children;
+			for (auto &field : fields) {
+				is_changed |= UseKeysOf({&field});
+			}
+			if (is_changed) {
+				key = EngineCall(context, "row", std::move(fields));
+			}
 		}
 	}
 
-	// The name of the collation by which values are compared. Empty if their bytes are, or if they are not text.
-	string Deciding(const vector<Bound *> &values, Collation collation = {}) const {
+	// A sort key is computed by the projection below. Where that makes a row, each field has its own collation.
+	void SpellOutRow(Bound &key) {
+		bool is_column = key->GetExpressionClass() == ExpressionClass::BOUND_COLUMN_REF;
+		auto found = is_column ? row_fields.find(key->Cast<BoundColumnRefExpression>().binding) : row_fields.end();
+		if (found == row_fields.end() || !HoldsText(key->return_type)) {
+			return;
+		}
+		vector<Bound> fields;
+		for (auto &collation : found->second) {
+			Bound place = make_uniq<BoundConstantExpression>(Value::BIGINT(int64_t(fields.size() + 1)));
+			fields.push_back(EngineCall(context, "struct_extract_at", Arguments(key->Copy(), std::move(place))));
+			derived[fields.back().get()] = collation;
+		}
+		key = EngineCall(context, "row", std::move(fields));
+	}
+
+	void Equate(vector<Bound> &values) {
+		for (auto &value : values) {
+			UseKeysOf({&value}, KeyUse::EQUALITY);
+		}
+	}
+
+	// The collation by which values are compared. Its name is empty if they are not text.
+	Collation Deciding(const vector<Bound *> &values, Collation collation = {}) const {
+		auto is_jsonb = [](Bound *value) { return IsCallOf(**value, "lbx_jsonb_key"); };
+		if (std::all_of(values.begin(), values.end(), is_jsonb)) {
+			return standard;
+		}
 		for (auto value : values) {
 			if (!IsPlainText(**value)) {
-				return "";
+				return {};
 			}
 			collation.Merge(Of(**value));
 		}
-		auto name = collation.strength == Collation::DEFAULT ? string(source.Default()) : collation.name;
-		return name == BY_BYTES ? "" : name;
+		return collation.strength == Collation::DEFAULT ? standard : collation;
 	}
 
-	// Returns whether the values were replaced by their keys.
-	bool UseKeysOf(const vector<Bound *> &values) {
-		auto name = Deciding(values);
-		if (name.empty()) {
+	// Whether bytes do not decide such a comparison. Fails where nothing here may decide it.
+	bool NeedsKeys(const Collation &collation, KeyUse use) const {
+		if (collation.name.empty() || (use == KeyUse::EQUALITY && !collation.IsNondeterministic())) {
+			return false;
+		}
+		if (collation.IsLostType()) {
+			FailLostType(collation, "an order");
+		}
+		if (is_in_policy && collation.IsUnverified()) {
+			Fail("LBX-7002", "42501",
+			     "a row policy depends on a collation that does not order text as the source's does\n"
+			     "The log event collation.differs has the cure.");
+		}
+		if (collation.Locale() == Collation::BY_BYTES) {
 			return false;
 		}
 		if (requires_bytes) {
 			Fail(failures::INVALID_OPTION, "42P21",
-			     "text is ordered by the collation " + name + "\nWrite COLLATE \"C\" to order it by its bytes.");
+			     string("text is ") + (use == KeyUse::EQUALITY ? "compared" : "ordered") + " by the collation " +
+			         collation.Locale() + "\nWrite COLLATE \"C\" to order it by its bytes.");
+		}
+		return true;
+	}
+
+	// Returns whether the values were replaced by their keys.
+	bool UseKeysOf(const vector<Bound *> &values, KeyUse use = KeyUse::ORDER) {
+		auto collation = Deciding(values);
+		if (!NeedsKeys(collation, use)) {
+			return false;
 		}
 		for (auto value : values) {
-			*value = OwnCall(context, COLLATION_KEY, Arguments(std::move(*value), BoundText(name)));
+			auto function = collation.IsNondeterministic() && use != KeyUse::CHOICE ? COLLATION_CLASS : COLLATION_KEY;
+			if (IsCallOf(**value, "lbx_jsonb_key")) {
+				function = COLLATED_JSONB_KEY;
+				*value = Bound(std::move((*value)->Cast<BoundFunctionExpression>().children[0]));
+			} else if (IsTextArray((*value)->return_type)) {
+				RefuseNondeterministic(collation, "a comparison of arrays");
+				function = COLLATION_KEYS;
+			}
+			*value = OwnCall(context, function, Arguments(std::move(*value), BoundText(collation.Locale())));
 			derived.erase(value->get());
 		}
 		return true;
 	}
 
-	// The engine builds this comparison later, from the subquery's bare column.
-	void RefuseOrderedAny(ExpressionType comparison, vector<Bound> &values, LogicalOperator &subquery) {
-		auto outputs = Outputs(subquery);
-		if (IsOrdering(comparison) && values.size() == 1 && !outputs.empty() &&
-		    !Deciding({&values[0]}, outputs[0]).empty()) {
+	void RefuseNondeterministic(const Collation &collation, const string &subject) const {
+		if (NeedsKeys(collation, KeyUse::EQUALITY)) {
 			Fail("LBX-0002", "0A000",
-			     "ANY and ALL cannot order text by a collation in a correlated subquery\n"
-			     "Compare with its min or max, or write EXISTS.");
+			     subject + " is not supported under the nondeterministic collation " + collation.Locale() +
+			         "\nWrite COLLATE \"C\" to compare bytes, or compare lower() of the texts in that way.");
+		}
+	}
+
+	// The engine builds this comparison later, from the subquery's bare column.
+	void RefuseCorrelatedAny(ExpressionType comparison, vector<Bound> &values, LogicalOperator &subquery) {
+		auto outputs = Outputs(subquery);
+		auto use = IsOrdering(comparison) ? KeyUse::ORDER : KeyUse::EQUALITY;
+		for (idx_t i = 0; i < std::min(values.size(), outputs.size()); i++) {
+			if (NeedsKeys(Deciding({&values[i]}, outputs[i]), use)) {
+				Fail("LBX-0002", "0A000",
+				     "IN, ANY and ALL cannot compare text by a collation in a correlated subquery\n"
+				     "Compare with its min or max, or write EXISTS.");
+			}
 		}
 	}
 
 	ClientContext &context;
-	const SourceCollations &source;
+	const CollationCatalog &database;
 	const bool requires_bytes;
+	Collation standard;
+	bool is_in_policy = false;
+	bool is_in_scope = false;
 	// The collations of the columns below, by the index of their table.
 	unordered_map<idx_t, vector<Collation>> tables;
 	// Each visit sets an expression's entry before its parent reads it, so one of a freed expression does no harm.
 	unordered_map<const Expression *, Collation> derived;
 	// The aggregates and windows that give keys in place of texts.
 	column_binding_set_t keyed;
+	// For each group key that became a class, the aggregate that has one of its texts.
+	column_binding_map_t<ColumnBinding> shown;
+	// The collations of the fields of each column that is made by row().
+	column_binding_map_t<vector<Collation>> row_fields;
 };
 
 } // namespace
 
 void ApplyCollations(PlannerExtensionInput &input, BoundStatement &statement) {
-	auto macro = statement.plan ? FindMacro(input.context, "lbx_collations", CatalogType::MACRO_ENTRY) : nullptr;
 	// In both dialects, or a user could choose by which order a view filters.
-	if (!macro || DialectState::Of(input.context)->dialect == LBX_DIALECT_NONE) {
+	if (!statement.plan || DialectState::Of(input.context)->dialect == LBX_DIALECT_NONE) {
 		return;
 	}
-	auto &body = *macro->macros[0]->Cast<ScalarMacroFunction>().expression;
-	const SourceCollations source(StringValue::Get(body.Cast<ConstantExpression>().value));
-	CollationSurvey survey{source};
+	const auto database = CollationCatalog::OfDatabase(input.context);
+	CollationSurvey survey{input.context, database};
 	survey.Visit(*statement.plan);
-	if (survey.has_collations) {
-		CollationPlacer(input.context, source, survey.requires_bytes).Visit(*statement.plan);
+	if (survey.has_default || survey.has_others) {
+		CollationPlacer(survey).Visit(*statement.plan);
 	}
 }
 

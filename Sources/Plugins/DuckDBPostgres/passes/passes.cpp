@@ -35,10 +35,10 @@ void AttachPendingOperators(OptimizerExtensionInput &input, unique_ptr<LogicalOp
 }
 
 const Pass PASSES[] = {
-	// It moves nothing, and precedes the policies so that they compare bytes wherever they run, also at a source.
-	{"collations", ApplyCollations, nullptr, nullptr},
 	// No other pass may see a scan without its policy.
 	{"row_policies", ApplyRowPolicies, nullptr, nullptr},
+	// Before anything is moved, while each COLLATE clause and policy is where it was written.
+	{"collations", ApplyCollations, nullptr, nullptr},
 	{"right_joins", ReplaceRightJoins, nullptr, nullptr},
 	{"series_order", KeepSeriesOrder, nullptr, nullptr},
 	{"outer_values", PlanCorrelatedSubqueries, nullptr, nullptr},

@@ -18,7 +18,9 @@ extension Connection {
     /// The dialect, and the types that datasets' columns may have, for an instance without PostgreSQL's catalog.
     public func installDialectForDatasets() throws(LeibrixError) {
         try installDialect()
-        try makeSystemType("citext", .citext)
+        for name in ["citext", "inet", "cidr", "macaddr", "hstore", "tsvector", "tsquery"] {
+            try makeSystemType(name, .alias(name, .varchar))
+        }
         try makeSystemCast(from: .citext, to: .varchar, implicitCost: 1)
         try makeSystemCast(from: .varchar, to: .citext)
     }

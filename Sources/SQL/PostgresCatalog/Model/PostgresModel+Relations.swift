@@ -80,7 +80,8 @@ extension PostgresModel {
                 "atthasdef": .boolean(column.defaultSQL != nil), "attidentity": .string(column.identity),
                 "attacl": accessList(ofColumn: column.name, in: relation),
                 "attgenerated": .string(column.isGenerated ? "s" : ""),
-                "attcollation": oid(column.collation.map { $0 == "C" ? SystemOID.cCollation : 951 } ?? collation(of: column.typeOID)),
+                "attcollation": oid(
+                    ["C": SystemOID.cCollation, "POSIX": 951][column.collation ?? ""] ?? collation(of: column.typeOID)),
             ])
         }
     }

@@ -109,12 +109,13 @@ extension Parser {
         }
     }
 
-    /// Texts are ordered by their bytes, which is what these collations say.
+    /// Only a table's column can have a locale, whose name is checked when the table is defined.
     mutating func collation() throws(LeibrixError) -> String? {
         let at = position
         let name = try objectName("a collation").last.name
         guard ["default", "C", "POSIX", "c", "posix", "C.UTF-8", "ucs_basic"].contains(name) else {
-            throw refusal(of: "COLLATE \"\(name)\"", "Texts are ordered by their bytes: COLLATE \"C\".", at: at)
+            if text.tokens.prefix(4).contains(where: { text.isWord($0, "table") }) { return name }
+            throw refusal(of: "COLLATE \"\(name)\"", "Its texts are ordered by their bytes: COLLATE \"C\".", at: at)
         }
         return name == "default" ? nil : name.uppercased() == "POSIX" ? "POSIX" : "C"
     }

@@ -13,7 +13,7 @@ public struct TypeName: Sendable, Hashable {
     /// All of it in the statement.
     public var range: Range<Int>
     public var position: Int
-    /// COLLATE behind it: C or POSIX.
+    /// COLLATE behind it: C, POSIX or a locale.
     public var collation: String?
     public init(name: String, modifiers: [Int] = [], dimensions: Int = 0, range: Range<Int> = 0..<0, position: Int = 1) {
         self.name = name

@@ -2,6 +2,7 @@
 // connected to and no other. Datasets and streams are the tenant's first database's.
 internal import Base
 internal import Catalog
+internal import Collations
 internal import ControlStore
 internal import SQLSyntax
 internal import SessionCore
@@ -27,11 +28,42 @@ struct DatabaseHandler: StatementWork {
             switch option.name.name {
             case "owner": if let owner = option.value.word { record.owner = try context.privileges.existingUser(Identifier(owner, position: option.position)) }
             case "template": template = try self.template(option, tenant)
+            case "locale", "lc_collate", "lc_ctype", "locale_provider", "icu_locale": break
             default: try check(option)
             }
         }
+        record.collation = try await collation(options, copying: template.flatMap(tenant.database))
         let (made, source, keeper) = (record, template, try requireKeeper())
         try await AdministrationHandler(context).blocking { () throws(LeibrixError) in try keeper.createDatabase(made, of: tenant.name, copying: source) }
+    }
+
+    /// The default collation that the options ask for; nil for the order of bytes. A copy has its template's.
+    private func collation(_ options: [StatementOption], copying template: DatabaseRecord?) async throws(LeibrixError)
+        -> String?
+    {
+        func word(_ name: String) -> String? { options.first { $0.name.name == name }?.value.word }
+        let provider: String = word("locale_provider")?.lowercased() ?? "libc"
+        let icuLocale: String? = word("icu_locale") ?? word("locale")
+        guard provider == "libc" && word("icu_locale") == nil || provider == "icu" && icuLocale != nil else {
+            throw LeibrixError(
+                .notSupported, "this LOCALE_PROVIDER of a database is not supported",
+                hint: "Write LOCALE 'en_US.UTF-8', or LOCALE_PROVIDER icu ICU_LOCALE 'en'.")
+        }
+        // Letters have Unicode's cases under every locale.
+        if let letters = word("lc_ctype"), CollationName.ofLibc(letters) == nil { throw CollationName.unknown(letters) }
+        guard let locale = provider == "icu" ? icuLocale : word("lc_collate") ?? word("locale") else {
+            return template?.collation
+        }
+        guard let name = provider == "icu" ? CollationName.ofICU(locale) : CollationName.ofLibc(locale) else {
+            throw CollationName.unknown(locale)
+        }
+        guard template == nil || name == template?.collation ?? CollationName.bytes else {
+            throw LeibrixError(
+                .invalidOption, "a copy of a database has the locale of its template", hint: "Leave the locale out.")
+        }
+        if name == CollationName.bytes { return nil }
+        try await context.run([CollationName.probe(name)])
+        return name
     }
 
     private func requireKeeper() throws(LeibrixError) -> any TenantKeeper {
@@ -81,14 +113,10 @@ struct DatabaseHandler: StatementWork {
         case "encoding":
             isSo = ["utf8", "utf-8", "unicode"].contains(word) || option.value == .integer(6)
             hint = "Texts are UTF-8."
-        case "locale", "lc_collate", "lc_ctype":
-            isSo = ["c", "posix", "c.utf-8", "c.utf8"].contains(word)
-            hint = "Texts are ordered by their bytes, as by the locale C: leave it out."
         case "tablespace": (isSo, hint) = (word == "pg_default", "There is one place for data.")
         case "connection_limit": (isSo, hint) = (option.value == .integer(-1), "CREATE TENANT … WITH (concurrency = n) bounds statements.")
         case "allow_connections": (isSo, hint) = (option.value == .boolean(true), "Drop the database where nobody is to connect.")
         case "is_template": (isSo, hint) = (option.value == .boolean(false), "Every database may be copied by CREATE DATABASE … TEMPLATE.")
-        case "locale_provider": (isSo, hint) = (word == "libc", "Texts are ordered by their bytes.")
         case "strategy": (isSo, hint) = (["file_copy", "wal_log"].contains(word), "Leave it out.")
         default: (isSo, hint) = (false, "Leave it out.")
         }

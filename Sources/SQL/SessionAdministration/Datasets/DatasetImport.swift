@@ -14,6 +14,9 @@ struct DatasetImport {
     /// Of each dataset.
     private var options: [SpecOption]
     private let keepsDefinitions: Bool
+    /// Whether the datasets of earlier imports get `keep_types` too.
+    private var addsTypes: Bool = false
+    private(set) var isRefreshed: Bool = false
     private var isCopy: Bool = false
     private var enums: [[String]: [SourceEnum]] = [:]
     /// Indexed columns by their table's path.
@@ -28,12 +31,19 @@ struct DatasetImport {
     ) async throws(LeibrixError) {
         (self.context, self.datasets, self.request) = (context, datasets, request)
         keepsDefinitions = try request.keepsDefinitions
-        let ofImport: [String] = ["keep_definitions", DatasetSpec.sourceIndexesOption]
+        let ofImport: [String] = ["keep_definitions", DatasetSpec.sourceIndexesOption, CollationImport.option]
         options = request.options.map(\.spec).filter { named?.contains($0.name) ?? !ofImport.contains($0.name) }
         if !options.contains(where: { $0.name == "dialect" }) { options.append(SpecOption("dialect", "postgres")) }
         // A wrong option is the statement's error, not every table's.
-        _ = try DatasetSpec.make(
+        let asked: DatasetSpec = try DatasetSpec.make(
             tenant: context.user.tenant, name: catalog, source: [catalog, catalog], options: options)
+        isRefreshed = asked.refreshMS != nil
+        if keepsDefinitions, asked.dialect == .postgres,
+            !options.contains(where: { $0.name == PostgresOptions.typesOption })
+        {
+            options.append(SpecOption(PostgresOptions.typesOption, true))
+            addsTypes = true
+        }
         enums = Dictionary(grouping: try await datasets.enums(of: catalog), by: \.table)
         sourceIndexes = try await request.sourceIndexes(datasets)
         guard keepsDefinitions, datasets.catalog(catalog)?.type != .postgres else { return }
@@ -54,7 +64,9 @@ struct DatasetImport {
             except: request.except.map { $0.parts.map(\.name) })
         let viewPaths: Set<[String]> = keepsDefinitions ? try await viewPaths(control) : []
         func isView(_ item: ImportPlan.Item) -> Bool { viewPaths.contains(DefinitionImport.path(item.table)) }
-        var rows: [ImportRow] = try await importTables(items.filter { !isView($0) }, plan, control)
+        var rows: [ImportRow] = try await CollationImport(context: context, datasets: datasets, request: request).run(
+            control)
+        rows += try await importTables(items.filter { !isView($0) }, plan, control)
         if keepsDefinitions {
             let others: Set<[String]> = request.except.isEmpty ? [] : Set(tables).subtracting(items.map(\.table))
             let (views, functions) = try await DefinitionImport(
@@ -134,21 +146,45 @@ struct DatasetImport {
         }
         row.dataset = datasets.definition(of: item.dataset.key)
         if row.status == .created { row.reason = row.dataset?.privacyNotice(options: options)?.message }
+        if row.status == .exists { row.reason = await renewTypes(of: item) }
         return row
+    }
+
+    /// The row of a view or table that an earlier import has loaded as a dataset.
+    func earlierCopy(_ item: ImportPlan.Item) async -> ImportRow {
+        let followsClock: Bool = datasets.definition(of: item.dataset.key)?.postgres.followsClock == true
+        let reasons: [String?] = [
+            ImportRow.copied, followsClock ? ImportRow.clockCaveat : nil, await renewTypes(of: item),
+        ]
+        return ImportRow(catalog, item, .exists, reasons.compactMap(\.self).joined(separator: ". "))
+    }
+
+    /// Gives an earlier dataset a version with a mirror's types. Returns why it keeps its own.
+    private func renewTypes(of item: ImportPlan.Item) async -> String? {
+        guard addsTypes, let spec = datasets.definition(of: item.dataset.key), spec.dialect == .postgres,
+            !spec.postgres.keepsTypes
+        else { return nil }
+        do throws(LeibrixError) {
+            let option = SpecOption(PostgresOptions.typesOption, true)
+            try await context.server.datasets?.alterDataset(item.dataset.key, options: [option])
+            return nil
+        } catch { return "Its ranges and addresses stay text: " + ImportRow.reason(error) }
     }
 
     /// Loads what cannot be a view or a mirror. Like those, it starts without grants.
     func copy(
-        _ item: ImportPlan.Item, because reason: String, else status: ImportRow.Status, _ control: StatementControl
+        _ item: ImportPlan.Item, because reason: String, else status: ImportRow.Status, followsClock: Bool = false,
+        _ control: StatementControl
     )
         async throws(LeibrixError) -> ImportRow
     {
         var closed: DatasetImport = self
         closed.isCopy = true
+        if followsClock { closed.options.append(SpecOption(PostgresOptions.clockOption, true)) }
         if !options.contains(where: { $0.name == "private" }) { closed.options.append(SpecOption("private", true)) }
         do throws(LeibrixError) {
             var row: ImportRow = try await closed.importTable(item)
-            row.reason = "\(ImportRow.copied): \(reason)"
+            row.reason = "\(ImportRow.copied): \(reason)" + (followsClock ? ". " + ImportRow.clockCaveat : "")
             return row
         } catch {
             try control.check()

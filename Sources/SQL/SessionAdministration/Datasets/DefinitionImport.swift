@@ -16,6 +16,7 @@ struct ImportRow {
     }
 
     static let copied: String = "it is loaded as a dataset"
+    static let clockCaveat: String = "It has the time of its last refresh, and the time zone of the catalog's user"
 
     let source: String
     let name: String
@@ -56,7 +57,7 @@ struct DefinitionImport {
         if statement.limitTo.isEmpty { request.functionNamespace = statement.source.parts.dropFirst().map(\.name) }
         var (rows, functions): ([[String]: ImportRow], [[String]: ImportRow]) = ([:], [:])
         for item in views where copier?.exists(item) == true {
-            rows[item.table] = ImportRow(catalog, item, .exists, ImportRow.copied)
+            rows[item.table] = await copier?.earlierCopy(item)
         }
         var (pending, withheld): ([ImportPlan.Item], Set<[String]>) = (views.filter { rows[$0.table] == nil }, excepted)
         var isDue: Bool = !pending.isEmpty || request.functionNamespace != nil
@@ -73,7 +74,9 @@ struct DefinitionImport {
             for item in exchange(&pending, with: []) {
                 guard let outcome = report.views[Self.path(item.table)] else { continue }
                 rows[item.table] = row(item, outcome)
-                guard let copier, case .leftOut(let reason, let missing, let refusal) = outcome else { continue }
+                guard let copier, case .leftOut(let reason, let missing, let refusal, let followsClock) = outcome else {
+                    continue
+                }
                 if missing.contains(where: { request.views[$0] != nil }) {
                     pending.append(item)
                     continue
@@ -81,11 +84,12 @@ struct DefinitionImport {
                 isDue = true
                 if !withheld.isDisjoint(with: missing) {
                     withheld.insert(Self.path(item.table))
-                } else if let refusal {
+                } else if let refusal, !(followsClock && copier.isRefreshed) {
                     let cure: String = missing.isEmpty ? "" : ". It comes as a view once all that it reads is imported"
                     rows[item.table]?.reason = "\(reason). It is not loaded as a dataset, since \(refusal)\(cure)"
                 } else {
-                    rows[item.table] = try await copier.copy(item, because: reason, else: .skipped, control)
+                    rows[item.table] = try await copier.copy(
+                        item, because: reason, else: .skipped, followsClock: followsClock, control)
                 }
             }
         }
@@ -96,7 +100,7 @@ struct DefinitionImport {
         switch outcome {
         case .imported(let name, let isNew, let caveat):
             ImportRow(catalog, (item.table, name), isNew ? .created : .exists, caveat)
-        case .leftOut(let reason, _, _): ImportRow(catalog, item, .skipped, reason)
+        case .leftOut(let reason, _, _, _): ImportRow(catalog, item, .skipped, reason)
         }
     }
 }

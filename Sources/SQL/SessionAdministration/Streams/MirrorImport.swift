@@ -26,7 +26,9 @@ struct MirrorImport {
     /// A row for each table and view, and with `refresh` for each function.
     func run(_ control: StatementControl) async throws(LeibrixError) -> [[String?]] {
         let (mirrors, copier) = (try MirrorHandler(context).administration(), try await makeCopier())
-        let options = request.options.map(\.spec).filter { copier == nil || !Self.copyOptions.contains($0.name) }
+        let options = request.options.map(\.spec).filter {
+            $0.name != CollationImport.option && (copier == nil || !Self.copyOptions.contains($0.name))
+        }
         try mirrors.checkImport(options, isLimited: !request.limitTo.isEmpty)
         try Self.requireOwnQuery("IMPORT MIRRORS", context)
         var listed = try await mirrors.importableTables(of: catalog, options: options, check: control.check)
@@ -37,13 +39,14 @@ struct MirrorImport {
         let existing = Dictionary(listed.compactMap { table in table.mirror.map { (table.path, $0) } }) { $1 }
         let views = Set(listed.filter(\.isView).map(\.path))
         var rows: [[String]: ImportRow] = [:]
+        let collations = try await CollationImport(context: context, datasets: datasets, request: request).run(control)
         if !items.isEmpty { try await context.server.configuration.cluster?.requireHome() }
         for item in items {
             try control.check()
             if let name = existing[item.table] {
                 rows[item.table] = ImportRow(catalog, (item.table, name), .exists)
             } else if copier?.exists(item) == true {
-                rows[item.table] = ImportRow(catalog, item, .exists, ImportRow.copied)
+                rows[item.table] = await copier?.earlierCopy(item)
             } else {
                 do throws(LeibrixError) { try await prepare(item.dataset) } catch {
                     let status: ImportRow.Status = views.contains(item.table) ? .skipped : .failed
@@ -80,7 +83,7 @@ struct MirrorImport {
             [catalog] + namespace, into: request.schema?.name,
             except: request.except.isEmpty ? [] : others.filter(\.isImplied).map(\.path),
             owner: context.user.name, options: options, check: control.check)
-        return (items.compactMap { rows[$0.table] } + functions).map {
+        return (collations + items.compactMap { rows[$0.table] } + functions).map {
             [$0.source, $0.name, $0.status.rawValue, $0.reason]
         }
     }

@@ -20,6 +20,11 @@ package protocol MirrorAdministration: Sendable {
     ) async throws(LeibrixError) -> [LeibrixError?]
     func sourceTables(of catalog: String, check: @escaping @Sendable () throws(LeibrixError) -> Void)
         async throws(LeibrixError) -> [ListedTable]
+    /// For questions about a PostgreSQL source's catalog.
+    func querySource<Answer: Sendable>(
+        of catalog: String, check: @escaping @Sendable () throws(LeibrixError) -> Void,
+        _ body: @escaping @Sendable (SourceQuery) throws(LeibrixError) -> Answer
+    ) async throws(LeibrixError) -> Answer
     /// Views and functions, over mirrors or datasets. They follow their source from then on.
     func importDefinitions(_ request: DefinitionRequest, check: @escaping @Sendable () throws(LeibrixError) -> Void)
         async throws(LeibrixError) -> DefinitionReport

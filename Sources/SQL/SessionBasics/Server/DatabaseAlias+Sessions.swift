@@ -1,11 +1,8 @@
 package import Catalog
-internal import Collations
 internal import SQLSyntax
 
 extension DatabaseAlias {
-    package func settings(for database: String) -> [String: String] {
-        database == name ? settings.filter { $0.key != Self.collationsSetting } : [:]
-    }
+    package func settings(for database: String) -> [String: String] { database == name ? settings : [:] }
 
     /// A query without the alias in `alias.schema.relation`; nil if it has none. Blanks keep the positions of errors.
     package func removed(from parsed: ParsedQuery, _ catalog: TableCatalog) -> String? {

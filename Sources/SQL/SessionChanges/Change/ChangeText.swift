@@ -2,6 +2,7 @@
 internal import Analyzer
 package import Base
 package import Catalog
+internal import Collations
 internal import Columnar
 package import SQLSyntax
 internal import SessionCore
@@ -88,8 +89,10 @@ package struct ChangeText {
     /// The value of an index's expression over a row; of one that no index has any more, NULL.
     func derived(_ column: DerivedColumn) -> String {
         guard table.isWanted(column) else { return "CAST(NULL AS \(column.type))" }
-        let value = "CAST((\(rewritten(column.sql))) AS \(column.type))"
-        return table.conditions(of: column).map { "CASE WHEN \($0.map { "(\(rewritten($0)))" }.joined(separator: " OR ")) THEN \(value) END" } ?? value
+        let value = "CAST((\(overRow(column.sql))) AS \(column.type))"
+        return table.conditions(of: column).map {
+            "CASE WHEN \($0.map { "(\(overRow($0)))" }.joined(separator: " OR ")) THEN \(value) END"
+        } ?? value
     }
 
     private func generated(_ parts: [TextPart], hasRowID: Bool) -> [TextPart] {
@@ -97,7 +100,8 @@ package struct ChangeText {
         var list = hasRowID ? [Self.rowID] : []
         for column in table.columns {
             let name = quoted(column.name)
-            list.append(column.generatedSQL.map { "\(column.opensCast)\(rewritten($0))\(column.closesCast) AS \(name)" } ?? name)
+            list.append(
+                column.generatedSQL.map { "\(column.opensCast)\(overRow($0))\(column.closesCast) AS \(name)" } ?? name)
         }
         if hasRowID { list += others.map(quoted) }
         return [.text("SELECT \(list.joined(separator: ", ")) FROM (")] + parts + [.text(") AS \(quoted(table.name))")]
@@ -109,7 +113,8 @@ package struct ChangeText {
         var checks: [String] = []
         for (index, check) in table.checks.enumerated() {
             checks.append(
-                "CAST((\(check.isOfPolicy ? check.sql : rewritten(check.sql))) AS BOOLEAN) AS lbx_check\(index)")
+                "CAST((\(check.isOfPolicy ? table.withOwnCollation(check.sql) : overRow(check.sql))) AS BOOLEAN) AS lbx_check\(index)"
+            )
         }
         return [.text("SELECT *, \(checks.joined(separator: ", ")) FROM (")] + parts + [.text(") AS \(quoted(table.name))")]
     }
@@ -156,6 +161,8 @@ package struct ChangeText {
             .undefinedRelation, "missing FROM-clause entry for table \"\(qualifier.name)\"",
             hint: "RETURNING has the changed table's columns.", position: qualifier.position)
     }
+
+    private func overRow(_ sql: String) -> String { table.withOwnCollation(rewritten(sql)) }
 
     /// An expression of the definition for the engine. It was checked when it was defined.
     func rewritten(_ sql: String) -> String { StoredExpression.engineText(sql) }

@@ -1,6 +1,7 @@
 // What the engine is told of users' functions and types. A transaction tells its own drafts, which others see once it commits.
 package import Base
 package import Catalog
+internal import Collations
 internal import DuckDBKit
 internal import Platform
 internal import SQLSyntax
@@ -33,10 +34,18 @@ package struct EngineNames: StatementWork {
             names[0].subtracting(names[1]).map { "DROP TYPE \(sqlIdentifier($0))" }, StatementControl(lane: .endings))
     }
 
+    package func announceCollations(after earlier: TableCatalog) async throws(LeibrixError) {
+        guard context.server.collations.mayBeInColumns else { return }
+        let standard: String = context.server.collations.ofTables
+        try await draft(
+            context.tableCatalog.collationMacros(after: earlier, standard: standard), StatementControl(lane: .endings))
+    }
+
     /// Tells all that is no longer as in the definitions that were undone.
     func follow(from undone: TableCatalog) async throws(LeibrixError) {
         let now = context.tableCatalog
         try await forget(undone.types)
+        try await announceCollations(after: undone)
         for type in now.types where undone.type(type.id).map(undone.withInherited) != now.withInherited(type) {
             try await announce(type, StatementControl(lane: .endings))
         }

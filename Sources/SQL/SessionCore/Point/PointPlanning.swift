@@ -3,6 +3,7 @@
 internal import Analyzer
 package import Base
 package import Catalog
+internal import Collations
 package import Columnar
 internal import DuckDBKit
 internal import SQLPlanning
@@ -13,6 +14,8 @@ package struct PointPlanning: StatementWork {
     let context: StatementContext
 
     package init(context: StatementContext) { self.context = context }
+
+    private var hasLocale: Bool { context.server.collations.ofTables != CollationName.bytes }
 
     /// A query whose parameters and columns the analyzer can tell, planned without the engine; nil for any other.
     func analyzedPoint(_ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?]) -> PreparedStatement? {
@@ -25,7 +28,7 @@ package struct PointPlanning: StatementWork {
         let point = PointStatement(
             parsed: parsed, text: text, clientTypes: types, parameterTypes: parameterTypes, plan: plan, general: .query(nil), version: context.planVersion,
             columns: columns,
-            privileges: [.select])
+            privileges: [.select], hasLocale: hasLocale)
         return PreparedStatement(
             text: text, parameterTypes: parameterTypes, outcome: .rows(columns), plan: StatementPlan.point(point),
             declaredParameters: analysis.declaredParameters(parameterTypes))
@@ -43,7 +46,7 @@ package struct PointPlanning: StatementWork {
         return PointStatement(
             parsed: parsed, text: text, clientTypes: types, parameterTypes: description.parameterTypes, plan: plan, general: .query(general),
             version: context.planVersion,
-            columns: general.columns, privileges: [.select])
+            columns: general.columns, privileges: [.select], hasLocale: hasLocale)
     }
 
     /// The query of an EXPLAIN as a point statement; nil where the engine answers it.
@@ -72,7 +75,7 @@ package struct PointPlanning: StatementWork {
         else { return nil }
         return PointStatement(
             parsed: parsed, text: text, clientTypes: types, parameterTypes: general.parameterTypes, plan: plan, general: .change(general), version: context.planVersion,
-            columns: general.returned ?? [], privileges: plan.privileges)
+            columns: general.returned ?? [], privileges: plan.privileges, hasLocale: hasLocale)
     }
 
     /// The evaluator knows PostgreSQL's meaning alone.

@@ -17,6 +17,13 @@ package final class PointStatement: Sendable {
         case change(GeneralChange)
     }
 
+    /// The evaluator compares text only by its bytes.
+    private enum CollationNeed {
+        case never, always
+        /// It reads a mirror, whose source's collations may be imported at any time.
+        case ofSource(mayOrder: Bool)
+    }
+
     let parsed: ParsedQuery
     let text: StatementText
     let clientTypes: [DataType?]
@@ -34,15 +41,14 @@ package final class PointStatement: Sendable {
     let tagOfOneRow: String
     package let layout: PointLayout
     let usesLocalTime: Bool
-    /// Whether it may order a mirror's text, which the evaluator can do only by its bytes.
-    let mayNeedCollation: Bool
+    private let collationNeed: CollationNeed
     package let readsAllRows: Bool
     /// The general plan that was made when it was first needed, and the settings that it was made with.
     let lateQuery = Lock<(profile: ExecutionProfile, plan: EnginePlan)?>(nil)
 
     init(
         parsed: ParsedQuery, text: StatementText, clientTypes: [DataType?], parameterTypes: [DataType], plan: PointPlan, general: General,
-        version: PlanVersion, columns: [ResultColumn], privileges: [TablePrivilege]
+        version: PlanVersion, columns: [ResultColumn], privileges: [TablePrivilege], hasLocale: Bool
     ) {
         self.parsed = parsed
         self.text = text
@@ -58,17 +64,35 @@ package final class PointStatement: Sendable {
         hasFixedLengths = tables.contains(where: \.definition.hasFixedLengths)
         tagOfOneRow = if case .change(let change) = general { Self.tag(change, rows: 1) } else { "" }
         usesLocalTime = plan.usesLocalTime
-        mayNeedCollation = Self.mayOrderMirroredText(parsed.text, tables, columns)
+        collationNeed = Self.collationNeed(parsed.text, tables, columns, hasLocale: hasLocale)
         readsAllRows = if case .select(let select) = plan, case .all = select.source.access { true } else { false }
     }
 
-    private static func mayOrderMirroredText(_ text: SQLText, _ tables: [PointTable], _ results: [ResultColumn]) -> Bool
+    private static func collationNeed(
+        _ text: SQLText, _ tables: [PointTable], _ results: [ResultColumn], hasLocale: Bool
+    )
+        -> CollationNeed
     {
-        guard tables.contains(where: { $0.definition.mirror != nil }) else { return false }
+        let isCollated: Bool = hasLocale || tables.contains { $0.definition.hasLocales }
+        guard isCollated || tables.contains(where: { $0.definition.mirror != nil }) else { return .never }
         var columns: [(name: String, type: DataType)] = results.map { (name: $0.name, type: $0.type) }
         for table in tables { columns += table.definition.columns.map { (name: $0.name, type: $0.type) } }
-        let texts: [String] = columns.filter { $0.type.base == .varchar }.map { $0.name }
-        return text.mayOrderText(plain: Set(columns.map { $0.name }).subtracting(texts))
+        let plain: Set<String> = Set(columns.map(\.name)).subtracting(columns.filter(\.type.mayHoldText).map(\.name))
+        let checks: [String] = tables.filter { !$0.checks.isEmpty }.flatMap { $0.definition.checks.map(\.sql) }
+        let mayOrder: Bool =
+            text.mayOrderText(plain: plain)
+            || checks.contains { (try? SQLText($0))?.mayOrderText(plain: plain) != false }
+        if isCollated, mayOrder { return .always }
+        return tables.contains { $0.definition.mirror != nil } ? .ofSource(mayOrder: mayOrder) : .never
+    }
+
+    func needsCollation(_ collations: CollationState) -> Bool {
+        switch collationNeed {
+        case .never: false
+        case .always: true
+        case .ofSource(let mayOrder):
+            collations.current.map { mayOrder || $0.mayUseSpecialColumn(parsed.text) } ?? false
+        }
     }
 
     static func tag(_ change: GeneralChange, rows: Int) -> String {

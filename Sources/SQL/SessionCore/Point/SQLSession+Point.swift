@@ -51,7 +51,7 @@ extension SQLSession {
             try context.privileges.requirePrivileges(statement)
             if statement.tables.contains(where: { self.context.rowRules(on: $0.id) != nil }) { return .declined }
         }
-        if statement.mayNeedCollation, server.dropIn.collations != nil { return .declined }
+        if statement.needsCollation(server.collations) { return .declined }
         if statement.hasFixedLengths, parameters.contains(where: \.endsWithBlank) { return .declined }
         guard let scalars = statement.scalars(parameters) else { return .declined }
         let start = PointStart(micros: server.clock.wallMicros(), nanos: server.clock.monotonicNanos())

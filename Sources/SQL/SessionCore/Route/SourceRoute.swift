@@ -49,10 +49,13 @@ struct SourceRoute: StatementWork {
         guard context.session.token?.hidesRows != true else { return nil }
         var profile = context.profile
         let found = try await reads(of: text, profile, control)
-        // The source's instance has no collations, and by the order of bytes a view may show rows that it hides here.
-        if let views = found?.scope.views, !views.isEmpty, context.server.dropIn.collations != nil {
-            let plain: Set<String> = context.namesWithoutText
-            if views.contains(where: { (try? SQLText($0.query))?.mayOrderText(plain: plain) != false }) { return nil }
+        // The source's instance has no collations. By the order of bytes, a view or a policy may show hidden rows.
+        if let scope = found?.scope {
+            let isSpecial: Bool = context.server.collations.current?.mayUseSpecialColumn(try SQLText(text)) == true
+            if isSpecial || CollationName.isLocaleNamed(in: text) { return nil }
+            if (scope.views.map(\.query) + scope.policies.values).contains(where: context.mayNeedCollation) {
+                return nil
+            }
         }
         let portable = PortablePolicies(context: context, control: control, readsRows: !isDescribing)
         guard let filtered = found?.scope.policies.keys, !filtered.isEmpty,

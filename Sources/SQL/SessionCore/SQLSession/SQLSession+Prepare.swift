@@ -1,7 +1,6 @@
 internal import Analyzer
 public import Base
 internal import Catalog
-internal import Collations
 public import Columnar
 package import SQLSyntax
 internal import Platform
@@ -23,6 +22,7 @@ extension SQLSession {
     func prepareHere(_ statement: StatementText, _ parameterTypes: [DataType?]) async throws(LeibrixError)
         -> PreparedStatement
     {
+        try server.renewCollations()
         if let last = transaction.lastStatementOffset, nesting.depth == 0 {
             transaction.hasLaterStatements = statement.offset < last
         }
@@ -61,6 +61,7 @@ extension SQLSession {
         let parsed = try server.parsed.parse(statement.sql)
         try refuseInFailedBlock(parsed.statement)
         tables?.renewDefinitions()
+        try server.renewCollations()
         let source = PlanSource(sql: statement.sql, clientTypes: types, basis: derived.basis)
         let prepared = try await plan(parsed, statement, types).made(of: source)
         measured = prepared.object as? SessionPlan
@@ -84,7 +85,7 @@ extension SQLSession {
         if case .prepared(.prepare) = parsed.statement { return try await plannedOnce(parsed, text, types) }
         if let missing = context.names.qualifiedCalls.firstMissing(in: parsed.text) { throw missing }
         var parsed = try server.databaseAlias?.removed(from: parsed, tableCatalog).map(server.parsed.parse) ?? parsed
-        parsed = try server.dropIn.collations?.rewritten(parsed.text).map(server.parsed.parse) ?? parsed
+        parsed = try context.withEngineCollations(parsed.text).map(server.parsed.parse) ?? parsed
         parsed = try context.names.withNamesakes(parsed.text, in: searchSchemas).map(server.parsed.parse) ?? parsed
         return try await context.planner.correcting(parsed) { (parsed) async throws(LeibrixError) in try await plannedOnce(parsed, text, types) }
     }

@@ -136,7 +136,9 @@ extension SQLSession {
     /// Drops the session's temporary relations, as a part of the running transaction.
     func dropTemporary() async throws(LeibrixError) {
         guard work.hasTemporary, tableCatalog.hasSchema(context.names.temporarySchema) else { return }
+        let earlier: TableCatalog = tableCatalog
         for family in server.families { try await family.dropTemporary(in: self) }
+        try await EngineNames(context).announceCollations(after: earlier)
         context.noteDefinitions()
     }
 

@@ -26,7 +26,7 @@ extension SQLSession {
 
     /// The instance that reads sources has no collations.
     func warnings(ofSourceAnswer plan: EnginePlan) -> [LeibrixError] {
-        guard server.dropIn.collations != nil, plan.parsed.text.mayOrderText(plain: context.namesWithoutText) else {
+        guard server.collations.current != nil, plan.parsed.text.mayOrderText(plain: context.namesWithoutText) else {
             return []
         }
         let message: String = "a dataset's source has answered, so text was ordered and compared by its bytes"
@@ -45,7 +45,7 @@ extension SQLSession {
         if !tables.isEmpty, let mirrors = server.mirrors.withLock({ $0 }) {
             found = tables.map { staleReads.sourceWarnings.take(of: $0, mirrors, showsCause: user.isAdministrator) }
         }
-        if let check = server.dropIn.rightsCheck.withLock({ $0 }) {
+        if let check = server.rightsCheck.withLock({ $0 }) {
             found.append(staleReads.sourceWarnings.take(of: check, showsCause: user.isAdministrator))
         }
         return found.compactMap(\.self)

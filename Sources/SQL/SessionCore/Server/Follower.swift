@@ -53,6 +53,7 @@ extension SQLServer {
         }
         let types = new.types.filter { old.type($0.id).map(old.withInherited) != new.withInherited($0) }
         for type in types { try new.withInherited(type).announce(to: connection) }
+        try announceCollations(of: new, after: old, on: connection)
         // A function's macro has the checks that its domains had when it was made.
         let changed = (old.functions + new.functions).filter {
             !types.isEmpty || old.function($0.id) != new.function($0.id)

@@ -10,7 +10,6 @@ internal import Scheduling
 package import StreamHost
 package import TableEngine
 internal import Catalog
-internal import Collations
 internal import Columnar
 package import Platform
 internal import Synchronization
@@ -27,7 +26,9 @@ public final class SQLServer: Sendable {
     package let tables: TableEngine?
     package let streams: StreamHost?
     package let mirrors = Lock<(any MirrorAdministration)?>(nil)
-    package let dropIn: DropInState
+    /// nil unless `leibrix up --drop-in` runs.
+    package let rightsCheck = Lock<RightsCheck?>(nil)
+    package let collations: CollationState
     package let parsed: ParsedQueries
     let tablePolicies = TablePolicies.makeCache()
     /// Numbers of relations and columns for result columns.
@@ -71,7 +72,7 @@ public final class SQLServer: Sendable {
         tenant: String?
     ) throws(LeibrixError) {
         self.families = families
-        dropIn = DropInState(database)
+        collations = CollationState(database)
         self.configuration = configuration
         self.metrics = metrics
         self.principals = principals
@@ -128,7 +129,8 @@ public final class SQLServer: Sendable {
         var parts = (engine, results)
         if self.tenant == nil { measured.parts.withLock { swap(&$0, &parts) } }
         registerCachesAndMetrics()
-        try dropIn.use(databaseAlias?.collations)
+        try renewCollations()
+        if let catalog = tables?.catalog { try announceCollations(of: catalog, after: nil, on: connection) }
         let authority = StreamAuthority(principals: principals, datasets: datasets, tables: tables, host: streams)
         streams?.checkOwners { authority.missingPrivilege(of: $0, inputs: $1) }
     }

@@ -33,6 +33,7 @@ struct DefinitionHandler: StatementWork {
             try await TypeReaders(context).dropReaders(ofTypesIn: earlier)
         }
         try await EngineNames(context).forget(earlier.types)
+        try await ColumnCollations(context: context).follow(parsed.text, from: earlier)
         switch statement {
         case .maintenance, .lock: break
         default: context.noteDefinitions()

@@ -67,7 +67,10 @@ extension TenantRecord: ControlRecordCoding {
         let bounds = Self.counts.map { JSON.Member($0.0, .optional(self[keyPath: $0.1])) }
         let databases = databases.map { database in
             let members = [JSON.Member("name", .string(database.name)), JSON.Member("owner", .string(database.owner))]
-            let ids = [JSON.Member("home", .optional(database.homeID)), JSON.Member("id", .optional(database.id))]
+            let ids = [
+                JSON.Member("home", .optional(database.homeID)), JSON.Member("id", .optional(database.id)),
+                JSON.Member("collation", .optional(database.collation)),
+            ]
             return JSON.object(members + ids.filter { !$0.value.isNull })
         }
         var members = [JSON.Member("name", .string(name))] + bounds
@@ -80,6 +83,7 @@ extension TenantRecord: ControlRecordCoding {
         if let onLimit { members.append(JSON.Member("on_limit", .string(onLimit.rawValue))) }
         if let dialect { members.append(JSON.Member("dialect", .string(dialect.rawValue))) }
         if let databaseAlias { members.append(JSON.Member("database_alias", databaseAlias.json)) }
+        if let sourceCollations { members.append(JSON.Member("source_collations", .string(sourceCollations))) }
         if !databases.isEmpty { members.append(JSON.Member("databases", .array(databases))) }
         return .object(members)
     }
@@ -97,10 +101,12 @@ extension TenantRecord: ControlRecordCoding {
             places = known
         }
         databaseAlias = DatabaseAlias(json: json["database_alias"])
+        sourceCollations = json["source_collations"]?.string
         databases = (json["databases"]?.array ?? []).compactMap { json in
             guard let name = json["name"]?.string else { return nil }
             var database = DatabaseRecord(name: name, owner: json["owner"]?.string ?? UserRecord.adminName)
             (database.homeID, database.id) = (json["home"]?.string, json["id"]?.string)
+            database.collation = json["collation"]?.string
             return database
         }
     }

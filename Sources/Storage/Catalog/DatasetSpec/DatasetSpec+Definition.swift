@@ -50,6 +50,7 @@ extension DatasetSpec {
         let own: [SpecOption] =
             textOptions.map { SpecOption($0.name, .string($0.text)) }
             + others.compactMap { name, value in value.map { SpecOption(name, $0) } }
+            + postgres.names.map { SpecOption($0, .boolean(true)) }
         return own.filter { !replaced.contains($0.name) } + changes.filter { !$0.value.isNull }
     }
 
@@ -62,6 +63,7 @@ extension DatasetSpec {
         if !fallback { options.append("fallback = false") }
         if acceptsFilteredRows == true { options.append("\(Self.filteredRowsOption) = true") }
         if !trustsStatistics { options.append("\(Self.statisticsOption) = false") }
+        options += postgres.names.map { "\($0) = true" }
         if access.revoked.contains(PrivilegeGrant.everybody) { options.append("private = true") }
         func list(_ names: [String], _ separator: String) -> String {
             names.map(sqlIdentifierIfNeeded).joined(separator: separator)
@@ -125,6 +127,7 @@ extension DatasetSpec {
             "widens_columns": selection.widensColumns ? .bool(true) : .null,
             "accepts_filtered_rows": acceptsFilteredRows.map { JSON.bool($0) } ?? .null,
             "rows_only": dependsOnRowsOnly ? true : .null,
+            "postgres": postgres.names.isEmpty ? .null : JSON(names: postgres.names),
             "trusts_statistics": trustsStatistics ? .null : false,
             "comments": comments.isEmpty ? .null : CatalogSpec.json(comments),
             "revision": revision == 0 ? .null : .integer(revision), "tail": .optional(tail?.text),
@@ -147,6 +150,7 @@ extension DatasetSpec {
         selection.widensColumns = json["widens_columns"]?.bool ?? false
         acceptsFilteredRows = json["accepts_filtered_rows"]?.bool
         dependsOnRowsOnly = json["rows_only"]?.bool ?? false
+        postgres = PostgresOptions(names: json["postgres"]?.names ?? [])
         trustsStatistics = json["trusts_statistics"]?.bool ?? true
         comments = CatalogSpec.strings(json["comments"])
         indexes = CatalogSpec.strings(json["indexes"])

@@ -5,6 +5,7 @@ extension DatasetSpec {
     public static let optionNames = [
         "time_column", "granularity", "refresh", "retain", "replicas", "fallback", "start", "end", "dimensions", "snapshot", "shard_by", "shards",
         "dialect", "on_limit", "private", "tail", "spread", filteredRowsOption, statisticsOption, schemaChangeOption,
+        PostgresOptions.typesOption, PostgresOptions.clockOption,
     ]
     /// What ALTER DATASET sets in place. The others decide what the epochs are, and need a new version.
     public static let alterableNames = [
@@ -35,6 +36,7 @@ extension DatasetSpec {
         try spec.takeUpkeep(&reader)
         spec.selection = try SourceSelection(&reader, of: spec)
         try spec.takeConstraints(&reader)
+        spec.postgres = try PostgresOptions(&reader)
         try reader.finish(allowed: optionNames + SourceSelection.optionNames)
         return spec
     }

@@ -1,5 +1,8 @@
 package import Base
 
+/// Runs a query at a PostgreSQL source, without a search path. NULL is the empty text.
+package typealias SourceQuery = (_ sql: String, _ width: Int) throws(LeibrixError) -> [[String]]
+
 /// The columns and keys of a source's table when its dataset was created. Statements are analyzed by these columns
 /// until a load has found the current ones.
 package struct SourceSchema: Sendable, Hashable {

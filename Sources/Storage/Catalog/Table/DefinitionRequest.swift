@@ -38,8 +38,8 @@ package struct DefinitionReport: Sendable {
         /// `caveat` says how it can differ from the source's.
         case imported(DatasetName, isNew: Bool, caveat: String?)
         /// `missing` are the relations that it reads and that are not here. `copyRefusal` says why a dataset cannot
-        /// stand in for it.
-        case leftOut(String, missing: [[String]] = [], copyRefusal: String? = nil)
+        /// stand in for it. With `followsClock`, one that is read again at each refresh can do so nevertheless.
+        case leftOut(String, missing: [[String]] = [], copyRefusal: String? = nil, followsClock: Bool = false)
     }
 
     /// By their paths at the source. A function's overloads are one entry.

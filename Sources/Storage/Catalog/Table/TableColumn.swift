@@ -22,7 +22,7 @@ public struct TableColumn: Sendable, Hashable {
     public var userType: TableID?
     /// The domain of an array's elements.
     public var elementType: TableID?
-    /// C or POSIX, where one was named. Both are the order that all texts have.
+    /// As it was named: C, POSIX, or a locale such as `en_US.utf8`.
     public var collation: String?
 
     public init(

@@ -10,6 +10,8 @@ public struct DatabaseRecord: Sendable, Hashable {
     public var homeID: String?
     /// Tells it from earlier databases of its name, in a log archive. nil for one that an older release created.
     public var id: String?
+    /// Its default collation, as the engine names it. nil for the order of bytes.
+    package var collation: String?
 
     public init(name: String, owner: String) {
         self.name = name

@@ -36,6 +36,8 @@ public struct TenantRecord: Sendable, Hashable {
     /// Besides its first, by name.
     public var databases: [DatabaseRecord] = []
     package var databaseAlias: DatabaseAlias?
+    /// Those that its first database has imported, as the target Collations encodes them.
+    package var sourceCollations: String?
 
     public init(name: String) { self.name = name }
 

@@ -128,6 +128,15 @@ public final class PrincipalDirectory: Sendable {
         }
     }
 
+    /// Blocks. Throws `undefinedObject`.
+    package func setSourceCollations(of name: String, _ encoded: String) throws(LeibrixError) {
+        try change { (state: State) throws(LeibrixError) in
+            var tenant: TenantRecord = try Self.tenant(name, state)
+            tenant.sourceCollations = encoded
+            return .put(.tenant(tenant))
+        }
+    }
+
     /// Blocks. Throws `undefinedObject`, and what `body` throws.
     public func alterDatabases(
         of name: String, _ body: (inout [DatabaseRecord]) throws(LeibrixError) -> Void

@@ -177,7 +177,7 @@ final class FunctionImport {
     func dropOutdated() throws(LeibrixError) {
         for function in imported {
             let path: [String] = [function.schema, function.name]
-            guard case .leftOut(let reason, _, _)? = outcomes[path], local(path).first?.id == function.id else {
+            guard case .leftOut(let reason, _, _, _)? = outcomes[path], local(path).first?.id == function.id else {
                 continue
             }
             do throws(LeibrixError) {

@@ -17,7 +17,7 @@ package struct SourceView: Sendable {
     package var invokerReason: String?
     /// One with row security that it reads.
     package var securedTable: String?
-    /// The type of a column that it reads, which a dataset has as text.
+    /// The type of a column that it reads, which a dataset without `keep_types` has as text.
     package var typeLostInDatasets: String?
     /// The digits that amounts of money have behind the point.
     package var moneyScale = 2

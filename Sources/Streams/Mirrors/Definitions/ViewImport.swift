@@ -50,6 +50,9 @@ final class ViewImport {
         isOverDatasets ? replication.datasets.contains(where: \.isLoading) : replication.isSettling
     }
 
+    /// On a drop-in server a materialized view has the rows of its last REFRESH, so it is loaded as a dataset.
+    private var copiesStoredRows: Bool { replication.statements.base?.standsInForSource == true }
+
     /// Imports again what is here, and adds what a statement asks for.
     @discardableResult
     func run(_ request: DefinitionRequest? = nil) throws -> DefinitionReport {
@@ -78,7 +81,8 @@ final class ViewImport {
 
     private func wantFollowedViews(beside importedCount: Int) {
         let following = SchemaFollowing(of: replication.catalog, in: replication.engine)
-        for path in listed.filter(\.isView).map(\.path) where following.known[path] == nil {
+        let copied: Set<[String]> = copiesStoredRows ? Set(replication.datasets.map(\.record.spec.postgresPath)) : []
+        for path in listed.filter(\.isView).map(\.path) where following.known[path] == nil && !copied.contains(path) {
             guard let schema = following.schema(of: path), schema.importsViews else { continue }
             if wanted.count + importedCount < MirrorLimits.followedViewsMax {
                 wanted[path] = WantedView(
@@ -109,7 +113,7 @@ final class ViewImport {
         for (path, outcome) in functions.outcomes where functions.described[path]?.contains(where: \.isPlain) != false {
             switch outcome {
             case .imported(_, _, let caveat): notes[path] = caveat
-            case .leftOut(let reason, _, _): notes[path] = reason
+            case .leftOut(let reason, _, _, _): notes[path] = reason
             }
         }
         replication.shared.withViews(overDatasets: isOverDatasets) { [failures, caveats, notes] in
@@ -137,7 +141,12 @@ final class ViewImport {
                     "its rows can depend on the user, a setting or the clock, through \($0)"
                 }
             }
-            report.views[path] = .leftOut(failure.reason, missing: failure.missing, copyRefusal: refusal)
+            var followsClock: Bool = false
+            if refusal != nil, existing[path] == nil, !partitions.contains(path), !failure.missing.isEmpty {
+                followsClock = try replication.source.needsOnlyTime(view: path, lacking: failure.missing)
+            }
+            report.views[path] = .leftOut(
+                failure.reason, missing: failure.missing, copyRefusal: refusal, followsClock: followsClock)
         }
         return report
     }
@@ -205,6 +214,9 @@ final class ViewImport {
     private func query(
         of view: WantedView, _ described: SourceView, reading read: [ImportScope.Relation], replacing old: ImportedView?
     ) throws(LeibrixError) -> String {
+        if old == nil, view.base == .mirrorsOrDatasets, materialized.contains(view.path), copiesStoredRows {
+            throw LeibrixError(.notSupported, "it is a materialized view")
+        }
         let query: String = try described.localQuery(
             relation: { (path) throws(LeibrixError) in try scope.require(path, view.base, near: view.name.schema).name
             },
@@ -217,7 +229,7 @@ final class ViewImport {
         }
         let datasets: [DatasetSpec] = read.compactMap(\.dataset?.spec)
         guard !datasets.isEmpty else { return query }
-        if let type = described.typeLostInDatasets {
+        if let type = described.typeLostInDatasets, datasets.contains(where: { !$0.postgres.keepsTypes }) {
             throw LeibrixError(.notSupported, "it reads a column of type \(type), which a dataset has as text")
         }
         if let table = described.securedTable, !described.isInvoker,

@@ -66,11 +66,15 @@ final class CatalogWorker: Sendable {
         }
     }
 
-    func sourceTables(check: @escaping CancellationCheck) async throws(LeibrixError) -> [ListedTable] {
-        try await statements.run { [self] () throws(LeibrixError) -> [ListedTable] in
+    /// For questions about the source's definitions.
+    func ask<Answer: Sendable>(
+        check: @escaping CancellationCheck,
+        _ body: @escaping @Sendable (any ChangeSource) throws(LeibrixError) -> Answer
+    ) async throws(LeibrixError) -> Answer {
+        try await statements.run { [self] () throws(LeibrixError) -> Answer in
             try holding(shared.viewImport, check: check) { replication in
                 replication.source.leaveSessionUnchanged()
-                return try replication.source.tables()
+                return try body(replication.source)
             }
         }
     }

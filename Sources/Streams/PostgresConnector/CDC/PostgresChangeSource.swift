@@ -119,6 +119,19 @@ package final class PostgresChangeSource: ChangeSource {
         try withControl { (connection) throws(LeibrixError) in try SessionUse(connection).first(inView: path) }
     }
 
+    package func needsOnlyTime(view path: [String], lacking missing: [[String]]) throws(LeibrixError) -> Bool {
+        let names: [String] = missing.map { "(\(sqlString($0[0])), \(sqlString($0[1])))" }
+        let denied: String = """
+            SELECT 1 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+            WHERE (nspname, relname) IN (\(names.joined(separator: ", ")))
+              AND NOT (has_schema_privilege(n.oid, 'USAGE') AND has_any_column_privilege(c.oid, 'SELECT'))
+            """
+        return try withControl { (connection) throws(LeibrixError) -> Bool in
+            if try connection.rows(denied).isEmpty { return false }
+            return try SessionUse(connection, ignoresTime: true).first(inView: path) == nil
+        }
+    }
+
     package func leaveSessionUnchanged() { server.mayBePooled = true }
 
     /// For questions about its catalog. NULL is the empty text.
@@ -127,11 +140,12 @@ package final class PostgresChangeSource: ChangeSource {
     }
 
     /// For stored expressions: their texts with the same meaning here, and why their values can differ all the same.
-    package func checkCollations(of expressions: [(tree: String, sql: String)]) throws(LeibrixError) -> [(
-        sql: String, use: String?
-    )] {
+    /// `present` are the OIDs of the collations that this server has.
+    package func checkCollations(of expressions: [(tree: String, sql: String)], present: Set<String>)
+        throws(LeibrixError) -> [(sql: String, use: String?)]
+    {
         let uses: [CollationUse] = try withControl { (connection) throws(LeibrixError) in
-            try connection.collationUses(ofExpressions: expressions.map { $0.tree })
+            try connection.collationUses(ofExpressions: expressions.map { $0.tree }, present: present)
         }
         return zip(expressions, uses).map { (sql: $1.adapted($0.sql), use: $1.rows) }
     }

@@ -37,15 +37,7 @@ struct SourceTypeName {
 extension SourceTable.Column {
     /// `oid` is the type inside all domains, and inside `arrays` arrays of users' types.
     init(name: String, declared: String, oid: UInt32, modifier: Int, arrays: Int, labels: [String]?) {
-        let known = PostgresType[oid]?.dataType
-        var type = Self.stored(known, modifier: modifier)
-        if arrays > 0 {
-            let isScalar = if case .list = type { false } else { known != nil && oid != 1042 || labels != nil }
-            type = arrays == 1 && isScalar ? .list(type) : .varchar
-        } else if let known, known == .alias("point", .varchar) {
-            // As text, its subscripts would be characters.
-            type = known
-        }
+        let type: DataType = ImportedTypes.stored(oid: oid, modifier: modifier, arrays: arrays, isEnum: labels != nil)
         let isPadded = arrays == 0 && oid == 1042 && modifier > 4
         self.init(name: name, type: type, declared: declared, paddedLength: isPadded ? modifier - 4 : nil)
         if arrays == 0 { (self.labels, isEnum) = (labels, labels != nil) }
@@ -53,7 +45,6 @@ extension SourceTable.Column {
 
     /// For `keep_definitions`. `base` is the type inside all domains and arrays of users' types.
     mutating func keepType(declared: SourceTypeName, base: SourceTypeName, isArray: Bool, moneyScale: UInt8) {
-        let named = DataType.alias(base.path[1], .varchar)
         // citext and hstore come from extensions.
         let isBuiltIn = base.path[0] == "pg_catalog" || base.kind == "b"
         if labels != nil {
@@ -63,27 +54,10 @@ extension SourceTable.Column {
         if declared.kind == "d" { userType = SourceTable.UserType(path: declared.path, isDomain: true) }
         if base.oid == 790, !isArray {
             (type, isMoney) = (.decimal(width: 19, scale: moneyScale), true)
-        } else if isBuiltIn, !isArray, named.mirroredText != named {
-            type = named
-        } else if [.varchar, .list(.varchar)].contains(type), !Self.textTypes.contains(base.oid) {
-            let name = base.path[1]
-            lostType = name.hasPrefix("_") ? "\(name.dropFirst())[]" : isArray ? name + "[]" : name
-        }
-    }
-
-    /// "char", name, text, char(n), varchar, and their arrays.
-    private static let textTypes: Set<UInt32> = [18, 19, 25, 1042, 1043, 1002, 1003, 1009, 1014, 1015]
-
-    /// Types without a counterpart, enums among them, become text.
-    private static func stored(_ type: DataType?, modifier: Int) -> DataType {
-        let (width, scale) = ((modifier - 4) >> 16, (modifier - 4) & 0xFFFF)
-        switch type ?? .varchar {
-        case .list(let element): return .list(stored(element, modifier: modifier))
-        case .numeric where (1...38).contains(width) && scale <= width:
-            return .decimal(width: UInt8(width), scale: UInt8(scale))
-        case let known where [.numeric, .json, .alias("jsonb", .varchar)].contains(known): return known
-        case .alias, .bit: return .varchar
-        case let known: return known
+        } else if let kept = ImportedTypes.kept(name: base.path[1], isBuiltIn: isBuiltIn, isArray: isArray) {
+            type = kept
+        } else {
+            lostType = ImportedTypes.lostName(base.path[1], oid: base.oid, isArray: isArray, stored: type)
         }
     }
 

@@ -14,19 +14,27 @@ final class SessionUse {
         "jsonb_build_object", "jsonb_object_agg", "money", "numeric", "quote_literal", "quote_nullable", "row_to_json",
         "textanycat", "to_char", "to_date", "to_json", "to_jsonb", "to_number", "xml",
     ]
-    private static let keywords: Set<String> = [
-        "current_date", "current_role", "current_schema", "current_time", "current_timestamp", "current_user",
-        "execute", "localtime", "localtimestamp", "session_user", "timestamptz", "today", "tomorrow", "user",
-        "yesterday", "zone",
+    private static let sessionKeywords: Set<String> = [
+        "current_catalog", "current_role", "current_schema", "current_user", "execute", "session_user", "user",
+    ]
+    private static let timeKeywords: Set<String> = [
+        "current_date", "current_time", "current_timestamp", "localtime", "localtimestamp", "timestamptz", "today",
+        "tomorrow", "yesterday", "zone",
     ]
     /// They run a query that is given as text.
     private static let queryRunners: [String] = ["crosstab", "connectby"]
 
     private let connection: SourceConnection
+    /// Whether the clock and the time zone are passed over.
+    private let ignoresTime: Bool
+    private let keywords: Set<String>
     private var seenRelations: Set<String> = []
     private var seenFunctions: Set<String> = []
 
-    init(_ connection: SourceConnection) { self.connection = connection }
+    init(_ connection: SourceConnection, ignoresTime: Bool = false) {
+        (self.connection, self.ignoresTime) = (connection, ignoresTime)
+        keywords = ignoresTime ? Self.sessionKeywords : Self.sessionKeywords.union(Self.timeKeywords)
+    }
 
     func first(inView path: [String]) throws(LeibrixError) -> String? {
         if let table = try connection.rowSecurity(of: path).invokerTable { return "the policies of \(table)" }
@@ -46,9 +54,10 @@ final class SessionUse {
             if row[2] == "t" { return "the system table \(row[1])" }
             let tree: NodeTree = NodeTree(row[3])
             if tree.nodes.contains(where: { $0.kind == "SQLVALUEFUNCTION" }) {
-                return Self.words(row[4]).sorted().first { Self.keywords.contains($0) } ?? "a value of the session"
+                if let keyword = Self.words(row[4]).intersection(keywords).min() { return keyword }
+                if !ignoresTime { return "a value of the session" }
             }
-            let hasInstants: Bool = row[6] == "t" || row[4].contains("with time zone")
+            let hasInstants: Bool = !ignoresTime && (row[6] == "t" || row[4].contains("with time zone"))
             if hasInstants, tree.nodes.contains(where: { ["COERCEVIAIO", "XMLEXPR"].contains($0.kind) }) {
                 return Self.zone
             }
@@ -76,6 +85,7 @@ final class SessionUse {
             let (name, isImmutable, body): (String, Bool, String) = (row[1], row[2] == "t", row[4])
             var use: String?
             if row[3] == "t" {
+                if ignoresTime, row[7] == "t" || name == "age" { continue }
                 use = !Self.writers.contains(name) ? "the function \(name)" : hasInstants ? Self.zone : nil
             } else if body.isEmpty, Self.queryRunners.contains(where: name.hasPrefix) {
                 if seenFunctions.insert(row[0] + caller).inserted { use = try first(inText: caller) }
@@ -88,7 +98,7 @@ final class SessionUse {
                 use = isImmutable ? nil : "the function \(name)"
             } else {
                 // An IMMUTABLE is not taken on trust: nothing checks it.
-                use = row[7] == "t" && !isImmutable ? Self.zone : try first(inText: body)
+                use = row[7] == "t" && !isImmutable && !ignoresTime ? Self.zone : try first(inText: body)
             }
             if let use { return use }
         }
@@ -97,7 +107,7 @@ final class SessionUse {
 
     private func first(inText text: String) throws(LeibrixError) -> String? {
         let words: Set<String> = Self.words(text)
-        if let keyword = words.intersection(Self.keywords).min() { return keyword == "zone" ? Self.zone : keyword }
+        if let keyword = words.intersection(keywords).min() { return keyword == "zone" ? Self.zone : keyword }
         let list: String = (words.map(sqlString) + ["''"]).joined(separator: ", ")
         let named: String = "lower(relname) IN (\(list)) AND (c.oid >= 16384 OR relname ~ '^pg_')"
         let tables: [[String]] = try connection.rows(
@@ -108,7 +118,7 @@ final class SessionUse {
             """, width: 5)
         for table in tables {
             if table[2] == "t" { return "the policies of \(table[0]).\(table[1])" }
-            if table[4] == "t" { return Self.zone }
+            if table[4] == "t", !ignoresTime { return Self.zone }
             if table[3] == "t" || table[0] == "pg_catalog", let use = try first(inView: [table[0], table[1]]) {
                 return use
             }

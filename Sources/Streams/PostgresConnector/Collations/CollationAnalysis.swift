@@ -24,6 +24,8 @@ struct CollationAnalysis {
     private static let textTypes: Set<String> = ["25", "1042", "1043"]
     private static let textComparisons: Set<String> = Set(
         ["lt", "le", "gt", "ge"].flatMap { ["text_" + $0, "bpchar" + $0] })
+    /// The functions behind `=` and `<>` of text and char(n).
+    private static let textEqualities: Set<String> = ["texteq", "textne", "bpchareq", "bpcharne"]
     /// The default, C and POSIX.
     private static let builtInCollations: Set<String> = ["100", "950", "951"]
     private static let defaultCollation = "100"
@@ -33,7 +35,7 @@ struct CollationAnalysis {
     private let collations: [String: SourceCollation]
     private let functions: [String: String]
     private(set) var use = CollationUse()
-    /// Whether single texts are taken to be ordered here as at the source. `needed` gets the OIDs that this relies on.
+    /// Whether single texts are taken to compare here as at the source. `needed` gets the OIDs that this relies on.
     var ordersTexts: Bool = false
     private(set) var needed: Set<String> = []
 
@@ -105,6 +107,8 @@ struct CollationAnalysis {
             let isComparison: Bool = node.kind == "OPEXPR" && Self.textComparisons.contains(name) && !hasAny
             if isComparison || Self.textExtremes.contains(node["aggfnoid"] + node["winfnoid"]) {
                 noteOrder(collation, isOfText: true)
+            } else if Self.textEqualities.contains(name) {
+                noteEquality(collation, isOfText: true)
             } else {
                 addCall(name, collation, constants: tree.constantArguments(of: node))
             }
@@ -142,9 +146,13 @@ struct CollationAnalysis {
     ) {
         let targets = tree.children("targetList", of: query)
         let distinct = keys("distinctClause", of: query, among: targets, tree)
-        for key in distinct + keys("groupClause", of: query, among: targets, tree) { noteEquality(key.collation) }
+        for key in distinct + keys("groupClause", of: query, among: targets, tree) {
+            noteEquality(key.collation, isOfText: key.isOfText)
+        }
         for window in tree.children("windowClause", of: query) {
-            for key in keys("partitionClause", of: window, among: targets, tree) { noteEquality(key.collation) }
+            for key in keys("partitionClause", of: window, among: targets, tree) {
+                noteEquality(key.collation, isOfText: key.isOfText)
+            }
             for key in keys("orderClause", of: window, among: targets, tree) {
                 noteOrder(key.collation, isOfText: key.isOfText)
             }
@@ -229,15 +237,15 @@ struct CollationAnalysis {
         note("orders text", collation)
     }
 
-    /// Not under a nondeterministic collation, whose ties are broken here.
     private mutating func isOrdered(_ collation: SourceCollation, isOfText: Bool) -> Bool {
-        guard ordersTexts, isOfText, collation.equatesBytes else { return false }
+        guard ordersTexts, isOfText else { return false }
         needed.insert(collation.oid)
         return true
     }
 
-    private mutating func noteEquality(_ collation: SourceCollation?) {
-        if let collation, !collation.equatesBytes { note("compares text", collation) }
+    private mutating func noteEquality(_ collation: SourceCollation?, isOfText: Bool = false) {
+        guard let collation, !collation.equatesBytes, !isOrdered(collation, isOfText: isOfText) else { return }
+        note("compares text", collation)
     }
 
     private mutating func note(_ action: String, _ collation: SourceCollation) {

@@ -37,15 +37,18 @@ extension SourceConnection {
         return Dictionary(zip(found.map { Int($0[0]) ?? 0 }, uses)) { $1 }
     }
 
-    /// Of expressions as PostgreSQL stores them.
-    func collationUses(ofExpressions stored: [String]) throws(LeibrixError) -> [CollationUse] {
+    /// Of expressions as PostgreSQL stores them, where the collations with the OIDs `present` apply.
+    func collationUses(ofExpressions stored: [String], present: Set<String> = []) throws(LeibrixError) -> [CollationUse]
+    {
         if stored.isEmpty { return [] }
         let trees: [NodeTree] = stored.map { NodeTree($0) }
         let empty: CollationAnalysis = try collationAnalysis(for: trees)
         return trees.map { tree -> CollationUse in
-            var analysis: CollationAnalysis = empty
+            var (analysis, collated): (CollationAnalysis, CollationAnalysis) = (empty, empty)
+            collated.ordersTexts = true
             analysis.add(tree)
-            return analysis.use
+            collated.add(tree)
+            return !present.isEmpty && collated.needed.isSubset(of: present) ? collated.use : analysis.use
         }
     }
 

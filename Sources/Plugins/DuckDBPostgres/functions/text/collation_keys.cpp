@@ -165,29 +165,60 @@ const Collator &CollatorOf(std::string_view collation) {
 	return *last.second;
 }
 
-string CollationKey(const Row &row) {
+string CollationClass(std::string_view text, std::string_view collation) {
 	// A key is about eight times as long as its text, and one call cannot be interrupted.
 	constexpr size_t TEXT_BYTES_MAX = 4 << 20;
-	auto text = row.Text(0);
 	if (text.size() > TEXT_BYTES_MAX) {
 		Fail(failures::OUT_OF_RANGE, "54000",
 		     "a text of more than 4 MiB cannot be ordered by a collation\nOrder it with COLLATE \"C\".");
 	}
-	return CollatorOf(row.Text(1)).KeyOf(text).append(text);
+	return CollatorOf(collation).KeyOf(text);
+}
+
+std::string_view TextOfKey(std::string_view key) {
+	auto text = key.substr(key.find('\0') + 1);
+	if (!Value::StringIsValid(text.data(), text.size())) {
+		Fail(failures::INVALID_VALUE, "22021", "this is no key of a collation\nIts text is not UTF-8.");
+	}
+	return text;
+}
+
+// A function whose first argument is an array. `body` gets the bytes of each element that is not NULL, and the row.
+template <class F>
+ScalarFunction EachElement(const char *name, vector<LogicalType> arguments, const LogicalType &element, F body) {
+	auto run = [element, body](DataChunk &input, ExpressionState &state, Vector &result) {
+		auto of_row = [&](const Row &row) {
+			const auto list = input.GetValue(0, row.row);
+			vector<Value> items;
+			for (auto &item : ListValue::GetChildren(list)) {
+				items.push_back(item.IsNull() ? Value(element) : body(StringValue::Get(item), row));
+			}
+			return Value::LIST(element, std::move(items));
+		};
+		RunRows(input, result, of_row, false, &state);
+	};
+	return ScalarFunction(name, std::move(arguments), LogicalType::LIST(element), run);
 }
 
 } // namespace
 
+string CollationKey(std::string_view text, std::string_view collation) {
+	return CollationClass(text, collation).append(text);
+}
+
 void AddCollationKeys(Functions &functions) {
-	functions.Add(Each(COLLATION_KEY, {TEXT, TEXT}, LogicalType::BLOB, CollationKey));
-	functions.Add(Each(COLLATED_TEXT, {LogicalType::BLOB}, TEXT, [](const Row &row) {
-		auto key = row.Text(0);
-		auto text = key.substr(key.find('\0') + 1);
-		if (!Value::StringIsValid(text.data(), text.size())) {
-			Fail(failures::INVALID_VALUE, "22021", "this is no key of a collation\nIts text is not UTF-8.");
-		}
-		return text;
-	}));
+	const LogicalType key = LogicalType::BLOB;
+	functions.Add(
+		Each(COLLATION_KEY, {TEXT, TEXT}, key, [](const Row &row) { return CollationKey(row.Text(0), row.Text(1)); }));
+	functions.Add(Each(COLLATION_CLASS, {TEXT, TEXT}, key,
+	                   [](const Row &row) { return CollationClass(row.Text(0), row.Text(1)); }));
+	functions.Add(Each(COLLATED_TEXT, {key}, TEXT, [](const Row &row) { return TextOfKey(row.Text(0)); }));
+	functions.Add(
+		EachElement(COLLATION_KEYS, {LogicalType::LIST(TEXT), TEXT}, key, [](const string &text, const Row &row) {
+			return Value::BLOB_RAW(CollationKey(text, row.Text(1)));
+		}));
+	functions.Add(EachElement(COLLATED_TEXTS, {LogicalType::LIST(key)}, TEXT,
+	                          [](const string &bytes, const Row &) { return Value(string(TextOfKey(bytes))); }));
 	auto marker = PortableMarker(COLLATE_MARKER);
 	marker.arguments.push_back(TEXT);
 	marker.SetFunctionCallback(

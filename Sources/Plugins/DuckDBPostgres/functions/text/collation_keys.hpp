@@ -8,12 +8,22 @@ namespace lbx {
 // lbx_collation_key(text, collation), and lbx_collated_text(key), which is its inverse.
 constexpr const char *COLLATION_KEY = "lbx_collation_key";
 constexpr const char *COLLATED_TEXT = "lbx_collated_text";
-// lbx_collate(value, collation) stands for a COLLATE clause until the pass `collations` has read it.
+// The same for each element of an array.
+constexpr const char *COLLATION_KEYS = "lbx_collation_keys";
+constexpr const char *COLLATED_TEXTS = "lbx_collated_texts";
+// lbx_collation_class(text, collation) is the key without its text: equal for all that the collation takes as equal.
+constexpr const char *COLLATION_CLASS = "lbx_collation_class";
+// lbx_collated_jsonb_key(jsonb, collation) orders the strings inside by their keys (order.cpp).
+constexpr const char *COLLATED_JSONB_KEY = "lbx_collated_jsonb_key";
+// lbx_collate(value, collation) stands for a COLLATE clause until the pass `collations` has read it. With an empty
+// name it stands for a cast of a column whose type is held as text.
 constexpr const char *COLLATE_MARKER = "lbx_collate";
 // The session writes a clause as COLLATE "lbx:libc:de_DE.UTF-8".
 constexpr std::string_view COLLATE_PREFIX = "lbx:";
 // A statement that calls lbx_require_byte_order() fails if it orders text by a collation.
 constexpr const char *BYTE_ORDER_MARKER = "lbx_require_byte_order";
+
+string CollationKey(std::string_view text, std::string_view collation);
 
 void AddCollationKeys(Functions &functions);
 

@@ -412,7 +412,7 @@ void AddText(ClientContext &context, Functions &functions) {
 	                "'[ \t\r\n]', '', 'g')) WHEN 'escape' THEN t::BYTEA ELSE error('LBX-1009/22023: unrecognized encoding: \"' || f || '\"')::BLOB END");
 	// Texts are ordered by their bytes anyway.
 	for (string comparison : {"<", "<=", ">", ">="}) {
-		functions.Macro("\"~" + comparison + "~\"(a, b) AS a " + comparison + " b");
+		functions.Macro("\"~" + comparison + "~\"(a, b) AS pg_catalog.lbx_collate(a " + comparison + " b, 'bytes')");
 	}
 	functions.Macro("sha256(b) AS unhex(system.main.sha256(b))");
 	functions.Macro("pg_sleep(s) AS coalesce(CAST(sleep_ms(CAST(s::DOUBLE * 1000 AS BIGINT)) AS VARCHAR), '')");

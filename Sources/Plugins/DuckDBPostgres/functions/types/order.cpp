@@ -2,6 +2,7 @@
 // sorts or groups, it first pushes a column's collation; these are pushed as collations are.
 #include "../binding.hpp"
 #include "../text/citext.hpp"
+#include "../text/collation_keys.hpp"
 #include "../time/spans.hpp"
 #include "../json/json.hpp"
 #include "network.hpp"
@@ -54,7 +55,17 @@ void AppendNumber(string &key, std::string_view text) {
 	key += magnitude;
 }
 
-void AppendKey(string &key, const Json &json) {
+// By its bytes where `collation` is empty.
+void AppendString(string &key, std::string_view text, std::string_view collation) {
+	if (collation.empty()) {
+		key += text;
+	} else {
+		key += CollationKey(text, collation);
+	}
+	key += '\0';
+}
+
+void AppendKey(string &key, const Json &json, std::string_view collation) {
 	switch (json.kind) {
 	case Json::NONE:
 		key += Mark::NONE;
@@ -70,29 +81,27 @@ void AppendKey(string &key, const Json &json) {
 		break;
 	case Json::STRING:
 		key += Mark::STRING;
-		key += json.text;
-		key += '\0';
+		AppendString(key, json.text, collation);
 		break;
 	default:
 		key += json.kind == Json::ARRAY ? Mark::ARRAY : Mark::OBJECT;
 		AppendCount(key, json.items.size());
 		for (idx_t i = 0; i < json.items.size(); i++) {
 			if (json.kind == Json::OBJECT) {
-				key += json.keys[i];
-				key += '\0';
+				AppendString(key, json.keys[i], collation);
 			}
-			AppendKey(key, json.items[i]);
+			AppendKey(key, json.items[i], collation);
 		}
 	}
 }
 
-string KeyOf(std::string_view text) {
+string KeyOf(std::string_view text, std::string_view collation = {}) {
 	auto json = Json::Parse(text);
 	string key;
 	if (json.kind == Json::ARRAY && json.items.empty()) {
 		key += Mark::EMPTY;
 	} else {
-		AppendKey(key, json);
+		AppendKey(key, json, collation);
 	}
 	return key;
 }
@@ -167,6 +176,8 @@ void AddExtremes(Functions &functions, const LogicalType &type) {
 
 void AddOrders(ClientContext &context, Functions &functions) {
 	functions.Add(Each("lbx_jsonb_key", {JsonbType()}, LogicalType::BLOB, [](const Row &row) { return KeyOf(row.Text(0)); }));
+	functions.Add(Each(COLLATED_JSONB_KEY, {JsonbType(), TEXT}, LogicalType::BLOB,
+	                   [](const Row &row) { return KeyOf(row.Text(0), row.Text(1)); }));
 	// count(DISTINCT x): the engine pushes no collation there.
 	auto distinct = Planned("lbx_distinct", 1, [](FunctionBindExpressionInput &input) {
 		auto value = std::move(input.children[0]);

@@ -2,6 +2,7 @@
 // catalog, so they are transactional, and are logged, backed up and replicated with it.
 package import Base
 internal import Catalog
+internal import Collations
 internal import DuckDBKit
 internal import SQLSyntax
 package import SessionCore
@@ -86,6 +87,7 @@ package struct TablePolicyHandler: StatementWork {
     private func store(_ relation: SecuredRelation, _ tables: TableTransaction) throws(LeibrixError) -> WriteOutcome {
         if var table = relation.id.flatMap({ tables.catalog.table($0) }) {
             table.rowSecurity = relation.security
+            try table.checkCollations(standard: context.server.collations.ofTables)
             return try tables.alterTable(table)
         }
         if var view = relation.id.flatMap(tables.catalog.view) {

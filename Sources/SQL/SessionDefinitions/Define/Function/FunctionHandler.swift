@@ -166,7 +166,9 @@ struct FunctionHandler: StatementWork {
         // The engine is not told pg_temp, and its grammar reads these names as something else even behind a schema.
         let name: String = new.name.lowercased()
         let isHidden: Bool = new.schema == context.names.temporarySchema && Namespace.isBuiltIn(function: name)
-        guard Self.ofGrammar.contains(name) || isTaken && (isHidden || name.hasPrefix("lbx_")) else { return isTaken }
+        // Macros of such names tell the engine of collations, which row policies rely on.
+        let isReserved: Bool = Self.ofGrammar.contains(name) || name.hasPrefix("lbx_collations")
+        guard isReserved || isTaken && (isHidden || name.hasPrefix("lbx_")) else { return isTaken }
         throw LeibrixError(.notSupported, "there is a function \"\(new.name)\" already", hint: "Choose another name.")
     }
 

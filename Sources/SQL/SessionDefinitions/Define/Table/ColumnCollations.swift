@@ -1,0 +1,34 @@
+internal import Base
+internal import Catalog
+internal import Collations
+internal import SQLSyntax
+internal import SessionCore
+
+/// Checks the collations of the tables that a statement has defined, and tells the engine of them.
+struct ColumnCollations: StatementWork {
+    let context: StatementContext
+
+    func follow(_ statement: SQLText, from earlier: TableCatalog) async throws(LeibrixError) {
+        let (catalog, standard): (TableCatalog, String) = (context.tableCatalog, context.server.collations.ofTables)
+        let hasLocale: Bool = standard != CollationName.bytes
+        if statement.mayCollate { context.server.collations.expectInColumns() }
+        guard hasLocale || context.server.collations.mayBeInColumns else { return }
+        func isCollated(_ table: TableDefinition) -> Bool {
+            hasLocale || table.columns.contains { $0.collation != nil }
+        }
+        let collated: [TableDefinition] = catalog.tables.filter(isCollated)
+        for table in collated where table != earlier.table(table.id) {
+            try table.checkCollations(standard: standard)
+            try await context.run(
+                table.locales.subtracting(earlier.table(table.id)?.locales ?? []).map(CollationName.probe))
+        }
+        for table in collated where table.partitioning != nil {
+            var open: [TableID] = [table.id]
+            while let parent = open.popLast() {
+                if let own = catalog.partitioning(of: parent) { try table.checkCollations(of: own, standard: standard) }
+                open += catalog.partitions(of: parent).map(\.id)
+            }
+        }
+        try await EngineNames(context).announceCollations(after: earlier)
+    }
+}
