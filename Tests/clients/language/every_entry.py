@@ -21,6 +21,7 @@ from findings import Findings
 from own_server import Server
 from sides import Side
 from statement_frames import StatementWalk, statement_entries
+from value_samples import VALUES
 
 EXTENSIONS = "citext", "hstore", "pg_trgm", "pgcrypto", '"uuid-ossp"'
 # So many cases share a table, a dataset and a source.
@@ -29,7 +30,10 @@ GROUP = 150
 
 @dataclass(frozen=True)
 class Setting:
-    """The flags of Leibrix, the options of PostgreSQL's CREATE DATABASE, and what begins a session of either."""
+    """The flags of Leibrix, the options of CREATE DATABASE, and what begins a session of either side.
+
+    With such options the walk is in a second database, which has no datasets or streams.
+    """
 
     flags: tuple = ()
     database: str = ""
@@ -37,6 +41,10 @@ class Setting:
 
 
 SETTINGS = {"utc": Setting(), "zoned": Setting(session="SET TimeZone = 'Europe/Berlin'")}
+SETTINGS |= {name: Setting(database=options) for name, options in source_servers.LOCALES.items()}
+# Their order under a locale is not that of their bytes.
+COLLATED_VALUES = {"text": ["Bb cd-2 ab", "b", "", " it's ü\\ "], "varchar": ["Bé cd-2 ab", "b", ""]}
+COLLATED_VALUES |= {"text[]": ["{B,c}", "{b,a}", '{"","a b",NULL}']}
 
 
 class Stage:
@@ -45,19 +53,20 @@ class Stage:
     def __init__(self, server, postgres, setting, folder):
         self.findings, self.lake = Findings(), f"{folder}/lake"
         os.makedirs(self.lake)
-        postgres.execute(f"CREATE DATABASE leibrix {setting.database}")
-        self.judge_uri = f"postgresql://admin@127.0.0.1:{postgres.info.port}/leibrix"
-        self.product, self.judge = (Side(port, setting.session) for port in (server.port, postgres.info.port))
+        self.has_datasets = not setting.database
+        name = "leibrix" if self.has_datasets else "collated"
+        postgres.execute("CREATE DATABASE leibrix")
+        for side in [] if self.has_datasets else [postgres, server]:
+            side.execute(f"CREATE DATABASE {name} {setting.database}")
+        self.judge_uri = f"postgresql://admin@127.0.0.1:{postgres.info.port}/{name}"
+        self.product, self.judge = (Side(port, setting.session, name) for port in (server.port, postgres.info.port))
         for side in self.product, self.judge:
             side.must("".join(f"CREATE EXTENSION IF NOT EXISTS {name}; " for name in EXTENSIONS))
             side.must("CREATE TABLE journal (id int); CREATE TYPE mood AS ENUM ('low', 'high')")
             side.must("CREATE SEQUENCE counter; CREATE SEQUENCE started; SELECT nextval('started')")
-        self.product.must(
-            f"CREATE CATALOG judge WITH (type = 'postgres', uri = '{self.judge_uri}', dialect = 'postgres')"
-        )
-        self.product.must(
-            f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{self.lake}', dialect = 'postgres')"
-        )
+        catalogs = ("judge", "postgres", self.judge_uri), ("lake", "parquet", f"file://{self.lake}")
+        for catalog, kind, uri in catalogs if self.has_datasets else ():
+            self.product.must(f"CREATE CATALOG {catalog} WITH (type = '{kind}', uri = '{uri}', dialect = 'postgres')")
         numbers = "SELECT NULL::citext, NULL::citext[], NULL::hstore, NULL::hstore[]"
         self.extension_types = dict(zip(self.judge.ask(numbers).types, self.product.ask(numbers).types))
 
@@ -70,7 +79,8 @@ class Stage:
 
 
 def walk(stage, options):
-    expressions, statements = expression_entries(stage.product, stage.judge), statement_entries()
+    expressions = expression_entries(stage.product, stage.judge)
+    statements = statement_entries() if stage.has_datasets else {}
     entries = expressions | statements
     check("every listed entry has a sample", lambda: equal([name for name, cases in entries.items() if not cases], []))
     draw = random.Random(options.seed)
@@ -79,7 +89,8 @@ def walk(stage, options):
     expression_walk, statement_walk = ExpressionWalk(stage), StatementWalk(stage)
     for start in range(0, len(cases), GROUP):
         expression_walk.run(cases[start : start + GROUP])
-    statement_walk.run([sample for name in chosen for sample in statements.get(name, [])])
+    if statements:
+        statement_walk.run([sample for name in chosen for sample in statements.get(name, [])])
     sampled = expression_walk.sampled | statement_walk.sampled
     required = [name for name in chosen if not all(getattr(case, "is_optional", False) for case in entries[name])]
     check(
@@ -100,6 +111,8 @@ def main():
     parser.add_argument("--setting", choices=SETTINGS, default="utc")
     options = parser.parse_args()
     setting = SETTINGS[options.setting]
+    for kind, values in COLLATED_VALUES.items() if setting.database else ():
+        VALUES[kind][:] = values
     with (
         Server(options.leibrix, options.folder, *setting.flags) as server,
         source_servers.postgres("wal_level=logical") as (postgres, _),
@@ -109,7 +122,7 @@ def main():
     findings = stage.findings
     check("all differences are known", lambda: equal(len(findings.unknown), 0))
     check("each known difference has its row in differences.md", lambda: equal(findings.undocumented(), []))
-    if options.share == 1 and not options.only:
+    if options.share == 1 and not options.only and stage.has_datasets:
         check("each known difference still exists", lambda: equal(findings.outdated(), []))
     done()
 

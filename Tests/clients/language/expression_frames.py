@@ -201,6 +201,11 @@ class Relations:
             side.must(f"INSERT INTO {self.name} {self.rows(self.columns)}")
         agreeing = self.on_columns("table", self.name, self.cases)
         self.beside_parameters("table", self.name, agreeing)
+        if self.walk.stage.has_datasets:
+            self.on_dataset_and_views(agreeing)
+        self.product.must(f"DROP TABLE {self.name}")
+
+    def on_dataset_and_views(self, agreeing):
         loaded = self.load()
         cases = self.on_columns(
             "dataset", f"{self.name}_dataset", [case for case in agreeing if loaded.issuperset(case.arguments)]
@@ -208,7 +213,6 @@ class Relations:
         self.beside_parameters("dataset", f"{self.name}_dataset", cases)
         self.in_views([case for case in agreeing if case.shape != "window"])
         self.product.must(f"DROP DATASET {self.name}_dataset")
-        self.product.must(f"DROP TABLE {self.name}")
 
     def load(self):
         """Makes the dataset. Returns the arguments whose columns have their table's type there."""

@@ -55,4 +55,5 @@ class Findings:
         return sorted({known.documentation for known in self.known if known.documentation not in page})
 
     def outdated(self):
-        return [known.line for known in self.known if not self.met[known.line]]
+        """For a walk in the first database, which has no collation."""
+        return [one.line for one in self.known if not self.met[one.line] and "collations" not in one.documentation]

@@ -31,8 +31,8 @@ class Answer:
 class Side:
     """Uses libpq directly, so that texts and types travel exactly as they are given."""
 
-    def __init__(self, port, session):
-        self.link = pq.PGconn.connect(f"host=127.0.0.1 port={port} user=admin dbname=leibrix".encode())
+    def __init__(self, port, session, database="leibrix"):
+        self.link = pq.PGconn.connect(f"host=127.0.0.1 port={port} user=admin dbname={database}".encode())
         self.link.notice_handler = lambda notice: None
         self.session = f"SET statement_timeout = '120s'; {session}"
         self.statements = 0

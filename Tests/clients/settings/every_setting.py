@@ -16,6 +16,8 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 
 import judges
+import query_trees
+import sample_data
 from check import done, equal
 from lakes import psycopg
 from layouts import LAYOUTS, Servers, connect
@@ -23,6 +25,7 @@ from own_cluster import failure, until
 from report_trees import FACT, ZONES, Reports
 from rounds import Decks, command_line, run_rounds
 from sample_data import FACTS, FUNCTION, SampleData
+from source_servers import LOCALES
 from ways import PROTOCOLS, Refusal, Sessions, Way, with_parameters
 
 # `duckdb` stands for datasets of that dialect.
@@ -30,6 +33,9 @@ STORAGES = ["datasets", "tables", "mirrors", "duckdb"]
 # A dataset needs 50,000 rows to be accelerated, and a table 200,000, which only the generator's narrow one gets.
 DATASET_SCALE, DATASET_ROWS, TABLE_SCALE, TABLE_ROWS = 0.028, 60_000, 0.003, 205_000
 BENCHMARK_STATEMENTS = 5
+# Bytes, glibc and ICU each order them differently.
+COLLATED_TEXTS = ["", "x-9", "Y", "é10", "x a text that is too long to be inlined"]
+COLLATED_POLICY = "s >= 'x' OR a = 1"
 
 
 @dataclass(frozen=True)
@@ -50,6 +56,8 @@ class Statement:
 def choose_setting(decks):
     layout = decks.next("layout", options.layout)
     storages = options.storage
+    if options.collation:
+        storages = [storage for storage in storages if storage in ("datasets", "mirrors")]
     if layout in ("spread", "shards"):
         storages = [storage for storage in storages if storage in ("datasets", "duckdb")] or ["datasets"]
     storage, schema = decks.next(f"storage {layout}", storages), decks.next(f"schema {layout}", options.schema)
@@ -72,7 +80,11 @@ class Round(contextlib.ExitStack):
         has_function = self.setting.layout == "server" or self.draw.random() < 0.5
         data.choose_policies(has_function)
         is_duckdb = self.dialect == "duckdb"
-        self.judge = judges.DuckDB(data) if is_duckdb else judges.Postgres(postgres, data, self.has_datasets)
+        locale = LOCALES.get(options.collation, "")
+        # Only a lake's tables can be divided, and they have no collation. Their holders join collated ones.
+        for relation in data.relations.values() if locale and self.setting.layout in ("spread", "shards") else ():
+            relation.is_by_bytes = bool(relation.key or relation.name == "t3")
+        self.judge = judges.DuckDB(data) if is_duckdb else judges.Postgres(postgres, data, self.has_datasets, locale)
         self.callback(self.judge.close)
         servers = Servers(options.program, folder, self.setting.layout, ["LBX_CHECK_KEPT_PLANS=1"])
         self.servers = self.enter_context(servers)
@@ -84,10 +96,12 @@ class Round(contextlib.ExitStack):
             servers.execute(f"CREATE SCHEMA {data.schema}")
         if has_function:
             servers.execute(FUNCTION)
-        if self.has_datasets:
+        if self.has_datasets and locale:
+            servers.load_collated_datasets(data, self.judge)
+        elif self.has_datasets:
             servers.load_datasets(data, data.relations.values(), self.dialect)
         elif self.setting.storage == "mirrors":
-            servers.load_mirrors(data, self.judge)
+            servers.load_mirrors(data, self.judge, "WITH (keep_collations = true)" if locale else "")
         else:
             servers.load_tables(data)
         for schema, view in data.views(self.dialect):
@@ -284,6 +298,10 @@ parser = command_line(__doc__)
 for flag, choices in {"layout": LAYOUTS, "storage": STORAGES, "schema": ["public", "shop"], "workload": FACTS}.items():
     parser.add_argument(f"--{flag}", nargs="+", choices=list(choices), default=list(choices), help="pick among these")
 parser.add_argument("--trees", type=int, default=60, help="generated statements of a round that are sent only once")
+parser.add_argument("--collation", choices=LOCALES, help="datasets and mirrors have that of the judge")
 options = parser.parse_args()
+if options.collation:
+    query_trees.TEXTS[:] = COLLATED_TEXTS
+    sample_data.POLICIES[0] = COLLATED_POLICY
 run_rounds(options, choose_setting, run_round)
 done()

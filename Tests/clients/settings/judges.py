@@ -32,9 +32,9 @@ def access_statements(data, kind):
 class Postgres:
     """A new database, which mirrors follow too. A dataset's policies apply through views, and a table's do not."""
 
-    def __init__(self, server, data, has_invoker_views):
+    def __init__(self, server, data, has_invoker_views, locale=""):
         self.server, self.clock = server, FIRST_CLOCK
-        server.execute("CREATE DATABASE judge")
+        server.execute(f"CREATE DATABASE judge {locale}")
         self.uri = f"postgresql://admin@127.0.0.1:{server.info.port}/judge"
         self.connection = psycopg.connect(self.uri, autocommit=True, prepare_threshold=None)
         self.execute("SET max_parallel_workers_per_gather = 0; SET work_mem = '64MB'")

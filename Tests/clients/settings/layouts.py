@@ -113,11 +113,22 @@ class Servers(contextlib.ExitStack):
 
     def load_datasets(self, data, relations, dialect):
         sources = [data.write_files(relation) for relation in relations]
+        os.makedirs(f"{data.folder}/lake", exist_ok=True)
         self.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = '{data.folder}/lake', dialect = '{dialect}')")
         for relation, source in zip(relations, sources):
             self.execute(f"CREATE DATASET {relation} FROM {source} {self.dataset_options(data, relation)}")
             self.execute(f"REFRESH DATASET {relation}")
         self.await_placement()
+
+    def load_collated_datasets(self, data, postgres):
+        postgres.execute("CREATE TABLE marks (n bigint PRIMARY KEY)")
+        self.execute(f"CREATE CATALOG origin WITH (type = 'postgres', uri = '{postgres.uri}', dialect = 'postgres')")
+        self.execute("IMPORT DATASETS FROM origin LIMIT TO (marks) WITH (keep_collations = true)")
+        for relation in data.relations.values():
+            if not relation.is_by_bytes:
+                self.execute(f"CREATE DATASET {relation} FROM origin.{relation} {self.dataset_options(data, relation)}")
+                self.execute(f"REFRESH DATASET {relation}")
+        self.load_datasets(data, [own for own in data.relations.values() if own.is_by_bytes], "postgres")
 
     def load_tables(self, data):
         """Large ones come through a dataset, since COPY is slow in a debug build."""
@@ -132,11 +143,11 @@ class Servers(contextlib.ExitStack):
             else:
                 data.copy_to(self.admin, relation)
 
-    def load_mirrors(self, data, postgres):
+    def load_mirrors(self, data, postgres, options=""):
         postgres.execute("CREATE TABLE marks (n bigint PRIMARY KEY)")
         self.execute(f"CREATE CATALOG origin WITH (type = 'postgres', uri = '{postgres.uri}')")
         for schema in data.schemas:
-            self.execute(f"IMPORT MIRRORS FROM origin.{schema} INTO {schema}")
+            self.execute(f"IMPORT MIRRORS FROM origin.{schema} INTO {schema} {options}")
         self.await_mirrors(postgres)
 
     def await_mirrors(self, postgres):

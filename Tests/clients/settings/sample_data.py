@@ -36,13 +36,18 @@ class Relation:
     # Only large tables have one.
     key: str | None
     policy: str | None = None
+    # In a collated database.
+    is_by_bytes: bool = False
 
     def __str__(self):
         return f"{self.schema}.{self.name}"
 
     @property
     def definition(self):
-        columns = [f'"{name}" {POSTGRES_TYPES.get(kind, kind)}' for name, kind in self.types.items()]
+        types = POSTGRES_TYPES
+        if self.is_by_bytes:
+            types = types | {"VARCHAR": 'text COLLATE "C"', "VARCHAR[]": 'text[] COLLATE "C"'}
+        columns = [f'"{name}" {types.get(kind, kind)}' for name, kind in self.types.items()]
         return f"CREATE TABLE {self} ({', '.join(columns)}{', PRIMARY KEY (id)' if self.key == 'id' else ''})"
 
 

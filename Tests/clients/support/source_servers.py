@@ -24,6 +24,13 @@ def running(command, stop):
         process.wait()
 
 
+# Options of CREATE DATABASE.
+LOCALES = {
+    "glibc": "TEMPLATE template0 LOCALE 'en_US.UTF-8'",
+    "icu": "TEMPLATE template0 LOCALE 'en_US.UTF-8' LOCALE_PROVIDER icu ICU_LOCALE 'en'",
+}
+
+
 @contextlib.contextmanager
 def postgres(*settings):
     """Gives a connection in UTC, and the options of a catalog for the server. Settings are NAME=VALUE."""
