@@ -127,6 +127,32 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
         assert calls > 3 and cpu_ms > 0 and is_ordered, (calls, cpu_ms, is_ordered)
 
     @checked
+    def tables():
+        """rows that are stored of two tables follow a commit to either, and outlast one to a third"""
+        admin.execute("CREATE TABLE lines AS SELECT i AS id, i / 6 AS sale, 1 AS qty FROM range(210000) r(i)")
+        admin.execute("CREATE TABLE sales AS SELECT i AS sale, 1 AS factor FROM range(35000) r(i)")
+        admin.execute(
+            "CREATE VIEW totals AS SELECT sale, sum(qty * factor) AS qty, string_agg(id::text, '' ORDER BY id) AS ids "
+            "FROM lines JOIN sales USING (sale) GROUP BY 1"
+        )
+
+        def total():
+            sql = f"SELECT sum(qty), sum(length(ids) + {next(minutes)}) FROM totals"
+            return visits.value(admin, sql), "stored subquery" in (last_query(admin, sql, "fast_paths")[0] or "")
+
+        for _ in range(3):
+            total()
+        ready = "SELECT count(*) FROM leibrix.stored_subqueries WHERE state = 'READY' AND datasets LIKE '%sales%'"
+        wait_until(lambda: visits.value(admin, ready), "a stored subquery over the tables")
+        for change, wanted in [
+            ("UPDATE products SET price = 0", 210_000),
+            ("UPDATE lines SET qty = 2 WHERE id = 0", 210_001),
+            ("UPDATE sales SET factor = 2 WHERE sale = 1", 210_007),
+        ]:
+            admin.execute(change)
+            equal(total(), (wanted, True))
+
+    @checked
     def customers():
         """one text earns a stored subquery when a trusted role sends it for several customers, who keep their rows"""
         visits.create(admin, "orders")

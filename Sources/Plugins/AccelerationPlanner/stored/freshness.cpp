@@ -3,6 +3,8 @@
 // their age, and any other asks for a patch. Under another definition of an input they serve nobody.
 //
 // A commit leaves the catalog and its plans as they are, so each execution asks again whether its choices hold.
+#include "Plugins/AccelerationBasics/changes/checksum.hpp"
+#include "Plugins/DuckDBScan/audit.hpp"
 #include "stored.hpp"
 
 namespace lbx {
@@ -15,6 +17,22 @@ struct ChosenRows final : ClientContextState {
 	static constexpr const char *KEY = "lbx_chosen_rows";
 	std::multimap<uint64_t, shared_ptr<const StoredSubquery>> by_build;
 };
+
+// The audit of a judgement by commit numbers: it compares the rows themselves, as long as a patcher holds the old ones.
+bool HasChangedTable(const StoredSet &set, const ExtractedRows &source, uint64_t token) {
+	return std::any_of(source.inputs.begin(), source.inputs.end(), [&](const StoredInput &input) {
+		auto table = input.table.lock();
+		auto before = input.rows.lock();
+		if (!table || !before || before->RowCount() > AUDITED_ROWS_MAX ||
+		    set.SnapshotOf(input, token) == input.snapshot) {
+			return false;
+		}
+		vector<column_t> columns(before->OwnCount());
+		std::iota(columns.begin(), columns.end(), 0);
+		auto now = table->Scan(token);
+		return now->OwnCount() != columns.size() || ChecksumOf(*before, columns) != ChecksumOf(*now, columns);
+	});
+}
 
 } // namespace
 
@@ -95,7 +113,17 @@ bool StoredChoice::IsCurrent(ClientContext &context, const StoredSubquery &store
 			return false;
 		}
 	}
-	return FactsState::Of(context)->stored->HasSameTables(stored.source, ScanContext::Of(context)->token);
+	auto &set = *FactsState::Of(context)->stored;
+	uint64_t token = ScanContext::Of(context)->token;
+	if (!set.HasSameTables(stored.source, token)) {
+		return false;
+	}
+	// Without a token the audit may see a later commit, so the set is asked again.
+	auto is_right = [&] {
+		return !HasChangedTable(set, stored.source, token) || !set.HasSameTables(stored.source, token);
+	};
+	LBX_INVARIANT(PassesAudit(is_right), "the tables of current stored rows are as they were read");
+	return true;
 }
 
 StoredChoice::Use StoredChoice::Choose(ClientContext &context, shared_ptr<const StoredSubquery> &stored) const {

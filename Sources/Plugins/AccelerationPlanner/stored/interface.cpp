@@ -160,7 +160,7 @@ bool lbx_extracted_pin_tables(duckdb_connection connection, const lbx_facts *han
 		for (auto &input : handle->facts->extracted->inputs) {
 			auto &rows = state.extraction->inputs.emplace_back(input.rows.lock());
 			if (auto table = input.table.lock()) {
-				rows = pinned[table] = table->Scan(scans->token);
+				input.rows = rows = pinned[table] = table->Scan(scans->token);
 				input.snapshot = state.stored->SnapshotOf(input, scans->token);
 			}
 			if (!rows) {

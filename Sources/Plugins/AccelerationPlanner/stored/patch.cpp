@@ -246,6 +246,7 @@ private:
 				bool is_same = patcher.set->HasSameRows(input, token);
 				inputs.push_back(!snapshot ? nullptr : is_same ? patcher.inputs[i] : relation.live->Scan(token));
 				input.snapshot = snapshot;
+				input.rows = inputs[i];
 			} else {
 				input.rows = inputs.emplace_back(request ? request->datasets.at(i).lock() : relation.snapshot);
 				is_forward &= inputs[i] == relation.snapshot || inputs[i] == patcher.inputs[i];
