@@ -44,6 +44,18 @@ with Server(program, f"{folder}/server") as server:
         equal(miss(sql), "a relation that it names was defined anew")
 
     @checked
+    def namesake():
+        """and so does a namesake in a schema that comes earlier in the search path, even if that schema is new"""
+        sql = "SELECT max(qty) FROM visits WHERE id > 0"
+        for schema, before in ("known", "CREATE SCHEMA known"), ("later", "SELECT 1"):
+            admin.execute(f"{before}; SET search_path = {schema}, public")
+            equal([visits.value(admin, sql) for _ in range(3)], [7] * 3)
+            admin.execute(f"CREATE SCHEMA IF NOT EXISTS {schema}")
+            admin.execute(f"CREATE VIEW {schema}.visits AS SELECT id, -1 AS qty FROM public.visits")
+            equal(visits.value(admin, sql), -1)
+        admin.execute("RESET search_path")
+
+    @checked
     def clock():
         """a plan that holds the time is made for each run"""
         admin.execute(sql := LATEST.replace("qty = 3", "tz < now()"))

@@ -2,8 +2,9 @@
 #include "../kept/reuse.hpp"
 #include "Plugins/AccelerationBasics/terms/aggregate.hpp"
 #include "Plugins/DuckDBPostgres/dialect.hpp"
-#include "Plugins/DuckDBScan/invariant.hpp"
+#include "Plugins/DuckDBScan/audit.hpp"
 #include "rewrites.hpp"
+#include "search_path_audit.hpp"
 
 #include "duckdb/execution/physical_plan_generator.hpp"
 #include "duckdb/main/capi/capi_internal.hpp"
@@ -159,6 +160,11 @@ void lbx::KeepPlan(ClientContext &context, PreparedStatementData &data, const lb
 	auto &dependencies = *kept->dependencies;
 	auto &transaction = RelationTransaction::Get(context, *dependencies.catalog);
 	if (!transaction.CurrentOverlay(context) && AuditedHold(dependencies, *transaction.state)) {
+		auto has_search_path = [&] {
+			auto query = data.unbound_statement ? QueryOf(*data.unbound_statement) : nullptr;
+			return !query || HasNotedSearchPath(context, *query, dependencies, *transaction.state);
+		};
+		LBX_INVARIANT(PassesAudit(has_search_path), "a kept plan depends on the names that it has not found");
 		data.properties.read_databases.erase(dependencies.catalog->GetName());
 		data.properties.RegisterDBRead(*dependencies.catalog, context);
 	}

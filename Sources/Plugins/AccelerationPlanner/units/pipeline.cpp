@@ -4,3 +4,4 @@
 #include "../pipeline/interface.cpp"
 #include "../pipeline/match.cpp"
 #include "../pipeline/rewrites.cpp"
+#include "../pipeline/search_path_audit.cpp"
