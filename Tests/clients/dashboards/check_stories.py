@@ -130,7 +130,7 @@ with Server(program, f"{folder}/server", *OPTIONS) as server:
 # A sound file with wrong numbers.
 shutil.copy(segment("greatest"), segment("least"))
 
-with Server(program, f"{folder}/server", *OPTIONS, "--plan-by-cost=true") as server:
+with Server(program, f"{folder}/server", *OPTIONS, "--plan-by-cost=true", audits=False) as server:
     admin = server.connect()
 
     @checked

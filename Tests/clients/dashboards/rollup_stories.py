@@ -189,7 +189,7 @@ os.truncate(segments("greatest")[0], 100)
 kept = segments("weekly")
 os.rename(lake, lake + ".away")
 
-with Server(program, f"{folder}/server") as server:
+with Server(program, f"{folder}/server", audits=False) as server:
     admin = server.connect()
 
     @checked
@@ -208,7 +208,11 @@ with Server(program, f"{folder}/server") as server:
         wait_until(lambda: state("least") == "QUARANTINED", "the check")
         judge(admin, sql, "local")
 
-    os.rename(lake + ".away", lake)
+
+os.rename(lake + ".away", lake)
+
+with Server(program, f"{folder}/server") as server:
+    admin = server.connect()
 
     @checked
     def learning():

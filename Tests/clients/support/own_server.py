@@ -34,7 +34,9 @@ def set_stored_limits(**limits):
 
 
 class Server:
-    def __init__(self, program, folder, *options):
+    def __init__(self, program, folder, *options, audits=True):
+        """Without `audits` it has only the checks that users' servers have, for a test of those."""
+        self.audits = audits
         os.makedirs(folder, exist_ok=True)
         self.folder = folder
         self.command = [program, "serve", "--data", f"{folder}/data", "--pg", "127.0.0.1:0", "--http", "127.0.0.1:0", "--ready-file", f"{folder}/ready", *options]
@@ -43,7 +45,9 @@ class Server:
         ready = f"{self.folder}/ready"
         if os.path.exists(ready):
             os.remove(ready)
-        self.process = subprocess.Popen(self.command, stdout=open(f"{self.folder}/log", "a"), stderr=subprocess.STDOUT)
+        environment = {name: value for name, value in os.environ.items() if self.audits or name != "LBX_INVARIANT_LOG"}
+        with open(f"{self.folder}/log", "a") as log:
+            self.process = subprocess.Popen(self.command, stdout=log, stderr=subprocess.STDOUT, env=environment)
         while not os.path.exists(ready):
             assert self.process.poll() is None, open(f"{self.folder}/log").read()[-500:]
             time.sleep(0.02)

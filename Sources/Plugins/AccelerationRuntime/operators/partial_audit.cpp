@@ -1,6 +1,8 @@
 // In tests, cached partials are computed again with the terms and dimensions of the statement that reuses them. That
-// finds whatever the key of the cache leaves out, and what the kernels have computed wrongly.
+// finds whatever the key of the cache leaves out, and what the kernels have computed wrongly. Steps that read a rollup
+// or a union of bitmaps name no rows of the dataset, so the sum of all steps is compared with one scan.
 #include "Plugins/AccelerationBasics/changes/checksum.hpp"
+#include "Plugins/AccelerationBasics/terms/bitmaps.hpp"
 #include "Plugins/DuckDBScan/audit.hpp"
 #include "step_runner.hpp"
 
@@ -8,6 +10,22 @@ namespace lbx {
 using namespace duckdb;
 
 namespace {
+
+// Of its members, since equal sets may be serialized differently.
+uint64_t ChecksumOfBitmap(const string &bytes) {
+	std::unique_ptr<roaring_bitmap_t, decltype(&roaring_bitmap_free)> bitmap(
+		roaring_bitmap_portable_deserialize_safe(bytes.data(), bytes.size()), roaring_bitmap_free);
+	if (!bitmap) {
+		throw InvalidInputException("the members of a set are not known");
+	}
+	uint64_t sum = 0;
+	auto add = [](uint32_t member, void *total) {
+		*static_cast<uint64_t *>(total) += MurmurHash64(uint64_t(member) + 1);
+		return true;
+	};
+	roaring_iterate(bitmap.get(), add, &sum);
+	return sum;
+}
 
 // It is the same however the rows are ordered, and however a group is divided among them. Sums of floats are left out,
 // since they depend on the order of their additions.
@@ -30,7 +48,7 @@ uint64_t ChecksumOfPartial(const EpochAggregate &aggregate, DataChunk &rows) {
 				auto &best = extremes.try_emplace(place, value).first->second;
 				best = (role == LBX_MIN ? value < best : value > best) ? value : best;
 			} else if (role == LBX_BITMAP) {
-				sum += place * value.Hash();
+				sum += place * ChecksumOfBitmap(StringValue::Get(value));
 			} else if (!value.type().IsFloating()) {
 				sum += place * value.GetValue<hugeint_t>().lower;
 			}
@@ -61,6 +79,35 @@ bool AreReusedPartialsFresh(ClientContext &context, const EpochAggregate &aggreg
 	return true;
 }
 
+// Nothing if there are more groups than one vector holds.
+std::optional<uint64_t> ChecksumOfSteps(ClientContext &context, const EpochAggregate &aggregate,
+                                        const vector<Step> &steps) {
+	Totals totals(aggregate, true);
+	unique_ptr<StepRunner> runner;
+	for (auto &step : steps) {
+		if (!step.cached && (!runner || (step.rollup ? runner->source != step.rollup : runner->merges))) {
+			runner = make_uniq<StepRunner>(context, aggregate, step.rollup);
+			runner->ReadWithoutBudget();
+		}
+		if (!totals.Merge(*(step.cached ? step.cached : runner->Run(step)))) {
+			return {};
+		}
+	}
+	return ChecksumOfPartial(aggregate, totals.Finish()->rows);
+}
+
+bool EqualsScan(ClientContext &context, const EpochAggregate &aggregate, const vector<Step> &steps) {
+	vector<Step> scans;
+	for (auto &slice : aggregate.slices) {
+		if (slice.rows > 0) {
+			scans.push_back({nullptr, nullptr, slice.first_row, slice.rows, aggregate.range});
+		}
+	}
+	auto found = ChecksumOfSteps(context, aggregate, steps);
+	auto wanted = found ? ChecksumOfSteps(context, aggregate, scans) : std::nullopt;
+	return !wanted || found == wanted;
+}
+
 } // namespace
 
 void CheckSteps(ClientContext &context, const EpochAggregate &aggregate, const Snapshot &dataset,
@@ -81,6 +128,12 @@ void CheckSteps(ClientContext &context, const EpochAggregate &aggregate, const S
 	}
 	LBX_INVARIANT(reused.empty() || PassesAudit([&] { return AreReusedPartialsFresh(context, aggregate, reused); }),
 	              "a cached partial equals one that is computed now");
+	auto names_no_rows = [](const Step &step) { return step.rollup || (step.cached && step.rows == 0); };
+	if (RunsCostlyChecks() && !dataset.is_partial && !dataset.IsSpread() && dataset.RowCount() <= AUDITED_ROWS_MAX &&
+	    std::any_of(steps.begin(), steps.end(), names_no_rows)) {
+		LBX_INVARIANT(PassesAudit([&] { return EqualsScan(context, aggregate, steps); }),
+		              "steps with a rollup or a union of bitmaps add up to a scan");
+	}
 }
 
 } // namespace lbx
