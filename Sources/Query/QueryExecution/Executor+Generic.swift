@@ -51,6 +51,11 @@ extension Executor {
             return nil
         }
         guard let values = entry.values(of: text, plan.comparedTypes, profile) else { return nil }
+        let hasSlots: Bool = values.keys.allSatisfy { plan.comparedTypes.keys.contains($0) }
+        guard InvariantWatch.holds(hasSlots, "a generic plan has a slot for each literal that varies") else {
+            entry.plan = nil
+            return nil
+        }
         plan.literals = values
         note(plan.prepared)
         lastGenericPlan = plan

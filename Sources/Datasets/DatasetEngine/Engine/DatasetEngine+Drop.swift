@@ -63,5 +63,6 @@ extension DatasetEngine {
         epoch.record = retired(epoch.record, reason)
         state.retiring[version] = epoch
         return actions.contains(.deleteFiles)
+            && Invariant.holds(epoch.pins == 0, "an epoch's files are deleted at once only if it has no reader")
     }
 }

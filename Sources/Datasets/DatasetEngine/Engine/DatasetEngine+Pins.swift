@@ -57,6 +57,7 @@ extension DatasetEngine {
                 let actions = epoch.machine.handle(.unpinned)
                 state.retiring[version] = epoch
                 return actions.contains(.deleteFiles)
+                    && Invariant.holds(epoch.pins == 0, "an epoch's files are deleted after its last reader")
             }
         }
         startDeleting(done)
