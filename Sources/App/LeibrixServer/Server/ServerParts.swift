@@ -209,6 +209,7 @@ package final class ServerParts: Sendable {
             })
         (shards.storesSubqueries, shards.parts) = (configuration.features.storesSubqueries, PartCounters(metrics))
         if Environment.variables["LEIBRIX_FAULT"] == "earlier-stages" { shards.stageVersion = .first }
+        shards.breaksOffAnswers = Environment.variables["LEIBRIX_FAULT"] == "broken-answers"
         return shards
     }
 

@@ -77,6 +77,7 @@ final class ShardService: Sendable {
         try await run(plan, of: request.shards[0].tenant, slot, over: rows) {
             (piece, _) async throws(LeibrixError) in
             try await link.send(piece + [ShardFrame.piece.rawValue])
+            if configuration.breaksOffAnswers { throw LeibrixError(.shuttingDown, "the worker is stopping") }
         }
     }
 

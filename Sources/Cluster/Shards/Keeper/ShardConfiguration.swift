@@ -10,6 +10,8 @@ public struct ShardConfiguration: Sendable {
     /// What one stage may send to its shards, and what they may answer.
     let exchangeBytesMax: Int
     package var stageVersion: StageVersion = .current
+    /// For tests: each answer to a stage fails after its first piece, as if the worker were stopping.
+    package var breaksOffAnswers: Bool = false
     package var storesSubqueries: Bool = true
     package var parts: PartCounters = PartCounters(MetricsRegistry())
     let view: @Sendable () -> ClusterView
