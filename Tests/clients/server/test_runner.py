@@ -3,6 +3,7 @@
 usage: test_runner.py LEIBRIX FOLDER
 """
 import os
+import subprocess
 import sys
 from pathlib import Path
 
@@ -95,6 +96,17 @@ def broken_invariants():
     outcome = shell('echo "a.cpp:7: rows add up" >> "$LBX_INVARIANT_LOG"; echo 2 passed, 0 failed')
     equal((outcome.failure, outcome.has_broken_invariant), ("an internal check failed", True))
     assert "a.cpp:7: rows add up" in outcome.output, outcome.output
+
+
+@checked
+def false_results():
+    """a check fails on a false result of any type, and a lambda also without one; a function may only assert"""
+    program = "from check import check, done\ndef asserts(): assert 1\ncheck('a', {})\ndone()"
+    verdicts = {f"lambda: {result}": 1 for result in ("False", "0", "[]", "str()", "None")}
+    for function, status in (verdicts | {"lambda: [0]": 0, "asserts": 0}).items():
+        command = [sys.executable, "-c", program.format(function)]
+        ended = subprocess.run(command, cwd=Path(__file__).parent.parent / "support", capture_output=True, text=True)
+        equal((function, ended.stdout.splitlines()[-1]), (function, f"{1 - status} passed, {status} failed"))
 
 
 @checked
