@@ -167,6 +167,20 @@ import Testing
             })
     }
 
+    /// The dictionary codes, or the offsets from the least value, stay as they were.
+    @Test(arguments: [("code", "'kind ' || VERSION || ' of line ' || id % 3"), ("qty", "qty + 1000 * VERSION")])
+    func valuesThatKeepTheirEncodingAreAChange(column: String, value: String) async throws {
+        func publishLines(version: Int) throws {
+            let replaced = value.replacing("VERSION", with: "\(version)")
+            try publish("lines", as: "SELECT * REPLACE (\(replaced) AS \(column)) FROM given")
+        }
+        let subquery = "SELECT DISTINCT ON (booking) booking AS k, \(column) AS v FROM lines ORDER BY booking, id"
+        try publishLines(version: 1)
+        try await learn(subquery)
+        try publishLines(version: 2)
+        #expect(try judge(subquery))
+    }
+
     @Test func neitherAnUnreadColumnNorTheOrderOfRowsIsAChange() async throws {
         let subquery = "SELECT id AS k, rank() OVER (ORDER BY qty, tags) AS v FROM (SELECT * FROM lines) l"
         try await learn(subquery)
