@@ -38,6 +38,7 @@ struct StoredInput {
 	string schema, name;
 	// Of a dataset.
 	string definition;
+	// Only audits read those of a table.
 	weak_ptr<Snapshot> rows;
 	// Of a table; see lbx_stored_set_handle_patches.
 	weak_ptr<LiveRows> table;
