@@ -88,6 +88,15 @@ with Server(program, f"{folder}/server") as server:
 
     @checked
     def _():
+        """a delete by a float tells the two zeros apart, and finds NaN"""
+        data = {"id": [1, 2, 3, 4], "level": [0.0, -0.0, float("nan"), 1.5]}
+        table = create("levels", data)
+        append(table, data)
+        delete_equal(table, {"level": [-0.0, -float("nan")]})
+        equal(served(table), [(1,), (4,)])
+
+    @checked
+    def _():
         """a delete keeps to its partition beside columns named like the scan's own, and with relative paths"""
         places = {"plain": None, "moved": "file://lake/ns/moved", "hidden": "data/ns/hidden"}
         os.symlink("lake", f"{folder}/data")

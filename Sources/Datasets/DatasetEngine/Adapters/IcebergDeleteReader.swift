@@ -120,7 +120,9 @@ final class IcebergDeleteReader: Sendable {
         let named: String = compared.enumerated().map { "\($1) AS k\($0)" }.joined(separator: ", ")
         let types: [DataType] = try SourceAdapters.columns(of: "(SELECT \(named) FROM \(scan) f)", connection).map(
             \.type)
-        var conditions: [String] = compared.enumerated().map { "\($1) IS NOT DISTINCT FROM \(name).k\($0)" }
+        var conditions: [String] = zip(compared, types).enumerated().map {
+            "\(Self.key($1.0, $1.1)) IS NOT DISTINCT FROM \(name).k\($0)"
+        }
         conditions.append("f.__lbx_sequence < \(name).sequence")
         if !kind.isGlobal { conditions.append("f.__lbx_partition = \(name).tuple") }
         return """
@@ -129,6 +131,12 @@ final class IcebergDeleteReader: Sendable {
               JOIN (\(Self.list(files, path: extract.document.scanPath))) d ON d.path = r.path GROUP BY ALL) \(name)
             ON \(conditions.joined(separator: " AND "))
             """
+    }
+
+    /// The specification forbids floats as delete columns. Writers that allow them mean Java's equality, in which -0.0 is
+    /// not 0.0, and all NaNs are one.
+    private static func key(_ value: String, _ type: DataType) -> String {
+        type == .real || type == .double ? "replace(CAST(\(value) AS VARCHAR), '-nan', 'nan')" : value
     }
 
     private static func list(_ files: [IcebergEntry], path: (String) -> String) -> String {
@@ -205,7 +213,7 @@ extension IcebergDeleteReader {
                         hint: "Repair the table at the source.")
                 }
                 let cell: String = SQLText.field(names.dropFirst(), of: "r." + sqlIdentifier(names[0]))
-                cells.append("CAST(\(cell) AS \(type)) AS k\(cells.count)")
+                cells.append("\(Self.key("CAST(\(cell) AS \(type))", type)) AS k\(cells.count)")
             }
             filesByCells[cells.joined(separator: ", "), default: []].append(path)
         }
