@@ -25,6 +25,8 @@ package final class RelayedSession: TextSession {
     package private(set) var report: SessionReport?
     /// Of the statement that the last request parsed; nil without reports.
     package private(set) var mayHaveEffects: Bool?
+    /// Of the same statement: the places of its parameters that are timestamps of nanoseconds.
+    package private(set) var nanosecondParameters: Set<Int> = []
     /// Whether the open transaction has changed something or run a statement that is meant to, even if it has failed.
     package private(set) var hasWritten: Bool = false
     private var terminated: (@Sendable () -> Void)?
@@ -89,7 +91,7 @@ package final class RelayedSession: TextSession {
     }
 
     func submit() async throws(LeibrixError) {
-        (isRunning, tags, mayHaveEffects) = (true, [], nil)
+        (isRunning, tags, mayHaveEffects, nanosecondParameters) = (true, [], nil, [])
         try await flush()
     }
 
@@ -136,6 +138,8 @@ package final class RelayedSession: TextSession {
         var reader: ByteReader = ByteReader(body)
         switch reader.cString() {
         case SessionReport.effectsName: mayHaveEffects = reader.cString() == "on"
+        case SessionReport.nanosecondsName:
+            nanosecondParameters = Set(reader.cString().split(separator: ",").compactMap { Int($0) })
         case SessionReport.name:
             report = report ?? SessionReport()
             try report?.apply(message: reader.cString())

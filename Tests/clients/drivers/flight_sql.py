@@ -199,6 +199,24 @@ def ingest():
 
 
 @checked
+def nanoseconds():
+    """a parameter keeps its nanoseconds beside a column that has them, and is cut to microseconds elsewhere"""
+
+    def at(nanos):
+        return pa.record_batch({"at": pa.array([nanos], pa.timestamp("ns"))})
+
+    rows("CREATE TEMPORARY TABLE ticks (id int, fine timestamp_ns, coarse timestamp)")
+    rows("INSERT INTO ticks VALUES (1, '1970-01-01 00:00:00.000001', '1970-01-01 00:00:00.000001')")
+    rows("INSERT INTO ticks VALUES (2, '1970-01-01 00:00:00.000001750', '1970-01-01 00:00:00.000002')")
+    with connection.cursor() as cursor:
+        cursor.executemany("INSERT INTO ticks (id, fine) VALUES (3, $1)", at(-250))
+    equal(rows("SELECT id FROM ticks WHERE fine = $1", at(1750)), [(2,)])
+    equal(rows("SELECT id FROM ticks WHERE coarse = $1", at(1750)), [(1,)])
+    equal(rows("SELECT epoch_ns(fine) FROM ticks WHERE id = 3"), [(-250,)])
+    rows("DROP TABLE ticks")
+
+
+@checked
 def catalog():
     """catalog calls"""
     equal(connection.adbc_get_info()["vendor_name"], "Leibrix")

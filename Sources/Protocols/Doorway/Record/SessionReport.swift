@@ -42,6 +42,9 @@ package struct SessionReport: Sendable {
     package static let name: String = "lbx.session_report"
     /// Follows each Parse, with `on` or `off`.
     package static let effectsName: String = "lbx.statement_effects"
+    /// Follows a Parse whose parameters include timestamps of nanoseconds, with their places from 0 between commas.
+    /// PostgreSQL has no type that would tell them from other timestamps.
+    package static let nanosecondsName: String = "lbx.nanosecond_parameters"
 
     /// What outlasts a commit.
     package var lasting: SettingValues = SettingValues()

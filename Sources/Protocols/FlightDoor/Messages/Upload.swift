@@ -40,13 +40,13 @@ final class Upload {
     }
 
     /// About `FlightLimits.chunkBytes` of rows as text; nil after the last.
-    func nextRows() async throws(LeibrixError) -> [RelayedSession.Parameters]? {
+    func nextRows(nanosecondColumns: Set<Int> = []) async throws(LeibrixError) -> [RelayedSession.Parameters]? {
         try stream.checkCancellation()
         while row >= batch?.count ?? 0 { guard try await receive() else { return nil } }
         var (rows, bytes) = ([RelayedSession.Parameters](), 0)
         while let batch, row < batch.count, bytes < FlightLimits.chunkBytes {
-            let values = try batch.columns.map { column throws(LeibrixError) in
-                let text = try column.text(row)
+            let values = try batch.columns.enumerated().map { (place, column) throws(LeibrixError) in
+                let text = try nanosecondColumns.contains(place) ? column.textWithNanoseconds(row) : column.text(row)
                 bytes += 4 + (text?.count ?? 0)
                 guard bytes <= FlightLimits.uploadBytesMax else {
                     throw LeibrixError(

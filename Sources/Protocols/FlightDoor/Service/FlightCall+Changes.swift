@@ -35,7 +35,9 @@ extension FlightCall {
     private func bind(_ upload: Upload, to handle: String) async throws(LeibrixError) {
         var statement = try statement(upload.command)
         try statement.bind(await upload.fields())
-        while statement.hasParameters, let rows = try await upload.nextRows() {
+        while statement.hasParameters,
+            let rows = try await upload.nextRows(nanosecondColumns: statement.nanosecondParameters)
+        {
             statement.append(rows)
             try session.checkRoom(for: statement.bytes)
         }
@@ -52,7 +54,7 @@ extension FlightCall {
         return try await session.withLink(in: statement.transaction, for: stream) { link async throws(LeibrixError) in
             try await atomically(link) { () async throws(LeibrixError) in
                 var count = 0
-                while let rows = try await upload.nextRows() {
+                while let rows = try await upload.nextRows(nanosecondColumns: statement.nanosecondParameters) {
                     // Large answers to a pipeline would block both ends.
                     for sets in statement.returnsRows ? rows.map({ [$0] }) : [rows] {
                         try await link.sql.execute(statement.sql, types: statement.types, sets, as: .rows)

@@ -17,6 +17,8 @@ struct FlightStatement {
     /// Those under which it was last described.
     private(set) var settings: SettingValues = SettingValues()
     private var inferredTypes: [UInt32] = []
+    /// The places of the parameters that stand beside a timestamp of nanoseconds.
+    private(set) var nanosecondParameters: Set<Int> = []
     private(set) var types: [UInt32] = []
     private(set) var returnsRows = false
     private(set) var rows: [RelayedSession.Parameters] = [[]]
@@ -33,6 +35,7 @@ struct FlightStatement {
     mutating func describe(_ session: RelayedSession) async throws(LeibrixError) {
         let (parameters, columns) = try await session.describe(sql)
         (inferredTypes, returnsRows) = (parameters, columns != nil)
+        nanosecondParameters = session.nanosecondParameters
     }
 
     /// Call it after `resultSchema`: which function is called may depend on the types of the bound values.
@@ -67,6 +70,10 @@ struct FlightStatement {
         types = zip(fields, inferredTypes).map { field, inferred in
             let fits = integers.contains(field.type) && integers.contains(PostgresType[inferred]?.dataType)
             return fits || field.type == .varchar ? 0 : field.type.postgres.oid
+        }
+        // Declared as a timestamp, it would be rounded to microseconds.
+        for place in fields.indices where nanosecondParameters.contains(place) && fields[place].type == .timestamp {
+            types[place] = 0
         }
         (rows, valueBytes) = (fields.isEmpty ? [[]] : [], 0)
     }

@@ -52,7 +52,7 @@ extension PostgresConnection {
         statements[name] = try await session.prepare(texts.first ?? StatementText(sql: sql), parameterTypes: parameterTypes)
         statements.declare(types, of: name)
         if !name.isEmpty { session.note(protocolStatement: name, statements[name]) }
-        reporter?.reportEffects(of: statements[name], to: output)
+        reporter?.report(parsed: statements[name], to: output)
         output.parseComplete()
         if name.isEmpty { unsent = UnsentStatement(parameterTypes: parameterTypes) }
     }

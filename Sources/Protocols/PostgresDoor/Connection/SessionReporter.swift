@@ -1,3 +1,4 @@
+internal import Columnar
 internal import Doorway
 internal import Reactor
 
@@ -13,9 +14,12 @@ struct SessionReporter {
         self.session = reporting
     }
 
-    func reportEffects(of statement: PreparedStatement?, to output: ByteBuffer) {
+    func report(parsed statement: PreparedStatement?, to output: ByteBuffer) {
         guard let statement else { return }
         output.parameterStatus(SessionReport.effectsName, session.mayHaveEffects(statement) ? "on" : "off")
+        let places: [Int] = statement.parameterTypes.indices.filter { statement.parameterTypes[$0] == .timestampNanos }
+        guard !places.isEmpty else { return }
+        output.parameterStatus(SessionReport.nanosecondsName, places.map(String.init).joined(separator: ","))
     }
 
     mutating func reportChanges(to output: ByteBuffer) {

@@ -44,6 +44,15 @@ package struct ArrowArray {
         }
     }
 
+    /// The same, but a timestamp of nanoseconds has all nine digits. `text` cuts it to microseconds.
+    package func textWithNanoseconds(_ row: Int) throws(LeibrixError) -> [UInt8]? {
+        guard let cut = try text(row) else { return nil }
+        guard case .fixed(.timestamp(unit: 3), _) = field.layout, field.type == .timestamp else { return cut }
+        let nanos: Int128 = try integer(row, 8).flooredDivision(by: 1_000_000_000).remainder
+        let seconds: [UInt8] = Array(cut.prefix { $0 != UInt8(ascii: ".") })
+        return seconds + Array(".\(String(nanos + 1_000_000_000).dropFirst())".utf8)
+    }
+
     private static func bit(_ bits: ArraySlice<UInt8>, _ row: Int) throws(LeibrixError) -> Bool {
         try bits.little(UInt8.self, at: row / 8) >> (row % 8) & 1 == 1
     }
