@@ -202,4 +202,21 @@ with Server(*sys.argv[1:3]) as server:
         for write in "INSERT INTO clicks VALUES (1)", "INSERT INTO clicks SELECT 1", "DROP DATASET t":
             equal(outcome(message, admin, [READ_ONLY, write]), "25006")
 
+    @checked
+    def undone_definitions():
+        """a failed message takes back its new views of tables and its roles, unless something lasting depends on them"""
+        admin.execute("CREATE SOURCE taps (n int)")
+        admin.execute("CREATE MATERIALIZED VIEW earlier AS SELECT 1 AS n FROM members")
+        for statements in [
+            ["CREATE MATERIALIZED VIEW gone AS TABLE members", "CREATE MATERIALIZED VIEW gone_too AS TABLE gone"],
+            ["CREATE MATERIALIZED VIEW tapped AS SELECT count(*) AS n FROM taps"],
+            ["DROP MATERIALIZED VIEW earlier", "CREATE MATERIALIZED VIEW earlier AS SELECT 2 AS n FROM members"],
+            ["CREATE ROLE granted", "CREATE ROLE unused", "GRANT SELECT ON t TO granted"],
+        ]:
+            equal(outcome(message, admin, [*statements, "SELECT 1 / 0"]), "22012")
+        views = "SELECT string_agg(matviewname::text, ' ' ORDER BY matviewname) FROM pg_matviews"
+        roles = "SELECT string_agg(rolname::text, ' ') FROM pg_roles WHERE rolname IN ('granted', 'unused')"
+        equal([outcome(message, admin, [sql]) for sql in (views, roles)], ["earlier tapped", "granted"])
+        equal(outcome(message, admin, ["CREATE ROLE unused", roles + " AND rolname = 'unused'"]), "unused")
+
 done()

@@ -174,12 +174,17 @@ void ShapeOverRows(Tree &expression) {
 	if (auto call = CallOf(*expression, "string_agg")) {
 		ShapeDelimiter(call->function_name, call->children);
 	}
+	if (CallOf(*expression, "array_agg")) {
+		expression = Wrapped("lbx_accumulated", std::move(expression));
+	}
 	if (expression->GetExpressionClass() != ExpressionClass::WINDOW) {
 		return;
 	}
 	auto &call = expression->Cast<WindowExpression>();
 	ShapeDelimiter(call.function_name, call.children);
-	if (call.GetExpressionType() == ExpressionType::WINDOW_NTILE) {
+	if (call.function_name == "array_agg") {
+		expression = Wrapped("lbx_accumulated", std::move(expression));
+	} else if (call.GetExpressionType() == ExpressionType::WINDOW_NTILE) {
 		expression = Wrapped("int4", std::move(expression));
 	} else if (call.default_expr && !call.children.empty()) {
 		// lag(x, 1, 0.5) has the type that x and its default have in common; the engine would round the default.

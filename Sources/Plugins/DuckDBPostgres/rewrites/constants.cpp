@@ -12,6 +12,7 @@
 #include "duckdb/parser/expression/operator_expression.hpp"
 #include "duckdb/parser/expression/type_expression.hpp"
 #include "duckdb/parser/parsed_data/create_type_info.hpp"
+#include "duckdb/planner/expression/bound_constant_expression.hpp"
 
 namespace lbx {
 
@@ -21,6 +22,7 @@ static constexpr const char *VARCHAR_TYPE = "lbx_varchar";
 static constexpr const char *CHAR_TYPE = "lbx_char";
 static constexpr const char *INTERVAL_TYPE = "lbx_interval";
 static constexpr const char *FLOAT_TYPE = "lbx_float";
+static constexpr const char *OID_TYPE = "object_number";
 
 // now, today, tomorrow and yesterday are asked for at each execution.
 static Tree Moving(const string &word) {
@@ -249,12 +251,24 @@ static bool CastElements(ParsedExpression &array, const LogicalType &type) {
 	return is_mixed;
 }
 
+// For a cast that treats integers differently. A parameter or a quoted literal gets its type from the cast itself.
+static void WrapOperand(CastExpression &cast, const char *function) {
+	bool is_untyped = cast.child->GetExpressionClass() == ExpressionClass::PARAMETER || ConstantText(*cast.child);
+	if (!is_untyped && !CallOf(*cast.child, function)) {
+		cast.child = Wrapped(function, std::move(cast.child));
+	}
+}
+
 // bit(n): the engine's type has no length. Its parser makes bit(1) of a plain BIT, which is what any bit string is cast to.
 static bool ShapeBits(Tree &expression) {
 	auto &cast = expression->Cast<CastExpression>();
 	auto named = NamedType(cast.cast_type);
-	if (!named || !StringUtil::CIEquals(named->GetTypeName(), "bit") || named->GetChildren().size() != 1 || named->GetChildren()[0]->ToString() == "1") {
+	if (!named || !StringUtil::CIEquals(named->GetTypeName(), "bit") || named->GetChildren().size() != 1) {
 		return false;
+	}
+	if (named->GetChildren()[0]->ToString() == "1") {
+		WrapOperand(cast, "lbx_before_bit");
+		return true;
 	}
 	auto width = named->GetChildren()[0]->Copy();
 	auto value = ConstantText(*cast.child) ? make_uniq<CastExpression>(TEXT, std::move(cast.child)) : std::move(cast.child);
@@ -287,6 +301,9 @@ void ShapeCast(Tree &expression, lbx_day_order order) {
 	}
 	if (auto named = NamedType(cast.cast_type); named && StringUtil::CIEquals(named->GetTypeName(), "jsonpath")) {
 		return Replace(expression, "lbx_jsonpath", make_uniq<CastExpression>(TEXT, std::move(cast.child)));
+	}
+	if (auto named = NamedType(cast.cast_type); named && named->GetTypeName() == OID_TYPE) {
+		return WrapOperand(cast, "lbx_before_oid");
 	}
 	if (ShapeDigits(expression) || ShapeBits(expression) || ShapeIntervalFields(expression) || ShapePrecision(expression)) {
 		return;
@@ -375,7 +392,46 @@ void AddTypes(ClientContext &context, Catalog &catalog) {
 	AddType(context, catalog, OPEN_TYPE, OpenType(), nullptr);
 }
 
+static bool IsPlainInteger(const Expression &value) {
+	return value.return_type.IsIntegral() && !value.return_type.HasAlias();
+}
+
+// An integer as a bit is its lowest one.
+static Bound BindBeforeBit(FunctionBindExpressionInput &input) {
+	auto value = std::move(input.children[0]);
+	if (!IsPlainInteger(*value)) {
+		return value;
+	}
+	Bound width = make_uniq<BoundConstantExpression>(Value::INTEGER(1));
+	return OwnCall(input.context, "lbx_fitted_bits",
+	               Arguments(CastTo(input.context, std::move(value), INT8), std::move(width)));
+}
+
+// An oid has 32 bits and no sign. An integer keeps its bits, and a bigint must fit.
+static Bound BindBeforeOid(FunctionBindExpressionInput &input) {
+	auto value = std::move(input.children[0]);
+	if (!IsPlainInteger(*value)) {
+		return value;
+	}
+	auto id = value->return_type.id();
+	auto type = id == LogicalTypeId::SMALLINT || id == LogicalTypeId::INTEGER ? INT4 : INT8;
+	return OwnCall(input.context, "lbx_oid_number", Arguments(CastTo(input.context, std::move(value), type)));
+}
+
+static int64_t CheckedOid(const Row &row) {
+	auto number = row.Get<int64_t>(0);
+	if (number != uint32_t(number)) {
+		Fail(failures::OUT_OF_RANGE, "22003", "OID out of range\nAn oid is between 0 and 4294967295.");
+	}
+	return number;
+}
+
 void AddConstants(Functions &functions) {
+	functions.Add(Planned("lbx_before_bit", 1, BindBeforeBit));
+	functions.Add(Planned("lbx_before_oid", 1, BindBeforeOid));
+	functions.Add(
+		Each("lbx_oid_number", {INT4}, INT8, [](const Row &row) { return int64_t(uint32_t(row.Get<int32_t>(0))); }));
+	functions.Add(Each("lbx_oid_number", {INT8}, INT8, CheckedOid));
 	functions.Add(Planned("lbx_integer", 1, [](FunctionBindExpressionInput &input) { return CastTo(input.context, std::move(input.children[0]), INT4); }));
 	functions.Add(Planned("lbx_as_array", 2, [](FunctionBindExpressionInput &input) {
 		auto type = input.children[1]->return_type;

@@ -83,9 +83,9 @@ static Tree HasRow(RowSource &source, Tree condition) {
 	return exists;
 }
 
-// The engine finds no row that is unequal in one column if another is NULL.
+// The engine finds no row that is unequal in one column if another is NULL, and orders a NULL behind all values.
 static bool NeedsExists(SubqueryExpression &query) {
-	return query.comparison_type == ExpressionType::COMPARE_NOTEQUAL || ReadsOuterRow(*query.subquery->node);
+	return query.comparison_type != ExpressionType::COMPARE_EQUAL || ReadsOuterRow(*query.subquery->node);
 }
 
 void ShapeOuterMembership(Tree &expression) {
@@ -120,12 +120,11 @@ void ShapeRowMembership(Tree &expression) {
 		return ParsedExpressionIterator::EnumerateChildren(*expression, ShapeRowMembership);
 	}
 	auto query = RowQueryOf(*expression, SubqueryType::ANY);
-	auto type = query ? query->comparison_type : ExpressionType::INVALID;
-	bool tests_equality = type == ExpressionType::COMPARE_EQUAL || type == ExpressionType::COMPARE_NOTEQUAL;
-	auto row = tests_equality ? CallOf(*query->child, "row") : nullptr;
+	auto row = query ? CallOf(*query->child, "row") : nullptr;
 	if (!row) {
 		return;
 	}
+	auto type = query->comparison_type;
 	auto answer = make_uniq<CaseExpression>();
 	answer->SetAlias(expression->GetAlias());
 	Tree is_found;

@@ -1,4 +1,5 @@
-// One translation unit for points, tuple ids, and searches in arrays and ranges.
+// One translation unit for points, tuple ids, searches in arrays and ranges, and the order of text search types.
+#include "../functions/search/search_order.cpp"
 #include "../functions/types/array_searches.cpp"
 #include "../functions/types/points.cpp"
 #include "../functions/types/tuple_ids.cpp"

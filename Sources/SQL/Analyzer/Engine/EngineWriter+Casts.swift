@@ -8,6 +8,12 @@ extension EngineWriter {
 
     /// `isConstant` where the type stands before a text.
     func cast(_ operand: ExpressionSyntax, _ syntax: TypeSyntax, isConstant: Bool) -> Phrase {
+        // The engine's parser cannot tell a written bit(1) from its own BIT, which has any length.
+        let hasWrittenLength: Bool = syntax.dimensions == 0 && (syntax.modifiers.first?.position ?? -1) >= 0
+        if syntax.names.last == "bit", hasWrittenLength, numbers(syntax) == [1] {
+            let bits: Phrase = "CAST(\(expression(operand)) AS \(type(syntax)))"
+            return "lbx_fitted_bits(\(bits), 1)"
+        }
         guard case .string(let string) = operand.kind else { return "CAST(\(expression(operand)) AS \(type(syntax)))" }
         var (value, syntax) = (expression(operand), syntax)
         switch syntax.names.last {

@@ -36,7 +36,8 @@ package struct SQLType: Sendable, Hashable {
     /// The name in a cast that gives a constant this type. nil for texts, which need none, and for arrays whose elements' modifiers would be lost.
     var castName: String? {
         guard let type = PostgresType[oid] else { return nil }
-        guard type.isArray else { return type.isOfValues && type.category != "S" ? type.name : nil }
+        let isText: Bool = type.category == "S" && type.name != "citext"
+        guard type.isArray else { return type.isOfValues && !isText ? type.name : nil }
         guard let element = PostgresType[type.elementOID], element.isOfValues, !["numeric", "bpchar"].contains(element.name) else { return nil }
         return element.name + "[]"
     }
@@ -47,7 +48,7 @@ extension PostgresType {
 
     private static let namesOfValues: Set<String> = [
         "bool", "int2", "int4", "int8", "float4", "float8", "numeric", "text", "varchar", "bpchar", "bytea", "date", "time", "timetz", "timestamp", "timestamptz",
-        "interval", "uuid", "json", "jsonb", "inet", "cidr", "macaddr", "tsvector", "tsquery",
+        "interval", "uuid", "json", "jsonb", "inet", "cidr", "macaddr", "tsvector", "tsquery", "citext",
     ]
 }
 

@@ -1,4 +1,5 @@
 // What a function or an operator takes and gives. PostgreSQL's own are read from the facts when their name is first asked for.
+internal import Catalog
 internal import Platform
 
 struct Signature: Sendable {
@@ -41,12 +42,33 @@ extension Signature {
     static func isBuiltIn(_ name: String) -> Bool { rows[name[...]] != nil }
 
     static func builtIn(_ name: String) -> [Signature] {
-        guard let row = rows[name[...]] else { return [] }
+        guard rows[name[...]] != nil || extensionRows[name] != nil else { return [] }
         if let known = read.withLock({ $0[name] }) { return known }
+        let row: String = "\(rows[name[...]] ?? "") \(extensionRows[name] ?? "")"
         let signatures = row.utf8.split(separator: UInt8(ascii: " ")).map(Signature.init(fact:))
         read.withLock { $0[name] = signatures }
         return signatures
     }
+
+    /// The overloads of citext and hstore that give a quoted literal or a parameter another type than text.
+    private static let extensionRows: [String: String] = {
+        let (citext, hstore): (UInt32, UInt32) = (PostgresType["citext"]?.oid ?? 0, PostgresType["hstore"]?.oid ?? 0)
+        let (pair, text, texts): (String, UInt32, UInt32) = ("\(citext),\(citext)", PostgresOID.text, 1009)
+        var rows: [String: String] = [
+            "strpos": "\(PostgresOID.int4):\(pair)",
+            "replace": "\(text):\(pair),\(citext)",
+            "split_part": "\(text):\(pair),\(PostgresOID.int4)",
+            "translate": "\(text):\(pair),\(text)",
+            "regexp_replace": "\(text):\(pair),\(text) \(text):\(pair),\(text),\(text)",
+            "regexp_split_to_table": "\(text):\(pair) \(text):\(pair),\(text)",
+            "hstore": "\(hstore):\(text),\(text) \(hstore):\(texts),\(texts)",
+        ]
+        for name in ["regexp_match", "regexp_matches", "regexp_split_to_array"] {
+            rows[name] = "\(texts):\(pair) \(texts):\(pair),\(text)"
+        }
+        for name in ["~", "!~", "~~", "!~~"] { rows[name] = "\(PostgresOID.bool):\(pair)" }
+        return rows
+    }()
 
     private static let read = Lock<[String: [Signature]]>([:])
 

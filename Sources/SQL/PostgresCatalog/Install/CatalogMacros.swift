@@ -71,7 +71,8 @@ enum CatalogMacros {
         "each(h) AS TABLE SELECT unnest(akeys(h)) AS key, unnest(avals(h)) AS value",
         "exist(h, k) AS pg_catalog.\"`!\"(h::hstore, k)",
         "defined(h, k) AS CASE WHEN h IS NOT NULL AND k IS NOT NULL THEN pg_catalog.\"`->\"(h::hstore, k::VARCHAR) IS NOT NULL END",
-        "delete(h, x) AS pg_catalog.\"-\"(h::hstore, x)", "slice(h, keys) AS pg_catalog.lbx_hstore_slice(h::hstore, keys)",
+        "delete(h, x) AS pg_catalog.lbx_hstore_delete(h::hstore, x)",
+        "slice(h, keys) AS pg_catalog.lbx_hstore_slice(h::hstore, keys)",
         "hstore_to_matrix(h) AS list_transform(akeys(h), lambda k, i: [k, avals(h)[i]])", "hstore_to_array(h) AS flatten(hstore_to_matrix(h))",
         "hstore_to_json(h) AS h::hstore::json", "hstore_to_jsonb(h) AS h::hstore::jsonb",
         // uuid-ossp

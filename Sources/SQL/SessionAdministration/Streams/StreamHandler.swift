@@ -65,6 +65,7 @@ package struct StreamHandler: StatementWork {
             object.declared = (plan?.columns ?? []).filter { $0.declared != nil }.map { ColumnDefinition($0.name, showing: $0) }
             try checkLateName(create)
             try await TablePolicyHandler(context).reconcileHostViews()
+            let isNew: Bool = host.object(name.name) == nil
             let hasLostEvents = try await host.pool.run { () throws(LeibrixError) in
                 create.isView && host.object(name.name).map(ViewMaintenance(host).readsEvents) == true
             }
@@ -72,6 +73,7 @@ package struct StreamHandler: StatementWork {
             do throws(LeibrixError) { try await made(object, create.name, create.orReplace, query, host) } catch {
                 return try await ComputedViewHandler(context).computed(create, object, parsed, host, instead: error)
             }
+            if create.isView, isNew { dropOnFailure(view: name.name, host) }
             try await TablePolicyHandler(context).reconcileHostViews(changed: name.name)
             return ViewMaintenance(host).notices(of: name.name, hasLostEvents: hasLostEvents)
                 + host.missedRows(of: name.name)
@@ -109,6 +111,18 @@ package struct StreamHandler: StatementWork {
         case .subscribe, .explainState: throw LeibrixError(.internal, "this is no definition")
         }
         return []
+    }
+
+    /// A view that reads a source stays, since it alone may hold rows that have arrived meanwhile. So does one behind a
+    /// DROP, which cannot be undone: it may be the successor of what is gone.
+    private func dropOnFailure(view name: String, _ host: StreamHost) {
+        guard !context.work.undo.hasDroppedStreams, let number = host.object(name)?.number else { return }
+        context.work.undo.steps.append { [context] () async throws(LeibrixError) in
+            let view: StreamObject? = try await host.pool.run { () throws(LeibrixError) in
+                host.object(name).flatMap { $0.number != number || ViewMaintenance(host).readsEvents($0) ? nil : $0 }
+            }
+            if let view { try await MaterializedViewHandler(context).drop(view, cascade: false, isDeferred: false) }
+        }
     }
 
     private func existing(_ name: Identifier, _ host: StreamHost) -> LeibrixError? {
@@ -181,7 +195,7 @@ package struct StreamHandler: StatementWork {
                 .streamNotSupported, "a view that a stream keeps takes no list of columns", hint: "Name them in its query, with AS.", position: name.position)
         }
         var object = newObject(create.isView ? .view : .stream, name, parsed)
-        let query = try streamText(parsed, [.source(create.query)])
+        let query = try streamText(typingLiterals(of: parsed, in: create.query), [.source(create.query)])
         take(query, into: &object)
         try take(create.emission, into: &object)
         return (object, query)
@@ -367,7 +381,7 @@ package struct StreamHandler: StatementWork {
             }
         case .query(let range, let emission):
             let parts = condition.isEmpty ? [.source(range)] : [.text("SELECT * FROM ("), .source(range), .text(")")] + condition
-            query = try streamText(parsed, parts)
+            query = try streamText(typingLiterals(of: parsed, in: range), parts)
             try take(emission, into: &object)
             guard object.lateName == nil else {
                 throw LeibrixError(.streamNotSupported, "LATE DATA TO needs a stream with a name", hint: "CREATE STREAM first, then the sink.", position: name.position)
@@ -441,6 +455,7 @@ package struct StreamHandler: StatementWork {
                     }
                 }
                 try await MaterializedViewHandler(context).drop(object, cascade: drop.cascade, isDeferred: isDeferred)
+                if !isDeferred { context.work.undo.hasDroppedStreams = true }
             } catch {
                 var error = error
                 error.position = error.position ?? last.position

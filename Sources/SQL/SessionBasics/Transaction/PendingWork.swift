@@ -31,6 +31,16 @@ package struct DeferredKeys {
     }
 }
 
+/// Outside a block, statements on roles and CREATE MATERIALIZED VIEW take effect at once, since the later statements of
+/// their message may depend on that. These steps take them back if the message fails.
+package struct PendingUndo {
+    /// In the order of their statements.
+    package var steps: [() async throws -> Void] = []
+    package var hasDroppedStreams: Bool = false
+
+    package init() {}
+}
+
 /// Whether a definition is made again from its text instead of tried again as it is.
 package enum DefinesAnew { case ifChanged, now }
 

@@ -32,6 +32,7 @@ package final class TransactionWork: @unchecked Sendable {
     package var userChanges: [UserChange] = []
     /// The same of grants and policies on datasets.
     package var accessChanges: [AccessChange] = []
+    package var undo = PendingUndo()
     /// What the transaction says with NOTIFY and LISTEN.
     package var notifications = PendingNotifications()
     package var openQueries: OpenQueries = OpenQueries()

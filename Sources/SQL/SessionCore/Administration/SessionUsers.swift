@@ -26,12 +26,33 @@ package struct SessionUsers: Sendable {
     /// At once, unless it is in a block or behind other changes that wait.
     package func make(_ change: UserChange, isInBlock: Bool) async throws(LeibrixError) {
         guard isInBlock || !work.userChanges.isEmpty else {
-            return try await server.engine.admission.complete { () throws(LeibrixError) in
-                _ = try server.principals.apply(change)
+            let inverse: UserChange = try await server.engine.admission.complete { () throws(LeibrixError) in
+                try server.principals.apply(change)
             }
+            return undoOnFailure(by: inverse)
         }
         try server.principals.check(change, after: work.userChanges)
         work.userChanges.append(change)
+    }
+
+    /// What another session has changed meanwhile stays, and so does a new role that owns or was granted something.
+    private func undoOnFailure(by inverse: UserChange) {
+        let server: SQLServer = server
+        var change: UserChange = inverse
+        if case .alter(let name, let restore) = inverse {
+            let written: UserRecord? = server.principals.user(name)
+            change = .alter(name) { if $0 == written { restore(&$0) } }
+        }
+        work.undo.steps.append { [change] () async throws(LeibrixError) in
+            try await server.engine.admission.complete { () throws(LeibrixError) in
+                if case .drop(let name) = change, let role = server.principals.user(name),
+                    try server.tenantKeeper?.object(naming: role) != nil
+                {
+                    return
+                }
+                try server.principals.apply(change)
+            }
+        }
     }
 
     /// Commits the changes that wait, together with the tables.

@@ -106,6 +106,7 @@ extension SQLSession {
             throw error
         }
         endTransactionLocks()
+        work.undo = PendingUndo()
         work.accessChanges = []
         for commit in prepared { await commit.finish(isCommitted: true) }
         try await context.pushPending()

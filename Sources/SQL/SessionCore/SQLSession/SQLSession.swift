@@ -216,6 +216,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     }
 
     private func endImplicitPhase(committed: Bool) {
+        work.undo = PendingUndo()
         guard transaction.phase == .implicit else { return transaction.forgetUnusedMoment() }
         if committed, !cursors.isEmpty { commitCursors() }
         settings.endTransaction(committed: committed)
@@ -241,8 +242,15 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         }
         if failed || failure != nil { await closeUncommittedCursors() }
         await releaseHeld()
+        if !work.undo.steps.isEmpty { await undoImmediateChanges() }
         if let failure { throw failure }
         isCommitted = !failed
+    }
+
+    /// After a rollback. The client gets the statement's error, so a step that fails leaves its change in place.
+    private func undoImmediateChanges() async {
+        for step in work.undo.steps.reversed() { try? await step() }
+        rollBackTables()
     }
 
     public func close() async {
@@ -256,6 +264,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         cursors = [:]
         await releaseHeld()
         rollBackTables()
+        work.undo = PendingUndo()
         unlockAllAdvisory()
         stopListening()
         await dropTemporaryAtClose()

@@ -116,8 +116,12 @@ extension Binder {
 
     /// nil for what is no quoted literal, and for a type that has no such constants here.
     func read(_ literal: Expression, as wanted: DataType) throws(LeibrixError) -> Expression? {
-        guard evaluatesConstants, let text = Self.quoted(literal), let type = Self.literalType(text, beside: wanted)
-        else { return nil }
+        guard evaluatesConstants, let text = Self.quoted(literal) else { return nil }
+        // The engine compares the texts of such values, so the library must spell the literal.
+        if case .alias("jsonb", _) = wanted {
+            return Expression(.cast(literal, .other("jsonb"), isTry: false), location: literal.location)
+        }
+        guard let type = Self.literalType(text, beside: wanted) else { return nil }
         let words: [Substring] = text.lowercased().split { !$0.isLetter }
         if !type.isNumeric, !Self.clockWords.isDisjoint(with: words) {
             throw .varying("the clock")

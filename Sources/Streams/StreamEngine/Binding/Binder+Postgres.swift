@@ -26,6 +26,12 @@ extension Binder {
         // The engine would compute with more digits than a real has.
         if scope.isExact, arguments.contains(where: { $0.type == .real }) { throw Self.unsupported("\(call.name)() of a real", expression) }
         if scope.isExact, call.name == "round", Self.addsDigits(arguments) { throw Self.unsupported("round() to more digits", expression) }
+        // A regclass is held as a number, and only the library knows its name.
+        if call.name == "lbx_text", scope.planVersion.isAtLeast(.fifth),
+            case .alias(_, .bigInt)? = arguments.first?.type
+        {
+            throw Self.unsupported("the name of an object", expression)
+        }
         if let like = Self.plainLike(call, arguments) { return like }
         // Of floating numbers both mean the same.
         if ["sqrt", "ln", "log", "log10", "trunc"].contains(call.name), arguments.first?.type == .double { return try bindCall(plain, expression) }

@@ -88,6 +88,24 @@ struct ForeignText {
         var texts: [String] = []
         for argument in call.arguments { texts.append((argument.alias.map { "\(sqlIdentifier($0)) := " } ?? "") + (try sql(argument))) }
         if let accessor = binder.duckDBAccessor(call, texts) { return accessor }
+        if Self.takingUnits.contains(call.name) {
+            let samples: [String] = zip(call.arguments, texts).map { argument, text in
+                if case .constant(.string, _) = argument.kind { text } else { Self.sampleTime }
+            }
+            constants.append(Self.spelled(call, samples))
+        }
+        return Self.spelled(call, texts)
+    }
+
+    /// Functions of times that take the name of a unit or a zone. An unknown one fails for any time, so a call with
+    /// `sampleTime` counts among the constants.
+    private static let takingUnits: Set<String> = [
+        "date_diff", "date_part", "date_sub", "date_trunc", "datediff", "datepart", "datesub", "datetrunc", "extract",
+        "timezone",
+    ]
+    private static let sampleTime: String = "CAST('2000-01-01 00:00:00+00' AS TIMESTAMPTZ)"
+
+    private static func spelled(_ call: FunctionCall, _ texts: [String]) -> String {
         if call.isPostgres { return "system.pg_catalog.\(sqlIdentifier(call.name))(\(texts.joined(separator: ", ")))" }
         guard call.isOperator else { return "\(sqlIdentifier(call.name))(\(texts.joined(separator: ", ")))" }
         return texts.count == 1 ? "(\(call.name) \(texts[0]))" : "(\(texts.joined(separator: " \(call.name) ")))"

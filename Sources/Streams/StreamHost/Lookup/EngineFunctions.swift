@@ -40,6 +40,8 @@ final class EngineFunctions: FunctionLibrary {
 
     func expression(_ sql: String, _ types: [DataType], functions: [String]) throws(LeibrixError) -> any ForeignExpression {
         try refusals.check(functions)
+        // No session would answer it, so every row would be dropped.
+        if isCreating(), functions.contains("lbx_current_setting") { throw .varying("the session's settings") }
         let dependency: String? = functions.isEmpty ? nil : self.dependency(of: sql, types)
         func queried(_ sql: String, _ types: [DataType], as type: DataType? = nil) throws(LeibrixError)
             -> QueriedExpression

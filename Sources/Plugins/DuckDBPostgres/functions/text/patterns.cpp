@@ -229,6 +229,9 @@ unique_ptr<Expression> BindMatch(FunctionBindExpressionInput &input) {
 
 // regexp_replace(x, 'constant', 'constant'): the engine's own, if the replacement names only groups that there are.
 unique_ptr<Expression> BindReplace(FunctionBindExpressionInput &input) {
+	if (auto caseless = BindCaselessSearch(input, "regexp_replace", 3)) {
+		return caseless;
+	}
 	auto &children = input.children;
 	auto text = KnownText(input.context, *children[1]), replacement = KnownText(input.context, *children[2]);
 	if (!text || !replacement || children[0]->IsFoldable() || !children[1]->IsConsistent() ||
@@ -314,6 +317,21 @@ void AddGrowing(Functions &functions, const char *name, vector<LogicalType> argu
 	}
 }
 
+// name(text, pattern [, flags]), which has a form for citext.
+template <const char *NAME, class F>
+void AddCaselessSearch(Functions &functions, const LogicalType &type, F body) {
+	for (idx_t count : {2, 3}) {
+		auto function = Each(NAME, vector<LogicalType>(count, TEXT), type, body);
+		function.SetBindExpressionCallback(
+			[](FunctionBindExpressionInput &input) { return BindCaselessSearch(input, NAME, 2); });
+		functions.Add(function);
+	}
+}
+
+constexpr char FIRST_MATCH[] = "regexp_match";
+constexpr char ALL_MATCHES[] = "lbx_regexp_matches";
+constexpr char SPLIT_AT_MATCHES[] = "regexp_split_to_array";
+
 } // namespace
 
 // x LIKE ANY (a) and its kin, by the names that the rewriter gives them.
@@ -340,8 +358,8 @@ static void AddArrayMatches(Functions &functions) {
 }
 
 void AddPatterns(Functions &functions) {
-	AddGrowing(functions, "regexp_match", {TEXT, TEXT, TEXT}, 2, LogicalType::LIST(TEXT), First);
-	AddGrowing(functions, "lbx_regexp_matches", {TEXT, TEXT, TEXT}, 2, LogicalType::LIST(LogicalType::LIST(TEXT)), All);
+	AddCaselessSearch<FIRST_MATCH>(functions, TEXTS, First);
+	AddCaselessSearch<ALL_MATCHES>(functions, LogicalType::LIST(TEXTS), All);
 	AddGrowing(functions, "regexp_like", {TEXT, TEXT, TEXT}, 2, LogicalType::BOOLEAN, [](const Row &row) {
 		if (RegexFlags::Read(row.Count() > 2 ? row.Text(2) : std::string_view()).is_global) {
 			Fail(failures::INVALID_OPTION, "22023", "regexp_like() does not support the \"global\" option");
@@ -356,9 +374,12 @@ void AddPatterns(Functions &functions) {
 	auto replace = Each("regexp_replace", {TEXT, TEXT, TEXT}, TEXT, Replace);
 	replace.SetBindExpressionCallback(BindReplace);
 	functions.Add(replace);
-	functions.Add(Each("regexp_replace", {TEXT, TEXT, TEXT, TEXT}, TEXT, Replace));
+	auto flagged = Each("regexp_replace", {TEXT, TEXT, TEXT, TEXT}, TEXT, Replace);
+	flagged.SetBindExpressionCallback(
+		[](FunctionBindExpressionInput &input) { return BindCaselessSearch(input, "regexp_replace", 3); });
+	functions.Add(flagged);
 	AddGrowing(functions, "regexp_replace", {TEXT, TEXT, TEXT, INT4, INT4, TEXT}, 4, TEXT, ReplaceFrom);
-	AddGrowing(functions, "regexp_split_to_array", {TEXT, TEXT, TEXT}, 2, LogicalType::LIST(TEXT), Split);
+	AddCaselessSearch<SPLIT_AT_MATCHES>(functions, TEXTS, Split);
 	functions.Add(Each("substring", {TEXT, TEXT}, TEXT, PatternPart));
 	functions.Add(Each("substring", {TEXT, TEXT, TEXT}, TEXT, SimilarPart));
 	auto similar = Each("`~=", {TEXT, TEXT}, LogicalType::BOOLEAN, IsSimilar);

@@ -2,6 +2,7 @@
 #include "Plugins/DuckDBScan/char_type.hpp"
 #include "../binding.hpp"
 #include "characters.hpp"
+#include "citext.hpp"
 #include "../rows.hpp"
 #include "../running_call.hpp"
 
@@ -173,6 +174,11 @@ static std::string_view Field(const Row &row) {
 		end = end_of(begin);
 	}
 	return number == 1 ? text.substr(begin, end - begin) : std::string_view("");
+}
+
+static int32_t FirstOccurrence(const Row &row) {
+	auto found = row.Text(0).find(row.Text(1));
+	return found == string::npos ? 0 : static_cast<int32_t>(CountCharacters(row.Text(0).substr(0, found))) + 1;
 }
 
 static string Padded(const Row &row, bool is_left) {
@@ -370,7 +376,9 @@ void AddText(ClientContext &context, Functions &functions) {
 	}));
 	functions.Add(EachWithNull("string_to_array", {TEXT, TEXT}, LogicalType::LIST(TEXT), Array));
 	functions.Add(EachWithNull("string_to_array", {TEXT, TEXT, TEXT}, LogicalType::LIST(TEXT), Array));
-	functions.Add(Each("split_part", {TEXT, TEXT, INT8}, TEXT, Field));
+	auto field = Each("split_part", {TEXT, TEXT, INT8}, TEXT, Field);
+	field.SetBindExpressionCallback(BindCaselessField);
+	functions.Add(field);
 	functions.Add(Each("lpad", {TEXT, INT8}, TEXT, [](const Row &row) { return Padded(row, true); }));
 	functions.Add(Each("lpad", {TEXT, INT8, TEXT}, TEXT, [](const Row &row) { return Padded(row, true); }));
 	functions.Add(Each("rpad", {TEXT, INT8}, TEXT, [](const Row &row) { return Padded(row, false); }));
@@ -394,12 +402,11 @@ void AddText(ClientContext &context, Functions &functions) {
 	octets.SetBindExpressionCallback(BindOctets);
 	functions.Replace(octets);
 	functions.Replace(Each("bit_length", {TEXT}, INT4, [](const Row &row) { return static_cast<int32_t>(row.Text(0).size() * 8); }));
-	for (auto name : {"strpos", "position"}) {
-		functions.Add(Each(name, {TEXT, TEXT}, INT4, [](const Row &row) {
-			auto found = row.Text(0).find(row.Text(1));
-			return found == std::string_view::npos ? 0 : static_cast<int32_t>(CountCharacters(row.Text(0).substr(0, found))) + 1;
-		}));
-	}
+	auto search = Each("position", {TEXT, TEXT}, INT4, FirstOccurrence);
+	functions.Add(search);
+	search.name = "strpos";
+	search.SetBindExpressionCallback(BindCaselessPosition);
+	functions.Add(search);
 	for (auto name : {"length", "octet_length"}) {
 		functions.Replace(Each(name, {LogicalType::BLOB}, INT4, [](const Row &row) { return static_cast<int32_t>(row.Text(0).size()); }));
 	}
@@ -415,7 +422,11 @@ void AddText(ClientContext &context, Functions &functions) {
 		functions.Macro("\"~" + comparison + "~\"(a, b) AS pg_catalog.lbx_collate(a " + comparison + " b, 'bytes')");
 	}
 	functions.Macro("sha256(b) AS unhex(system.main.sha256(b))");
-	functions.Macro("pg_sleep(s) AS coalesce(CAST(sleep_ms(CAST(s::DOUBLE * 1000 AS BIGINT)) AS VARCHAR), '')");
+	// A void is the empty text.
+	functions.Macro("pg_sleep(s) AS CASE WHEN s::DOUBLE IS NOT NULL THEN "
+	                "coalesce(CAST(sleep_ms(CAST(s::DOUBLE * 1000 AS BIGINT)) AS VARCHAR), '') END");
+	functions.Macro("setseed(s) AS CASE WHEN s::DOUBLE IS NOT NULL THEN "
+	                "coalesce(CAST(system.main.setseed(s::DOUBLE) AS VARCHAR), '') END");
 	functions.Macro("pg_sleep_for(i) AS pg_sleep(epoch(i::INTERVAL))");
 	functions.Macro("chr(n) AS system.main.chr(n::INTEGER)");
 	functions.Macro("btrim(s) AS trim(s, ' '), (s, letters) AS trim(s, letters)");

@@ -330,8 +330,32 @@ static void AddQuantifiers(Functions &functions) {
 	}
 }
 
+static void RequireArrays(DataChunk &input, ExpressionState &, Vector &result) {
+	Values values;
+	Vector::RecursiveToUnifiedFormat(input.data[0], input.size(), values);
+	for (idx_t row = 0; row < input.size(); row++) {
+		if (!HasNoNulls(values, row)) {
+			Fail(failures::INVALID_VALUE, "22004",
+			     "cannot accumulate null arrays\nAdd FILTER (WHERE … IS NOT NULL), or use json_agg.");
+		}
+	}
+	result.Reference(input.data[0]);
+}
+
+// The result of array_agg. An array of arrays has no text or binary form in which one of them is NULL.
+static Bound BindAccumulated(FunctionBindExpressionInput &input) {
+	auto &type = input.children[0]->return_type;
+	bool has_arrays = type.id() == LogicalTypeId::LIST && ListType::GetChildType(type).id() == LogicalTypeId::LIST;
+	return has_arrays ? OwnCall(input.context, "lbx_whole_arrays", std::move(input.children))
+	                  : std::move(input.children[0]);
+}
+
 void AddArrays(ClientContext &context, Functions &functions) {
 	AddQuantifiers(functions);
+	functions.Add(Planned("lbx_accumulated", 1, BindAccumulated));
+	auto checked = PortableMarker("lbx_whole_arrays");
+	checked.SetFunctionCallback(RequireArrays);
+	functions.Add(checked);
 	auto &casts = DBConfig::GetConfig(context).GetCastFunctions();
 	casts.RegisterCastFunction(LogicalType::VARCHAR, LogicalType::LIST(LogicalType::ANY), BindArrayCast, -1);
 	casts.RegisterCastFunction(LogicalType::VARCHAR, LogicalType::STRUCT({{"any", LogicalType::ANY}}), BindArrayCast, -1);
@@ -352,7 +376,9 @@ void AddArrays(ClientContext &context, Functions &functions) {
 	functions.Macro("array_replace(a, x, y) AS list_transform(a, lambda e: CASE WHEN e IS NOT DISTINCT FROM x THEN y ELSE e END)");
 	functions.Macro("array_to_string(a, d) AS lbx_joined(a, d, NULL), (a, d, n) AS lbx_joined(a, d, n)");
 	functions.Macro("lbx_at_least_one(a) AS CASE WHEN len(a) > 0 THEN a ELSE [NULL] END");
-	functions.Macro("array_fill(v, d) AS CASE WHEN len(d) > 1 THEN error('LBX-0002/0A000: array_fill makes arrays of one dimension') ELSE "
+	functions.Macro("array_fill(v, d) AS CASE WHEN d[1] IS NULL AND len(d) IS DISTINCT FROM 0 THEN "
+	                "error('LBX-2001/22004: the dimensions of array_fill cannot be null') "
+	                "WHEN len(d) > 1 THEN error('LBX-0002/0A000: array_fill makes arrays of one dimension') ELSE "
 	                "list_transform(generate_series(1, d[1]), lambda i: v) END");
 	functions.Macro("array_cat(a, b) AS CASE WHEN a IS NOT NULL OR b IS NOT NULL THEN list_concat(a, b) END");
 	functions.Macro("trim_array(a, n) AS CASE WHEN n NOT BETWEEN 0 AND len(a) AND a IS NOT NULL THEN error('LBX-2001/2202E: the array has not so many elements to trim') "

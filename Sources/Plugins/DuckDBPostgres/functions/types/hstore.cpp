@@ -158,6 +158,16 @@ string JsonText(const Json &pairs) {
 	return pairs.ToText();
 }
 
+string WithoutKey(const Row &row) {
+	return Kept(PairsOf(row, 0), [&](auto &key, auto &) { return key != row.Text(1); });
+}
+
+string WithoutPairs(const Row &row) {
+	auto gone = PairsOf(row, 1);
+	return Kept(PairsOf(row, 0),
+	            [&](auto &key, auto &value) { return !gone.Member(key) || !(*gone.Member(key) == value); });
+}
+
 void AddHstoreKeys(Functions &functions, const LogicalType &hstore) {
 	auto has = [](const vector<string> &keys, const string &key) { return std::find(keys.begin(), keys.end(), key) != keys.end(); };
 	functions.Add(Each("`->", {hstore, TEXT}, TEXT, [](const Row &row) {
@@ -181,17 +191,24 @@ void AddHstoreKeys(Functions &functions, const LogicalType &hstore) {
 			return wants_all ? found == keys.size() : found > 0;
 		}));
 	}
-	auto without = Each("-", {hstore, TEXT}, hstore, [](const Row &row) { return Kept(PairsOf(row, 0), [&](auto &key, auto &) { return key != row.Text(1); }); });
-	// A constant of pairs has no type here that would tell it from a key.
+	auto without = Each("-", {hstore, TEXT}, hstore, WithoutKey);
+	// A constant or a parameter of pairs has no type here that would tell it from a key.
 	without.SetBindExpressionCallback([](FunctionBindExpressionInput &input) -> Bound {
-		if (KnownText(input.context, *input.children[1]).value_or("").find("=>") == string::npos) {
-			return nullptr;
-		}
-		return OwnCall(input.context, "-", Arguments(std::move(input.children[0]), CastTo(input.context, std::move(input.children[1]), HstoreType())));
+		bool is_untyped = input.children[1]->IsScalar();
+		return is_untyped ? OwnCall(input.context, "lbx_hstore_without", std::move(input.children)) : nullptr;
 	});
 	functions.Replace(without);
-	functions.Replace(WithList("-", {hstore, TEXTS}, hstore,
-	                           [has](const Row &row, const vector<string> &keys) { return Kept(PairsOf(row, 0), [&](auto &key, auto &) { return !has(keys, key); }); }));
+	functions.Add(Each("lbx_hstore_without", {hstore, TEXT}, hstore, [](const Row &row) {
+		return row.Text(1).find("=>") == string::npos ? WithoutKey(row) : WithoutPairs(row);
+	}));
+	auto without_keys = WithList("-", {hstore, TEXTS}, hstore, [has](const Row &row, const vector<string> &keys) {
+		return Kept(PairsOf(row, 0), [&](auto &key, auto &) { return !has(keys, key); });
+	});
+	functions.Replace(without_keys);
+	without_keys.name = "lbx_hstore_delete";
+	functions.Add(without_keys);
+	functions.Add(Each("lbx_hstore_delete", {hstore, TEXT}, hstore, WithoutKey));
+	functions.Add(Each("lbx_hstore_delete", {hstore, hstore}, hstore, WithoutPairs));
 	functions.Add(WithList("lbx_hstore_slice", {hstore, TEXTS}, hstore,
 	                       [has](const Row &row, const vector<string> &keys) { return Kept(PairsOf(row, 0), [&](auto &key, auto &) { return has(keys, key); }); }));
 }
@@ -228,10 +245,7 @@ void AddHstore(ClientContext &context, Functions &functions) {
 	                       [contains](const Row &row) { return contains(PairsOf(row, 0), PairsOf(row, 1)); }));
 	functions.Replace(Each("<@", {hstore, hstore}, LogicalType::BOOLEAN,
 	                       [contains](const Row &row) { return contains(PairsOf(row, 1), PairsOf(row, 0)); }));
-	functions.Replace(Each("-", {hstore, hstore}, hstore, [](const Row &row) {
-		auto gone = PairsOf(row, 1);
-		return Kept(PairsOf(row, 0), [&](auto &key, auto &value) { return !gone.Member(key) || !(*gone.Member(key) == value); });
-	}));
+	functions.Replace(Each("-", {hstore, hstore}, hstore, WithoutPairs));
 	functions.Add(Each("lbx_join_hstore", {hstore, hstore}, hstore, JoinedPairs));
 	functions.Add(Each("lbx_hstore_of", {TEXT}, hstore, OfObject));
 	// hstore(x) of a text, of keys and values in turn, of a row; hstore(k, v) of two texts or of two arrays.

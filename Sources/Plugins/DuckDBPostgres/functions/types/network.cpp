@@ -254,6 +254,7 @@ void AddNetworks(ClientContext &context, Functions &functions) {
 	casts.RegisterCastFunction(inet, cidr, BoundCastInfo(CastToNetwork));
 	casts.RegisterCastFunction(cidr, inet, BoundCastInfo(DefaultCasts::ReinterpretCast), 1);
 	casts.RegisterCastFunction(inet, TEXT, BoundCastInfo(CastToText), 20);
+	casts.RegisterCastFunction(inet, Aliased(LogicalTypeId::VARCHAR, "citext"), BoundCastInfo(CastToText));
 	casts.RegisterCastFunction(cidr, TEXT, BoundCastInfo(DefaultCasts::ReinterpretCast), 20);
 	functions.Add(Each("lbx_network_key", {inet}, LogicalType::BLOB, [](const Row &row) { return NetworkKey(row.Text(0)); }));
 	AddExtremes(functions, inet);

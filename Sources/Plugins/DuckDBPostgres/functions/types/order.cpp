@@ -1,6 +1,7 @@
 // Orders that the engine does not know: jsonb's, and that of intervals, whose parts may have different signs. Wherever the engine compares,
 // sorts or groups, it first pushes a column's collation; these are pushed as collations are.
 #include "../binding.hpp"
+#include "../search/search_order.hpp"
 #include "../text/citext.hpp"
 #include "../text/collation_keys.hpp"
 #include "../time/spans.hpp"
@@ -192,9 +193,13 @@ void AddOrders(ClientContext &context, Functions &functions) {
 	// Bytes that are equal, and sort, as the values do: what streams group and order by.
 	functions.Add(Planned("lbx_order_key", 1, [](FunctionBindExpressionInput &input) {
 		auto value = std::move(input.children[0]);
-		ExpressionBinder::PushCollation(input.context, value, LogicalType(value->return_type));
+		// Checkpoints hold the keys of text search types as they were made of the text.
+		if (!IsSearchType(value->return_type)) {
+			ExpressionBinder::PushCollation(input.context, value, LogicalType(value->return_type));
+		}
 		return EngineCall(input.context, "create_sort_key", Arguments(std::move(value), BoundText("ASC NULLS LAST")));
 	}));
+	AddSearchOrder(context, functions);
 	CollationBinding::Get(context).RegisterCollation(CollationCallback(PushJsonb));
 	CollationBinding::Get(context).RegisterCollation(CollationCallback(TrimBesideChar));
 	CollationBinding::Get(context).RegisterCollation(

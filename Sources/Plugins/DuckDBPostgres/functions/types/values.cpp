@@ -401,6 +401,18 @@ static std::optional<string> Json1(const vector<LogicalType> &types, const vecto
 	return is_null ? std::optional<string>() : json;
 }
 
+// A key is spelled as the value would be in JSON, and always quoted. Nothing for NULL.
+static std::optional<string> WrittenKey(const LogicalType &type, const Values &values, idx_t row) {
+	auto text = WrittenText(type, values, row);
+	if (!text) {
+		return std::nullopt;
+	}
+	if (HasEra(type)) {
+		return WrittenJson(type, values, row);
+	}
+	return Json::String(type.id() == LogicalTypeId::BOOLEAN ? WrittenJson(type, values, row) : *text).ToText();
+}
+
 static std::optional<string> Object(const vector<LogicalType> &types, const vector<Values> &values, idx_t row) {
 	if (values.size() % 2 != 0) {
 		Fail(failures::INVALID_OPTION, "22023", "argument list must have even number of elements\nGive a value for each key.");
@@ -410,11 +422,11 @@ static std::optional<string> Object(const vector<LogicalType> &types, const vect
 		if (types[i].IsNested() && !IsOpen(types[i]) || IsJson(types[i])) {
 			Fail(failures::INVALID_OPTION, "22023", "key value must be scalar, not array, composite, or json\nCast it to text.");
 		}
-		auto key = WrittenText(types[i], values[i], row);
+		auto key = WrittenKey(types[i], values[i], row);
 		if (!key) {
 			Fail(failures::INVALID_OPTION, "22023", "null value not allowed for object key");
 		}
-		result += (i == 0 ? "" : ", ") + Json::String(*key).ToText() + " : " + WrittenJson(types[i + 1], values[i + 1], row);
+		result += (i == 0 ? "" : ", ") + *key + " : " + WrittenJson(types[i + 1], values[i + 1], row);
 	}
 	return "{" + result + "}";
 }
@@ -460,11 +472,11 @@ static std::optional<string> GatheredPairs(const vector<LogicalType> &types, con
 	string result;
 	for (idx_t i = 0; i < entry.length; i++) {
 		auto pair = pairs.unified.sel->get_index(entry.offset + i);
-		auto key = WrittenText(fields[0].second, pairs.children[0], pair);
+		auto key = WrittenKey(fields[0].second, pairs.children[0], pair);
 		if (!key) {
 			Fail(failures::INVALID_OPTION, "22023", "field name must not be null");
 		}
-		result += (i == 0 ? "" : ", ") + Json::String(*key).ToText() + " : " + WrittenJson(fields[1].second, pairs.children[1], pair);
+		result += (i == 0 ? "" : ", ") + *key + " : " + WrittenJson(fields[1].second, pairs.children[1], pair);
 	}
 	return "{ " + result + " }";
 }
