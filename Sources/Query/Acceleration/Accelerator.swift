@@ -94,7 +94,7 @@ public final class Accelerator: Sendable {
             observer = { [weak self] table, name in
                 guard let self, learns, !table.sourceIndexes.isEmpty else { return }
                 scheduler.submit(JobTicket(.rollups, owner: self, tenant: tenant)) { [weak table] _ in
-                    guard let table, table.facts().rows >= AccelerationLimits.freeRows else { return }
+                    guard let table, table.facts().rows >= QueryFacts.tableRowsMin else { return }
                     self.follow(table, named: name, tenant: tenant)
                 }
             }

@@ -40,6 +40,8 @@ STATEMENTS = [
     "LEFT JOIN sales ON seller = %(seller)s AND sold >= w AND sold < w + interval '1 week' GROUP BY 1",
     "WITH own AS (SELECT item FROM sales WHERE seller = %(seller)s) "
     "SELECT min(item) FROM own UNION SELECT max(item) FROM own",
+    "SELECT count(*), max(buyer || %(buyer)s) FROM sales WHERE buyer = %(buyer)s AND %(buyer)s <> ''",
+    "SELECT count(*) FROM sales WHERE seller = %(seller)s AND (%(buyer)s::text IS NULL OR buyer > %(buyer)s)",
 ]
 # Each side has NULL keys, repeated keys and keys that the other lacks.
 OWN = "(SELECT id, nullif(id % 11, 3) AS n, nullif('key of a row ' || id % 7, 'key of a row 0') AS t "
@@ -64,6 +66,12 @@ JOINS = [
     f"SELECT id, (SELECT max(price) FROM {OTHER} WHERE b.t = a.t) FROM {OWN}",
     f"SELECT t, count(DISTINCT n), sum(DISTINCT n) FROM {OWN} GROUP BY 1",
     f"SELECT count(DISTINCT n), count(DISTINCT t), count(*) FROM {OWN}",
+    f"SELECT n, min(t), arg_max(t, id), len(list(t)) FROM {OWN} GROUP BY 1",
+    f"SELECT DISTINCT ON (t) t, id FROM {OWN} ORDER BY t, id DESC",
+    f"SELECT id, rank() OVER w, dense_rank() OVER w FROM {OWN} WINDOW w AS (PARTITION BY t ORDER BY n DESC NULLS LAST)",
+    f"SELECT a.id, b.id, row_number() OVER (ORDER BY b.t, a.id, b.id), dense_rank() OVER (ORDER BY b.t, a.id, b.id) "
+    f"FROM {OWN} JOIN {OTHER} ON a.id % 2 = b.id % 2",
+    f"SELECT a.id, c.id FROM {OWN}, LATERAL (SELECT id FROM {OTHER} WHERE b.n = a.n ORDER BY t, id LIMIT 2) c",
 ]
 JOINS = [sql.replace(" % ", " %% ") for sql in JOINS]
 EXTREMES = [{"seller": 0}, {"seller": None}, {"seller": 2**40}, {"items": []}, {"items": [None, 5]}, {"top": 3}]

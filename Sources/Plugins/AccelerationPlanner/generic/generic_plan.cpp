@@ -150,6 +150,7 @@ bool PlanGeneric(ClientContext &context, FactsState &state, PreparedStatementWra
 	    state.facts->depends_on) {
 		return false;
 	}
+	statement->slots.TakeRepeats(planner.value_map);
 	auto plan = Optimize(*planner.binder, std::move(planner.plan));
 	auto reach = AddKeySets(context, state.options, plan).first;
 	if (!ReadsFewRows(*plan, reach) || state.facts->depends_on) {

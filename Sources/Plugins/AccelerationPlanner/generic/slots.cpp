@@ -16,6 +16,9 @@ namespace {
 using Parsed = unique_ptr<ParsedExpression>;
 using ParameterVisitor = std::function<void(Parsed &, const string &name)>;
 
+// In the name of a text's further use, after that of its parameter.
+constexpr char REPEAT_MARK = '#';
+
 // DuckDB would not cast a bare parameter, but change its type. So the slot is the only operand of a COALESCE.
 Bound SlotExpression(const string &name, shared_ptr<BoundParameterData> data, optional_idx position) {
 	auto slot = make_uniq<BoundParameterExpression>(name);
@@ -108,6 +111,12 @@ void Replace(Parsed &place, Parsed replacement) {
 	place = std::move(replacement);
 }
 
+// The parser leaves the names of types unbound.
+bool IsTextType(const LogicalType &type) {
+	auto name = StringUtil::Replace(StringUtil::Lower(type.ToString()), "\"", "");
+	return name == "varchar" || name == "text";
+}
+
 // A slot is never NULL. `= ANY` and optional filters ask that, and would hide their keys.
 void SettleNullTest(Parsed &part) {
 	if (part->GetExpressionType() != ExpressionType::OPERATOR_IS_NULL) {
@@ -120,8 +129,11 @@ void SettleNullTest(Parsed &part) {
 	}
 	// The first cast states its type. Another may fail, but `= ANY` repeats those of its list.
 	auto slot = dynamic_cast<ParsedSlot *>(tested);
-	if (slot && !slot->data->return_type.HasAlias() &&
-	    (casts <= 1 || slot->data->return_type.id() == LogicalTypeId::LIST)) {
+	auto &operand = *part->Cast<OperatorExpression>().children[0];
+	bool is_text = tested->GetExpressionClass() == ExpressionClass::PARAMETER &&
+	               (casts == 0 || (casts == 1 && IsTextType(operand.Cast<CastExpression>().cast_type)));
+	if (is_text || (slot && !slot->data->return_type.HasAlias() &&
+	                (casts <= 1 || slot->data->return_type.id() == LogicalTypeId::LIST))) {
 		Replace(part, make_uniq<ConstantExpression>(Value::BOOLEAN(false)));
 	}
 }
@@ -161,12 +173,18 @@ void Slots::TypeParameters(QueryNode &query, const ParameterValues &values) {
 			}
 		}
 	}
+	std::map<string, idx_t> uses;
 	ParameterVisitor type = [&](Parsed &place, const string &name) {
 		auto &value = values.at(name).GetValue();
 		if (value.IsNull() || value.type() == LogicalType::BOOLEAN) {
 			fix(place, name);
-		} else if (value.type().id() != LogicalTypeId::VARCHAR) {
-			// A text stays DuckDB's own parameter, since it takes the type of its use as a literal does.
+		} else if (value.type().id() == LogicalTypeId::VARCHAR) {
+			// A text stays DuckDB's own parameter, since it takes the type of its use as a literal does. DuckDB
+			// finds that only for a parameter with one use.
+			if (auto earlier = uses[name]++) {
+				place->Cast<ParameterExpression>().identifier = name + REPEAT_MARK + std::to_string(earlier);
+			}
+		} else {
 			auto &slot = typed.emplace(name, EmptySlot(value.type())).first->second;
 			Replace(place, make_uniq<ParsedSlot>(name, slot, place->GetQueryLocation()));
 		}
@@ -193,6 +211,16 @@ lbx_state Slots::ReplaceClock(ClientContext &context, QueryNode &query, const st
 	};
 	ParsedExpressionIterator::EnumerateQueryNodeChildren(query, [&](Parsed &own) { EachPart(own, replace); });
 	return read;
+}
+
+void Slots::TakeRepeats(bound_parameter_map_t &parameters) {
+	for (auto &[name, data] : std::exchange(parameters, {})) {
+		if (auto mark = name.find(REPEAT_MARK); mark != string::npos) {
+			repeats.emplace_back(name.substr(0, mark), data);
+		} else {
+			parameters[name] = data;
+		}
+	}
 }
 
 bool Slots::ShadowsClock(LogicalOperator &op) {
@@ -239,11 +267,15 @@ bool Slots::Fit(const bound_parameter_map_t &parameters, const ParameterValues &
 	auto kept_type = [](auto &clock) { return clock.slot->GetValue().type() == clock.slot->return_type; };
 	return std::all_of(constants.begin(), constants.end(), is_same) &&
 	       std::all_of(parameters.begin(), parameters.end(), has_type) &&
-	       std::all_of(typed.begin(), typed.end(), has_type) && std::all_of(clocks.begin(), clocks.end(), kept_type);
+	       std::all_of(repeats.begin(), repeats.end(), has_type) && std::all_of(typed.begin(), typed.end(), has_type) &&
+	       std::all_of(clocks.begin(), clocks.end(), kept_type);
 }
 
 void Slots::Fill(ClientContext &context, const ParameterValues &values) const {
 	for (auto &[name, slot] : typed) {
+		slot->SetValue(values.at(name).GetValue());
+	}
+	for (auto &[name, slot] : repeats) {
 		slot->SetValue(values.at(name).GetValue());
 	}
 	for (auto &[call, bound, slot] : clocks) {

@@ -16,6 +16,8 @@ public:
 	void TypeParameters(duckdb::QueryNode &query, const ParameterValues &values);
 	// Likewise, since the binder computes a call's constant arguments. Returns what the slots depend on.
 	lbx_state ReplaceClock(ClientContext &context, duckdb::QueryNode &query, const string &sql);
+	// After binding. Takes the further uses of texts out of DuckDB's parameters.
+	void TakeRepeats(duckdb::bound_parameter_map_t &parameters);
 	// Whether it has a column that such a keyword may have meant.
 	static bool ShadowsClock(duckdb::LogicalOperator &op);
 	// Whether a value may hold the name of a column that is named after its expression, as in to_json(row) or UNPIVOT.
@@ -39,6 +41,8 @@ private:
 
 	std::map<string, duckdb::Value> constants;
 	duckdb::bound_parameter_map_t typed;
+	// Each under the name of its parameter.
+	vector<std::pair<string, shared_ptr<duckdb::BoundParameterData>>> repeats;
 	vector<Clock> clocks;
 };
 

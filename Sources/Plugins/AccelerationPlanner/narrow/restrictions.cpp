@@ -101,6 +101,11 @@ bool IsKeyComparison(Type comparison) {
 }
 
 bool Test::MoveTo(const Expression &value) {
+	// The dialect's cast to text, where DuckDB's own has done the work.
+	if (FunctionName(value) == "lbx_text" && !value.Cast<BoundFunctionExpression>().bind_info && IsEquality()) {
+		auto &text = *value.Cast<BoundFunctionExpression>().children[0];
+		return text.return_type == value.return_type && MoveTo(text);
+	}
 	auto cast =
 		value.GetExpressionClass() == ExpressionClass::BOUND_CAST ? &value.Cast<BoundCastExpression>() : nullptr;
 	if (cast && IsEquality() && margin_days == 0 && !is_packed && IsReversible(*cast)) {

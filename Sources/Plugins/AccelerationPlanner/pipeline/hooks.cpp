@@ -163,7 +163,12 @@ static void AfterOptimizer(OptimizerExtensionInput &input, LogicalPlan &plan) {
 	auto is_sharded = [](auto &relation) { return relation.numbers.kind == LBX_SHARDED_DATASET; };
 	bool has_stages =
 		std::any_of(facts.relations.begin(), facts.relations.end(), is_sharded) && AnyOperator(*plan, MayBeStage);
-	if (state->admit && !has_stages && AnyOperator(*plan, IsAcceleratedScan)) {
+	// Key sets also pay for a table that is too small for partials and automatic indexes.
+	auto is_large = [&](LogicalOperator &op) {
+		auto facts = ScanOf(op) ? ScanOf(op)->facts : nullptr;
+		return IsAcceleratedScan(op) || (facts && 4 * facts->RowCount() >= state->options.lookup_rows_min);
+	};
+	if (state->admit && !has_stages && AnyOperator(*plan, is_large)) {
 		RunPhase(context, Phase::OPTIMIZED);
 	}
 	if (facts.reads_datasets) {
