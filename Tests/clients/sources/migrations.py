@@ -1,14 +1,16 @@
 """Datasets and mirrors follow their source through migrations. usage: migrations.py LEIBRIX FOLDER"""
 
+import re
+import subprocess
 import sys
 from functools import partial
 
 import pyarrow as pa
 from check import check, checked, done, equal
-from imports import Up, catalog, load, queried, refused, rows, write
-from own_cluster import failure, get, psycopg, until
+from imports import Up, catalog, iceberg, load, queried, refused, rows, write
+from own_cluster import failure, get, psycopg, until, with_clock
 from own_server import Server
-from source_servers import postgres
+from source_servers import mariadb, postgres
 
 PROGRAM, FOLDER = sys.argv[1:3]
 SCHEMA = """
@@ -139,6 +141,73 @@ with postgres() as (source, options), Server(PROGRAM, f"{FOLDER}/server") as ser
         server.execute("REVOKE SELECT ON shown FROM PUBLIC; CREATE VIEW notes AS SELECT note FROM shown")
         exchange("shown")
         stops("shown", "view notes")
+
+    @checked
+    def indirect() -> None:
+        """and where a function or a stream stands between the column and who reads it"""
+        table("teams")
+        table("papers")
+        server.execute("CREATE FUNCTION notes() RETURNS text STABLE LANGUAGE sql AS $$ SELECT max(note) FROM teams $$")
+        server.execute("CREATE VIEW team_notes AS SELECT notes() AS word")
+        server.execute("CREATE POLICY shared ON papers USING (pin IN (SELECT word FROM team_notes))")
+        exchange("teams")
+        stops("teams", "policy shared")
+        table("tills")
+        server.execute("REVOKE SELECT ON tills FROM PUBLIC; CREATE SOURCE sales (till int)")
+        server.execute(
+            "CREATE MATERIALIZED VIEW sold AS SELECT note, count(*) FROM sales JOIN tills ON till = id GROUP BY note"
+        )
+        exchange("tills")
+        stops("tills", "materialized view sold")
+
+    @checked
+    def dollar_sign() -> None:
+        """and where the column's name has a dollar sign"""
+        source.execute("CREATE TABLE odd AS SELECT 'plain' AS note, 'bob' AS own$er, 'ana' AS other")
+        name = load(server, "pg.odd", on_schema_change="follow")
+        server.execute(f"CREATE POLICY own ON {name} USING (own$er = current_user)")
+        source.execute("ALTER TABLE odd DROP own$er; ALTER TABLE odd RENAME other TO own$er")
+        stops(name, "policy own")
+
+    @checked
+    def labels() -> None:
+        """a label that a policy quotes must keep its name, and others need not"""
+        source.execute("CREATE TYPE level AS ENUM ('open', 'secret')")
+        source.execute("CREATE TABLE memos AS SELECT 'plain' AS note, 'secret'::level AS level")
+        name = load(server, "pg.memos", on_schema_change="follow")
+        server.execute(f"CREATE POLICY hide ON {name} USING (level::text <> 'secret')")
+        for change in "ADD VALUE 'draft' BEFORE 'open'", "RENAME VALUE 'open' TO 'public'":
+            source.execute(f"ALTER TYPE level {change}")
+            server.execute(f"REFRESH DATASET {name}")
+        source.execute("ALTER TYPE level RENAME VALUE 'secret' TO 'private'")
+        stops(name, "label 'secret'", "policy hide")
+        equal(rows(ana, f"TABLE {name}"), [])
+
+    @checked
+    def fields() -> None:
+        """so must a nested field that it reads"""
+        tables, data = iceberg(f"{FOLDER}/iceberg"), pa.table({"note": ["plain"], "seen": [{"by": "bob", "to": "ana"}]})
+        tables.create_table("ns.t", data.schema).append(data)
+        lake = catalog(server, type="iceberg", uri=f"file://{FOLDER}/iceberg")
+        name = load(server, f"{lake}.ns.t", on_schema_change="follow")
+        server.execute(f'CREATE POLICY own ON {name} USING ((seen)."by" = current_user)')
+        for old, new in ("by", "first_by"), ("to", "by"):
+            with tables.load_table("ns.t").update_schema() as update:
+                update.rename_column(f"seen.{old}", new)
+        stops(name, '"seen.by"', "policy own")
+        equal(rows(ana, f"SELECT note FROM {name}"), [])
+
+    @checked
+    def without_ids() -> None:
+        """in MariaDB, a granted name that moves to its neighbour stops the dataset"""
+        with mariadb("CREATE TABLE t AS SELECT 'plain' AS note, 'other' AS pin") as uri:
+            server.execute(f"CREATE CATALOG my WITH ({uri})")
+            name = load(server, "my.shop.t", on_schema_change="follow")
+            server.execute(f"GRANT SELECT (note) ON {name} TO ana")
+            client = ["mariadb", "--no-defaults", "-uroot", "-h127.0.0.1", "-P" + re.search(r":(\d+)/", uri)[1], "shop"]
+            renames = "ALTER TABLE t RENAME COLUMN note TO old_note, RENAME COLUMN pin TO note"
+            subprocess.run([*client, "-e", renames], check=True)
+            stops(name, "another column", "grant to ana")
 
     @checked
     def pages() -> None:

@@ -7,6 +7,7 @@ internal import ControlStore
 internal import DatasetEngine
 internal import Platform
 internal import Session
+internal import StreamHost
 internal import TableEngine
 internal import Workspace
 
@@ -33,18 +34,17 @@ struct DatasetDependents: VersionObserver {
                 ColumnUse("page \"\(page)\"", columns: open, onlyShows: true),
             ]
         }
-        guard let catalog = try parts(of: spec.tenant)?.tables.catalog else { return uses }
-        var others: [ColumnUse] = catalog.tables.flatMap { table in
+        let opened: TenantParts? = try parts(of: spec.tenant)
+        let queries: [NamedQuery] = opened.map(NamedQuery.all) ?? []
+        var policies: [ColumnUse] = (engine?.datasets(tenant: spec.tenant) ?? []).flatMap(\.spec.policyUses)
+        policies += (opened?.tables.catalog.tables ?? []).flatMap { table in
             table.rowSecurity.policies.flatMap { name, policy in
                 policy.conditions.map { ColumnUse("policy \(name) on \(table.name)", sql: $0.text) }
             }
         }
-        // A view passes a column on under another name. Imported ones change with their source.
-        if spec.access.isRestricted || !pages.isEmpty {
-            others += catalog.views.filter { $0.mirror == nil }.map {
-                ColumnUse("view \($0.name)", sql: $0.sql, onlyShows: true)
-            }
-        }
+        var others: [ColumnUse] = policies.map { NamedQuery.expanding($0, through: queries) }
+        // These pass a column on under another name. Imported ones change with their source.
+        if spec.access.isRestricted || !pages.isEmpty { others += queries.filter { !$0.isImported }.map(\.use) }
         uses += others.filter { $0.mentions(name.name) }
         return uses
     }
@@ -82,6 +82,38 @@ struct DatasetDependents: VersionObserver {
                 "dataset.types", .text("tenant", spec.tenant), .text("dataset", spec.name),
                 .text("error", error.description))
         }
+    }
+}
+
+/// A view, function or stream, through which others may read a dataset without naming it.
+private struct NamedQuery {
+    let name: String
+    let use: ColumnUse
+    let isImported: Bool
+
+    private init(_ kind: String, _ name: String, sql: String, isImported: Bool) {
+        (self.name, self.isImported) = (name, isImported)
+        use = ColumnUse("\(kind) \(name)", sql: sql, onlyShows: true)
+    }
+
+    static func all(_ parts: TenantParts) -> [NamedQuery] {
+        let catalog: TableCatalog = parts.tables.catalog
+        var queries = catalog.views.map { NamedQuery("view", $0.name, sql: $0.sql, isImported: $0.mirror != nil) }
+        queries += catalog.functions.map { NamedQuery("function", $0.name, sql: $0.body, isImported: $0.mirror != nil) }
+        for object in parts.streams?.objects ?? [] {
+            guard let sql = object.query else { continue }
+            queries.append(NamedQuery(object.kind.rawValue.lowercased(), object.name, sql: sql, isImported: false))
+        }
+        return queries
+    }
+
+    /// The use, with all that is named by the queries which it reaches.
+    static func expanding(_ use: ColumnUse, through queries: [NamedQuery]) -> ColumnUse {
+        var (expanded, rest): (ColumnUse, [NamedQuery]) = (use, queries)
+        while let place = rest.firstIndex(where: { expanded.mentions($0.name) }) {
+            expanded.include(rest.remove(at: place).use)
+        }
+        return expanded
     }
 }
 

@@ -39,6 +39,16 @@ struct SourceAnswer {
                 table, pinned: record.spec.snapshot, wanted: wanted, last: record.polledMark, connection)
         }
 
+        /// Without a copy there are no served columns to hold the source to, but rights still name those of the version.
+        func requireCheckedColumns(_ found: SourceTable) throws(LeibrixError) {
+            guard record.columns.isEmpty, let checked = record.spec.checkedColumns else { return }
+            let columns: [ColumnDefinition] = try found.columns(selectedBy: record.spec)
+            var migration = SourceMigration(
+                before: checked, after: SourceColumns(columns, origins: found.columnOrigins(of: columns)))
+            migration.renamesInPlace = adapter.catalog.type == .mysql
+            if let change = migration.changeOfMeaning { throw .migrated(record.spec, change) }
+        }
+
         func key(_ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourceQueries.Key {
             .init(
                 catalog: adapter.catalog, record: record, mark: poll.mark,
@@ -166,6 +176,7 @@ struct SourceAnswer {
             return (known.pruned(on: connection), poll.mark, nil)
         }
         let found = try read.adapter.describe(read.table, poll, for: SourceUse(read.record, delegates: delegates), connection)
+        try read.requireCheckedColumns(found)
         let planner = LoadPlanner(record: read.record, ready: [], nowMS: service.configuration.clock.wallMicros() / 1_000, reloadsAll: false)
         if let rows = try found.remote?.rows(of: read.record.spec, nowMS: planner.nowMS, connection) {
             return (

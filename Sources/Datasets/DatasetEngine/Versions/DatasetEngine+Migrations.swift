@@ -8,7 +8,7 @@ package import RemoteCalls
 package protocol VersionObserver: Sendable {
     /// False where another process follows the tenant's sources, and this one hears of its new versions.
     func followsSources(of tenant: String) -> Bool
-    /// Those of pages, views and the policies of tables. Blocks.
+    /// Those of policies, pages, views, functions and streams. Blocks.
     func columnUses(of spec: DatasetSpec) throws(LeibrixError) -> [ColumnUse]
     /// Brings the enum types that were imported with the dataset up to date.
     func renewTypes(of spec: DatasetSpec, formerColumns: [ColumnDefinition]) async
@@ -74,20 +74,11 @@ extension DatasetEngine {
             columns.names.map { ColumnUse("the grant to \(role)", columns: $0) }
         }
         var migration = SourceMigration(before: before, after: after)
-        migration.distrustsOrder = catalog(spec.catalog)?.type == .mysql
+        migration.renamesInPlace = catalog(spec.catalog)?.type == .mysql
         if !own.columns.isEmpty { migration.grants = grants }
+        let ownPolicies: [ColumnUse] = spec.policyUses
         let others: [ColumnUse] = try observer.withLock { $0 }?.columnUses(of: spec) ?? []
-        try migration.requireSafe(for: policyUses(of: spec) + grants + [spec.ownUse] + others, of: spec)
-    }
-
-    private func policyUses(of spec: DatasetSpec) -> [ColumnUse] {
-        let all: [DatasetSpec] = [spec] + datasets(tenant: spec.tenant).map(\.spec).filter { $0.name != spec.name }
-        return all.flatMap { owner in
-            owner.access.policies.sorted { $0.key < $1.key }.compactMap { name, policy -> ColumnUse? in
-                let use = ColumnUse("policy \(name) on \(owner.qualifiedName)", sql: policy.condition)
-                return owner.name == spec.name || use.mentions(spec.qualifiedName.name) ? use : nil
-            }
-        }
+        try migration.requireSafe(for: ownPolicies + grants + [spec.ownUse] + others, of: spec)
     }
 
     /// For leibrix.loads and the log.
@@ -109,10 +100,17 @@ extension DatasetSpec {
         adopt(schema)
     }
 
+    package var policyUses: [ColumnUse] {
+        access.policies.sorted { $0.key < $1.key }.map {
+            ColumnUse("policy \($0) on \(qualifiedName)", sql: $1.condition)
+        }
+    }
+
     fileprivate var ownUse: ColumnUse {
         var names: [String] = selection.columns + dimensions.map(\.column) + constraints.flatMap(\.columns)
         names += [timeColumn, sharding?.column].compactMap(\.self)
-        names += ColumnUse("", sql: selection.filter ?? "").names
-        return ColumnUse("the dataset's definition", columns: names)
+        var use = ColumnUse("the dataset's definition", columns: names, strings: dimensions.flatMap(\.values))
+        use.include(ColumnUse("", sql: selection.filter ?? ""))
+        return use
     }
 }

@@ -41,13 +41,11 @@ extension RefreshRun {
 }
 
 extension SourceTable {
-    /// Without the ids of nested fields, which may come and go within one column.
     func columnOrigins(of columns: [ColumnDefinition]) -> ColumnOrigins {
         var found = ColumnOrigins()
         found.table = identity
         for name in columns.map(\.foldedName) {
-            found.ids[name] =
-                columnNumbers[name] ?? origins[name].map { String($0.id.prefix { $0 != "{" && $0 != "[" }) }
+            found.ids[name] = columnNumbers[name] ?? origins[name]?.id
         }
         return found.ids.isEmpty ? ColumnOrigins() : found
     }

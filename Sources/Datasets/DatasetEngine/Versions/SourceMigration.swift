@@ -4,55 +4,73 @@ package import Base
 internal import Catalog
 internal import Columnar
 
-/// Something that knows columns of a dataset by their names.
-package struct ColumnUse: Sendable {
-    /// Such as `policy "own"`.
-    let owner: String
-    /// Folded. There may be other words among them.
-    let names: Set<String>
-    /// It only shows the columns, so one that goes does no harm.
-    let onlyShows: Bool
-
-    package init(_ owner: String, columns: [String], onlyShows: Bool = false) {
-        (self.owner, names, self.onlyShows) = (owner, Set(columns.map(ColumnDefinition.folded)), onlyShows)
-    }
-
-    /// Every word and quoted name of the text counts. Strings do not, where it is plain where they end.
-    package init(_ owner: String, sql: String, onlyShows: Bool = false) {
-        let isPlain: Bool = !sql.contains("\\") && !sql.contains("$") && !sql.contains("--") && !sql.contains("/*")
-        var names: [String] = sql.matches(of: #/"(?:[^"]|"")*"|'[^']*'|\w+/#).compactMap { match -> String? in
-            let token = String(match.output)
-            guard token.hasPrefix("\"") else { return token.hasPrefix("'") ? nil : token }
-            return String(token.dropFirst().dropLast()).replacing("\"\"", with: "\"")
-        }
-        if !isPlain { names += sql.matches(of: #/\w+/#).map { String($0.output) } }
-        self.init(owner, columns: names, onlyShows: onlyShows)
-    }
-
-    /// Whether it has this name, as a column or as another word.
-    package func mentions(_ name: String) -> Bool { names.contains(ColumnDefinition.folded(name)) }
-}
-
 struct SourceMigration {
     let before: SourceColumns
     let after: SourceColumns
-    /// The source has no ids of columns, but renames them in place, so a change of their order may be an exchange.
-    var distrustsOrder: Bool = false
+    /// The source has no ids of columns, but renames them in place.
+    var renamesInPlace: Bool = false
     /// A grant may outlast its column, and would open a new one of that name. Empty where `before` may lack columns
     /// that the dataset has gained since.
     var grants: [ColumnUse] = []
 
-    /// The folded names that stand for another column than before.
+    /// The folded names that stand for another column than before, or may.
     private var reassigned: [String] {
         let (old, new) = (before.columns.map(\.foldedName), after.columns.map(\.foldedName))
-        if distrustsOrder {
-            return zip(old.filter(new.contains), new.filter(old.contains)).filter { $0 != $1 }.map(\.0)
+        // The sets of releases before 0.8 have no ids.
+        if renamesInPlace || before.origins.ids.isEmpty && !after.origins.ids.isEmpty {
+            // With the same types in the same places, a name that has moved may have gone to another column.
+            let mayBeRenames: Bool = before.columns.map(\.type) == after.columns.map(\.type)
+            let moved: [String] = mayBeRenames ? zip(old, new).filter { $0 != $1 && new.contains($0) }.map(\.0) : []
+            return moved + zip(old.filter(new.contains), new.filter(old.contains)).filter { $0 != $1 }.map(\.0)
         }
-        guard before.origins.table == after.origins.table else { return [] }
         return old.filter { name in
-            guard let was = before.origins.ids[name], let now = after.origins.ids[name] else { return false }
-            return was != now
+            guard let (was, now) = ids(of: name) else { return false }
+            return was.prefix { !"{[".contains($0) } != now.prefix { !"{[".contains($0) }
         }
+    }
+
+    /// As `ColumnOrigin` spells them. nil where they cannot be compared.
+    private func ids(of name: String) -> (was: String, now: String)? {
+        guard before.origins.table == after.origins.table, let was = before.origins.ids[name],
+            let now = after.origins.ids[name]
+        else { return nil }
+        return (was, now)
+    }
+
+    /// The folded names of a column's nested fields that stand for another field than before.
+    private func reassignedFields(of column: String) -> [String] {
+        guard let (was, now) = ids(of: column), was != now else { return [] }
+        func fields(_ id: String) -> [String: Set<Substring>] {
+            id.matches(of: #/[{,]([^{},]*):([^{},:\[\]]+)/#).reduce(into: [:]) {
+                $0[ColumnDefinition.folded(String($1.output.1)), default: []].insert($1.output.2)
+            }
+        }
+        let new: [String: Set<Substring>] = fields(now)
+        // Fields at several depths may have one name.
+        return fields(was).filter { name, ids in new[name].map { !ids.isSubset(of: $0) } ?? false }.keys.sorted()
+    }
+
+    /// The labels of an enum column that are gone, or may have gone to other rows.
+    private func renamedLabels(of column: ColumnDefinition) -> [String] {
+        func labels(_ type: DataType?) -> [String] {
+            switch type {
+            case .enumeration(let all)?: all
+            case .list(let element)?: labels(element)
+            default: []
+            }
+        }
+        let (old, new) = (labels(column.type), labels(after.columns.first { $0.foldedName == column.foldedName }?.type))
+        guard !new.isEmpty, new.filter(old.contains) != old else { return [] }
+        return old.indices.filter { $0 >= new.count || new[$0] != old[$0] }.map { old[$0] }
+    }
+
+    /// Why a query or a right that names a column might now mean other values.
+    var changeOfMeaning: String? {
+        let within: ColumnDefinition? = before.columns.first {
+            !reassignedFields(of: $0.foldedName).isEmpty || !renamedLabels(of: $0).isEmpty
+        }
+        return reassigned.first.map { "\"\($0)\" may be another column now" }
+            ?? within.map { "a field or label of \"\($0.name)\" was renamed" }
     }
 
     /// A change that leaves the types alone and still needs a new version, if the dataset is to equal its source.
@@ -70,13 +88,26 @@ struct SourceMigration {
             (old.filter { !new.contains($0) }, "is gone", uses.filter { !$0.onlyShows }),
             (new.filter { !old.contains($0) }, "is a new column", grants),
         ]
+        func refusal(_ name: String, _ what: String, _ use: ColumnUse) -> LeibrixError {
+            LeibrixError(
+                .incompatibleSchema, "\"\(name)\" of \(spec.sourceName) \(what), and \(use.owner) names it",
+                hint: "The old version keeps serving. Change or remove \(use.owner), or accept the source's "
+                    + "columns with CREATE OR REPLACE DATASET.")
+        }
         for (names, what, uses) in changes {
             for name in names {
-                guard let use = uses.first(where: { $0.names.contains(name) }) else { continue }
-                throw LeibrixError(
-                    .incompatibleSchema, "\"\(name)\" of \(spec.sourceName) \(what), and \(use.owner) names it",
-                    hint: "The old version keeps serving. Change or remove \(use.owner), or accept the source's "
-                        + "columns with CREATE OR REPLACE DATASET.")
+                if let use = uses.first(where: { $0.mentions(name) }) { throw refusal(name, what, use) }
+            }
+        }
+        for column in before.columns {
+            let (name, readers) = (column.foldedName, uses.filter { $0.mentions(column.name) })
+            for field in readers.isEmpty ? [] : reassignedFields(of: name) {
+                guard let use = readers.first(where: { $0.mentions(field) || $0.quotes(field) }) else { continue }
+                throw refusal("\(name).\(field)", "may be another field now", use)
+            }
+            for label in readers.isEmpty ? [] : renamedLabels(of: column) {
+                guard let use = readers.first(where: { $0.quotes(label) }) else { continue }
+                throw refusal(name, "has renamed its label \(sqlString(label))", use)
             }
         }
     }
