@@ -175,12 +175,13 @@ final class Leader: Sendable {
             switch LeaderRequest(request.value) {
             case .define(let definitions): return try records.define(definitions, keys)
             case .ready(let proposal):
-                let worker = request.key.dropFirst(keys.requests.count).prefix { $0 != "/" }
-                return try records.ready(proposal, keys, floor: store.fence, from: String(worker))
+                let worker = String(request.key.dropFirst(keys.requests.count).prefix { $0 != "/" })
+                let isOutdated: Bool = state.withLock { $0.reports[worker]?.knowsVersions == false }
+                return try records.ready(proposal, keys, floor: store.fence, from: worker, isOutdated: isOutdated)
             case nil: throw LeibrixError(.protocolViolation, "the request cannot be read", hint: "Bring all masters and workers to one version.")
             }
         }
-        let answer = LeaderAnswer(decided.map(\.token))
+        let answer = LeaderAnswer(decided.flatMap { $0.refusal.map(Result.failure) ?? .success($0.token) })
         let key = keys.answers + request.key.dropFirst(keys.requests.count)
         let change = (try? decided.get()) ?? LeaderRecords.Change()
         do throws(LeibrixError) {
