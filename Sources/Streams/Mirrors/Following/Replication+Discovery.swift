@@ -21,8 +21,11 @@ struct Discovery {
 }
 
 extension Replication {
-    /// Starts the import of new tables, and of refused ones that have changed or rested.
-    func discover(beside mirrors: [MirroredTable]) throws(LeibrixError) {
+    /// Starts the import of new tables, and of refused ones that have changed or rested. The mirrors were checked
+    /// when `tables` had these `checkedVersions`.
+    func discover(beside mirrors: [MirroredTable], tables: [SourceTable], checkedVersions: [String])
+        throws(LeibrixError)
+    {
         var following = SchemaFollowing(of: catalog, in: engine)
         guard !following.schemas.isEmpty else { return shared.discovery.withLock { $0.refusals = [:] } }
         let before = following
@@ -42,6 +45,8 @@ extension Replication {
         let due = new.filter { path in refusals[path].map { $0.version != versions[path] || $0.dueNanos <= now } ?? true
         }
         guard let schema = due.first.flatMap(following.schema(of:)) else { return }
+        // One that was renamed since then is in the listing, but is not new.
+        guard try self.versions(of: tables) == checkedVersions else { return }
         let room = min(MirrorLimits.followedMirrorsMax - mirrors.count, MirrorLimits.discoveredTablesMax)
         guard room > 0 else {
             let reason = "the catalog has \(MirrorLimits.followedMirrorsMax) mirrors"

@@ -15,7 +15,11 @@ extension Replication {
     func locate(_ mirror: MirroredTable, slot: String) throws(LeibrixError) -> SourceTable? {
         var found: SourceTable?
         let keeps = mirror.source.keepsDefinitions
-        for path in mirror.source.paths where found == nil {
+        // One that has taken its table's new name has no claim to the old one, even before `followRenames` says so.
+        let isRenamed: Bool =
+            statements.base?.standsInForSource == true
+            && [mirror.table.schema, mirror.table.name] == mirror.source.path
+        for path in isRenamed ? [mirror.source.path] : mirror.source.paths where found == nil {
             found = try source.describe(path, slot: slot, keepsDefinitions: keeps)
         }
         if found == nil, let path = try source.path(ofRenamed: mirror.source), !isClaimed(path, besides: mirror.id) {

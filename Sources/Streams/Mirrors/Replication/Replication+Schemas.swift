@@ -72,7 +72,7 @@ extension Replication {
         // A table that was renamed must not be taken for a new one.
         guard !schemas.isIncomplete, schemas.explainedBy.isEmpty, !engine.isPaused(all) else { return }
         try followRenames(of: all)
-        try discover(beside: mirrors)
+        try discover(beside: mirrors, tables: watched.map(\.table), checkedVersions: versions)
         try checkViews(tableVersions: versions)
         if !isSettling { try SourceTypes(self).dropUnused() }
     }
