@@ -11,6 +11,7 @@ import shutil
 import subprocess
 import sys
 import time
+from collections import Counter
 from pathlib import Path
 
 import deltalake
@@ -29,6 +30,7 @@ ARROW = {"int": pa.int32(), "bigint": pa.int64(), "double precision": pa.float64
 ICEBERG = dict(zip(ARROW, [types.IntegerType(), types.LongType(), types.DoubleType(), types.StringType()], strict=True))
 FIXED = {"id": "int", "owner": "text", "note": "text"}
 CHANGES = ["add", "drop", "rename", "retype", "reorder", "remake", "guarded"]
+POLLS_MAX = 3
 chance = random.Random(SEED)
 
 
@@ -190,20 +192,30 @@ def answer(connection: object, sql: str) -> tuple | None:
         return None
 
 
-def await_equal(table: Table) -> float:
-    """Returns how long it took."""
-    began, sql, expected = time.monotonic(), f"SELECT * FROM {table.name} ORDER BY id", table.expected([*table.columns])
-    try:
-        until(lambda: answer(server, sql) == expected, 90)
-    except AssertionError:
-        reason = rows(server, f"SELECT reason FROM leibrix.datasets WHERE dataset = '{table.name}'")
-        equal((answer(server, sql), reason), (expected, [(None,)]))
-    seconds = time.monotonic() - began
+def polls(table: Table) -> int:
+    return rows(server, f"SELECT polls FROM leibrix.datasets WHERE dataset = '{table.name}'")[0][0]
+
+
+def await_equal(table: Table) -> int:
+    """Returns how many polls it took, at most. One of them may have begun before the change."""
+    first, sql, expected = polls(table), f"SELECT * FROM {table.name} ORDER BY id", table.expected([*table.columns])
+    missed = 0
+
+    def is_equal() -> bool:
+        nonlocal missed
+        ended, found = polls(table) - first, answer(server, sql)
+        if found != expected:
+            missed = ended
+            reason = f"SELECT reason FROM leibrix.datasets WHERE dataset = '{table.name}'"
+            assert ended < POLLS_MAX, f"after {ended} polls: {found}, not {expected}: {rows(server, reason)}"
+        return found == expected
+
+    until(is_equal, 90)
     with server.connect("ana") as ana:
         equal(answer(ana, f"SELECT id, note FROM {table.name} ORDER BY id"), table.expected(["id", "note"], "ana"))
         for name in set(table.columns) - {"id", "note"}:
             refused(ana, f"SELECT {name} FROM {table.name}", "42501")
-    return seconds
+    return missed + 1
 
 
 def hide_and_restore(table: Table) -> None:
@@ -217,7 +229,7 @@ def hide_and_restore(table: Table) -> None:
 
 
 def year() -> None:
-    delays = []
+    counts = Counter()
     steps = [(table, change) for table in tables for change in CHANGES] * sized(1, 9)
     chance.shuffle(steps)
     for step, (table, change) in enumerate(steps[: sized(35, 300)]):
@@ -230,9 +242,8 @@ def year() -> None:
             chance.choice([server.process.kill, server.process.terminate])()
             server.process.wait()
             server.__enter__()
-        delays.append(await_equal(table))
-    delays.sort()
-    print(f"seconds until the rows were equal: median {delays[len(delays) // 2]:.1f}, longest {delays[-1]:.1f}")
+        counts[await_equal(table)] += 1
+    print(f"migrations by the polls until the rows were equal: {sorted(counts.items())}")
 
 
 with postgres() as (pg, pg_options), mariadb("DO 1") as my_options, Server(PROGRAM, FOLDER) as server:

@@ -14,6 +14,8 @@ struct DatasetState: Sendable {
     private var periods: HeldPeriods?
     var lane = RefreshLane()
     var schedule: PollSchedule
+    /// The refreshes that have ended in this process, with whatever result.
+    var polls: Int64 = 0
     /// Of the last refresh; nil after one that succeeded.
     var failure: LeibrixError?
     /// `failure` is that of a new definition, and says nothing of the rows that are served.

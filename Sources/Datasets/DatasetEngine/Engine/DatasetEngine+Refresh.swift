@@ -147,6 +147,7 @@ extension DatasetEngine {
         let next = state.withLock { state -> (waiters: [RefreshLane.Waiter], startsNext: Bool, isForced: Bool)? in
             guard var dataset = state.datasets[key], dataset.generation == generation else { return nil }
             dataset.running = nil
+            if !keepsSnapshot { dataset.polls += 1 }
             switch result {
             case .success where keepsSnapshot: break
             case .success:

@@ -37,7 +37,7 @@ extension DatasetEngine {
             .init("refreshed_at", .timestampTZ), .init("reason", .varchar), .init("reread", .boolean), .init("shard_by", .varchar), .init("shards", .bigInt),
             .init("dialect", .varchar), .init("on_limit", .varchar), .init("spread", .varchar),
             .init("stale_since", .timestampTZ), .init("dataset_id", .bigInt), .init("version", .bigInt),
-            .init("on_schema_change", .varchar),
+            .init("on_schema_change", .varchar), .init("polls", .bigInt),
         ]
         return SystemTable(schema: "leibrix", name: "datasets", columns: columns) { [self] () throws(LeibrixError) in
             let found = shown {
@@ -67,7 +67,7 @@ extension DatasetEngine {
             .optional(spec.hashSharding.map { Int64($0.count) }),
             .string((spec.dialect ?? .duckDB).rawValue), .optional(spec.onLimit?.rawValue),
             .optional(spec.sharding?.spread), .optional(micros: dataset.staleSinceMicros), .integer(dataset.record.id),
-            .integer(spec.version), .string((spec.onSchemaChange ?? .stop).rawValue),
+            .integer(spec.version), .string((spec.onSchemaChange ?? .stop).rawValue), .integer(dataset.polls),
         ]
     }
 

@@ -61,7 +61,7 @@ struct SystemColumns: Sendable {
             all: """
                 tenant dataset source state time_column granularity refresh_ms retain replicas fallback epochs rows
                 bytes snapshot_id created_at refreshed_at reread shard_by shards dialect on_limit spread stale_since
-                dataset_id version on_schema_change
+                dataset_id version on_schema_change polls
                 """,
             owner: "reason"),
         "epochs": .init(
