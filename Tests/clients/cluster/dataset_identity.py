@@ -6,9 +6,10 @@ import signal
 import sys
 import threading
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 from check import checked, done, equal
-from own_cluster import Cluster, add_file, children, failure, one, psycopg, read, until
+from own_cluster import Cluster, Node, add_file, children, failure, one, psycopg, read, until, with_clock
 from source_servers import postgres
 
 SHARDS = "shard_by = 'id', replicas = 1, fallback = false, shards = "
@@ -22,6 +23,11 @@ def answer(sql: str) -> object:
             return one(session, sql)
     except psycopg.OperationalError:
         return None
+
+
+def at_worker(node: Node) -> psycopg.Connection:
+    address = f"host=127.0.0.1 port={node.ports['pg']} user=admin dbname=leibrix"
+    return psycopg.connect(address, password=read(f"{node.folder}/data/cluster.secret"), autocommit=True)
 
 
 def await_copies() -> None:
@@ -100,14 +106,7 @@ with Cluster(*sys.argv[1:3]) as cluster, postgres() as (source, catalog):
         """a join waits for a copy that is still loading, for as long as statement_timeout allows"""
         create("few FROM lake.visits WHERE id < 2 WITH (replicas = 1)")
         slow = one(admin, "SELECT worker FROM leibrix.assignments WHERE dataset = 'few'")
-        at_slow, at_other = (
-            psycopg.connect(
-                f"host=127.0.0.1 port={node.ports['pg']} user=admin dbname=leibrix",
-                password=read(f"{node.folder}/data/cluster.secret"),
-                autocommit=True,
-            )
-            for node in sorted(cluster.workers, key=lambda node: node.name != slow)
-        )
+        at_slow, at_other = map(at_worker, sorted(cluster.workers, key=lambda node: node.name != slow))
         join = "SELECT count(*) FROM few JOIN many USING (id)"
         with frozen_loaders(slow):
             at_other.execute("CREATE DATASET many FROM lake.visits WITH (replicas = 2, fallback = false)")
@@ -154,6 +153,53 @@ with Cluster(*sys.argv[1:3]) as cluster, postgres() as (source, catalog):
                 worker.kill()
         cluster.start()
         equal(until(lambda: answer("SELECT count(*) FROM visits")), 100)
+
+    @checked
+    def no_copy() -> None:
+        """a worker without a copy neither loads nor asks the source for a granted name that means another column"""
+        session = cluster.connect()
+        source.execute("CREATE TABLE cards AS SELECT 'plain' AS note, 'secret' AS pin")
+        session.execute("CREATE DATASET cards FROM erp.public.cards WITH (replicas = 1); REFRESH DATASET cards")
+        holder = until(lambda: answer("SELECT worker FROM leibrix.assignments WHERE dataset = 'cards' AND serving"))
+        at_holder, at_other = map(at_worker, sorted(cluster.workers, key=lambda node: node.name != holder))
+        at_holder.execute("CREATE USER ana PASSWORD 'p'; GRANT SELECT (note) ON cards TO ana")
+        at_holder.execute("ALTER DATASET cards SET (on_schema_change = 'follow')")
+        until(lambda: one(at_other, "SELECT on_schema_change FROM leibrix.datasets WHERE dataset = 'cards'") == "follow")
+        equal(one(at_other, "SELECT note FROM cards"), "plain")
+        source.execute("ALTER TABLE cards DROP note; ALTER TABLE cards RENAME pin TO note")
+        assert "another column" in str(failure(at_other.execute, "SELECT max(note) FROM cards"))
+        at_holder.execute("ALTER DATASET cards SET (replicas = 2)")
+        reason = "SELECT reason FROM leibrix.datasets WHERE dataset = 'cards'"
+        until(lambda: "grant to ana" in str(one(at_other, reason)))
+        at_holder.execute("DROP DATASET cards")
+
+    @checked
+    def ids() -> None:
+        """no id is given twice by workers at once, nor after a restart of all nodes, although a clock was ahead"""
+        first, given = cluster.workers[0], []
+        command = first.command
+
+        def create_at(node: Node, names: list[str]) -> None:
+            with at_worker(node) as session:
+                for name in names:
+                    session.execute(f"CREATE DATASET {name} FROM lake.visits WHERE id < 0")
+                    given.append(one(session, "SELECT dataset_id FROM leibrix.datasets WHERE dataset = %s", name))
+                    if name != "kept":
+                        session.execute(f"DROP DATASET {name}")
+
+        first.stop()
+        first.command = with_clock("+1h") + command
+        cluster.start()
+        create_at(first, ["kept"])
+        first.command = command
+        for _ in range(2):
+            for node in cluster.workers + cluster.masters:
+                node.kill()
+            cluster.start()
+            until(lambda: not failure(at_worker(first).execute, f"COMMENT ON DATASET kept IS '{len(given)}'"))
+            with ThreadPoolExecutor() as pool:
+                list(pool.map(lambda node: create_at(node, [f"{node.name}_{n}" for n in range(4)]), cluster.workers))
+        equal((len(set(given)), min(given)), (17, given[0]))
 
 
 done()

@@ -279,4 +279,20 @@ with postgres() as (source, options), Server(PROGRAM, f"{FOLDER}/server") as ser
                 equal((rows(up, "TABLE a"), rows(up, "TABLE b")), ([(1,)], [(1, 2)]))
 
 
+@checked
+def ids() -> None:
+    """a dropped dataset's id is not given again after a restart with a clock that is behind"""
+    write(f"{FOLDER}/ids/lake", {"t.parquet": pa.table({"id": [1]})})
+    own, given = Server(PROGRAM, f"{FOLDER}/ids"), []
+    command = own.command
+    for name, clock in ("kept", with_clock("+1h")), ("dropped", []), ("dropped", []):
+        own.command = clock + command
+        with own:
+            own.execute(f"CREATE CATALOG IF NOT EXISTS lake WITH (type = 'parquet', uri = 'file://{FOLDER}/ids/lake')")
+            own.execute(f"CREATE DATASET {name} FROM lake.t")
+            given += rows(own, f"SELECT dataset_id FROM leibrix.datasets WHERE dataset = '{name}'")
+            own.execute("DROP DATASET IF EXISTS dropped")
+    assert given[0] < given[1] < given[2], given
+
+
 done()

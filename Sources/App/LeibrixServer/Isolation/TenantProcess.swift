@@ -11,6 +11,7 @@ package import Catalog
 package import Columnar
 internal import Confinement
 internal import ControlStore
+internal import Coordination
 package import Doorway
 internal import Platform
 package import ProcessLink
@@ -70,7 +71,8 @@ package final class TenantProcess: ConnectionTaker {
         self.principals = principals
         share = ControlStoreShare(
             principals, tenant: start.tenant,
-            settings: StreamHost.keyPrefix(start.tenant), SavedItems.keyPrefix(start.tenant))
+            settings: StreamHost.keyPrefix(start.tenant), SavedItems.keyPrefix(start.tenant),
+            LastDatasetID.setting(tenant: ControlKey.part(start.tenant)))
         let environment = ChildEnvironment.tenant + ChildEnvironment.backtrace
         child = try ChildProcess(program, ["tenant", start.tenant], environment: environment + ["LEIBRIX_LINK=\(ChildProcess.linkDescriptor)"])
         link = CallLink(child.link, name: "tenant", workers: Self.callsMax)

@@ -53,6 +53,9 @@ struct WorkerRecords: Sendable {
         for case .delete(.dataset(let key)) in writes {
             if let dropped = datasets[key] { superseded[ControlKey.dataset(key).path, default: []].insert(dropped.id) }
         }
+        for case .put(.setting(let name, let value)) in writes where name.hasPrefix(LastDatasetID.prefix) {
+            try requireUnusedID(value, at: ControlKey.setting(name).path)
+        }
         let changesEpochs = writes.contains { if case .put(.epoch) = $0 { true } else { false } }
         return try writes.map { (write) throws(LeibrixError) in
             guard case .put(.dataset(var record)) = write else { return write }
@@ -81,6 +84,16 @@ struct WorkerRecords: Sendable {
             }
             return .put(.dataset(record))
         }
+    }
+
+    /// The leader refuses the write if this worker's knowledge is behind, so the setting only grows.
+    private func requireUnusedID(_ id: String, at path: String) throws(LeibrixError) {
+        guard case .setting(_, let last)? = known[path].flatMap({ ControlRecord(etcdValue: $0) }),
+            Int64(last) ?? 0 >= Int64(id) ?? 0
+        else { return }
+        throw LeibrixError(
+            .serializationFailure, "a dataset was created through another worker meanwhile",
+            hint: "Run the statement again.")
     }
 
     /// Whether the writer of `record` has heard of every rename and switch that `defined` has been through.

@@ -2,6 +2,8 @@
 public enum DatasetLimits {
     /// Loads and polls remembered in leibrix.loads after they ended.
     public static let loadsRememberedMax = 500
+    /// How often a worker tries a new dataset's id while others create datasets too.
+    static let newIDAttemptsMax: Int = 30
     /// Rows that one COPY should have at least before small epochs are put together.
     static let groupRowsMin: Int64 = 4_000_000
     /// Bytes of rows that one COPY may hold before they are sealed, over all its epochs and threads.

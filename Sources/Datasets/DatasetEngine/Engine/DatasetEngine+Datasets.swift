@@ -2,6 +2,7 @@ public import Base
 public import Catalog
 internal import Columnar
 internal import ControlStore
+internal import Coordination
 internal import DuckDBKit
 internal import Platform
 internal import RemoteCalls
@@ -40,10 +41,11 @@ extension DatasetEngine {
             found.protection.apply(to: &complete, options: options)
             complete.selection.widensColumns = asked.selection.widensColumns
             // A dataset that was renamed or replaced may have kept this key.
-            if record(complete.key)?.spec.binding.changes ?? 0 > 0 {
-                complete.binding.storageName = makeStorageName(name)
+            let needsOwnKey: Bool = record(complete.key)?.spec.binding.changes ?? 0 > 0
+            try withNewID { (id) throws(LeibrixError) in
+                if needsOwnKey { complete.binding.storageName = "\(name)@\(id)" }
+                try admit(complete, newID: id)
             }
-            try committing { () throws(LeibrixError) in try admit(complete) }
             announceDescriptions(of: tenant)
             return complete.key
         }
@@ -58,10 +60,21 @@ extension DatasetEngine {
             hint: "Shard or spread tables of iceberg, delta and parquet catalogs.")
     }
 
-    /// For a key that no dataset has had.
-    func makeStorageName(_ name: String) -> String {
-        let now: Int64 = nowMicros
-        return "\(name)@\(state.withLock { $0.makeID(nowMicros: now) })"
+    /// Runs `body`, which admits a dataset or a version, under `committing`. It gets a number that no id or key has had,
+    /// and runs again with a larger one if another worker has been faster. Blocks.
+    func withNewID(_ body: (Int64) throws(LeibrixError) -> Void) throws(LeibrixError) {
+        for attempt in 1... {
+            let now: Int64 = nowMicros
+            do throws(LeibrixError) {
+                return try committing { () throws(LeibrixError) in
+                    try body(state.withLock { $0.makeID(nowMicros: now) })
+                }
+            } catch  where error.code == .serializationFailure && attempt < DatasetLimits.newIDAttemptsMax {
+                Pause.milliseconds(Int(Random.integer(UInt64.self) % UInt64(10 * attempt)))
+                let settings: [String: String] = try store.load().settings
+                state.withLock { $0.noteUsedIDs(settings) }
+            }
+        }
     }
 
     private func withDialect(_ spec: DatasetSpec, _ catalog: CatalogSpec) -> DatasetSpec {
@@ -78,11 +91,11 @@ extension DatasetEngine {
             hint: "DROP DATASET takes it away, CREATE OR REPLACE DATASET redefines it.")
     }
 
-    /// With `id`, as another version of that dataset.
-    func admit(_ spec: DatasetSpec, id: Int64? = nil) throws(LeibrixError) {
-        let now = nowMicros
-        let id: Int64 = id ?? state.withLock { $0.makeID(nowMicros: now) }
-        let records = ([spec] + spec.shards).map { DatasetRecord(spec: $0, createdMicros: id) }
+    /// `newID` comes from `withNewID`. Another version of a dataset keeps that one's id.
+    func admit(_ spec: DatasetSpec, newID: Int64, versionOf id: Int64? = nil) throws(LeibrixError) {
+        let records = ([spec] + spec.shards).map { DatasetRecord(spec: $0, createdMicros: id ?? newID) }
+        let lastID: ControlRecord = .setting(
+            name: LastDatasetID.setting(tenant: ControlKey.part(spec.tenant)), value: String(newID))
         let refused = state.withLock { state -> String? in
             if spec.isNamed, state.key(named: TenantName(spec.tenant, spec.name)) != nil { return spec.name }
             if let taken = records.first(where: { state.datasets[$0.spec.key] != nil || state.catalogs[spec.catalog] == nil }) { return taken.spec.name }
@@ -94,7 +107,7 @@ extension DatasetEngine {
             throw Self.duplicate(refused)
         }
         do throws(LeibrixError) {
-            try store.commit(records.map { .put(.dataset($0)) })
+            try store.commit(records.map { .put(.dataset($0)) } + [.put(lastID)])
         } catch {
             state.withLock { for record in records { $0.datasets[record.spec.key] = nil } }
             throw error
@@ -107,7 +120,12 @@ extension DatasetEngine {
         let before: String? = record(key)?.spec.loadOptions
         try await update(key) { [self] spec throws(LeibrixError) in
             var altered: DatasetSpec = try spec.altered(by: options)
-            if altered.onSchemaChange != .follow { altered.checkedColumns = nil }
+            if altered.onSchemaChange != .follow {
+                altered.checkedColumns = nil
+            } else if altered.checkedColumns == nil, let own = record(key), !own.columns.isEmpty {
+                // Workers that get a copy later must know which columns the rights were given for.
+                altered.checkedColumns = SourceColumns(own.columns, origins: own.origins)
+            }
             if let catalog = catalog(spec.catalog) {
                 try SourceProtection.checkOption(of: altered, catalog)
                 try altered.checkStatisticsOption(catalog)

@@ -27,6 +27,7 @@ extension DatasetEngine {
         stored.datasets = stored.datasets.filter { serves($0.key.tenant) }
         state.withLock { state in
             state.catalogs = stored.catalogs
+            state.noteUsedIDs(stored.settings)
             for record in stored.datasets.values { state.add(record, nowMS: steadyMS) }
         }
         let byDataset = Dictionary(grouping: stored.epochs.filter { stored.datasets[$0.datasetKey] != nil }, by: \.datasetKey)

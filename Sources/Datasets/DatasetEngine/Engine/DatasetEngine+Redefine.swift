@@ -79,7 +79,7 @@ extension DatasetEngine {
             try await ddlPool.run { [self] () throws(LeibrixError) in
                 var spec = try requireWhole(key)
                 (spec.name, spec.binding) = (name, DatasetBinding())
-                try admit(spec)
+                try withNewID { (id) throws(LeibrixError) in try admit(spec, newID: id) }
                 try drop(key)
             }
             return request(target, isForced: false, waiter: nil)

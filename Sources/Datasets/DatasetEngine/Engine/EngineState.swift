@@ -1,5 +1,6 @@
 internal import Base
 internal import Catalog
+internal import Coordination
 internal import DuckDBKit
 
 /// Everything the engine holds in memory, behind one lock. Snapshots are never let go of under the lock: their release
@@ -36,6 +37,13 @@ struct EngineState: Sendable {
         lastGeneration += 1
         largestID = max(largestID, record.id)
         datasets[record.spec.key] = DatasetState(record: record, generation: lastGeneration, nowMS: nowMS)
+    }
+
+    /// Reads `LastDatasetID` from the store's settings.
+    mutating func noteUsedIDs(_ settings: [String: String]) {
+        for (name, value) in settings where name.hasPrefix(LastDatasetID.prefix) {
+            largestID = max(largestID, Int64(value) ?? 0)
+        }
     }
 
     /// For a new dataset. A clock that stands still or is set back gives no id twice.

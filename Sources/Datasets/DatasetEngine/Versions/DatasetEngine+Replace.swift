@@ -106,17 +106,18 @@ extension DatasetEngine {
             var spec: DatasetSpec = next.spec
             spec.keepIndexes(on: next.columns)
             spec.binding = DatasetBinding()
-            (spec.binding.storageName, spec.binding.standing) = (makeStorageName(spec.name), .incoming(worker: worker))
-            let key: TenantName = spec.key
-            state.withLock { _ = $0.awaitedVersions.insert(key) }
+            spec.binding.standing = .incoming(worker: worker)
             do throws(LeibrixError) {
-                try committing { () throws(LeibrixError) in
-                    try admit(spec, id: requireUnreplaced(next.old.key).record.id)
+                try withNewID { (number) throws(LeibrixError) in
+                    endWait(for: spec.key)
+                    spec.binding.storageName = "\(spec.name)@\(number)"
+                    state.withLock { [key = spec.key] in _ = $0.awaitedVersions.insert(key) }
+                    try admit(spec, newID: number, versionOf: requireUnreplaced(next.old.key).record.id)
                 }
                 for own in [spec] + spec.shards { catchUp(own.key) }
-                return try requireDataset(key).record
+                return try requireDataset(spec.key).record
             } catch {
-                endWait(for: key)
+                endWait(for: spec.key)
                 throw error
             }
         }
