@@ -229,6 +229,7 @@ with running:
         grow(7, range(160, 240))
         client.expect("SELECT state, error LIKE '%belongs to task%' FROM leibrix.sources WHERE source = 'split'",
                       [("FAILED", True)])
+        client.expect("SELECT error ~ 'has grown from . to 7' FROM leibrix.sources WHERE source = 'split'", [(True,)])
         drop("split")
 
     @checked

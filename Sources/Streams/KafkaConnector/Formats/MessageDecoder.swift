@@ -89,8 +89,8 @@ final class MessageDecoder {
         )
     }
 
-    /// Adds at most one row. Throws where the registry fails.
-    func decode(_ record: KafkaRecord) throws(LeibrixError) -> Rejection? {
+    /// Adds at most one row. Throws where the registry fails. `partitionCount` asks the broker, to explain a rejection.
+    func decode(_ record: KafkaRecord, partitionCount: () -> Int32? = { nil }) throws(LeibrixError) -> Rejection? {
         let hasValue = record.copyValue(to: &value)
         // Debezium follows each delete event with a tombstone, for compaction.
         if !hasValue, options.envelope == .debezium { return nil }
@@ -100,7 +100,9 @@ final class MessageDecoder {
         do {
             let isDelete = hasValue ? try readValue() : try readTombstone(record)
             try readMetadata(record, isDelete: isDelete)
-            if let fault = keyCheck?.fault(of: record, builder) { throw LeibrixError(.streamSchema, fault) }
+            if let fault = keyCheck?.fault(of: record, builder, partitionCount: partitionCount) {
+                throw LeibrixError(.streamSchema, fault)
+            }
             builder.endRow()
             return nil
         } catch let error as LeibrixError {

@@ -93,7 +93,7 @@ final class PartitionReader {
                     return
                 }
                 let row = decoder.builder.count
-                let rejection = try decoder.decode(record)
+                let rejection = try decoder.decode(record) { try? client.partitionCount() }
                 badBytes += rejection?.record.raw.count ?? 0
                 let after = PartitionPosition(
                     next: record.offset &+ 1, lastOffset: record.offset, lastTimestampMS: record.timestampMS)
