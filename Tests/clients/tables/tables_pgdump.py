@@ -67,6 +67,14 @@ QUESTIONS = [
 ]
 
 
+STREAMS = [
+    "CREATE SOURCE clicks (n int)", "GRANT SELECT ON clicks TO readers", "CREATE TABLE sunk (n int)",
+    "CREATE STREAM odd_clicks AS SELECT n FROM clicks WHERE n % 2 = 1", "CREATE SINK sinking FROM odd_clicks INTO TABLE sunk",
+    "CREATE MATERIALIZED VIEW click_counts AS SELECT count(*) AS n FROM odd_clicks", "CREATE VIEW shown AS TABLE click_counts",
+    "CREATE VIEW stock_count AS SELECT count(*) FROM stock",
+]
+
+
 def address(database):
     return f"host=127.0.0.1 port={port} user=admin dbname={database}"
 
@@ -96,5 +104,16 @@ def moves():
             equal(copy.execute("SELECT max(id) FROM crm.customer").fetchone(), (301,))
 
 
+def beside_streams():
+    with psycopg.connect(address("leibrix"), autocommit=True) as source:
+        for sql in STREAMS:
+            source.execute(sql)
+        source.execute("CREATE DATABASE beside")
+        text = run("pg_dump", address("leibrix"))
+        equal([name for name in ("clicks", "odd_clicks", "click_counts", "stock_count") if name in text], ["stock_count"])
+        run("psql", "-X", "-q", "-v", "ON_ERROR_STOP=1", address("beside"), given=text)
+
+
 check("moves", moves)
+check("beside streams", beside_streams)
 done()

@@ -179,6 +179,7 @@ final class CatalogDescription: SessionSignals {
         snapshot.qualifiedQuery = { query in
             try? SQLText(query).qualifying { names.contains($0) ? TableCatalog.publicSchema : nil }
         }
+        snapshot.markStreamedRelations()
         snapshot.types = catalog.types
         snapshot.functions = catalog.functions
         return snapshot

@@ -99,9 +99,12 @@ extension PostgresModel {
             }
     }
 
-    /// The schema leibrix and its relations belong to the extension of that name.
+    /// The schema leibrix and its relations belong to the extension of that name. So does what comes from streams,
+    /// which pg_dump therefore leaves out.
     private var ownDependencies: [Dependency] {
-        let own = relations.filter { $0.schema == "leibrix" }.map { Address.relation($0.oid) }
+        let streamed: Set<[String]> = Set(snapshot.relations.filter(\.isStreamed).map { [$0.schema, $0.name] })
+        let members = relations.filter { $0.schema == "leibrix" || streamed.contains([$0.schema, $0.name]) }
+        let own: [Address] = members.map { Address.relation($0.oid) }
         let product = Address(kind: SystemOID.extensionClass, oid: SystemOID.ownExtension)
         return ([.schema(SystemOID.schema("leibrix"))] + own).map { ($0, product, "e") }
     }

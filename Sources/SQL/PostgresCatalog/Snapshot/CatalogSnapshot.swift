@@ -91,6 +91,8 @@ public struct CatalogSnapshot: Sendable {
         public var checkOption: String?
         /// A table's reloptions, each as name=value.
         package var options: [String] = []
+        /// A source, or what is computed from one: no statement of a dump could make it again.
+        package var isStreamed: Bool = false
 
         public init(
             schema: String, name: String, kind: Kind = .table, columns: [Column], comment: String? = nil, rows: Int64 = -1,
