@@ -93,7 +93,11 @@ package struct FolderBucket: Bucket {
         var folder = root
         for part in name.split(separator: "/").dropLast() {
             folder += "/" + part
-            guard unsafe mkdir(folder, 0o700) == 0 || errno == EEXIST else { throw .io("make directory", folder) }
+            if unsafe mkdir(folder, 0o700) == 0 {
+                try Files.syncDirectory(of: folder)
+            } else if errno != EEXIST {
+                throw .io("make directory", folder)
+            }
         }
     }
 
