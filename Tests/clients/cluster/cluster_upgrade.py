@@ -2,6 +2,7 @@
 
 import itertools
 import json
+import os
 import sys
 import threading
 import uuid
@@ -32,13 +33,16 @@ class Client:
     def run(self):
         while not stop.wait(0.2):
             with self.lock:
-                try:
-                    self.step(self)
-                except Exception as error:
-                    # Workers of two releases run no stages for each other, and these datasets have no fallback.
-                    if not (stage.startswith("w") and "does not answer" in str(error) and error.sqlstate == "55000"):
-                        faults.append(f"{stage}, {self.user}: {type(error).__name__}: {error}")
-                self.steps += 1
+                self.attempt()
+
+    def attempt(self):
+        try:
+            self.step(self)
+        except Exception as error:
+            # Workers of two releases run no stages for each other, and these datasets have no fallback.
+            if not (stage.startswith("w") and "does not answer" in str(error) and error.sqlstate == "55000"):
+                faults.append(f"{stage}, {self.user}: {type(error).__name__}: {error}")
+        self.steps += 1
 
 
 def reading(relation, by_http=False):
@@ -79,6 +83,26 @@ def append():
     add_file(f"{cluster.lake}/t", "SELECT i AS n FROM range(100) r(i)")
 
 
+def lake_rows():
+    return [(n, len(os.listdir(f"{cluster.lake}/t"))) for n in range(100)]
+
+
+def compare_rows():
+    """Once REFRESH has returned, every gateway gives the lake's rows."""
+    for user, relation in ("plain", "v"), ("homed", "v"), ("homed", "parts"):
+
+        def compare(client, user=user, relation=relation):
+            client.connection.execute(f"REFRESH DATASET {'t' if relation == 'v' else relation}")
+            for gateway in range(len(cluster.gateways)):
+                with cluster.connect(user, gateway=gateway) as session:
+                    rows = session.execute(f"SELECT n, count(*) FROM {relation} GROUP BY n ORDER BY n").fetchall()
+                assert rows == lake_rows(), f"{relation} after REFRESH has {rows[:1]}, and the lake {lake_rows()[:1]}"
+
+        client = Client(user, 0, compare)
+        client.attempt()
+        client.connection.close()
+
+
 def upgrade(node):
     """Replaces one process, and waits until the cluster is whole and every client has gone on."""
     global stage
@@ -89,6 +113,8 @@ def upgrade(node):
     node.start()
     until(lambda: get(node.ports["http"], "/ready")[0] == 200 and len(cluster.status()["workers"]) == 3)
     cluster.home("homed")
+    append()
+    compare_rows()
     steps = [client.steps for client in clients]
     until(lambda: all(client.steps > before + 4 for client, before in zip(clients, steps, strict=True)))
 
@@ -148,11 +174,18 @@ with Cluster(earlier, folder, masters=3, workers=3, gateways=2) as cluster:
 
     @checked
     def _():
-        """every acknowledged row is there once, and the home's queries now reach replicas"""
+        """every acknowledged row is there once, and the home's queries now reach replicas, which have the lake's rows"""
         session = cluster.connect("homed")
         equal(sorted(row for (row,) in session.execute("TABLE ledger")), sorted(written))
+        equal(session.execute("SELECT n, count(*) FROM parts GROUP BY n ORDER BY n").fetchall(), lake_rows())
         before = replica_statements()
-        until(lambda: list(cluster.one_free_replica("homed", "v")) and replica_statements() > before)
+
+        def has_asked_replicas():
+            for _ in cluster.one_free_replica("homed", "v"):
+                equal(session.execute("SELECT n, count(*) FROM v GROUP BY n ORDER BY n").fetchall(), lake_rows())
+            return replica_statements() > before
+
+        until(has_asked_replicas)
 
 
 done()
