@@ -309,7 +309,7 @@ let rooms: [Room] = [
     Room(6, "App/ExternalAccess", uses: [
         "Base", "Catalog", "Columnar", "Confinement", "Connectors", "ControlStore", "DatasetEngine", "DuckDBKit",
         "KafkaConnector", "LakeConnector", "Mirrors", "MySQLConnector", "Platform", "PostgresConnector", "RemoteCalls",
-        "ServerConfiguration", "Session", "StreamHost", "TableEngine", "WebSocketConnector", "Workspace",
+        "Reactor", "ServerConfiguration", "Session", "StreamHost", "TableEngine", "WebSocketConnector", "Workspace",
     ]),
     Room(6, "App/ServerResources", uses: [
         "Base", "CHeap", "Catalog", "Columnar", "ControlStore", "DatasetEngine", "Platform", "ProcessLink",
@@ -347,21 +347,26 @@ let rooms: [Room] = [
         "HTTPDoor", "LeibrixServer", "Platform", "PostgresDoor", "ProcessLink", "Reactor", "RelationDescriptions",
         "ServerConfiguration", "Session", "StreamHost",
     ]),
-    Room(6, "App/ClusterRoles", uses: [
-        "Base", "Catalog", "ClusterAdministration", "ClusterStore", "ControlStore", "Coordination", "EtcdClient",
-        "Gateway", "HTTPDoor", "LeibrixServer", "ManagementRPC", "Platform", "PostgresDoor", "RPCDoor", "Reactor",
-        "ServerConfiguration", "Session",
-    ]),
     Room(6, "App/EmbeddedSession", uses: ["Base", "Columnar", "DuckDBKit", "Platform", "PostgresInput", "Session"]),
     Room(6, "App/LeibrixDemo", uses: [
         "Base", "Columnar", "DuckDBKit", "HTTPClient", "IcebergWriter", "LeibrixServer", "Platform", "PostgresClient",
         "SampleDashboards", "ServerConfiguration",
     ]),
     Room(6, "App/LeibrixUp", uses: [
-        "Collations",
+        "Backups", "ClusterStore", "Collations",
         "Backoff", "Base", "Catalog", "Columnar", "ControlStore", "DatasetEngine", "Doorway", "DropIn",
         "EmbeddedSession", "LeibrixServer", "Mirrors", "Platform", "PostgresConnector", "ServerConfiguration",
         "Session", "TableEngine",
+    ]),
+    Room(6, "App/ClusterRoles", uses: [
+        "Backups", "LeibrixUp",
+        "Base", "Catalog", "ClusterAdministration", "ClusterStore", "ControlStore", "Coordination", "EtcdClient",
+        "Gateway", "HTTPDoor", "LeibrixServer", "ManagementRPC", "Platform", "PostgresDoor", "RPCDoor", "Reactor",
+        "ServerConfiguration", "Session",
+    ]),
+    Room(6, "App/ClusterRestore", uses: [
+        "Archive", "Backups", "Base", "Catalog", "ClusterAdministration", "ClusterStore", "ControlStore", "Coordination",
+        "EtcdClient", "Platform", "Reactor", "ServerConfiguration", "StreamHost", "TableEngine",
     ]),
     Room(6, "App/Leibrix", uses: [
         "Backups", "Base", "ClusterAdministration", "ClusterRoles", "Columnar", "Connectors", "DatasetEngine",
@@ -379,7 +384,7 @@ let rooms: [Room] = [
     ]),
     Room(6, "App/leibrix-bench", .executable, uses: ["Base", "Platform", "Leibrix", "Benchmarks"]),
     Room(6, "App/leibrix-cli", .executable, uses: [
-        "CConnectHooks", "CHeapMeter", "Confinement", "Comparison",
+        "CConnectHooks", "CHeapMeter", "Confinement", "Comparison", "Catalog", "ClusterRestore",
         "Leibrix", "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "WriteAheadLog", "DatasetEngine", "TableEngine", "PostgresClient", "CEdit",
     ]),
 ]
@@ -462,6 +467,7 @@ let tests: [(path: String, uses: [String])] = [
         "Leibrix", "DuckDBKit", "Connectors", "Catalog", "Columnar", "Base", "Platform", "ConnectorTestKit",
         "JournalConnector", "ExternalAccess", "ServerResources",
     ]),
+    ("App/ClusterRestoreTests", ["ClusterRestore", "Archive", "Base", "Catalog", "ControlStore"]),
     ("App/ServerTests", [
         "leibrix-cli", "Leibrix", "Benchmarks", "PostgresClient", "Reactor", "DuckDBKit", "Columnar", "Base", "Platform",
         "Catalog", "Confinement", "leibrix-bench", "SampleDashboards", "ServerConfiguration",

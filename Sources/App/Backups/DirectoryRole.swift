@@ -20,8 +20,7 @@ package enum DirectoryRole: String {
 
     /// Throws for a backup, which a server would change, and whose sinks it would not pause.
     package static func of(_ directory: String) throws(LeibrixError) -> DirectoryRole? {
-        // One that an earlier release has served is a data directory by now.
-        if Files.exists(directory + "/" + BackupContents.name), !Files.exists(directory + "/lock") {
+        if DataLayout.isBackup(directory) {
             throw LeibrixError(
                 .configuration, "\(directory) is a backup", hint: "Make a data directory of it with leibrix restore.")
         }

@@ -1,7 +1,7 @@
 // `leibrix restore URL`, `leibrix verify URL` and `leibrix resume`.
-internal import Archive
+package import Archive
 package import Base
-internal import ControlStore
+package import ControlStore
 internal import Platform
 package import ServerConfiguration
 
@@ -24,19 +24,32 @@ package enum RestoredDirectory {
             let restored = try ArchiveRestore(bucket).run(until: micros, isPartial: isPartial, into: store) {
                 DataLayout.folder(of: $0.tenant, database: $0.database, directory)
             }
+            let damage: [LeibrixError] = try restoreUploads(from: bucket, store, into: directory)
+            if let first = damage.first, !isPartial {
+                throw LeibrixError(first.code, first.message, hint: "--partial restores all but this file.")
+            }
             try DirectoryOrigin.note(bucket, in: directory)
             try DirectoryRole.finishRestore(of: directory, resumes: resumes)
             return restored.map { outcome in
                 if let refusal = outcome.refusal { return "\(outcome.name.description): left out: \(refusal.message)" }
                 let last = outcome.lastMicros.map { ", last commit at \(timeText($0))" } ?? ""
                 return "\(outcome.name.description): restored" + last
-            }
+            } + damage.map { "left out: " + $0.message }
         } catch {
             for entry in (try? Files.list(directory)) ?? [] where entry.name != "lost+found" {
                 try? Files.removeTree(directory + "/" + entry.name)
             }
             throw error
         }
+    }
+
+    /// Downloads the uploaded files that a restored store lists. Returns the errors of the damaged ones. Blocks.
+    package static func restoreUploads(from bucket: any Bucket, _ store: any ControlStore, into directory: String)
+        throws(LeibrixError) -> [LeibrixError]
+    {
+        let damage: [LeibrixError] = try UploadedFiles(try store.load()).restore(from: bucket, into: directory)
+        try UploadCatalogs.relocate(in: directory, store, servedAt: directory)
+        return damage
     }
 
     package static func pauseNotice(_ directory: String) -> String {
@@ -61,7 +74,8 @@ package enum RestoredDirectory {
             }
             lines += report.problems.map { "  " + $0 }
         }
-        return (lines, reports.reduce(0) { $0 + $1.problems.count })
+        let uploads: [String] = try UploadedFiles.check(bucket).map(\.message)
+        return (lines + uploads, reports.reduce(uploads.count) { $0 + $1.problems.count })
     }
 
     /// Ends the pause of a directory that no server has. `takesOver`: it becomes the owner of `archive.url`, which

@@ -39,6 +39,10 @@ public enum ServerBackup {
         var files = BackupFiles(in: target)
         try files.note(ControlStoreCopy.fileName)
         try addUploads(of: data, to: &files, unlessIn: inherited?.files)
+        for name in UpRecord.earlierFiles.values where Files.exists(join(data, name)) {
+            try files.add(name, try Files.read(join(data, name)), unlessIn: nil)
+        }
+        try keepLayout(of: data, in: target)
         var parts: [Part] = []
         for folder in try tenants(data) {
             let from = inherited?.folders.contains(folder) == true ? base.map { join($0, folder) } : nil
@@ -55,6 +59,23 @@ public enum ServerBackup {
         }
         try BackupContents(folders: parts.map(\.folder), files: files).write(to: target)
         return parts
+    }
+
+    /// A worker without a home must know its directory, too.
+    private static func keepLayout(of directory: String, in target: String) throws(LeibrixError) {
+        if DataLayout.isWorkers(directory) { try Files.createDirectory(join(target, "homes")) }
+    }
+
+    /// Tells the dataset engine why it will find no files, which it would otherwise report as damage.
+    private static func markEpochsAbsent(in data: String) throws(LeibrixError) {
+        let store = try SQLiteControlStore(directory: data)
+        defer { store.close() }
+        var writes: [ControlWrite] = []
+        for var epoch in try store.load().epochs where epoch.state == .ready && !epoch.segments.isEmpty {
+            epoch.reason = "a backup holds no rows of datasets"
+            writes.append(.put(.epoch(epoch)))
+        }
+        try store.commit(writes)
     }
 
     /// A finished upload is replaced as a whole. The others are hidden files.
@@ -117,6 +138,8 @@ public enum ServerBackup {
         try ControlStoreCopy.make(of: directory, in: data)
         try restoreUploads(contents.files, into: data)
         try UploadCatalogs.relocate(in: data, servedAt: data)
+        try markEpochsAbsent(in: data)
+        try keepLayout(of: directory, in: data)
         var ends: [(folder: String, end: String)] = []
         for (folder, own) in zip(folders, goals) {
             let extent = try TableBackup.restore(join(directory, folder), to: own, data: join(data, folder))
@@ -167,6 +190,9 @@ public enum ServerBackup {
     }
 
     private static func restoreUploads(_ files: BackupFiles?, into data: String) throws(LeibrixError) {
+        for path in files?.paths ?? [] where UpRecord.earlierFiles.values.contains(path) {
+            try files?.restore(path, into: data)
+        }
         for path in files?.paths ?? [] where path.hasPrefix(uploads + "/") {
             try files?.restore(path, into: data)
             try Files.syncDirectory(of: join(data, path))

@@ -37,7 +37,9 @@ struct DatabaseMove {
     }
 
     /// Returns the worker that serves the database in the end. Blocks.
-    func run(_ database: String, of tenant: String, to worker: String?) throws(LeibrixError) -> String {
+    func run(_ database: String, of tenant: String, to worker: String?, say: (String) -> Void)
+        throws(LeibrixError) -> String
+    {
         var view = try ClusterReport.read(client)
         var home = try Self.home(of: database, tenant: tenant, in: view)
         try check(worker, for: database, in: view)
@@ -51,7 +53,7 @@ struct DatabaseMove {
         do throws(EtcdError) { try ClusterKeys().move(home, to: worker ?? PartPlacement.anyWorker, client) } catch {
             throw error.asLeibrixError
         }
-        let reached = try awaitEnd(home)
+        let reached = try awaitEnd(home, say)
         guard worker ?? reached == reached else {
             throw LeibrixError(
                 .cancelled, "\(home) is served by \(reached): worker \(worker ?? "") left, or another move was started",
@@ -74,8 +76,9 @@ struct DatabaseMove {
         }
     }
 
-    private func awaitEnd(_ home: HomeID) throws(LeibrixError) -> String {
+    private func awaitEnd(_ home: HomeID, _ say: (String) -> Void) throws(LeibrixError) -> String {
         var absentMS = 0
+        var told: String = ""
         while true {
             let view = try ClusterReport.read(client)
             guard let record = view.record(of: home) else {
@@ -83,7 +86,9 @@ struct DatabaseMove {
             }
             let state = view.state(of: home)
             if state == "serving", view.map.wanted[home] == nil, let worker = record.primary?.worker { return worker }
-            absentMS = ["away", "lost"].contains(state) ? absentMS + Self.pollMS : 0
+            let news: String = "\(home): \(state)" + (view.destination(of: home).map { " to \($0)" } ?? "")
+            if exchange(&told, with: news) != news { say(news) }
+            absentMS = ["away", "lost", "restoring"].contains(state) ? absentMS + Self.pollMS : 0
             guard absentMS < Self.absentMSMax else {
                 throw view.unavailability(of: home, detail: "The move continues when the database is served again.")
             }

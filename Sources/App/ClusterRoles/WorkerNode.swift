@@ -1,10 +1,12 @@
 // `leibrix worker`: the server that `serve` runs, with the cluster's definitions, the datasets that the leader gave it, some tenants' homes, and gateways for clients.
+internal import Backups
 public import Base
 internal import Catalog
 internal import ClusterStore
 internal import ControlStore
 internal import Coordination
 internal import LeibrixServer
+internal import LeibrixUp
 internal import Platform
 internal import Reactor
 public import ServerConfiguration
@@ -19,6 +21,7 @@ public final class WorkerNode: Sendable {
     private let reports: Ticker
     private let signsOfLife: Ticker
     private let engines: WorkerEngines
+    private let source: HomeFollowing
     private let listener: Listener
     private let drainMS: Int
     private let departure = Departure()
@@ -26,6 +29,7 @@ public final class WorkerNode: Sendable {
     public static func start(_ configuration: Configuration) async throws(LeibrixError) -> WorkerNode {
         Log.configure(level: configuration.logLevel, style: [.text: .text, .json: .json][configuration.logFormat])
         let cluster = configuration.cluster
+        try DataLayout.requireFitForWorker(Files.absolute(configuration.dataDirectory ?? ""))
         let store = try await BlockingPool(name: "start", threads: 1).run { () throws(LeibrixError) in
             try WorkerStore(
                 directory: Files.absolute(configuration.dataDirectory ?? ""), name: cluster.name ?? "", try cluster.client(), leaseSeconds: cluster.leaseSeconds)
@@ -54,6 +58,7 @@ public final class WorkerNode: Sendable {
             tenants?.exchangeSignsOfLife(leaseMS: configuration.cluster.leaseMS)
         }
         listener = try engines.links.listen(configuration, store)
+        source = HomeFollowing(parts, store)
         store.follow { change in
             tenants?.forward(change)
             engines.apply(change)
@@ -99,6 +104,7 @@ public final class WorkerNode: Sendable {
         departure.hasBegun.withLock { $0 = true }
         await awaitSuccessors()
         reports.stop()
+        source.stop()
         engines.links.refuseStandbys()
         server.parts.processes?.worker?.tellAll("cluster.leave")
         await engines.stop(deadlineMS: drainMS)

@@ -16,6 +16,8 @@ struct DropInServer: Sendable {
     static let tenant: String = TenantRecord.defaultName
 
     let parts: ServerParts
+    /// The engines of the tenant's first database.
+    let home: TenantParts
     let catalog: String
     let pool: BlockingPool = BlockingPool(name: "up-drop-in", threads: 1)
 
@@ -26,14 +28,14 @@ struct DropInServer: Sendable {
     /// Those that still have the source's names, each with a text that changes when it is replaced.
     var imported: (objects: ImportedObjects, versions: [DatasetName: String]) {
         var (objects, versions): (ImportedObjects, [DatasetName: String]) = (ImportedObjects(), [:])
-        let local: TableCatalog = parts.home.tables.catalog
+        let local: TableCatalog = home.tables.catalog
         for record in datasets {
             let name: DatasetName = record.spec.qualifiedName
             guard [name.schema, name.name] == record.spec.postgresPath else { continue }
-            (objects.relations[name], objects.columns[name]) = (.dataset, record.columns.map(\.name))
-            versions[name] = String(record.createdMicros) + record.columns.map(\.name).joined(separator: " ")
+            (objects.relations[name], objects.columns[name]) = (.dataset, record.knownColumns.map(\.name))
+            versions[name] = String(record.createdMicros) + record.knownColumns.map(\.name).joined(separator: " ")
         }
-        for (path, name) in parts.home.mirrors?.localNames(of: catalog) ?? [:] where [name.schema, name.name] == path {
+        for (path, name) in home.mirrors?.localNames(of: catalog) ?? [:] where [name.schema, name.name] == path {
             guard let id = local.lookup(schema: name.schema, exactly: name.name)?.id else { continue }
             objects.relations[name] = local.view(id) == nil ? .mirror : .view
             let views: [ViewDefinition] = local.view(id).map(local.views(from:)) ?? []
@@ -48,9 +50,9 @@ struct DropInServer: Sendable {
     }
 
     var localRights: LocalRights {
-        let names: [[String]: DatasetName] = parts.home.mirrors?.localNames(of: catalog) ?? [:]
+        let names: [[String]: DatasetName] = home.mirrors?.localNames(of: catalog) ?? [:]
         return LocalRights(
-            datasets: datasets, catalog: parts.home.tables.catalog,
+            datasets: datasets, catalog: home.tables.catalog,
             users: parts.principals.users.filter { $0.tenant == Self.tenant },
             renamed: Set(names.filter { [$0.value.schema, $0.value.name] != $0.key }.values))
     }
@@ -58,7 +60,7 @@ struct DropInServer: Sendable {
     /// Whether a grant on it is the administrator's to decide, who has repeated the policies. Through a view with
     /// security_invoker, the user reads no more than of its tables.
     func isFilteredHere(_ name: DatasetName) -> Bool {
-        let local: TableCatalog = parts.home.tables.catalog
+        let local: TableCatalog = home.tables.catalog
         guard let id = local.lookup(schema: name.schema, exactly: name.name)?.id else {
             return parts.datasets.record(TenantName(Self.tenant, name.key))?.spec.access.filtersRows == true
         }
@@ -81,11 +83,11 @@ struct DropInServer: Sendable {
 
     /// Reads the source's collations again. Returns them, so that the next call need not order its samples again.
     func importCollations(after earlier: SourceCollations?) async throws(LeibrixError) -> SourceCollations {
-        try await withSource { [parts, catalog] (source) throws(LeibrixError) -> SourceCollations in
+        try await withSource { [home, catalog] (source) throws(LeibrixError) -> SourceCollations in
             let found = try SourceCollations(catalog: catalog, earlier: earlier) { (sql, width) throws(LeibrixError) in
                 try source.rows(sql, width: width)
             }
-            try parts.home.sql.importCollations(found)
+            try home.sql.importCollations(found)
             return found
         }
     }

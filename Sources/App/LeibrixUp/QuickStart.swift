@@ -1,10 +1,9 @@
 // `leibrix up`: a server, a catalog for one source, and an import of its tables, by the statements a user would write.
+internal import Backups
 public import Base
 internal import Catalog
-internal import Columnar
+internal import ControlStore
 internal import DatasetEngine
-internal import Doorway
-internal import EmbeddedSession
 internal import LeibrixServer
 internal import Mirrors
 internal import Platform
@@ -12,7 +11,7 @@ public import ServerConfiguration
 internal import Session
 
 public struct QuickStart: Sendable {
-    private static let catalog = "source"
+    private static let catalog: String = ImportSettings.catalog
 
     private let configuration: Configuration
     private let source: SourceLocation
@@ -61,14 +60,15 @@ public struct QuickStart: Sendable {
     }
 
     /// Says which source the data directory serves.
-    private var marker: String { directory + "/up.source" }
     private var served: String {
         let flags: String = (isLive ? " --live" : "") + (isDropIn ? " --drop-in" : "")
         return source.identity + (flags.isEmpty ? "" : " with" + flags)
     }
 
-    private var periodMS: Int64 {
-        CalendarDuration(refresh).map { $0.milliseconds + Int64($0.months) * 30 * 86_400_000 } ?? 10_000
+    private var importing: ImportSettings {
+        ImportSettings(
+            namespace: source.namespace, refresh: refresh, option: importOption, indexesOption: indexesOption,
+            isLive: isLive, isDropIn: isDropIn)
     }
 
     /// Serves until a signal comes; with `once`, until all is loaded, and then the exit code is 1 if a table failed.
@@ -89,6 +89,8 @@ public struct QuickStart: Sendable {
         let following = Task { await setup?.rights.follow() }
         let work = Task {
             do throws(LeibrixError) {
+                // A checkpoint or an archive may have filled the directory since.
+                try checkSource(in: try server.parts.principals.store.load())
                 var dropIn: DropInSetup? = setup
                 var watch = SourceWatch(server.parts.datasets, catalog: Self.catalog, namespace: source.namespace)
                 var options = tableOptions
@@ -120,14 +122,34 @@ public struct QuickStart: Sendable {
     private func makeDropIn(_ server: Server) -> DropInSetup? {
         guard isDropIn else { return nil }
         return DropInSetup(
-            DropInServer(parts: server.parts, catalog: Self.catalog), login: source.login, directory: directory,
-            periodMS: periodMS, say: { progress.line($0) },
+            DropInServer(parts: server.parts, home: server.parts.home, catalog: Self.catalog), login: source.login,
+            directory: directory, periodMS: importing.periodMS, say: { progress.line($0) },
             run: { (sql) async throws(LeibrixError) in try await rows(sql, server) })
     }
 
     private func checkSource() throws(LeibrixError) {
-        if Files.exists(marker) {
-            let served = String(decoding: try Files.read(marker), as: UTF8.self)
+        // Throws for a backup, which must not be opened.
+        _ = try DirectoryRole.of(directory)
+        guard Files.exists(directory + "/" + ControlStoreCopy.fileName) else {
+            return try checkSource(in: ControlState())
+        }
+        let store = try SQLiteControlStore(directory: directory)
+        defer { store.close() }
+        try UpRecord.migrate(directory, store)
+        try checkSource(in: try store.load())
+    }
+
+    /// Whether `up` has made the catalog. A backup of a release before 0.8 has no record of that, nor does a start
+    /// that was interrupted just then.
+    private func hasOwnCatalog(in state: ControlState) -> Bool {
+        guard let known = state.catalogs[TenantName(TenantRecord.defaultName, Self.catalog)] else { return false }
+        let place: [String] = ["uri", "host", "port", "database"]
+        return UpRecord.source.text(in: state) != nil
+            || known.type.rawValue == source.options["type"] && place.allSatisfy { known[$0] == source.options[$0] }
+    }
+
+    private func checkSource(in state: ControlState) throws(LeibrixError) {
+        if let served = UpRecord.source.text(in: state) {
             guard served != self.served else { return }
             throw LeibrixError(
                 .configuration, "the data directory \(directory) serves \(served)",
@@ -145,7 +167,8 @@ public struct QuickStart: Sendable {
         _ server: Server, once: Bool, _ watch: inout SourceWatch, _ options: inout TableOptions,
         _ dropIn: inout DropInSetup?
     ) async throws(LeibrixError) -> Int {
-        let earlier = Files.exists(marker) ? datasets(server) : []
+        let state: ControlState = try server.parts.principals.store.load()
+        let earlier = UpRecord.source.text(in: state) != nil || hasOwnCatalog(in: state) ? datasets(server) : []
         let isServing = !earlier.isEmpty
         if isServing { try announce(server, once: once) }
         var (report, hasFailed) = (LoadReport(server.parts.datasets, progress), false)
@@ -192,9 +215,9 @@ public struct QuickStart: Sendable {
             let keeps = !isServing || mirrors?.keepsDefinitions(of: Self.catalog) == true
             let options: String =
                 "follow_schema = true, keep_definitions = \(keeps)\(indexesOption)"
-                + (isDropIn ? ", " + datasetOptions : "")
+                + (isDropIn ? ", " + importing.datasetOptions : "")
             try await dropIn?.nameDatabase()
-            let noted: [[String]] = try await report.runImport(from: importedName, options: options) {
+            let noted: [[String]] = try await report.runImport(from: importing.importedName, options: options) {
                 mirrors?.progress(of: Self.catalog)
             }
             let hasSummary: Bool = try await report.mirrorCount() > 0 && isDropIn
@@ -225,12 +248,11 @@ public struct QuickStart: Sendable {
         var report = LoadReport(server.parts.datasets, progress)
         report.marksPrivate = !isDropIn
         report.markShown()
-        while (try? await Task.sleep(for: .milliseconds(max(periodMS, watch.pauseMS)))) != nil {
+        while (try? await Task.sleep(for: .milliseconds(max(importing.periodMS, watch.pauseMS)))) != nil {
             watch.forget(server.parts.home.mirrors?.takeDroppedViews(of: Self.catalog) ?? [])
             guard let due = try? await watch.tablesToImport(), !due.isEmpty else { continue }
             let before = Set(datasets(server).map(\.name))
-            let names = due.map { $0.map(sqlIdentifier).joined(separator: ".") }.joined(separator: ", ")
-            guard let result = try? await rows(importStatement(" LIMIT TO (\(names))"), server) else { continue }
+            guard let result = try? await rows(importing.statement(for: due), server) else { continue }
             for row in result where isDropIn && row[2] == "SKIPPED" { progress.line("  \(row[1]) SKIPPED: \(row[5])") }
             try? await dropIn?.rights.check()
             watch.didImport()
@@ -241,28 +263,18 @@ public struct QuickStart: Sendable {
         }
     }
 
-    private var importedName: String { Self.catalog + (source.namespace.map { "." + sqlIdentifier($0) } ?? "") }
-
-    private var datasetOptions: String { "refresh = \(sqlString(refresh)), on_schema_change = 'follow'\(importOption)" }
-
-    private func importStatement(_ limit: String = "") -> String {
-        let more: String = isDropIn ? ", keep_definitions = true, private = true" : ""
-        return "IMPORT DATASETS FROM \(importedName)\(limit) WITH (\(datasetOptions)\(indexesOption)\(more))"
-    }
-
     private func datasets(_ server: Server) -> [DatasetSpec] {
         server.parts.datasets.datasets(tenant: TenantRecord.defaultName).map(\.spec)
     }
 
     private func defineCatalog(_ server: Server) async throws(LeibrixError) {
         progress.line("Looking for tables in \(source.identity)")
-        let isKnown = server.parts.datasets.catalogs(tenant: TenantRecord.defaultName).contains {
-            $0.name == Self.catalog
-        }
-        let verb = isKnown && Files.exists(marker) ? "ALTER" : "CREATE"
+        let store: any ControlStore = server.parts.principals.store
+        let verb = hasOwnCatalog(in: try store.load()) ? "ALTER" : "CREATE"
         let options = source.optionList(isAlteration: verb == "ALTER")
         _ = try await rows("\(verb) CATALOG \(Self.catalog) WITH \(options)", server)
-        try Files.replace(marker, with: Array(served.utf8))
+        try UpRecord.source.write(served, to: store)
+        try UpRecord.importing.write(importing.text, to: store)
         // The datasets of an earlier release's import follow too, unless somebody has chosen otherwise.
         for spec in datasets(server)
         where spec.catalog.name == Self.catalog && spec.onSchemaChange == nil && spec.refreshMS != nil {
@@ -283,7 +295,7 @@ public struct QuickStart: Sendable {
         try await dropIn?.nameDatabase()
         // Views leave no dataset by which the watch could know them.
         if isDropIn { _ = try await watch.tablesToImport() }
-        let result: [[String]] = try await rows(importStatement(), server)
+        let result: [[String]] = try await rows(importing.statement(), server)
         if isDropIn { watch.didImport() } else { watch.didImportAll() }
         dropIn?.report.add(imported: result)
         try await dropIn?.complete()
@@ -311,20 +323,7 @@ public struct QuickStart: Sendable {
             """)
     }
 
-    /// In this process, so that it works when admin has a password. Cells that are not text come back empty.
     private func rows(_ sql: String, _ server: Server) async throws(LeibrixError) -> [[String]] {
-        let opening = SessionOpening(
-            user: UserRecord.adminName, database: "leibrix", settings: [("statement_timeout", "0")], peer: "leibrix up",
-            door: "embedded")
-        let session = LeibrixSession(try server.parts.servers.openSession(opening), server.parts.servers)
-        let result = await withTaskCancellationHandler { () async -> Result<[Row], LeibrixError> in
-            do throws(LeibrixError) { return .success(try await session.query(sql).collect()) } catch {
-                return .failure(error)
-            }
-        } onCancel: {
-            session.cancel()
-        }
-        await session.close()
-        return try result.get().map { $0.values.map { if case .string(let text) = $0 { text } else { "" } } }
+        try await server.parts.rowsAsAdministrator(sql)
     }
 }

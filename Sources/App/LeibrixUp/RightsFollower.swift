@@ -1,6 +1,7 @@
 // Keeps the rights on a drop-in server within those of its source. Each period it asks the source whether a right has
 // changed, and revokes what `RightsLedger` says. It grants only to the URI's user. It runs apart from the import of new
 // tables, so that no load delays a REVOKE.
+internal import Backups
 internal import Base
 internal import Catalog
 internal import Collations
@@ -41,12 +42,14 @@ actor RightsFollower {
     private let directory: String
     private let periodMS: Int64
     private var ledger = RightsLedger()
-    private var isLoaded: Bool = false
+    /// What the control store has; nil until it has one.
+    private var storedLedger: RightsLedger?
     private var isChecking: Bool = false
     /// The state for which the last complete check decided, with its rules.
     private var decided: (found: Findings, versions: [DatasetName: String], rules: SourceRules)?
 
-    private var ledgerPath: String { directory + "/up.rights" }
+    /// Before the first import has ended, there is nothing that anybody may read.
+    private var hasImported: Bool { storedLedger != nil || Files.exists(directory + "/access.sql") }
 
     init(
         _ server: DropInServer, directory: String, periodMS: Int64, run: @escaping Run,
@@ -56,7 +59,7 @@ actor RightsFollower {
         (self.run, self.say) = (run, say)
     }
 
-    private var verified: Set<String> { server.parts.home.sql.collations.imported?.verified ?? [] }
+    private var verified: Set<String> { server.home.sql.collations.imported?.verified ?? [] }
 
     func importCollations() async throws(LeibrixError) {
         collations = try await server.importCollations(after: collations)
@@ -64,13 +67,15 @@ actor RightsFollower {
 
     /// Until the task is cancelled.
     func follow() async {
-        if Files.exists(directory + "/access.sql") { noteSuccess() }
+        try? await loadLedger()
+        if hasImported { noteSuccess() }
         repeat {
-            // Before the first import has ended, there is nothing that anybody may read.
-            guard Files.exists(directory + "/access.sql") else { continue }
-            do throws(LeibrixError) { try await check() } catch {
+            do throws(LeibrixError) {
+                try await loadLedger()
+                if hasImported { try await check() }
+            } catch {
                 Log.warning("up.rights_unread", .text("error", error.message))
-                server.parts.home.sql.rightsCheck.withLock { $0?.failure = error.message }
+                server.home.sql.rightsCheck.withLock { $0?.failure = error.message }
             }
         } while (try? await Task.sleep(for: .milliseconds(periodMS))) != nil
     }
@@ -82,9 +87,15 @@ actor RightsFollower {
         }
         isChecking = true
         defer { isChecking = false }
-        try loadLedger()
-        let stored: RightsLedger = ledger
-        defer { if ledger != stored { saveLedger() } }
+        try await loadLedger()
+        do throws(LeibrixError) { try await apply(for: user) } catch {
+            await saveLedger()
+            throw error
+        }
+        await saveLedger()
+    }
+
+    private func apply(for user: (atSource: String, login: String)?) async throws(LeibrixError) {
         if let user { (ledger.sourceUser, ledger.login, decided) = (user.atSource, user.login, nil) }
         let (objects, versions) = server.imported
         let isCurrent: Bool = decided?.versions == versions && decided?.found.verified == verified
@@ -106,7 +117,7 @@ actor RightsFollower {
         var script = AccessScript(found.rights, found.session, objects, login: ledger.login)
         let rules = SourceRules(script, readWhole: Set(found.readings.filter { $0.value == .whole }.keys))
         ledger.record(rules)
-        try await revoke(by: rules, isQuiet: isStart && !Files.exists(directory + "/access.sql"))
+        try await revoke(by: rules, isQuiet: isStart && !hasImported)
         script.ledger = ledger
         try Files.replace(directory + "/access.sql", with: Array(script.text.utf8))
         ungranted = Dictionary(script.ungranted.map { ($0.key.description, $0.value) }) { $1 }
@@ -175,7 +186,7 @@ actor RightsFollower {
                 _ = try await run("\(verb) SELECT ON \(group.map(\.sql).joined(separator: ", ")) \(word) \(user)")
             }
         }
-        let local: TableCatalog = server.parts.home.tables.catalog
+        let local: TableCatalog = server.home.tables.catalog
         func lacks(_ privilege: TablePrivilege, on schema: String) -> Bool {
             local.schema(schema)?.shownPrivileges.allows(privilege, to: [ledger.login]) == false
         }
@@ -197,26 +208,34 @@ actor RightsFollower {
     private func noteSuccess() {
         let patienceMS: Int64 = max(Self.periodsUntilWarning * periodMS, Self.warningMSMin)
         let check = RightsCheck(atNanos: Clock.system.monotonicNanos(), patienceMS: patienceMS)
-        server.parts.home.sql.rightsCheck.withLock { $0 = check }
+        server.home.sql.rightsCheck.withLock { $0 = check }
     }
 
-    private func loadLedger() throws(LeibrixError) {
-        if !isLoaded, Files.exists(ledgerPath) {
-            let bytes: [UInt8] = try Files.read(ledgerPath)
-            guard let json = try? JSON.parse(utf8: bytes), let stored = RightsLedger(json: json) else {
-                throw LeibrixError(
-                    .configuration, "\(ledgerPath) is damaged",
-                    hint: "Remove it, start again, and compare leibrix.grants with access.sql.")
+    private func loadLedger() async throws(LeibrixError) {
+        guard storedLedger == nil else { return }
+        let text: String? = try await server.pool.run {
+            [store = server.parts.principals.store] () throws(LeibrixError) in
+            UpRecord.rights.text(in: try store.load())
+        }
+        // A check may have begun meanwhile.
+        guard let text, storedLedger == nil, ledger == RightsLedger() else { return }
+        guard let json = try? JSON.parse(text), let stored = RightsLedger(json: json) else {
+            throw LeibrixError(
+                .configuration, "the record of the source's rights is damaged, or of a newer release",
+                hint: "Run that release, or restore a backup.")
+        }
+        (ledger, storedLedger) = (stored, stored)
+    }
+
+    /// The revocations are done by now, and the next check tries again.
+    private func saveLedger() async {
+        let saved: RightsLedger = ledger
+        guard saved != storedLedger, !saved.sourceUser.isEmpty else { return }
+        do throws(LeibrixError) {
+            try await server.pool.run { [store = server.parts.principals.store] () throws(LeibrixError) in
+                try UpRecord.rights.write(saved.json.text(), to: store)
             }
-            ledger = stored
-        }
-        isLoaded = true
-    }
-
-    /// The revocations are done by now, and a later change writes all of it again.
-    private func saveLedger() {
-        do throws(LeibrixError) { try Files.replace(ledgerPath, with: Array(ledger.json.text().utf8)) } catch {
-            Log.warning("up.rights_unsaved", .text("error", error.message))
-        }
+            storedLedger = saved
+        } catch { Log.warning("up.rights_unsaved", .text("error", error.message)) }
     }
 }

@@ -5,10 +5,8 @@ internal import Backups
 package import Base
 internal import Catalog
 internal import ClusterStore
-internal import Columnar
 package import ControlStore
 internal import Platform
-internal import Reactor
 package import ServerConfiguration
 
 extension SQLiteControlStore: ControlSource {
@@ -68,8 +66,7 @@ package final class Archiving: Sendable {
             mode = .follow(bucket)
             return
         }
-        // The cluster's secret itself does not belong in a bucket.
-        let given = cluster.map { Value.hexadecimal(Digest.sha256(Array("archive \($0.secret)".utf8)).prefix(16)) }
+        let given = cluster.map { Ownership.name(ofCluster: $0.secret) }
         let isFirst = !Files.exists(directory + "/archive-owner")
         if isFirst, url.hasPrefix("file:") { try Files.createDirectory(String(url.dropFirst("file://".count))) }
         mode = .upload(bucket, Ownership(bucket, name: try OwnerName.of(directory, given: given), ledger: ledger))
@@ -147,7 +144,8 @@ package final class Archiving: Sendable {
         if isPaused { return }
         if case .upload(let bucket, let ownership) = mode, let source = store as? any ControlSource {
             let made = ControlUploader(
-                source, bucket, ownership, settings.options, statuses.add(nil, isFollower: false))
+                source, bucket, ownership, settings.options, statuses.add(nil, isFollower: false),
+                directory: store is WorkerStore ? nil : directory)
             control.withLock { $0 = made }
         }
         let made = ArchiveKeeper(parts, self, follower: store as? FollowerStore)
@@ -196,6 +194,9 @@ package final class Archiving: Sendable {
         try Ownership(bucket, name: try OwnerName.of(directory), ledger: ledger).confirm()
         _ = try ArchiveRestore(bucket).run(until: nil, into: store, cache: cache) {
             DataLayout.folder(of: $0.tenant, database: $0.database, directory)
+        }
+        for damage in try RestoredDirectory.restoreUploads(from: bucket, store, into: directory) {
+            Log.error("archive.damaged", .text("error", damage.description))
         }
         try Files.removeTree(cache)
         try DirectoryRole.promoted.assign(to: directory)

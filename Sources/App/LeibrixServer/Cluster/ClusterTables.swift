@@ -91,7 +91,7 @@ struct ClusterTables: Sendable {
             let view = homes.view
             var holders: [TenantName: String] = [:]
             for dataset in view.wholeDatasets(of: tenant) {
-                let name = TenantName(dataset.tenant, DatasetName(key: view.label(dataset)).description)
+                let name = TenantName(dataset.tenant, view.label(dataset))
                 guard found[name] == nil || !homes.member.mayLoad(dataset) else { continue }
                 holders[name] = (view.holders(of: dataset) + view.assigned(dataset)).first {
                     view.map.workers[$0] != nil

@@ -69,6 +69,8 @@ package final class ServerParts: Sendable {
         try remote?.restoreIfEmpty()
         let opened: any ControlStore = if let cluster { cluster } else { try SQLiteControlStore(directory: directory) }
         let store = try archiving?.prepare(opened) ?? opened
+        // A full disk must not stop the start. `up` tries again, and fails.
+        if cluster == nil, archiving?.isFollower != true { try? UpRecord.migrate(directory, store) }
         try Files.removeTree(directory + "/scratch")
         let context = cluster.map { ClusterContext(member: $0, feed: ClusterFeed(following: $0.client)) }
         try self.init(configuration, directory, store, nil, context, TenantRecord.defaultName)

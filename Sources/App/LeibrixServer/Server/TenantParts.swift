@@ -7,6 +7,7 @@ package import Base
 package import Catalog
 internal import ClusterAdministration
 package import ClusterStore
+internal import Collations
 internal import Columnar
 internal import Confinement
 internal import ControlStore
@@ -94,7 +95,9 @@ package final class TenantParts: Sendable {
                 Self.streams(tenant.name, configuration, storage, rules, cluster, datasets), store: definitions,
                 database: engine, tables: tables, isWaiting: true)
         mirrors = streams.map { [tables] in
-            MirrorEngine(tables, $0, tenant: tenant.name, store: principals.store, rules)
+            MirrorEngine(
+                tables, $0, tenant: tenant.name, store: principals.store, rules,
+                home: Self.mirrorHome(tenant.name, cluster, storage.home))
         }
         relations = try RelationCatalog(attachingTo: connection, name: "lbx")
         for schema in Self.schemas { relations.addSchema(schema) }
@@ -126,6 +129,13 @@ package final class TenantParts: Sendable {
         try catalog.readFunctions(of: connection)
         systemRows = SystemRows(description.systemTables)
         try start(tenant, datasets, cluster, engine, directory)
+    }
+
+    private static func mirrorHome(_ tenant: String, _ cluster: HomeKeeper?, _ copy: HomeCopy?) -> MirrorHome? {
+        guard let cluster, let copy else { return nil }
+        return MirrorHome(secret: cluster.member.secret, tenant: tenant) { () throws(LeibrixError) in
+            try copy.confirmPrimary()
+        }
     }
 
     private func publishRelations(of tenant: TenantRecord, _ datasets: DatasetEngine) throws(LeibrixError) {
@@ -174,7 +184,8 @@ package final class TenantParts: Sendable {
         streams?.start()
         if let streams { TaskHome.start(streams) }
         mirrors?.runStatements(by: ServerStatements(sql, engine: engine, datasets, tenant: tenant.name))
-        mirrors?.start()
+        // On a worker, tables outside its homes are served to nobody, and their slots are not its own.
+        if cluster != nil || sql.configuration.gateways == nil { mirrors?.start() }
         tails?.start()
         if cluster == nil {
             sql.keepRecipes(in: folder)
@@ -361,6 +372,8 @@ package final class TenantParts: Sendable {
         sql.limitReruns(cpuNanosPerSecond: Self.cpuRate(tenant, database, threads, percent: defaults.rerunPercent))
         sql.limitBackgroundWork(
             cpuNanosPerSecond: Self.cpuRate(tenant, database, threads, percent: SchedulingLimits.busyCPUPercent))
+        // In a cluster, another worker or a restore may have changed them.
+        if coordinator != nil || replicas != nil { try sql.dropIn.use(sql.databaseAlias?.collations) }
         sql.resizeResultCache(to: min(resultCacheBytesMax, memory / Self.resultCacheDivisor))
         try ThreadPriority.queries.run(name: "duckdb") { [connection] () throws(LeibrixError) in
             try connection.execute("SET memory_limit = '\(memory)B'; SET threads = \(threads)")

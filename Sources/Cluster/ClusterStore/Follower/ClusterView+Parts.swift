@@ -34,9 +34,10 @@ extension ClusterView {
         }
     }
 
-    /// `placing`, `opening`, `serving`, `moving`, `away`, `lost` or `unconfirmed`.
+    /// `placing`, `restoring`, `opening`, `serving`, `moving`, `away`, `lost` or `unconfirmed`.
     public func state(of home: HomeID) -> String {
         guard let record = record(of: home), let primary = record.primary else { return "placing" }
+        if record.isFence { return "restoring" }
         if isUnconfirmed(home, record) { return "unconfirmed" }
         guard let worker = map.workers[primary.worker], !worker.stalled.contains(home.tenant) else { return "away" }
         if worker.serves(home) { return destination(of: home) == nil ? "serving" : "moving" }
@@ -84,6 +85,12 @@ extension ClusterView {
     /// Whether any worker that may become a standby can open tables with packed segments.
     public var readsPackedSegments: Bool { !workers.isEmpty && workers.allSatisfy(\.readsPackedSegments) }
 
+    static func beingRestored(_ home: HomeID) -> LeibrixError {
+        LeibrixError(
+            .notReady, "\(home) is being restored",
+            hint: "Try again. If leibrix cluster restore was interrupted, run it again.")
+    }
+
     /// Why a home does not answer.
     public func unavailability(of home: HomeID, detail: String? = nil) -> LeibrixError {
         guard let worker = record(of: home)?.primary?.worker else {
@@ -91,6 +98,7 @@ extension ClusterView {
                 .notReady, "\(home) has no home", detail: detail,
                 hint: "Try again. If its creation or its drop was interrupted, drop it.")
         }
+        if state(of: home) == "restoring" { return Self.beingRestored(home) }
         if state(of: home) == "unconfirmed" {
             return LeibrixError(
                 .notReady, "\(home) is not served: the cluster's store was restored, and may not name the newest copy",

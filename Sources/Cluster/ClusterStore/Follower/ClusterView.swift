@@ -139,10 +139,12 @@ public struct ClusterView: Sendable {
 
     private func isOutgoing(_ key: TenantName) -> Bool { versions[versions[key]?.whole ?? key]?.isOutgoing == true }
 
-    /// What people know a key by: `sales`, a shard `sales#0`, and one of a version that loads `sales@3#0`.
+    /// What people know a key by: `sales`, a shard `shop.sales#0`, and one of a version that loads `sales@3#0`.
     package func label(_ key: TenantName) -> String {
-        guard let whole = versions[key]?.whole, let version = versions[whole] else { return key.name }
-        return version.label + key.name.dropFirst(whole.name.count)
+        guard let whole = versions[key]?.whole, let version = versions[whole] else {
+            return DatasetName(key: key.name).description
+        }
+        return DatasetName(key: version.label).description + key.name.dropFirst(whole.name.count)
     }
 
     /// `datasets` in the order of their labels, without the versions that were replaced and are about to go.
@@ -170,7 +172,8 @@ extension ClusterView {
     public func home(of tenant: String) -> String? { map.homes[tenant]?.primary?.worker }
 
     public static func homeIsAway(_ tenant: String, _ worker: String, detail: String? = nil) -> LeibrixError {
-        LeibrixError(
+        if worker.isEmpty { return beingRestored(HomeID(tenant)) }
+        return LeibrixError(
             .notReady, "worker \(worker), which has the tables and streams of tenant \"\(tenant)\", does not serve them", detail: detail,
             hint: "Try again; leibrix status tells whether a standby takes over. If there is none, start the worker.")
     }

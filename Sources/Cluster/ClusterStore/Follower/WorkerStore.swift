@@ -121,6 +121,12 @@ public final class WorkerStore: ControlStore, ClusterMember {
 
     /// The definitions as the cluster has them now, which this worker may not have heard yet. Blocks.
     package func loadFromCluster() throws(LeibrixError) -> ControlState {
+        // An archive's newest definitions must stay those that the restore reads.
+        guard try RestoreProgress.read(client, keys: keys)?.definitions != .pending else {
+            throw LeibrixError(
+                .notReady, "leibrix cluster restore has not written all definitions yet",
+                hint: "If it was interrupted, run it again.")
+        }
         switch client.attempt({ () throws(EtcdError) in try readData() }) {
         case .success(let (entries, revision)): return try ControlState(entries, keys, revision: revision)
         case .failure(let error):

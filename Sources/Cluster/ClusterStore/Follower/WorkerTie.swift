@@ -53,6 +53,8 @@ final class WorkerTie: Sendable {
         if let lease { try? client.revokeLease(lease) }
     }
 
+    var hasLease: Bool { state.withLock { $0.lease != nil } }
+
     func report(_ report: WorkerReport) { post(.report(report)) }
 
     func reportAgain() { post(.storeReread) }

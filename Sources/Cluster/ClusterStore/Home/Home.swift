@@ -165,6 +165,8 @@ final class Home: Sendable {
             }
             markAgain()
             do throws(LeibrixError) {
+                // A full disk must not keep a fenced copy open, or its successor closed.
+                try? abandonReplacedCopies(heard)
                 if machine.isToStart(heard), machine.blank == nil {
                     let id = try folder.create(nil)
                     state.withLock { $0.machine.blank = id }
@@ -184,6 +186,27 @@ final class Home: Sendable {
             } catch {
                 state.withLock { $0.machine.failures += 1 }
                 throw error
+            }
+        }
+    }
+
+    /// Once another history has begun, a standby here confirms nothing more to the old primary, and a former primary
+    /// here is not opened by a start without the store.
+    private func abandonReplacedCopies(_ heard: HomeRecord?) throws(LeibrixError) {
+        func outdatedStandbys(_ record: HomeRecord?) -> [Standby] {
+            guard let record, record.isFence else { return [] }
+            return state.withLock { state in
+                state.standbys.filter { state.machine.copies[$0.key]?.origin != record.origin }.map(\.value)
+            }
+        }
+        guard !machine.replaced(by: heard).isEmpty || !outdatedStandbys(heard).isEmpty else { return }
+        let record: HomeRecord? = try read().record
+        for standby in outdatedStandbys(record) { standby.seal() }
+        try recording.withLock { (_) throws(LeibrixError) in
+            for id in machine.replaced(by: record) {
+                guard let marker = machine.copies[id]?.abandoned else { continue }
+                try folder.mark(id, marker)
+                state.withLock { $0.machine.copies[id] = marker }
             }
         }
     }

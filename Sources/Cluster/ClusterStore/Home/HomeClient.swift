@@ -21,4 +21,22 @@ public final class HomeClient: Sendable {
         return try BlockingLink(worker, request, secret: secret, tls: tls, on: group.loops[0], timeoutMS: timeoutMS)
             .answer()
     }
+
+    /// Gives a worker a new copy of a home, as a primary gives its standby one: `files` are its contents by their paths,
+    /// and `record` is the store's. The copy is whole and durable when this returns. Blocks.
+    package func send(
+        _ files: [String: CopiedFile], of home: HomeID, under record: HomeRecord, to worker: WorkerReport,
+        secret: String, didSend: (_ bytes: Int) -> Void
+    ) throws(LeibrixError) -> HomeRecord.Copy {
+        let request: JSON = [
+            "kind": "standby", "tenant": .string(home.tenant), "part": .optional(home.part?.text),
+            "record": .string(record.text),
+        ]
+        let link = try BlockingLink(
+            worker, request, secret: secret, tls: tls, on: group.loops[0], timeoutMS: CopySender.timeoutMS)
+        guard let id = try link.answer().string else { throw StoredHome.moved }
+        var sender = CopySender(link)
+        try sender.send(files, didSend)
+        return HomeRecord.Copy(worker: worker.name, id: id)
+    }
 }

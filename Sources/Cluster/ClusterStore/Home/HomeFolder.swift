@@ -56,7 +56,8 @@ public struct HomeFolder: Sendable {
 
     /// The copy that this worker served last, if it still has one.
     public func lastPrimary() throws(LeibrixError) -> String? {
-        try read().copies.filter { $0.value.primary?.id == $0.key }.keys.max { markedNanos($0) < markedNanos($1) }
+        try read().copies.filter { $0.value.primary?.id == $0.key && !$0.value.isAbandoned }.keys
+            .max { markedNanos($0) < markedNanos($1) }
     }
 
     /// The whole copy that was in use last.
@@ -65,7 +66,8 @@ public struct HomeFolder: Sendable {
     public func marks() throws(LeibrixError) -> [CopyMark] { CopyMark.all(of: try read().copies) }
 
     func newest(of copies: [String: HomeRecord]) -> String? {
-        copies.filter { $0.value.names($0.key) }.keys.max { markedNanos($0) < markedNanos($1) }
+        func rank(_ id: String) -> (Int, Int64) { (copies[id]?.isAbandoned == true ? 0 : 1, markedNanos(id)) }
+        return copies.filter { $0.value.names($0.key) }.keys.max { rank($0) < rank($1) }
     }
 
     /// A new, empty copy.

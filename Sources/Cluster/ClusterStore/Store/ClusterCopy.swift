@@ -2,6 +2,7 @@
 //
 //   {"leibrix_cluster": 1, "secret": "…", "records": {"users/ana": "…", …}, "homes": {"acme": "…", …}, "parts": {"acme/database.…": "…", …}}
 internal import Base
+package import ControlStore
 internal import Coordination
 public import EtcdClient
 
@@ -29,6 +30,19 @@ extension ClusterKeys {
             "homes": placed(below: homes), "parts": placed(below: parts),
         ]
         return (copy.text(indent: true), found.count)
+    }
+
+    /// The records of a file; nil for a text that `save` did not write.
+    package static func definitions(saved text: String) -> ControlState? {
+        guard let copy = try? JSON.parse(text), copy["leibrix_cluster"]?.integer == format,
+            let members = copy["records"]?.members
+        else { return nil }
+        var state = ControlState()
+        for member in members {
+            guard let record = member.value.string.flatMap({ ControlRecord(etcdValue: $0) }) else { return nil }
+            state.add(record)
+        }
+        return state
     }
 
     /// nil for a text that `save` did not write, and for a cluster that has catalogs or datasets.

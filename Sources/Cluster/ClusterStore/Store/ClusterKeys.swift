@@ -19,6 +19,7 @@
 //   parts/{tenant}/{part}            the same for a database or a stream task with a home of its own
 //   wanted/{tenant}/{part}           the worker that is to serve it; written by the leader, or for an administrator's move
 //   part-placer                      the last value of `leader` whose master places parts; older releases do not
+//   restore                          how far an unfinished `cluster restore` has come
 //   requests/{worker}/{number}       what a worker asks the leader for, under the worker's lease
 //   answers/{worker}/{number}        the leader's answer, under the same
 internal import Catalog
@@ -49,6 +50,7 @@ public struct ClusterKeys: Sendable, Hashable {
     var parts: String { prefix + "parts/" }
     var wanted: String { prefix + "wanted/" }
     var partPlacer: String { prefix + "part-placer" }
+    var restore: String { prefix + "restore" }
     var requests: String { prefix + "requests/" }
     var answers: String { prefix + "answers/" }
     /// Beside the prefix, not below it: no follower needs to hear of every login.

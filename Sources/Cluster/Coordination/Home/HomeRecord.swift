@@ -92,7 +92,25 @@ public struct HomeRecord: Sendable, Hashable {
     public var isForgotten: Bool { term == 1 && primary == nil && views == nil }
 
     /// The primary's worker, then the standby's.
-    public var workers: [String] { [primary, standby].compactMap { $0?.worker } }
+    public var workers: [String] { isFence ? [] : [primary, standby].compactMap { $0?.worker } }
+
+    /// The first record of a history that a restore is about to fill. Its primary is at no worker, so every release
+    /// closes its copy, and none claims the home.
+    package static func fence(origin: String) -> HomeRecord {
+        HomeRecord(origin: origin, primary: Copy(worker: "", id: origin))
+    }
+
+    package var isFence: Bool { primary?.worker == "" }
+
+    /// The marker of a primary whose history was replaced. Its standby does not exist, so that no release opens the
+    /// copy unless the store names it.
+    package var abandoned: HomeRecord {
+        var marker = self
+        marker.standby = Copy(worker: "", id: "")
+        return marker
+    }
+
+    package var isAbandoned: Bool { standby?.id == "" }
 
     public var text: String {
         func json(_ copy: Copy?) -> JSON { copy.map { ["worker": .string($0.worker), "id": .string($0.id)] } ?? .null }

@@ -69,10 +69,20 @@ public struct HomeState: Sendable {
 
     /// The last record of a copy that was the primary here, unless another copy here is of a later one.
     private var lastServed: HomeRecord? {
-        let whole = copies.filter { $0.value.names($0.key) }
+        let whole = copies.filter { $0.value.names($0.key) && !$0.value.isAbandoned }
         return whole.sorted { $0.key < $1.key }.first { id, known in
             known.primary == own(id) && !whole.values.contains(where: known.precedes)
         }?.value
+    }
+
+    /// The closed copies that were primaries of another history than the record's, and are not marked as abandoned yet.
+    /// A restored store's record replaces nothing: it may be the older one.
+    package func replaced(by record: HomeRecord?) -> [String] {
+        guard let record, record.primary != nil, !record.isRestored, record != HomeRecord("") else { return [] }
+        return copies.filter { id, known in
+            id != opened && !record.names(id) && known.primary == own(id) && known.origin != record.origin
+                && !known.isAbandoned
+        }.keys.sorted()
     }
 
     /// The record that makes the blank copy the home; nil where there is a home.

@@ -141,9 +141,16 @@ extension DatasetEngine {
     /// A damaged epoch is as if it had never been loaded.
     func discard(_ damaged: [(EpochRecord, LeibrixError)]) throws(LeibrixError) {
         for (epoch, error) in damaged {
-            Log.error(
-                "epoch.damaged", .text("tenant", epoch.tenant), .text("dataset", epoch.dataset), .text("epoch", epoch.epochID),
-                .text("error", error.description))
+            // A restore gives the reason why a READY epoch has no files.
+            if epoch.state == .ready, let reason = epoch.reason {
+                Log.info(
+                    "epoch.absent", .text("tenant", epoch.tenant), .text("dataset", epoch.dataset),
+                    .text("reason", reason))
+            } else {
+                Log.error(
+                    "epoch.damaged", .text("tenant", epoch.tenant), .text("dataset", epoch.dataset),
+                    .text("epoch", epoch.epochID), .text("error", error.description))
+            }
             try removeFiles(epoch.segments.map(\.path))
             try store.commit([.delete(.epoch(epoch.datasetKey, epochID: epoch.epochID, version: epoch.version))])
         }

@@ -215,6 +215,18 @@ package struct ControlSeries: Sendable {
             let names = try bucket.names(in: series.folder).sorted { $0 == "head" && $1 != "head" }
             for name in names { try bucket.delete("\(series.folder)/\(name)") }
         }
+        try expireUploads(of: numbers.filter { $0 < kept.number }, keeping: numbers.filter { $0 >= kept.number })
         for number in numbers where number < kept.number { try bucket.delete(name(number)) }
+    }
+
+    private func expireUploads(of expired: [Int], keeping kept: [Int]) throws(LeibrixError) {
+        var unused = Set<String>()
+        for number in expired { unused.formUnion(UploadedFiles(try intact(number)).folders) }
+        for number in kept where !unused.isEmpty {
+            unused.subtract(try intact(number).map { UploadedFiles($0).folders } ?? unused)
+        }
+        for folder in unused {
+            for name in try bucket.names(in: folder) { try bucket.delete("\(folder)/\(name)") }
+        }
     }
 }

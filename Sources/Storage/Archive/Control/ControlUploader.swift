@@ -43,11 +43,17 @@ package final class ControlUploader: Sendable {
     private let process = Value.hexadecimal(Random.bytes(8))
     private let state = Lock(State())
     private let tickers = Lock<[Ticker]>([])
+    private let directory: String?
+    /// Those that the archive has; nil until it was asked. Held while files are written.
+    private let files = Lock<UploadedFiles?>(nil)
+    private let filesFailure = Lock<LeibrixError?>(nil)
 
+    /// `directory`: the data directory, where users may upload files.
     package init(
         _ store: any ControlSource, _ bucket: any Bucket, _ ownership: Ownership, _ options: ArchiveOptions,
-        _ status: ArchiveStatus
+        _ status: ArchiveStatus, directory: String? = nil
     ) {
+        self.directory = directory
         (series, self.store, self.ownership) = (ControlSeries(bucket), store, ownership)
         (self.options, self.status) = (options, status)
         history = ownership.ledger?.tracksPositions == true ? ControlHistory(store) : nil
@@ -57,6 +63,8 @@ package final class ControlUploader: Sendable {
             status.update { $0.isFenced = true }
         }
         let made = [
+            // Apart from the rounds: a revoked password must not wait for a large file.
+            Ticker(name: "archive-files", milliseconds: options.intervalMS) { [weak self] in self?.uploadFiles() },
             Ticker(name: "archive-history", milliseconds: options.watchMS) { [history] in history?.sample() },
             Ticker(name: "archive-control", milliseconds: options.intervalMS) { [weak self] in self?.round() },
             Ticker(name: "archive-expiry", milliseconds: Int(options.baseMicros / 1_000)) { [weak self] in
@@ -71,6 +79,7 @@ package final class ControlUploader: Sendable {
         guard !tickers.withLock({ exchange(&$0, with: []) }).isEmpty, status.figures.failures == 0 else { return }
         let done = Doorbell()
         BlockingPool(name: "archive-close", threads: 1).start { [self] in
+            uploadFiles()
             round(isLast: true)
             done.ring()
         }
@@ -83,6 +92,7 @@ package final class ControlUploader: Sendable {
             try? status.attempt { () throws(LeibrixError) in
                 if let fence = ownership.fence { throw fence }
                 try upload(&state, isLast: isLast)
+                if let failure = filesFailure.withLock({ $0 }) { throw failure }
             }
             guard let fence = ownership.fence else { return }
             store.refuseDefinitions(fence)
@@ -92,6 +102,22 @@ package final class ControlUploader: Sendable {
                 Log.warning("archive.handover", status.subject, .text("error", error.description))
             }
         }
+    }
+
+    private func uploadFiles() {
+        guard let directory, ownership.fence == nil else { return }
+        do throws(LeibrixError) {
+            try files.withLock { (files) throws(LeibrixError) in
+                let listed: UploadedFiles = if let files { files } else { UploadedFiles(try store.load()) }
+                let known: UploadedFiles = files == nil ? try listed.present(in: series.bucket) : listed
+                let next = try known.updated(from: directory, to: series.bucket) { () throws(LeibrixError) in
+                    try ownership.confirm()
+                }
+                if next != listed { try store.commit([.put(next.record)]) }
+                files = next
+            }
+            filesFailure.withLock { $0 = nil }
+        } catch { filesFailure.withLock { $0 = error } }
     }
 
     private func epoch(isHandover: Bool) throws(LeibrixError) -> Int {

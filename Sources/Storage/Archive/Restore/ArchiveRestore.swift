@@ -11,6 +11,20 @@ package struct ArchiveRestore {
         package var lastMicros: Int64?
         /// Why it was left out.
         package var refusal: LeibrixError?
+        /// The number of its last commit.
+        package var lastCommit: UInt64 = 0
+    }
+
+    /// How far an archive has come. A takeover does not change it.
+    package struct End: Equatable {
+        package struct Position: Equatable {
+            package let commit: UInt64
+            package let micros: Int64
+        }
+
+        fileprivate var records: [ControlKey: ControlRecord] = [:]
+        /// Of those that have been uploaded.
+        package fileprivate(set) var databases: [DatabaseName: Position] = [:]
     }
 
     private let bucket: any Bucket
@@ -23,15 +37,16 @@ package struct ArchiveRestore {
 
     /// Restores everything up to a time, or all that there is. `directory` gives each database's own, which must not
     /// have tables. `cache` is where a follower has files that need no download. Throws `outOfRange` for a time that
-    /// the archive does not have; `isPartial` leaves such a database out instead, unless it is a tenant's first. Blocks.
+    /// the archive does not have; `isPartial` leaves such a database out instead, unless it is a tenant's first.
+    /// The files of databases that are not `wanted` are not read. Blocks.
     package func run(
         until micros: Int64?, isPartial: Bool = false, into store: any ControlStore, cache: String? = nil,
-        directory: (DatabaseName) -> String
+        wanted: (DatabaseName) -> Bool = { _ in true }, directory: (DatabaseName) -> String
     ) throws(LeibrixError) -> [Outcome] {
         var snapshot = try definitions(at: micros)
         var streams: [ControlWrite] = []
         var outcomes: [Outcome] = []
-        for name in snapshot.databases {
+        for name in snapshot.databases where wanted(name) {
             var restore = DatabaseRestore(
                 Series(bucket, name, disk: disk), name, until: micros, directory: directory(name),
                 cache: cache.map { "\($0)/\(name.folder)" })
@@ -55,10 +70,21 @@ package struct ArchiveRestore {
                 continue
             }
             streams += restore.definitions.map { .put(.setting(name: $0.key, value: $0.value)) }
-            outcomes.append(Outcome(name: name, lastMicros: restore.lastMicros))
+            outcomes.append(Outcome(name: name, lastMicros: restore.lastMicros, lastCommit: restore.lastCommit))
         }
         try store.commit(withEpochs: snapshot.writes(to: try store.load()) + streams)
         return outcomes
+    }
+
+    /// Of the newest definitions, and of their databases that are `wanted`. Blocks.
+    package func end(of wanted: (DatabaseName) -> Bool) throws(LeibrixError) -> End {
+        guard let latest = try control.latest() else { throw control.empty }
+        var end = End(records: latest.records)
+        for name in latest.databases where wanted(name) {
+            let last: Entry? = try unlessDamaged { () throws(LeibrixError) in try Series(bucket, name).last() }
+            end.databases[name] = last.map { End.Position(commit: $0.commit, micros: $0.completeMicros) }
+        }
+        return end
     }
 
     /// A database that came and went while the bucket was away has no entry either.

@@ -27,6 +27,7 @@ struct DatabaseRestore {
     /// Of its streams, as settings of a control store.
     private(set) var definitions: [String: String] = [:]
     private(set) var lastMicros: Int64?
+    private(set) var lastCommit: UInt64 = 0
 
     init(_ series: Series, _ name: DatabaseName, until: Int64?, directory: String, cache: String?) {
         (self.series, self.name, self.until, self.directory, self.cache) = (series, name, until, directory, cache)
@@ -126,7 +127,7 @@ struct DatabaseRestore {
             copies[log] = Copy(start: start, log: copy)
         }
         (self.base, definitions, sinkStates) = (base, base.notes?.definitions ?? [:], base.notes?.sinkStates ?? [:])
-        lastMicros = nil
+        (lastMicros, lastCommit) = (nil, base.commit)
     }
 
     private mutating func append(_ entry: Entry) throws(LeibrixError) {
@@ -146,7 +147,7 @@ struct DatabaseRestore {
             }
             try copies[log]?.log.append(record)
             guard log == .tables, let commit = TableExport.commit(of: record) else { continue }
-            lastMicros = record.micros
+            (lastMicros, lastCommit) = (record.micros, max(lastCommit, commit))
             for file in try TableExport.files(of: record) where commit > base.commit {
                 guard let chunks = entry.files[file] else {
                     throw series.bucket.damaged(series.name(ofEntry: entry.number))

@@ -4,7 +4,9 @@
 // has written itself (UploadLedger). That is checked for all series before its first upload, so that a copy which is
 // behind disturbs none, and again whenever a writer finds an object that it did not expect.
 package import Base
+internal import Columnar
 internal import Platform
+internal import Reactor
 internal import Synchronization
 
 /// A cluster owns an archive as a whole. Within it, each database is written by its home.
@@ -45,6 +47,11 @@ package final class Ownership: Sendable {
         (self.bucket, self.name, self.ledger) = (bucket, name, ledger)
     }
 
+    /// Every worker of a cluster has this name. The secret itself does not belong in a bucket.
+    package static func name(ofCluster secret: String) -> String {
+        Value.hexadecimal(Digest.sha256(Array("archive \(secret)".utf8)).prefix(16))
+    }
+
     /// Why this server must take no more writes: another has taken over, or a copy of its directory has gone on.
     package var fence: LeibrixError? { isFenced.load(ordering: .acquiring) ? state.withLock { $0.fence } : nil }
 
@@ -83,7 +90,9 @@ package final class Ownership: Sendable {
         guard owners.contains(name) else {
             throw LeibrixError(
                 .objectInUse, "\(bucket.location) belongs to another server",
-                hint: "Give archive.url a location of its own. To go on from this one, use leibrix restore or --follow."
+                hint:
+                    "Give archive.url a location of its own. To go on from this one, use leibrix restore or --follow; "
+                    + "in a cluster, leibrix cluster restore --take-over."
             )
         }
         let reason = LeibrixError(

@@ -21,9 +21,9 @@ package final class PostgresChangeSource: ChangeSource {
     private var stream: SlotStream?
     private var firstAnchor: LogAnchor?
 
-    package init(_ catalog: CatalogSpec, check: @escaping CancellationCheck) {
+    package init(_ catalog: CatalogSpec, fence: SlotFence? = nil, check: @escaping CancellationCheck) {
         let given = catalog.options.merging(catalog.secrets) { $1 }.filter { PostgresAddress.options.contains($0.key) }
-        server = SourceServer(PostgresAddress(given), check: check)
+        server = SourceServer(PostgresAddress(given), fence: fence, check: check)
     }
 
     private func withControl<T>(_ body: (SourceConnection) throws(LeibrixError) -> T) throws(LeibrixError) -> T {

@@ -12,10 +12,11 @@ final class SourceServer {
     let check: CancellationCheck
     var mayBePooled: Bool = false
     private let address: PostgresAddress
+    private let fence: SlotFence?
     private var control: SourceConnection?
 
-    init(_ address: PostgresAddress, check: @escaping CancellationCheck) {
-        (self.address, self.check) = (address, check)
+    init(_ address: PostgresAddress, fence: SlotFence? = nil, check: @escaping CancellationCheck) {
+        (self.address, self.fence, self.check) = (address, fence, check)
     }
 
     func withControl<T>(_ body: (SourceConnection) throws(LeibrixError) -> T) throws(LeibrixError) -> T {
@@ -43,11 +44,15 @@ final class SourceServer {
     }
 
     func connectForReplication(silenceSeconds: Int) throws(LeibrixError) -> SourceConnection {
-        try SourceConnection(address, isReplication: true, silenceSeconds: silenceSeconds, check: check)
+        let connection = try SourceConnection(
+            address, isReplication: true, silenceSeconds: silenceSeconds, check: check)
+        try fence?.mark(connection)
+        return connection
     }
 
     /// The server takes a moment to notice that the last connection is closed.
     func waitUntilInactive(_ slot: String) throws(LeibrixError) {
+        try fence?.endPredecessor(using: slot, at: self)
         if try becomesEmpty("SELECT 1 FROM pg_replication_slots WHERE slot_name = '\(slot)' AND active") { return }
         throw LeibrixError(.sourceUnavailable, "another process is using replication slot \(slot)")
     }

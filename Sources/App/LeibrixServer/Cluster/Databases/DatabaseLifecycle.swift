@@ -62,7 +62,7 @@ struct DatabaseLifecycle {
             return true
         }
         // A database that nobody serves has no sessions to protect, and must not be impossible to drop.
-        if !["placing", "away", "lost", "unconfirmed"].contains(homes.view.state(of: home)) {
+        if !["placing", "away", "lost", "unconfirmed", "restoring"].contains(homes.view.state(of: home)) {
             do throws(LeibrixError) { _ = try ask(request) } catch {
                 guard isForced else { throw error }
             }

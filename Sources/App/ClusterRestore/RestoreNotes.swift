@@ -1,0 +1,97 @@
+// What an operator must be told of a restore: all that the cluster does not get, or does not go on with.
+internal import Archive
+internal import Backups
+package import Base
+package import Catalog
+internal import ControlStore
+internal import Coordination
+internal import Platform
+package import ServerConfiguration
+
+struct RestoreNotes {
+    let request: RestoreRequest
+    let staged: StagedServer
+    /// The cluster's definitions afterwards.
+    let cluster: ControlState
+
+    /// Of every restore.
+    func ofHomes(_ targets: [RestoreTarget]) -> [String] {
+        var notes: [String] = staged.outcomes.compactMap { outcome in
+            outcome.refusal.map { "\(outcome.name.description) was left out: \($0.message)." }
+        }
+        for tenant in staged.state.tenants.keys.sorted() where cluster.tenants[tenant] == nil && request.tenant == nil {
+            notes.append(
+                "Tenant \(tenant) was left out, since it has been dropped. Create it, and restore with --tenant.")
+        }
+        for target in targets where target.home.part == nil {
+            for (_, text) in staged.streamDefinitions(of: target.home.tenant).sorted(by: <) {
+                guard let json = try? JSON.parse(text), json["sharding"] != nil, json["kind"]?.string == "SOURCE" else {
+                    continue
+                }
+                let name: String = json["name"]?.string ?? ""
+                notes.append("The tasks of source \(name) of \(target.home) were not restored: create it again.")
+            }
+        }
+        return notes
+    }
+
+    /// Of a restore that brings the definitions too.
+    func ofDefinitions(saved: ControlState?) -> [String] {
+        var notes: [String] = []
+        for catalog in cluster.catalogs.values.sorted(by: { $0.key < $1.key }) {
+            let subject: String = "Catalog \(catalog.name) of tenant \(catalog.tenant)"
+            if UploadCatalogs.uploadPath(of: catalog) != nil {
+                notes.append(
+                    "\(subject) reads uploaded files, which a cluster does not hold. Move them, and ALTER CATALOG.")
+            } else if case .file(let path)? = (try? catalog.places())?.first {
+                notes.append("\(subject) reads \(path), which every worker must have.")
+            }
+        }
+        let sharded: Set<Int64> = Set(RestoreDefinitions.sharded(in: cluster).map(\.id))
+        for record in RestoreDefinitions.sharded(in: saved) where !sharded.contains(record.id) {
+            guard cluster.datasets[TenantName(record.spec.tenant, record.spec.name)] != nil else { continue }
+            notes.append("Dataset \(record.spec.qualifiedName) has changed since it was saved, and has no shards now.")
+        }
+        if request.isArchive, saved == nil, !cluster.datasets.isEmpty {
+            notes.append(
+                "No dataset has shards or is spread: an archive does not record that, and --saved was not given.")
+        }
+        if Files.exists(staged.directory + "/audit") {
+            notes.append("The audit log stays in \(staged.directory)/audit.")
+        }
+        return notes + ofUp
+            + (request.takesOver ? [] : ["Do not run the old server again: it would use the same slots and sinks."])
+    }
+
+    private var ofUp: [String] {
+        guard let source = UpRecord.source.text(in: cluster) else { return [] }
+        var notes: [String] = []
+        if UpRecord.importing.text(in: cluster) == nil, !source.contains(" --live") {
+            notes.append(
+                "New tables of \(source) are not imported, since an earlier release ran up. Use IMPORT DATASETS.")
+        }
+        guard source.hasSuffix(" --drop-in") else { return notes }
+        if UpRecord.rights.text(in: cluster) == nil {
+            notes.append("Rights do not follow the source, since up has not recorded them.")
+        } else {
+            notes.append("access.sql is now written in the data directory of the default tenant's home.")
+        }
+        return notes + ["Passwords and settings that change at the source are not copied. Use ALTER USER."]
+    }
+}
+
+/// What an archive can tell of a home that is given up.
+package enum ArchivedLoss {
+    /// nil without `archive.url`, and where that has nothing of the database. Blocks.
+    package static func describe(_ database: String?, of tenant: TenantRecord, _ configuration: Configuration)
+        throws(LeibrixError) -> String?
+    {
+        guard let url = configuration.integrations.archive.url else { return nil }
+        let bucket: any Bucket = try configuration.integrations.archive.bucket(at: url)
+        let name = DatabaseName(tenant, database: database)
+        return try ArchiveRestore(bucket).end { $0 == name }.databases[name].map {
+            "The archive has \($0.commit) commits of it, up to \(timeText($0.micros)): leibrix cluster restore "
+                + "\(bucket.location) brings them back."
+        }
+    }
+}
